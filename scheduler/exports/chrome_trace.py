@@ -136,7 +136,8 @@ class _Lanes:
         return self._slice("e", pod, at_us, name)
 
     def _slice(self, phase: str, pod: str, at_us: int, name: str) -> Traced:
-        return {"ph": phase, "cat": "pod", "id": pod, "name": name, "pid": QUEUE, "tid": 0, "ts": at_us}
+        # With a plain `id`, Perfetto files it under "Global Legacy Events" and not under the queue.
+        return {"ph": phase, "cat": "pod", "id2": {"local": pod}, "name": name, "pid": QUEUE, "tid": 0, "ts": at_us}
 
 
 def _pod(row: Event) -> str:

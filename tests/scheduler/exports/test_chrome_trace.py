@@ -62,9 +62,9 @@ def test_every_slice_of_a_pod_ends_and_lies_in_the_pod_s_own(cluster):
     for one in traced(cluster):
         if one["ph"] not in "be":
             continue
-        there = open_slices.setdefault(one["id"], [])
+        there = open_slices.setdefault(one["id2"]["local"], [])
         if one["ph"] == "b":
-            assert bool(there) == (one["name"] != one["id"])
+            assert bool(there) == (one["name"] != one["id2"]["local"])
             there.append(one["name"])
         else:
             assert there.pop() == one["name"]
