@@ -9,7 +9,7 @@ from django.http import HttpRequest, HttpResponse
 from scheduler.admin.action_forms import CopiesForm
 from scheduler.admin.action_page import ActionPage, Preview
 from scheduler.admin.base import ObjectAdmin
-from scheduler.admin.undoing import note
+from scheduler.admin.undoing import has_written, note
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.words import count
 from scheduler.models import Pod
@@ -39,7 +39,8 @@ class PodActions(ObjectAdmin):
             try:
                 for cluster_id, keys in keys_by_cluster(rows).items():
                     note(request, cluster_id, pods_requeue(cluster_id, keys, _actor(request)))
-                self.told(request, f"Requeued {count(len(page.rows), 'pod')}.")
+                done = f"Requeued {count(len(page.rows), 'pod')}."
+                self.told(request, done if has_written(request) else "Nothing changed: no pod had to be moved.")
                 return None
             except (Refused, Invalid) as fault:
                 page.refuse(fault)
