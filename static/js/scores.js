@@ -140,3 +140,9 @@ export function rescored(cycle, weights) {
   const leaders = totals.flatMap((total, row) => (total === top && cycle.rows.bins[row] === 1 ? [row] : []));
   return { totals, leaders, top };
 }
+
+// The row of the winner; before there is one, that of `rows` with the highest total so far; -1 without totals.
+export function leaderOf(cycle, rows, totals) {
+  if (cycle.winner) return cycle.rows.names.indexOf(cycle.winner);
+  return totals ? rows.reduce((best, row) => (totals[row] > totals[best] ? row : best), rows[0]) : -1;
+}

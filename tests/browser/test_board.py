@@ -8,6 +8,7 @@ from playwright.sync_api import Page, expect
 
 from scheduler import services
 from tests.browser.conftest import elsewhere
+from tests.browser.looks import PHONE, WIDE
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 PAINTED = "score-matrix .heatmaplayer image"
@@ -176,3 +177,27 @@ def test_who_may_only_look_cannot_press(visit, cluster):
     expect(step).to_have_attribute("aria-disabled", "true")
     step.click(force=True)
     expect(lane(page, "active")).to_have_text("4")
+
+
+def test_without_plotly_the_first_picture_stays_and_the_lack_is_told(visit, cluster):
+    elsewhere(services.cycle_step, cluster.pk)
+    visitor = visit()
+    visitor.page.route("**/*plotly*", lambda route: route.abort())
+    page = board(visitor)
+    expect(page.locator(".matrix-fault")).to_contain_text("could not be loaded")
+    expect(page.locator(".matrix-plot canvas")).to_be_visible()
+    page.close()
+    visitor.complaints[:] = [one for one in visitor.complaints if "ERR_FAILED" not in one]
+
+
+def test_dragging_the_timeline_on_a_phone_does_not_widen_the_page(visit, cluster):
+    elsewhere(services.cycle_step, cluster.pk)
+    visitor = visit()
+    visitor.page.set_viewport_size(PHONE)
+    page = board(visitor)
+    plot = page.locator(".event-timeline-plot svg.tl")
+    plot.hover()
+    page.mouse.down()
+    plot.hover(position={"x": 10, "y": 10})
+    expect(page.locator("event-timeline .chip")).to_contain_text("to event")
+    assert page.evaluate(WIDE) == PHONE["width"]

@@ -47,7 +47,7 @@ export const noNodes = () =>
     h('p', {}, mayImport() ? [h('a', { href: '/import/' }, 'Import'), ' a cluster, or '] : null, h('a', { href: adding('node') }, mayImport() ? 'add a node' : 'Add a node'), '.'),
   );
 
-const TILES = ['squares: pods, by owner in colour and fill', 'bars: cpu, then memory or the busiest extended resource'];
+const TILES = ['squares: pods, by owner in colour and fill; + for more', 'bars: cpu, then memory or the busiest extended resource'];
 const LEADS = [{ share: 0.2, look: '', marked: true }, 'leads or ties'];
 const REFUSED = [{ share: 0, look: 'off' }, 'refused'];
 

@@ -2,6 +2,7 @@
 import { draw, loadPlotly, look } from '../charts/plot.js';
 import { heatmap } from '../charts/heatmap.js';
 import { totalsOf } from '../scores.js';
+import { h, icon } from '../dom.js';
 import { plural } from '../format.js';
 import { MatrixCursor } from './matrix-cursor.js';
 import { MatrixTip } from './matrix-tip.js';
@@ -13,6 +14,7 @@ export class MatrixPlot {
     this.explain = explain;
     this.width = 0; // px; as the element around it was last seen
     this.timer = null;
+    this.fault = h('div', { class: 'banner banner-warn matrix-fault', role: 'alert', hidden: true });
     this.tip = new MatrixTip();
     this.cursor = new MatrixCursor({ explain, say, at: (cell, place) => this.point(cell, place) });
     middle.append(this.cursor.node);
@@ -50,9 +52,17 @@ export class MatrixPlot {
       hover: (point) => this.hover(point),
       leave: () => this.tip.hide(),
     };
-    draw(this.host, figure, on).catch((fault) => {
-      this.host.textContent = `${fault.message}: press T for the table.`;
-    });
+    draw(this.host, figure, on).then(
+      () => this.fault.toggleAttribute('hidden', true),
+      (fault) => this.tell(fault),
+    );
+  }
+
+  // The first picture needs no Plotly, and stays.
+  tell(fault) {
+    if (!this.fault.hidden) return;
+    this.fault.replaceChildren(icon('warn'), h('p', {}, `${fault.message}, so cells cannot be clicked. Reload the page, or use the table.`));
+    this.fault.hidden = false;
   }
 
   // [row, algorithm] of a point of the figure.

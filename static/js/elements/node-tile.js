@@ -1,9 +1,10 @@
 // A node: its number, its pods as squares coloured by owner, two bars, and what the cycle says of it.
 import { h, icon, meter, setMeter, setProps, setText } from '../dom.js';
 import { percent, plural, shortResource } from '../format.js';
-import { ACROSS, podSquares } from './pod-squares.js';
+import { PITCH, podSquares } from './pod-squares.js';
 
-const [SQUARE_PX, NAME_PX, WORD_PX] = [6, 6.7, 5.4]; // of a square with its gap; of a letter of the name, and of the word before squares
+const [NAME_PX, WORD_PX] = [6.7, 5.4]; // of a letter of the name, and of the word before squares
+const [SIGN_PX, GAP_PX] = [12, 10];
 const SIGNS = { lead: 'star', tie: 'star', out: 'cross', cordon: 'cordon', down: 'warn' };
 
 export function nodeTile(tile, base) {
@@ -31,7 +32,7 @@ export function patchTile(node, tile, { whole, letters }) {
   setText(name.firstChild, whole ? tile.name : tile.short);
   node.sign.replaceChildren(SIGNS[state] ? icon(SIGNS[state]) : '');
   const why = whyOf(tile, state);
-  const across = why ? beside(why.textContent, letters) : ACROSS;
+  const across = roomFor(why?.textContent, letters);
   const picture = across ? podSquares(tile.pods, across) : '';
   if (picture) setProps(picture, { 'data-beside': Boolean(why) });
   middle.replaceChildren(why ?? '', picture);
@@ -54,10 +55,11 @@ function whyOf(tile, state) {
   return text ? h('span', { class: 'node-tile-why' }, text) : null;
 }
 
-// How many squares in a row have room beside a word: the word comes first.
-function beside(word, letters) {
-  const room = Math.floor((Math.max(7, letters) * NAME_PX + 2 - word.length * WORD_PX) / SQUARE_PX);
-  return room < 2 ? 0 : Math.min(ACROSS, room);
+// How many squares have room on a tile that holds so many letters; a word comes first.
+function roomFor(word, letters) {
+  const taken = word ? word.length * WORD_PX + GAP_PX : 0;
+  const room = Math.floor((Math.max(7, letters) * NAME_PX + SIGN_PX - taken) / PITCH);
+  return room < 2 ? 0 : room;
 }
 
 function title(tile) {

@@ -8,13 +8,14 @@ import { walkTiles } from './walk.js';
 
 const AT_ONCE = 30;
 const FEW = 12; // so few have room for larger tiles
+const LARGE = 30; // letters that one of those holds
 
 // What a tile's squares and its two bars are, in words.
 function legend(tiles) {
   const extra = tiles.find((tile) => tile.extra !== null);
   const others = extra && tiles.some((tile) => tile.extra === null) ? `, or ${shortResource(extra.extra_name)} where a node has it` : '';
   const second = extra && !others ? shortResource(extra.extra_name) : `memory${others}`;
-  return h('p', { class: 'node-notes dim' }, `A square is a pod, in the colour of its owner. Upper bar: cpu requested; lower bar: ${second}.`);
+  return h('p', { class: 'node-notes dim' }, `A square is a pod, in the colour of its owner; + stands for more. Upper bar: cpu requested; lower bar: ${second}.`);
 }
 
 class NodeTiles extends HTMLElement {
@@ -29,6 +30,7 @@ class NodeTiles extends HTMLElement {
     this.stop = stops.find((name) => tiles.some((tile) => tile.name === name)); // the one that Tab leads to
     const base = document.documentElement.dataset.base;
     this.names = naming([{ tiles }]);
+    if (tiles.length <= FEW) this.names.letters = LARGE;
     this.style.setProperty('--letters', this.names.letters);
     this.toggleAttribute('data-few', tiles.length <= FEW);
     const flat = blocks.flatMap((block) =>

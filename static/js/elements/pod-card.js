@@ -44,7 +44,7 @@ export function patchCard(node, card, context) {
     parts.rank.replaceChildren(sign ? icon(sign) : String(card.rank ?? ''));
   }
   const cycle = lane === 'in_flight' ? context.cycle : ''; // else every card would be written anew with every cycle
-  const why = [lane, state, card.why, card.plugins?.join(), card.reason, card.gate, card.nominated_node, cycle].join('|');
+  const why = [lane, state, card.why, card.plugins?.join(), card.reason, card.wakes, card.gate, card.nominated_node, cycle].join('|');
   if (node.why !== why) {
     node.why = why;
     parts.why.replaceChildren(...reasons(node, card, lane, state, context));
@@ -66,14 +66,14 @@ function reasons(node, card, lane, state, { cycle }) {
     return [node.bar, node.leftFor, h('span', { class: 'clip', title }, others.length ? `${first} +${others.length}` : first)];
   }
   const chips = (card.plugins ?? [])
-    .slice(0, card.reason ? 1 : 2)
+    .slice(0, 1)
     .map((plugin) => h('span', { class: 'chip chip-refuse', title: plugin }, icon('cross'), h('span', {}, plugin)));
   const more = (card.plugins?.length ?? 0) - chips.length;
-  if (lane === 'unschedulable' && card.reason) chips.push(h('span', { class: 'pod-card-reason', title: card.reason }, card.reason));
   if (more > 0) chips.push(h('span', { class: 'dim nowrap', title: card.plugins.slice(-more).join(', ') }, `+${more}`));
   if (lane === 'unschedulable') {
-    node.flush = (card.plugins?.length ?? 0) < 2 && card.flush_us ? h('span', { class: 'clip nowrap' }) : null;
-    return node.flush ? [...chips, node.flush] : chips;
+    node.flush = card.flush_us ? h('span', { class: 'push nowrap' }) : null;
+    const reason = card.reason && h('span', { class: 'pod-card-reason', title: card.reason }, card.reason);
+    return [...chips, node.flush, reason, card.wakes && h('span', { class: 'pod-card-wakes' }, `wakes on ${card.wakes}`)].filter(Boolean);
   }
   const nominated = card.nominated_node ? [h('span', { class: 'clip' }, `nominated: ${card.nominated_node}`)] : [];
   return [...(card.attempts || state === 'arrived' ? move : []), ...nominated];

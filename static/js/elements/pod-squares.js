@@ -1,30 +1,23 @@
 // The pods of a node as small squares, a look an owner: eight colours, each solid, hollow (from 9) and striped (from 17).
 import { s } from '../dom.js';
 
-export const ACROSS = 9; // squares in a row; there are two rows
-const PITCH = 6;
+export const PITCH = 6; // px: a square with its gap
+const [SIDE, TOP] = [5, 1.5];
 
-// `pods`: [[look, count], ...]; `across`: so many have room in a row. A plus stands for what has no room.
-export function podSquares(pods, across) {
-  const room = across * 2;
+// `pods`: [[look, count], ...]; `room`: for so many squares. A plus stands for what has none.
+export function podSquares(pods, room) {
   const owners = pods.flatMap(([look, count]) => Array(count).fill(look));
-  const shown = owners.slice(0, owners.length > room ? room - 1 : room);
-  const single = owners.length <= across; // one row, of larger squares
-  const marks = shown.map((look, at) => {
-    const [x, y] = [(at % across) * PITCH, single ? 1.5 : at < across ? 0 : 4.5];
-    return square(look, x, y, single ? 5 : 4, single ? 5 : 3.5);
-  });
-  const more = owners.length > room ? s('path', { d: `M${(across - 1) * PITCH} 6.5h4m-2-2v4` }) : null;
+  const isCut = owners.length > room;
   return s(
     'svg',
-    { class: 'node-tile-pods', viewBox: `0 0 ${across * PITCH} 8`, preserveAspectRatio: 'xMinYMid meet', 'aria-hidden': 'true' },
-    marks,
-    more,
+    { class: 'node-tile-pods', viewBox: `0 0 ${room * PITCH} 8`, preserveAspectRatio: 'xMinYMid meet', 'aria-hidden': 'true' },
+    owners.slice(0, isCut ? room - 1 : room).map((look, at) => square(look, at * PITCH)),
+    isCut ? s('path', { d: `M${(room - 1) * PITCH} 4h5m-2.5-2.5v5` }) : null,
   );
 }
 
-function square(look, x, y, width, height) {
-  if (look > 16) return s('line', { class: `o${look}`, x1: x, x2: x + width, y1: y + height / 2, y2: y + height / 2, 'stroke-width': height });
-  if (look > 8) return s('rect', { class: `o${look}`, x: x + 0.5, y: y + 0.5, width: width - 1, height: height - 1 });
-  return s('rect', { class: `o${look}`, x, y, width, height, rx: 0.5 });
+function square(look, x) {
+  if (look > 16) return s('line', { class: `o${look}`, x1: x, x2: x + SIDE, y1: 4, y2: 4, 'stroke-width': SIDE });
+  if (look > 8) return s('rect', { class: `o${look}`, x: x + 0.5, y: TOP + 0.5, width: SIDE - 1, height: SIDE - 1 });
+  return s('rect', { class: `o${look}`, x, y: TOP, width: SIDE, height: SIDE, rx: 0.5 });
 }

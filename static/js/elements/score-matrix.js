@@ -1,7 +1,7 @@
 // Rows nodes, columns algorithms: heads, names and totals are HTML, the cells between them a Plotly heatmap; or its table twin.
 import { h, icon, redraw, setText, announce } from '../dom.js';
 import { plural } from '../format.js';
-import { order, totalsOf } from '../scores.js';
+import { leaderOf, order, totalsOf } from '../scores.js';
 import { heads, totalHead } from './matrix-heads.js';
 import { MatrixWindow } from './matrix-window.js';
 import { TOTAL, twin } from './matrix-twin.js';
@@ -37,6 +37,7 @@ class ScoreMatrix extends HTMLElement {
       this.draw();
     });
     this.plot = new MatrixPlot(this.middle, this.host, { explain: this.explain, say: announce });
+    this.heat.prepend(this.plot.fault);
     this.sums = new TotalsWalk(this.totals, this.plot.cursor);
     new ResizeObserver(([{ contentRect }]) => {
       if (!contentRect.width || contentRect.width === this.plot.width) return; // 0: hidden
@@ -97,7 +98,7 @@ class ScoreMatrix extends HTMLElement {
 
   words(cycle, ui) {
     this.tools.show(cycle, ui);
-    const note = noteOf(cycle);
+    const note = noteOf(cycle, this.base);
     this.note.hidden = !note;
     this.note.replaceChildren(icon('info'), h('p', {}, note));
   }
@@ -136,12 +137,7 @@ class ScoreMatrix extends HTMLElement {
     this.style.setProperty('--name', `${Math.min(22, longest)}ch`);
     this.style.setProperty('--n', cycle.algorithms.length);
     redraw(this.heads, h('div', { class: 'head-node' }, 'node'), heads(cycle, ui, this.store), totalHead(sums));
-    const leader = cycle.winner
-      ? cycle.rows.names.indexOf(cycle.winner)
-      : sums.totals
-        ? rows.reduce((best, row) => (sums.totals[row] > sums.totals[best] ? row : best), rows[0])
-        : -1;
-    const at = rows.indexOf(leader);
+    const at = rows.indexOf(leaderOf(cycle, rows, sums.totals));
     this.frame.hidden = at < 0;
     this.frame.style.setProperty('--at', at);
   }

@@ -1,5 +1,5 @@
 // The hand on the timeline: what it points at is told, where it clicks or lets go is travelled to.
-import { setProps, setText } from '../dom.js';
+import { h, setProps } from '../dom.js';
 import { clock, count } from '../format.js';
 import { TimelineDrag, nearest } from './timeline-drag.js';
 import { TimelineTip } from './timeline-tip.js';
@@ -27,7 +27,8 @@ export class TimelineHand {
     if (!mark) return timeline.redraw();
     setProps(timeline.end, { visibility: null });
     timeline.pin(timeline.place(at));
-    setText(timeline.now.lastChild, `to event ${count(mark.seq)}, ${clock(mark.at_us, timeline.state.cluster.start_us)}`);
+    const moment = h('span', { class: 'hide-s' }, `, ${clock(mark.at_us, timeline.state.cluster.start_us)}`);
+    timeline.now.lastChild.replaceChildren(`to event ${count(mark.seq)}`, moment);
     timeline.now.className = 'chip chip-acc';
   }
 
