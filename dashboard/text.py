@@ -50,8 +50,9 @@ def begin_alike(names: Sequence[str]) -> int:
 
 
 def cores_about(milli: int) -> str:
-    """Whole cores from ten on, exact below: `27`, `6200m`, `4`."""
-    return f"{milli // 1000:,}" if milli >= 10_000 else quantity("cpu", milli)
+    """Whole cores from ten on, never more than there are; exact below: `27`, `≈27`, `6200m`, `4`."""
+    cores, rest = divmod(milli, 1000)
+    return f"{'≈' if rest else ''}{cores:,}" if cores >= 10 else quantity("cpu", milli)
 
 
 def percent(part: float, whole: float) -> str:

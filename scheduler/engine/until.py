@@ -67,13 +67,15 @@ class Condition(msgspec.Struct, frozen=True):
             return f"{self.pod or 'a pod'} {_HAPPENED[self.what]}"
         if self.what in COUNTS:
             return f"{COUNTS[self.what]} holds {_BOUNDS[self.sign]}{count(self.number, 'pod')}"
-        said = {"scenario": "every step of the scenario was played", "time": f"it is {to_rfc3339(self.number)}"}
+        said = {"scenario": "every step of the scenario was played", "time": "the time is up"}
         return said.get(self.what) or f"{self.what} {self.number} is over"
 
     def aims(self) -> str:
         """What is to come true, as the end of a sentence."""
         if self.what in _HAPPENED:
             return self.says().replace(" was ", " is ")
+        if self.what == "time":
+            return f"it is {to_rfc3339(self.number)}"
         said = {"idle": "nothing is left to do", "scenario": "every step of the scenario is played"}
         return said.get(self.what) or self.says()
 

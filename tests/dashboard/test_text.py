@@ -3,7 +3,18 @@
 import pytest
 
 from dashboard.templatetags.imports import column, marked
-from dashboard.text import age, clock, count, listed, memory_about, microseconds, percent, quantity, readable
+from dashboard.text import (
+    age,
+    clock,
+    cores_about,
+    count,
+    listed,
+    memory_about,
+    microseconds,
+    percent,
+    quantity,
+    readable,
+)
 
 SECOND = 1_000_000
 
@@ -115,3 +126,8 @@ def test_a_fault_marks_the_field_that_it_is_about(line, message, mark):
     before, marked_part, after = marked(line, message)
     assert (marked_part, before + marked_part + after) == (mark, line)
     assert column({"message": message, "excerpt": [[4, line]]}) == line.index(mark) + 1
+
+
+@pytest.mark.parametrize(("milli", "told"), [(9_999, "9999m"), (10_000, "10"), (15_890, "≈15"), (1_200_000, "1,200")])
+def test_cores_that_are_rounded_say_so(milli, told):
+    assert cores_about(milli) == told
