@@ -1,6 +1,6 @@
 """Records the sample of the patterns page anew: `.venv/bin/python scripts/record_patterns.py`.
 
-A small cluster is made in a throwaway database and stepped; its payloads go into `dashboard/samples/patterns.json`.
+A small cluster is made in a throwaway database and stepped; its payloads go into `dashboard/samples/`.
 Times are set to fixed figures, so that the file changes only where a payload does.
 """
 
@@ -12,9 +12,10 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parent.parent
-OUT = ROOT / "dashboard" / "samples" / "patterns.json"
+OUT = ROOT / "dashboard" / "samples"
 START_US = 1_767_225_600_000_000
 CLUSTER = "patterns"
+UNITED = ("plan_title", "plan_note", "bars", "split_rows", "derivation", "groups", "flow", "curve", "charts")
 MAP_MS, REDUCE_MS, PHASE_MS = 2.4, 0.6, 0.12
 
 
@@ -29,9 +30,30 @@ def main() -> None:
         from django.core.management import call_command
 
         call_command("migrate", verbosity=0)
-        text = json.dumps(sample(), indent=1, ensure_ascii=False)
-    OUT.write_text(text + "\n")
-    print(f"{OUT.relative_to(ROOT)}: {len(text) // 1024} KiB")
+        for name, record in (("patterns.json", sample), ("united.json", united)):
+            text = json.dumps(record(), indent=1, ensure_ascii=False)
+            (OUT / name).write_text(text + "\n")
+            print(f"{name}: {len(text) // 1024} KiB")
+
+
+def united() -> dict[str, Any]:
+    """What a UnitedDeployment's sheets are drawn from: some of its pods wait, and another split is wished."""
+    import msgspec
+
+    from dashboard.build.united import page, passes, seen, wish
+    from scheduler import services, store
+    from scheduler.engine.commands import AdvanceToNextTimer, Schedule
+    from scheduler.services.imports import rollout_create
+
+    cluster, key = rollout_create(), seen.key_of("shop", "storefront")
+    services.objects_change(cluster.pk, [key], lambda stored: wish.wish(stored, {"replicas": "13"}).manifest, "")
+    while (state := store.state_at(cluster.pk)).now_us < cluster.start_us + 1_500_000:
+        services.execute(cluster.pk, Schedule() if state.queue.head() else AdvanceToNextTimer())
+    cluster.refresh_from_db()
+    wished = {"max.default-pool": "3", "strategy": "Fixed"}
+    view = seen.seen(cluster, state, key, seen.manifest_of(state, key) or {}, wished)
+    shown = page.context(cluster, state, key, view, passes.passes(cluster, key, cluster.seq), {})
+    return {"rows": True} | {name: msgspec.to_builtins(shown[name], enc_hook=str) for name in UNITED}
 
 
 def sample() -> dict[str, Any]:

@@ -1,6 +1,7 @@
 """The queues as lanes of cards, each card with the move that brought it where it is."""
 
 from collections.abc import Mapping
+from functools import lru_cache
 from itertools import chain, islice
 from typing import cast
 
@@ -8,6 +9,7 @@ from dashboard.build.latest import Told, latest
 from dashboard.build.refusers import last_refusers
 from dashboard.payloads.queue import Card, Lane, LaneName
 from scheduler.engine.explain.causes import meaning_for, unasked
+from scheduler.engine.hints.table import events_of
 from scheduler.engine.queue.entry import (
     ACTIVE,
     BACKOFF,
@@ -69,12 +71,21 @@ def _lane(simulation: Simulation, name: LaneName, shown: list[QueuedPod], moves:
 
 
 def _say_reasons(made: list[Lane], cluster_id: int, simulation: Simulation) -> None:
-    """The decisive plugin first, and its reason in words: it is what a card has room for."""
+    """The decisive plugin first, its reason in words, and an event that it hears of: what a card has room for."""
     refused = {one["key"]: one for one in chain.from_iterable(lane["cards"] for lane in made) if one.get("plugins")}
     for key, found in last_refusers(cluster_id, refused, simulation.seq).items():
         refused[key]["plugins"] = found.ordered(refused[key]["plugins"])
         if (pod := simulation.pod(key)) and (words := found.words(pod)):
             refused[key]["reason"] = words
+    for one in chain.from_iterable(lane["cards"] for lane in made if lane["name"] == "unschedulable"):
+        plugins = one.get("plugins") if simulation.settings.queueing_hints else None
+        one["wakes"] = _wakes(*plugins) if plugins else "any event"
+
+
+@lru_cache
+def _wakes(*plugins: str) -> str:
+    first, *more = events_of(*plugins) or ["no event"]
+    return f"{first} and {len(more)} more" if more else first
 
 
 def card(simulation: Simulation, queued: QueuedPod, move: Told | None) -> Card:

@@ -12,7 +12,7 @@ from dashboard.build.kept import Kept
 from dashboard.build.latest import latest
 from scheduler import store
 from scheduler.engine.cycle.decision import Refusal
-from scheduler.engine.explain.decisive import by_weight, in_brief
+from scheduler.engine.explain.decisive import decisive_first, in_brief
 from scheduler.engine.objects import Pod
 
 KEPT = 2_000
@@ -38,15 +38,8 @@ class Refused:
         """`insufficient cpu, asks for 64 (4 of 5 nodes)`; "" where no node was looked at."""
         worded = self._worded
         if worded is None or worded[0] is not pod:
-            worded = self._worded = pod, self._words(pod)
+            worded = self._worded = pod, in_brief(self.refusals, self.nodes, pod)
         return worded[1]
-
-    def _words(self, pod: Pod) -> str:
-        if not self.refusals:
-            return ""
-        first, total = self.refusals[0], self.nodes
-        where = f"all {total:,}" if first.count == total else f"{first.count:,} of {total:,}"
-        return in_brief(first, pod) + (f" ({where} nodes)" if total > 1 else "")
 
 
 _kept: Kept[tuple[int, datetime, int], Refused] = Kept(KEPT)
@@ -58,10 +51,13 @@ def last_refusers(cluster_id: int, keys: Iterable[str], up_to: int) -> dict[str,
     if not ended:
         return {}
     identity = store.identity_of(cluster_id)[0]
-    return {key: _kept.of((*identity, told.seq), partial(_refused, told.payload)) for key, told in ended.items()}
+    return {
+        key: _kept.of((*identity, told.seq), partial(refused_in, told.payload["decision"]))
+        for key, told in ended.items()
+    }
 
 
-def _refused(payload: dict[str, Any]) -> Refused:
-    decision = payload["decision"]
+def refused_in(decision: dict[str, Any]) -> Refused:
+    """`decision`: as the log stores it."""
     refusals = msgspec.convert(decision.get("refusals", ()), list[Refusal])
-    return Refused(by_weight(refusals), msgspec.convert(decision.get("node_count", 0), int))
+    return Refused(decisive_first(refusals), msgspec.convert(decision.get("node_count", 0), int))

@@ -15,6 +15,7 @@ class Card(TypedDict):
     means: NotRequired[str]  # the event of `why` in plain words
     plugins: NotRequired[list[str]]  # who refused it, the decisive one first
     reason: NotRequired[str]  # what the first of them says, with what the pod asks for
+    wakes: NotRequired[str]  # unschedulable: the events that it waits for, e.g. "Pod/Delete and 6 more"
     backoff_start_us: NotRequired[int]
     backoff_end_us: NotRequired[int]
     flush_us: NotRequired[int]  # when the five-minute flush takes it

@@ -9,6 +9,7 @@ from typing import Any
 from django.conf import settings
 from django.core.paginator import Paginator
 from django.http import HttpRequest, HttpResponse
+from django.template.loader import render_to_string
 from django.views.decorators.http import require_safe
 
 from dashboard.build.why.waterfall import waterfall
@@ -91,6 +92,11 @@ CARDS = [
     ("empty", {"cluster": Cluster(name="new"), "nodes": 0, "pods": 0, "waiting": 0, "cycles": 0}),
 ]
 LESSON = "taint"
+UNITED_PODS = [
+    {"state": "Ready"},
+    {"state": "Pending", "queue": "active"},
+    {"state": "Pending", "queue": "unschedulable", "is_reserved": True},
+]
 
 
 @require_safe
@@ -103,6 +109,7 @@ def patterns(request: HttpRequest) -> HttpResponse:
         "patterns",
         **parts(),
         pods=PODS,
+        united_pods=UNITED_PODS,
         nodes=NODES,
         steps=STEPS,
         report=REPORT,
@@ -121,9 +128,11 @@ def parts() -> dict[str, Any]:
     """Recorded payloads, the colours that tokens.css names, and the signs of the sprite."""
     tokens = (settings.BASE_DIR / "static" / "css" / "tokens.css").read_text()
     icons = (settings.BASE_DIR / "static" / "img" / "icons.svg").read_text()
+    united = json.loads(SAMPLE.with_name("united.json").read_text())
     colours = re.findall(r"--([\w-]+):\s*(?:light-dark\(|#)", tokens)
     return {
         "sample": json.loads(SAMPLE.read_text()),
+        "united": render_to_string("united/patterns.html", united | {"cluster": {"name": "rollout"}, "view": "flow"}),
         "colours": [name for name in dict.fromkeys(colours) if not name.startswith("heat")],
         "heat": [f"heat-{step:02}" for step in range(21)],
         "icons": re.findall(r'id="i-([\w-]+)"', icons),

@@ -1,4 +1,6 @@
 // What is wished can be applied and discarded: without a change there is nothing to do, and what is wrong is not applied.
+import { keepFocus } from './refocus.js';
+
 const wrong = () =>
   document.querySelector('#u-faults .field-error, .field .field-error:not(:empty), [data-row] .field-error:not(:empty)');
 
@@ -22,6 +24,7 @@ function link(discard, isChanged) {
 // Call what it returns whenever a field or a fault has changed.
 export const offerer = (form) => () => {
   const isChanged = [...form.elements].some(({ dataset, value }) => dataset.stored !== undefined && value.trim() !== dataset.stored);
+  for (const field of form.elements) field.ariaInvalid = document.getElementById(`e-${field.name}`)?.textContent ? 'true' : null;
   const apply = form.querySelector('[data-apply]');
   if (apply) may(apply, isChanged);
   link(form.querySelector('[data-discard]'), isChanged);
@@ -29,11 +32,8 @@ export const offerer = (form) => () => {
 
 // Who discards goes on in the first field: the page comes anew, and the link is off there.
 export function startDiscarding(form) {
-  const discard = form.querySelector('[data-discard]');
-  const first = form.elements.namedItem('replicas');
-  discard.addEventListener('click', ({ ctrlKey, metaKey }) => {
-    if (discard.hasAttribute('href') && !ctrlKey && !metaKey) sessionStorage.setItem('discarded', location.pathname);
+  // On the window, so that it has the last word after the frame's own listener.
+  addEventListener('click', (event) => {
+    if (form.querySelector('[data-discard][href]')?.contains(event.target)) keepFocus(['#replicas'], event);
   });
-  if (sessionStorage.getItem('discarded') === location.pathname) first.focus();
-  sessionStorage.removeItem('discarded');
 }

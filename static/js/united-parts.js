@@ -37,6 +37,7 @@ function step(by) {
 // A phone has no room for the flow, so that its table comes first there.
 export function showView() {
   const sheet = document.querySelector('[data-flow]');
+  if (!sheet) return; // no pod is there, and none would come
   const asked = new URL(location.href).searchParams.get('view');
   const view = asked ?? (narrow.matches ? 'table' : 'flow');
   sheet.dataset.flow = view;

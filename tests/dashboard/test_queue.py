@@ -140,6 +140,7 @@ def test_the_decisive_plugin_is_named_first_with_its_reason(browser):
         cards = told["cards"] if "cards" in told else next(one for one in told["lanes"] if one["cards"])["cards"]
         assert cards[0]["plugins"] == ["NodeResourcesFit", "NodeUnschedulable"]
         assert cards[0]["reason"] == "insufficient cpu, asks for 64 (4 of 5 nodes)"
+        assert cards[0]["wakes"] == "Pod/Delete and 5 more"
     ended = Event.objects.get(cluster=made, kind="CycleFinished")
     refused = last_refusers(made.pk, ["default/big"], ended.seq)["default/big"]
     assert [(one.plugin, one.count) for one in refused.refusals] == [("NodeResourcesFit", 4), ("NodeUnschedulable", 1)]
@@ -164,7 +165,7 @@ def test_what_keeps_few_nodes_closed_to_all_pods_does_not_hide_what_the_pod_lack
     cards = browser.get("/c/mixed/lanes/unschedulable.json").json()["cards"]
     assert {one["key"]: (one["plugins"][0], one["reason"]) for one in cards} == {
         "default/big": ("NodeResourcesFit", "insufficient cpu, asks for 64 (2 of 6 nodes)"),
-        "default/picky": ("NodeAffinity", "asks for pool=gpu (2 of 6 nodes)"),
+        "default/picky": ("NodeAffinity", "asks for pool=gpu (2 of 6 nodes, the rest cordoned)"),
     }
 
 

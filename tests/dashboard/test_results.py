@@ -5,8 +5,9 @@ import json
 import pytest
 from django.test import Client
 
+from dashboard.build.refusers import last_refusers
 from dashboard.build.results import bare, reasons
-from scheduler import services
+from scheduler import services, store
 from scheduler.engine.cycle.decision import Decision, Refusal
 from tests.scheduler.builders import a_node, a_pod
 
@@ -24,6 +25,32 @@ def test_what_is_of_this_pod_comes_before_what_closes_nodes_to_most():
         (2, "didn't have free ports for the requested pod ports"),
         (50, "untolerated taint {dedicated: infra}"),
     ]
+
+
+@pytest.mark.parametrize("plugin", ["VolumeBinding", "VolumeZone", "PodTopologySpread", "InterPodAffinity", "OurOwn"])
+def test_what_refuses_all_nodes_that_reach_it_comes_before_what_lets_some_pass(plugin):
+    earlier = a_refusal("NodeAffinity", "selector", 30), a_refusal("NodeResourcesFit", "Too many pods", 9)
+    told = reasons(Decision("unschedulable", refusals=(*earlier, a_refusal(plugin, "last", 2))))
+    assert told == [(2, "last"), (9, "too many pods"), (30, "selector")]
+
+
+def test_several_taints_are_one_reason():
+    taints = tuple(a_refusal("TaintToleration", f"node(s) had untolerated taint {{{key}: }}", 2) for key in "abc")
+    assert reasons(Decision("unschedulable", refusals=taints)) == [(6, "untolerated taints")]
+
+
+@pytest.mark.django_db
+@pytest.mark.parametrize(
+    ("named", "words"), [("shut", "cordoned (1 of 3 nodes)"), ("gone", "node names in its affinity (all 3 nodes)")]
+)
+def test_a_pod_that_names_its_node_is_told_by_that_node(named, words):
+    term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [named]}]}
+    affinity = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}}
+    nodes = [a_node("n1"), a_node("n2"), a_node("shut") | {"spec": {"unschedulable": True}}]
+    pk = services.cluster_create("demo", [*nodes, a_pod("agent", affinity=affinity)]).pk
+    services.cycle_step(pk)
+    state, key = store.state_at(pk), "default/agent"
+    assert last_refusers(pk, [key], state.seq)[key].words(state.pod(key)) == words
 
 
 def test_a_refusal_before_any_node_was_looked_at_is_told_by_its_message():

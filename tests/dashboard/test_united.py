@@ -242,7 +242,7 @@ def test_a_search_that_finds_no_subset_says_so_wherever_subsets_are_told(browser
     told = page.count("No subset has <code>nothing</code> in its name.")
     assert told > 4  # table, steps, flow, phases, pods
     assert page.count('<a href="?replicas=31#subsets" data-all>Show all 30</a>') == told
-    assert "No pods yet" not in page
+    assert 'id="h-flow"' not in page
     assert "It has no pods" not in page
     assert "these 0 subsets" not in page
 
@@ -358,13 +358,13 @@ def test_the_rehearsal_tells_the_nodes_that_the_pods_will_have_and_makes_up_no_n
     assert len(told) == 3
 
 
-def test_pods_that_would_wait_are_told_with_the_schedulers_reason(browser):
+def test_pods_that_would_wait_are_told_with_the_decisive_reason(browser):
     cluster = made(cpu="3", replicas=3)
     run(cluster.pk, 12)
     answer = browser.get(ADDRESS, {"replicas": "5"})
     assert answer.context["total"]["wait"] == 2
     lines = [line for one in answer.context["groups"] for line in one.lines if line.icon == "wait"]
-    message = "Pending: 0/3 nodes are available: 3 Insufficient cpu"
+    message = "Pending: insufficient cpu, asks for 3 (all 3 nodes)"
     assert sum(int(line.name.split()[0].replace("a", "1")) for line in lines) == 2
     assert {line.note.partition(" ")[2] for line in lines} == {message}
 
@@ -376,7 +376,7 @@ def test_pods_that_would_wait_are_told_with_the_schedulers_reason(browser):
         ({"replicas": "many"}, "replicas", "Write a whole number."),
         ({"replicas.a": "150%"}, "replicas.a", "is not between 0% and 100%"),
         ({"min.a": "5", "max.a": "3"}, "min.a", "minReplicas must be less than or equal to maxReplicas"),
-        ({"strategy": "Sometimes"}, "strategy", "must be one of Fixed, Adaptive, Reserve"),
+        ({"strategy": "Sometimes"}, "strategy", "Choose one of Fixed, Adaptive, Reserve"),
     ],
 )
 def test_what_is_wrong_is_told_at_its_field_and_nothing_is_applied(browser, cluster, admin_client, wish, field, words):

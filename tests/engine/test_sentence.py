@@ -148,10 +148,16 @@ def test_what_is_missing_of_several_resources_is_added_up():
 
 
 def test_more_than_four_other_reasons_are_folded():
+    devices = {f"example.com/d{at}": "1" for at in range(5)}
+    told = why(a_pod(requests={"cpu": "9", **devices}), a_node("near", allocatable=devices), a_node("bare"))
+    assert told.endswith("insufficient example.com/d2 (1) and 2 more reasons.")
+
+
+def test_several_taints_are_told_together():
     tainted = [a_node(f"t{at}", taints=[{"key": f"k{at}", "effect": "NoSchedule"}]) for at in range(6)]
     told = why(a_pod(requests={"cpu": "9"}), a_node("free"), *tainted)
     assert "`free` comes closest: it has 4 cpu free, the pod asks for 9" in told
-    assert told.endswith("untolerated taint {k3: } (1) and 2 more reasons.")
+    assert told.endswith("the other 6 are out by untolerated taints (6).")
 
 
 def test_an_overcommitted_node_has_nothing_free():

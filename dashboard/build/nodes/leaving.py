@@ -129,4 +129,4 @@ def _landing(one: Leaving, made: Rehearsal) -> Line:
     who = "" if found.key == one.pod.key else "its successor "
     if found.node:
         return Line("add", one.pod.key, f"{who}on ", "tick", found.node)
-    return Line("wait", one.pod.key, f"{who}waits: {found.message.partition('. ')[0]}", "wait")
+    return Line("wait", one.pod.key, f"{who}waits: {found.message}", "wait")

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from dashboard.build.kept import Kept
-from dashboard.build.rehearsal import cannot_rehearse, come_to_rest
+from dashboard.build.rehearsal import Rest, cannot_rehearse, come_to_rest
 from scheduler.engine.controllers.owners import controller_of
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.events import Event
@@ -51,19 +51,17 @@ def rehearse(
 
 
 def _carried_out(copy: Simulation, act: Callable[[Simulation], list[Event]], leaving: list[Leaving]) -> Rehearsal:
-    before, found = set(copy.pods), Rehearsal()
+    before = set(copy.pods)
     try:
         act(copy)
-        found.is_over = come_to_rest(copy, COMMANDS)
+        rest = come_to_rest(copy, COMMANDS)
     except PodiumError as fault:
         return Rehearsal(why_not=str(fault))
     gone = {one.pod.key for one in leaving if one.goes}
-    found.others = sorted(before - set(copy.pods) - gone)
-    found.landings = _landings(copy, before, leaving)
-    return found
+    return Rehearsal(_landings(copy, before, leaving, rest), sorted(before - set(copy.pods) - gone), rest.is_over)
 
 
-def _landings(copy: Simulation, before: set[str], leaving: list[Leaving]) -> dict[str, Landing]:
+def _landings(copy: Simulation, before: set[str], leaving: list[Leaving], rest: Rest) -> dict[str, Landing]:
     """A pod made anew has the name of the old one; else it is the next new pod of the same controller."""
     new: dict[Any, list[str]] = {}
     for key, pod in copy.pods.items():
@@ -80,6 +78,5 @@ def _landings(copy: Simulation, before: set[str], leaving: list[Leaving]) -> dic
             key = others[used[owner]] if used[owner] < len(others) else ""
             used[owner] += 1
         if (made := copy.pod(key)) is not None:
-            message = "" if made.node_name else copy.last_message(key) or "has not been tried yet"
-            found[one.pod.key] = Landing(key, made.node_name, message)
+            found[one.pod.key] = Landing(key, made.node_name, rest.why_waits(made))
     return found

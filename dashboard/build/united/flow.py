@@ -1,5 +1,6 @@
 """Where the pods of each subset are: subset, zone, node, as bands whose height counts pods."""
 
+import sys
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -9,9 +10,12 @@ from dashboard.build.united.colours import subset_colour
 from dashboard.build.united.names import apart, fitted
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.words import count
 
-NODES = 14
-WIDTH, LEFT, MIDDLE, RIGHT, THICK, GAP, PER_POD, LEAST = 900, 150, 450, 740, 10, 14, 16, 14
+NODES, SUBSETS = 14, 10
+OTHER_SUBSETS = sys.maxsize  # in place of a subset's number: it is sorted last
+WIDTH, LEFT, MIDDLE, RIGHT, THICK, GAP, PER_POD, LEAST = 900, 170, 445, 720, 10, 8, 24, 14
+ALL_PODS = 200  # their height together, at most
 NO_ZONE, PENDING, OTHERS = "no zone", "Pending", "other nodes"
 
 
@@ -38,7 +42,7 @@ def places(simulation: Simulation, subsets: Sequence[Iterable[str]]) -> list[Whe
 def flow(names: Sequence[str], pods: Sequence[Where]) -> dict[str, Any]:
     """Blocks, bands and labels in units of the drawing; the same as a table. Without pods there is none."""
     moved = _gathered(pods)
-    unit = PER_POD if len(pods) <= 20 else max(1.0, 20 * PER_POD / len(pods))
+    unit = min(PER_POD, ALL_PODS / max(1, len(pods)))
     placed = [pod for pod in moved if pod.node != PENDING]
     left = _blocks(Counter(pod.subset for pod in moved), unit, LEFT)
     middle = _blocks(Counter(pod.zone for pod in moved), unit, MIDDLE)
@@ -52,7 +56,7 @@ def flow(names: Sequence[str], pods: Sequence[Where]) -> dict[str, Any]:
         "width": WIDTH,
         "height": round(height, 1),
         "bands": [*_bands(out, left, middle, unit), *_bands(on, middle, right, unit)],
-        "subsets": _named(left, names),
+        "subsets": _named(left, names, len({pod.subset for pod in pods})),
         "zones": [{**one, "text": key, "waits": key == PENDING} for key, one in middle.items()],
         "nodes": [{**one, "name": key[1], "text": fitted(key[1])} for key, one in right.items()],
         "rows": _rows(names, pods),
@@ -60,18 +64,26 @@ def flow(names: Sequence[str], pods: Sequence[Where]) -> dict[str, Any]:
 
 
 def _gathered(pods: Sequence[Where]) -> list[Where]:
-    """On the nodes that have most of them, and on the others together."""
+    """Of the subsets and on the nodes that have most of them; the others together."""
     often = Counter(pod.node for pod in pods if pod.node != PENDING)
-    shown = {PENDING, *(node for node, _ in often.most_common(NODES))}
-    return [pod if pod.node in shown else Where(pod.subset, pod.zone, OTHERS) for pod in pods]
-
-
-def _named(blocks: Mapping[int, dict[str, Any]], names: Sequence[str]) -> list[dict[str, Any]]:
-    short = apart(names)
+    nodes = {PENDING, *(node for node, _ in often.most_common(NODES))}
+    subsets = dict(Counter(pod.subset for pod in pods).most_common(SUBSETS))
     return [
-        {**one, "colour": subset_colour(key), "name": names[key], "text": f"{short[key]} {one['count']}"}
-        for key, one in blocks.items()
+        Where(
+            pod.subset if pod.subset in subsets else OTHER_SUBSETS, pod.zone, pod.node if pod.node in nodes else OTHERS
+        )
+        for pod in pods
     ]
+
+
+def _named(blocks: Mapping[int, dict[str, Any]], names: Sequence[str], with_pods: int) -> list[dict[str, Any]]:
+    others = {OTHER_SUBSETS: count(with_pods - SUBSETS, "other")}
+    whole, short = dict(enumerate(names)) | others, dict(enumerate(apart(names))) | others
+    return [{**one, "colour": _colour(key), "name": whole[key], "text": short[key]} for key, one in blocks.items()]
+
+
+def _colour(subset: int) -> int | str:
+    return "all" if subset == OTHER_SUBSETS else subset_colour(subset)
 
 
 def _rows(names: Sequence[str], pods: Sequence[Where]) -> list[dict[str, Any]]:
@@ -111,5 +123,5 @@ def _bands(links: list[tuple[Any, Any, int, int]], sources: Any, targets: Any, u
             f"M{left} {top:.1f}C{middle} {top:.1f} {middle} {to:.1f} {right} {to:.1f}V{to + high:.1f}"
             f"C{middle} {to + high:.1f} {middle} {top + high:.1f} {left} {top + high:.1f}Z"
         )
-        found.append({"path": path, "colour": subset_colour(subset), "waits": target == PENDING})
+        found.append({"path": path, "colour": _colour(subset), "waits": target == PENDING})
     return found

@@ -7,6 +7,7 @@ from dashboard.build.ages import ahead as ahead_of
 from dashboard.build.united import coming, curve, facts, flow, history, notes, part, phases, plan, subsets
 from dashboard.build.united.chart import charts
 from dashboard.build.united.passes import Passes
+from dashboard.build.united.rehearsal import Rehearsal
 from dashboard.build.united.seen import Seen
 from dashboard.build.united.split import Reading, split
 from dashboard.build.united.wish import FAULTS
@@ -19,7 +20,7 @@ from scheduler.engine.uniteddeployment.reconcile import Pass
 from scheduler.engine.uniteddeployment.state import ExistingSubset
 from scheduler.models import Cluster
 
-LINES, TALL = 12, 8  # so many lines of a plan have room beside the rest; by so many it may outgrow the steps there
+LINES = 12  # so many lines of a plan, or steps of a split, are shown without scrolling
 STRATEGY_WORDS = (("Fixed", "Fixed"), ("Adaptive", "Adaptive"), ("Reserve", "Adaptive, reserving"))
 
 
@@ -52,10 +53,9 @@ def context(
         "plan_summary": plan.summary(done, view.rehearsed),
         "groups": groups,
         "is_plan_long": lines > LINES,
-        "is_plan_tall": lines + len(groups) - min(steps, LINES) > TALL,
         "is_how_long": steps > LINES,
         "curve": curve.curve(planned, done),
-        "flow": _flow(simulation, done, shown),
+        "flow": _flow(simulation, done, shown, view.rehearsed),
         "pods": facts.pods(simulation, key[1], _held(done, shown), cluster.now_us),
         "phases": made,
         "phase": phases.chosen(made, given.get("phase", "")),
@@ -132,6 +132,10 @@ def _held(done: Pass, shown: part.Part) -> list[ExistingSubset]:
     return [one for one in done.existing.values() if one.name in shown.shown]
 
 
-def _flow(simulation: Simulation, done: Pass, shown: part.Part) -> dict[str, Any]:
+def _flow(simulation: Simulation, done: Pass, shown: part.Part, rehearsed: Rehearsal) -> dict[str, Any]:
+    """Where its pods are; while there is none, where they would go."""
     nodes = {one.name: [pod.node_name for pod in one.pods] for one in _held(done, shown)}
-    return flow.flow(shown.names, flow.places(simulation, [nodes.get(name, []) for name in shown.names]))
+    if is_forecast := not any(nodes.values()):
+        nodes = {name: [pod.node for pod in rehearsed.of(name)] for name in shown.shown}
+    places = flow.places(simulation, [nodes.get(name, []) for name in shown.names])
+    return {**flow.flow(shown.names, places), "is_forecast": is_forecast}

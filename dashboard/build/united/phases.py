@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from dashboard.build.united import partitioned
-from dashboard.build.united.plan import REASONS
+from dashboard.build.united.plan import differences
 from dashboard.build.united.told import short
 from dashboard.build.united.written import changes
 from scheduler.engine.simulation.settings import SECOND_US
@@ -189,10 +189,8 @@ def _update(done: Pass) -> Phase:
             reads = partitioned.why(settled[one.subset], one.partition)
             rows.append(Row(one.subset, reads, f"batch {one.batch}: written as it is"))
             continue
-        parts = [REASONS[one.reason]]
-        parts += [f"replicas {held.spec_replicas} → {one.replicas}"] if held.spec_replicas != one.replicas else []
-        parts += [f"partition {held.partition} → {one.partition}"] if held.partition != one.partition else []
-        rows.append(Row(one.subset, ", ".join(parts), f"batch {one.batch}: {_told(one.failed, 'written')}", one.failed))
+        gives = f"batch {one.batch}: {_told(one.failed, 'written')}"
+        rows.append(Row(one.subset, differences(one, held), gives, one.failed))
     notes = [f"{count(len(done.deleted_pods), 'stuck pod')} deleted."] if done.deleted_pods else []
     says = "Workloads that differ from what they should be are written anew, in batches of 1, 2, 4, …"
     figure = count(len(done.updates), "subset") if done.updates else "none"

@@ -8,15 +8,10 @@ from dashboard.build.united import alike, partitioned
 from dashboard.build.united.rehearsal import LostPod, NewPod, Rehearsal
 from scheduler.engine.uniteddeployment.actions import Create, Update
 from scheduler.engine.uniteddeployment.reconcile import Pass
+from scheduler.engine.uniteddeployment.state import ExistingSubset
 from scheduler.engine.words import count
 
-REASONS = {
-    "revision": "its revision is another",
-    "replicas": "its replicas are another number",
-    "partition": "its partition is another",
-    "patch": "its patch is another",
-    "still updating": "it is still updating",
-}
+REASONS = {"revision": "its revision differs", "patch": "its patch differs", "still updating": "it is still updating"}
 ADOPTED = "adopted: it matches, and nobody controls it"
 ADOPTED_OTHER = f"{ADOPTED}; being of another kind, it is deleted"
 RELEASED = "released with its pods: it does not match any more"
@@ -139,7 +134,8 @@ def _told(found: Sequence[Of]) -> list[Line]:
     lines: list[Line] = []
     for group in groups:
         first, names = group[0], alike.named([one.subset for one in group])
-        lines.append(Line(first.op, names, first.note, _more(sum(one.change for one in group))))
+        change = 0 if first.op == "fail" else sum(one.change for one in group)
+        lines.append(Line(first.op, names, first.note, _more(change)))
         lines += _pods([pod for one in group for pod in one.made])
         lines += _lost([pod for one in group for pod in one.lost])
     return lines
@@ -171,12 +167,17 @@ def _updates(done: Pass, rehearsed: Rehearsal) -> Iterator[Group]:
         yield Group(f"update, batch {batch} of {last}", lines)
 
 
-def _update(one: Update, done: Pass, rehearsed: Rehearsal) -> Of:
-    held = done.existing[one.subset]
-    parts = [REASONS[one.reason]]
+def differences(one: Update, held: ExistingSubset) -> str:
+    """Why a workload is written: `its revision differs, replicas 4 → 3`."""
+    parts = [REASONS[one.reason]] if one.reason in REASONS else []
     parts += [f"replicas {held.spec_replicas} → {one.replicas}"] if held.spec_replicas != one.replicas else []
     parts += [f"partition {held.partition} → {one.partition}"] if held.partition != one.partition else []
-    note = f"{'fails: ' if one.failed else ''}{', '.join(parts)}"
+    return ", ".join(parts)
+
+
+def _update(one: Update, done: Pass, rehearsed: Rehearsal) -> Of:
+    held = done.existing[one.subset]
+    note = f"{'fails: ' if one.failed else ''}{differences(one, held)}"
     change = one.replicas - held.spec_replicas
     made, lost = rehearsed.of(one.subset), rehearsed.lost_of(one.subset)
     return Of("fail" if one.failed else "upd", one.subset, note, change, made, lost)
@@ -216,7 +217,7 @@ def _pods(pods: Sequence[NewPod]) -> Iterator[Line]:
         yield Line("add", _new(number), f"{'lands' if number == 1 else 'land'} on {node}", icon="tick", is_pod=True)
     if more := sum(list(placed.values())[PODS_SHOWN:]):
         yield Line("add", count(more, "more new pod"), f"find{'s' if more == 1 else ''} a node", is_pod=True)
-    waiting = Counter(one.message.partition(". ")[0] for one in pods if not one.node)
+    waiting = Counter(one.message for one in pods if not one.node)
     for message, number in waiting.items():
         note = f"{'stays' if number == 1 else 'stay'} Pending: {message}"
         yield Line("add", _new(number), note, icon="wait", is_pod=True)

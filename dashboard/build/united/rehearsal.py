@@ -14,6 +14,7 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.settings import SECOND_US
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.uniteddeployment.reconcile import Pass
 
 OBJECTS, REPLICAS, COMMANDS = 6_000, 1_000, 1_500
 NEW = 300  # each is scheduled, and passes of its controllers follow: 3 ms of one, 6 ms where there are 500 subsets
@@ -60,32 +61,42 @@ class Rehearsal:
         return [one for one in self.gone if one.subset == subset]
 
 
-def rehearse(
-    simulation: Simulation, key: ObjectKey, manifest: dict[str, Any], replicas: int, kept_as: Any
-) -> Rehearsal:
-    """`replicas`: of all subsets together. `kept_as`: what tells this rehearsal from others. Changes nothing."""
+def rehearse(simulation: Simulation, key: ObjectKey, manifest: dict[str, Any], done: Pass, kept_as: Any) -> Rehearsal:
+    """`done`: the pass that `manifest` leads to. `kept_as`: what tells this rehearsal from others. Changes nothing."""
     if not simulation.settings.controllers:
         return Rehearsal(why_not="Controllers are off, so no pod would be made.")
     if why_not := cannot_rehearse(simulation, OBJECTS):
         return Rehearsal(why_not=why_not)
-    if replicas > REPLICAS:
+    planned = done.allocation.replicas if done.allocation else {}
+    if sum(planned.values()) > REPLICAS:
         return Rehearsal(why_not=f"Where pods would go is told of up to {REPLICAS:,} replicas.")
-    if replicas - len(pods_of(simulation, key)) > NEW:
+    if _new_pods(done, planned) > NEW:
         return Rehearsal(why_not=f"Where pods would go is told of up to {NEW:,} new pods at once.")
     return _kept.of(kept_as, lambda: _carried_out(fork(simulation), key, manifest))
+
+
+def _new_pods(done: Pass, planned: dict[str, int]) -> int:
+    """How many pods would be made at most: those that are missing, and those that an update replaces."""
+    kept = {name: len(one.pods) for name, one in done.existing.items()}
+    for update in done.updates:
+        held = done.existing[update.subset]
+        if update.reason in ("revision", "patch"):
+            kept[held.name] = min(kept[held.name], update.partition)
+        else:
+            kept[held.name] -= min(kept[held.name], max(0, held.partition - update.partition))
+    return sum(max(0, replicas - kept.get(name, 0)) for name, replicas in planned.items())
 
 
 def _carried_out(copy: Simulation, key: ObjectKey, manifest: dict[str, Any]) -> Rehearsal:
     before, start_us = pods_of(copy, key), copy.now_us
     nodes = {name: copy.pods[name].node_name for name in before}
-    found = Rehearsal()
     try:
         copy.handle(UpdateObject(key[0], manifest))
-        found.is_over = come_to_rest(copy, COMMANDS)
+        rest = come_to_rest(copy, COMMANDS)
     except PodiumError as fault:
         return Rehearsal(why_not=str(fault))
     after = pods_of(copy, key)
-    found.seconds = (copy.now_us - start_us) / SECOND_US
+    found = Rehearsal(seconds=(copy.now_us - start_us) / SECOND_US, is_over=rest.is_over)
     found.gone = [
         LostPod(name.partition("/")[2], subset, nodes[name]) for name, subset in before.items() if name not in after
     ]
@@ -93,8 +104,7 @@ def _carried_out(copy: Simulation, key: ObjectKey, manifest: dict[str, Any]) -> 
     for name, subset in after.items():
         if name not in before:
             pod = copy.pods[name]
-            message = "" if pod.node_name else copy.last_message(name) or "has not been tried yet"
-            found.made.append(NewPod(subset, pod.node_name, message))
+            found.made.append(NewPod(subset, pod.node_name, rest.why_waits(pod)))
     return found
 
 

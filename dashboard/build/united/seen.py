@@ -73,9 +73,7 @@ def seen(
     elif planned is not None and not planned[1].error and (wished.is_changed or plan.acts(planned[1])):
         changes = tuple(sorted((one.name, one.value) for one in wished.fields.values() if one.is_changed))
         kept_as = (cluster.pk, cluster.created, simulation.seq, key, changes if not wished.is_wrong else ())
-        allocation = planned[1].allocation
-        replicas = sum(allocation.replicas.values()) if allocation else 0
-        rehearsed = rehearse(simulation, key, manifest, replicas, kept_as)
+        rehearsed = rehearse(simulation, key, manifest, planned[1], kept_as)
     return Seen(wished, united.decode(stored), planned, rehearsed, _warnings(simulation, key, wished))
 
 

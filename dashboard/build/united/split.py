@@ -18,10 +18,10 @@ from scheduler.engine.words import count
 from scheduler.models import Cluster
 
 PASSES = {
-    "replicas": "subsets with replicas",
-    "rest": "the others, an even share each; what is over goes to the largest",
-    "min": "pass 1, each its minimum",
-    "max": "pass 2, up to the maximum, in order",
+    "replicas": ("fixed", "subsets with replicas"),
+    "rest": ("the others", "an even share each; what is over goes to the largest"),
+    "min": ("pass 1", "each its minimum"),
+    "max": ("pass 2", "up to the maximum, in order"),
 }
 
 
@@ -97,7 +97,8 @@ def _derivation(ud: UnitedDeployment, done: Pass, reasons: Mapping[str, str]) ->
     passes: list[dict[str, Any]] = []
     for one, left in with_left(done.allocation, ud):
         if not passes or passes[-1]["rule"] != one.rule:
-            passes.append({"rule": one.rule, "title": PASSES[one.rule], "left": left, "steps": []})
+            title, does = PASSES[one.rule]
+            passes.append({"rule": one.rule, "title": title, "does": does, "left": left, "steps": []})
         text = reasons[one.subset] if one.rule == "rest" else why(one, ud, done.existing, done.detected)
         passes[-1]["steps"].append({"step": one, "why": text})
     replicas = done.allocation.replicas.values()

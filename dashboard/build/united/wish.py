@@ -201,7 +201,7 @@ def _write_strategy(strategy: Manifest, name: str, text: str) -> None:
     adaptive = strategy.get("adaptive") or {}
     if name == "strategy":
         if text not in STRATEGIES:
-            raise Invalid(f"must be one of {', '.join(STRATEGIES)}")
+            raise Invalid(f"Choose one of {', '.join(STRATEGIES)}.")
         strategy["type"] = "Fixed" if text == "Fixed" else "Adaptive"
         _put(adaptive, "reserveUnschedulablePods", True if text == "Reserve" else None)
     else:

@@ -2,35 +2,49 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
+from scheduler.engine.config.catalogue import DEFAULT_MULTI_POINT
 from scheduler.engine.cycle.decision import Refusal, merged
 from scheduler.engine.explain.refused import short
-from scheduler.engine.explain.why.hindrances import FIT, is_closing
+from scheduler.engine.explain.why.hindrances import FIT
 from scheduler.engine.explain.why.selector import wanted_by
 from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Pod
 from scheduler.engine.values.quantity import format_compared
 from scheduler.engine.values.requests import pod_requests
 
-CLOSED = frozenset({"NodeUnschedulable", "TaintToleration"})  # refuse most pods alike
+CLOSED = {"NodeUnschedulable": "cordoned", "TaintToleration": "tainted"}  # refuse most pods alike
 _INSUFFICIENT = "Insufficient "
+# No plugin is named for nodes that PreFilter left out; a plugin that is not kube-scheduler's runs after all that are.
+_PLACES = {name: place for place, name in enumerate(["", *DEFAULT_MULTI_POINT])}
 
 
-def by_weight(refusals: Iterable[Refusal]) -> list[Refusal]:
-    """By plugin and reason. First what refuses nodes that are open to the pod, then what the pod asks of a node's kind,
-    last what closes a node to most pods; among these, most nodes first.
+def decisive_first(refusals: Iterable[Refusal]) -> list[Refusal]:
+    """By plugin and reason: the latest filter of the default order first, and of one filter most nodes first.
+
+    A decision knows each node's first refusal only. The latest filter refused every node that reached it, while each
+    earlier one let some pass: no other can be the cause by itself.
     """
-    return sorted(merged(refusals), key=_weight)
+    return sorted(merged(refusals), key=lambda one: (-_PLACES.get(one.plugin, len(_PLACES)), -one.count))
 
 
-def _weight(refusal: Refusal) -> tuple[int, int]:
-    kind = 2 if refusal.plugin in CLOSED else 1 if is_closing(refusal.plugin, refusal.reason) else 0
-    return kind, -refusal.count
+def in_brief(refusals: Sequence[Refusal], nodes: int, pod: Pod) -> str:
+    """`insufficient cpu, asks for 64 (4 of 5 nodes)`; "" without refusals. `refusals`: from `decisive_first`."""
+    if not refusals:
+        return ""
+    first, *rest = refusals
+    where = f"all {nodes:,} nodes" if first.count == nodes else f"{first.count:,} of {nodes:,} nodes"
+    if first.plugin == "NodeAffinity" and rest and all(one.plugin in CLOSED for one in rest):
+        # The nodes that it asks for may be just those.
+        where += f", the rest {' or '.join(dict.fromkeys(CLOSED[one.plugin] for one in rest))}"
+    return _reason(first, pod) + (f" ({where})" if nodes > 1 else "")
 
 
-def in_brief(refusal: Refusal, pod: Pod) -> str:
-    """`insufficient cpu, asks for 64`; `asks for pool=gpu`: with what the pod itself says of it."""
+def _reason(refusal: Refusal, pod: Pod) -> str:
+    """With what the pod itself says of it."""
+    if refusal.plugin == "NodeUnschedulable":
+        return CLOSED[refusal.plugin]
     reason = short(refusal.reason)
     if refusal.plugin == FIT and refusal.reason.startswith(_INSUFFICIENT):
         resource = refusal.reason.removeprefix(_INSUFFICIENT)

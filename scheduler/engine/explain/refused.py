@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Iterable
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
@@ -20,6 +22,8 @@ if TYPE_CHECKING:
 
 NAMED_NODES = 3
 NAMED_REASONS = 4
+_TAINT = "node(s) had untolerated taint"
+_NOT_NAMED = "node(s) didn't satisfy plugin(s) [NodeAffinity]"
 
 
 def refused(cycle: Cycle) -> str:
@@ -89,10 +93,20 @@ def _rest(cycle: Cycle, near: Closest) -> dict[str, int]:
 
 def _others(reasons: dict[str, int]) -> str:
     """`node affinity/selector (51), unschedulable (1)`: most frequent first."""
-    order = sorted((one for one in reasons.items() if one[1]), key=lambda one: (-one[1], one[0]))
+    order = sorted(taints_together(reasons.items()).items(), key=lambda one: (-one[1], one[0]))
     parts = [f"{short(reason)} ({nodes:,})" for reason, nodes in order[:NAMED_REASONS]]
     more = len(order) - NAMED_REASONS
     return ", ".join(parts) + (f" and {count(more, 'more reason')}" if more > 0 else "")
+
+
+def taints_together(reasons: Iterable[tuple[str, int]]) -> Counter[str]:
+    """Nodes by reason, in the order given, with several taints as one reason: a real cluster has a dozen."""
+    found = [(reason, nodes) for reason, nodes in reasons if nodes]
+    are_several = sum(reason.startswith(_TAINT) for reason, _ in found) > 1
+    together: Counter[str] = Counter()
+    for reason, nodes in found:
+        together[f"{_TAINT}s" if are_several and reason.startswith(_TAINT) else reason] += nodes
+    return together
 
 
 def plain(reason: str) -> str:
@@ -103,6 +117,8 @@ def plain(reason: str) -> str:
 
 def short(reason: str) -> str:
     """As the name of a hindrance: `node affinity/selector`."""
+    if reason == _NOT_NAMED:
+        return "node names in its affinity"
     words = plain(reason)
     for start in ("didn't match Pod's ", "didn't match ", "didn't satisfy "):
         words = words.removeprefix(start)

@@ -122,6 +122,7 @@ def is_implicit(plugin: str, label: str) -> bool:
     return label == IMPLICIT.event.label and registrations(plugin)[-1] is IMPLICIT
 
 
-def events_of(plugin: str) -> list[str]:
-    """All that a plugin hears of, as `Node/Add`, each once."""
-    return list(dict.fromkeys(name for one in registrations(plugin) for name in spelled(one.event)))
+def events_of(*plugins: str) -> list[str]:
+    """All that these plugins hear of, as `Node/Add`, each once."""
+    events = (one.event for plugin in plugins for one in registrations(plugin))
+    return list(dict.fromkeys(name for event in events for name in spelled(event)))

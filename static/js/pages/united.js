@@ -57,12 +57,7 @@ function show(page, isNews) {
     for (const one of open) held.querySelector(`[data-open="${one}"]`)?.setAttribute('open', '');
     if (focus) held.querySelector(`[href="${CSS.escape(focus)}"]`)?.focus({ preventScroll: true });
   }
-  for (const field of form.elements) {
-    const error = document.getElementById(`e-${field.name}`);
-    if (error) field.toggleAttribute('aria-invalid', error.textContent !== '');
-    if (error?.textContent) field.setAttribute('aria-invalid', 'true');
-    keepUp(field, page);
-  }
+  for (const field of form.elements) keepUp(field, page);
   offer();
   showView();
   if (!isNews) announce(document.getElementById('u-sentence').textContent);

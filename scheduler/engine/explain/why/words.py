@@ -28,7 +28,7 @@ _PLAIN = {
     "NodeUnschedulable": ("is cordoned", "are cordoned"),
     "NodeName": ("is not the one that it names", "are not the one that it names"),
     "VolumeZone": ("is in another zone than its volume", "are in other zones than its volume"),
-    "VolumeRestrictions": ("is where its disk is in use already", "are where its disk is in use already"),
+    "VolumeRestrictions": ("cannot mount its volume while another pod uses it",) * 2,
     "NodeVolumeLimits": ("holds as many volumes as it may", "hold as many volumes as they may"),
     "NodeAffinity": ("does not match its node selector", "do not match its node selector"),
 }
