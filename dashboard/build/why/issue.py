@@ -8,13 +8,13 @@ from dashboard.build.why.columns import Columns
 from dashboard.build.why.learnt import stand_ins
 from dashboard.build.why.minimal import minimal
 from dashboard.build.why.page import Seen
-from dashboard.build.why.stand_ins import StandIns
 from dashboard.build.why.table import VERDICTS
 from dashboard.payloads.why import Form
 from scheduler import store
 from scheduler.engine.explain.why.room import Room
 from scheduler.engine.values.quantity import format_compared
 from scheduler.engine.words import count
+from scheduler.manifests.stand_ins import StandIns
 from scheduler.models import Cluster
 
 LISTED_NODES = 40

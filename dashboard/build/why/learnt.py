@@ -3,9 +3,9 @@
 from collections.abc import Iterator, Mapping
 from typing import Any, cast
 
-from dashboard.build.why.stand_ins import StandIns
 from scheduler.engine.objects import PersistentVolumeClaim, Pod
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.manifests.stand_ins import StandIns
 
 DEFAULT_SCHEDULER = "default-scheduler"
 _KINDS = ("PersistentVolumeClaim", "PersistentVolume", "StorageClass", "PriorityClass", "Namespace")

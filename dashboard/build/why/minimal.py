@@ -3,7 +3,7 @@
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from dashboard.build.why.stand_ins import StandIns
+from scheduler.manifests.stand_ins import StandIns
 
 _KEPT = (
     "priority",

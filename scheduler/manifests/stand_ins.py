@@ -26,12 +26,12 @@ class StandIns:
         self._images: dict[str, str] = {}
         self._counts: Counter[str] = Counter()
 
-    def learn(self, kind: str, names: Iterable[str]) -> None:
-        """In the order of the names; a name that is known already keeps its stand-in."""
-        fresh = sorted({name for name in names if name} - self.names.keys())
+    def learn(self, kind: str, names: Iterable[str], digits: int = 1) -> None:
+        """In the order of the names; a name that is known already keeps its stand-in. `digits`: at least."""
+        fresh = sorted({name for name in names if name and name not in self.names})
         first = self._counts[kind] + 1
         self._counts[kind] += len(fresh)
-        self.names.update({name: f"{kind}-{number}" for number, name in enumerate(fresh, first)})
+        self.names.update({name: f"{kind}-{number:0{digits}}" for number, name in enumerate(fresh, first)})
 
     def learn_values(self, values: Iterable[str]) -> None:
         fresh = sorted({value for value in values if value} - self.names.keys() - self.values.keys())
@@ -44,7 +44,8 @@ class StandIns:
 
     def name(self, kind: str, name: str) -> str:
         """Of one object, learnt now if it was not before."""
-        self.learn(kind, [name])
+        if name not in self.names:
+            self.learn(kind, [name])
         return self.names[name] if name else ""
 
     def value(self, value: str) -> str:
