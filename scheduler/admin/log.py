@@ -143,7 +143,7 @@ def _of_report(name: str) -> Cast:
 
 OBJECTS = Case(  # the number that a job's line shows
     When(state=Job.State.RUNNING, then=F("done")),
-    default=Coalesce(_of_report("found") - _of_report("ignored"), F("total"), output_field=BigIntegerField()),
+    default=Coalesce(_of_report("found") - _of_report("ignored"), 0, output_field=BigIntegerField()),
 )
 
 
@@ -169,13 +169,12 @@ class JobAdmin(ReadOnlyAdmin):
 
     @admin.display(description="Objects", ordering=OBJECTS)
     def progress(self, job: Job) -> str:
-        """Of one that runs how far it is; small ones are done before anything is told."""
+        """Of one that runs how far it is; of one that ended without a report, nothing."""
         if job.state == Job.State.RUNNING:
             of = f" of {job.total:,}" if job.total else ""
             return f"{job.done:,}{of}" if job.done or of else ""
         total = (job.result or {}).get("report", {}).get("total")  # a job's own total is that of its last stage
-        number = total["found"] - total["ignored"] if total else job.total
-        return f"{number:,}" if number else ""
+        return f"{total['found'] - total['ignored']:,}" if total else ""
 
     @admin.display(description="Page")
     def page(self, job: Job) -> SafeString:

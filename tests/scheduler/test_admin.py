@@ -453,4 +453,4 @@ def test_import_jobs_are_sorted_by_the_number_of_objects_they_show(admin_client)
     place = str(admin_client.get(page(Job)).context["cl"].list_display.index("progress"))
     rows = [admin_client.get(page(Job), {"o": way + place}).context["cl"].result_list for way in ("", "-")]
     names = [[one.cluster_name for one in found] for found in rows]
-    assert names == [["running", "small", "failed", "large"], ["large", "failed", "small", "running"]]
+    assert names == [["failed", "running", "small", "large"], ["large", "small", "running", "failed"]]

@@ -108,3 +108,8 @@ def test_a_running_import_tells_its_stage_and_no_whole_that_it_does_not_know(adm
     assert "Running: reading cluster.json" in text
     assert "1,234<" in text
     assert "of 0" not in text
+
+
+def test_a_cancelled_import_has_no_number_of_objects(admin_client):
+    Job.objects.create(cluster_name="big", state="cancelled", done=500, total=60_000)
+    assert "60,000" not in said(admin_client, page(Job))
