@@ -48,6 +48,10 @@ class Faults:
     def untold(self) -> int:
         return self.count - len(self._kept)
 
+    def withhold(self, message: str) -> None:
+        """Each keeps its place alone."""
+        self._kept = [Fault(fault.file, fault.line, message) for fault in self._kept]
+
     def add(self, fault: Fault) -> None:
         self.count += 1
         if self.has_room:

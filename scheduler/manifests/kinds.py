@@ -18,7 +18,9 @@ STORED = frozenset((group, kind) for group, kinds in _STORED.items() for kind in
 
 _PRIVATE = "may hold secrets and plays no part in scheduling"
 _NO_PART = "plays no part in scheduling"
+KUBECONFIG = "Config"
 _IGNORED = {
+    KUBECONFIG: "a kubeconfig is not imported. Name it by PODIUM_KUBECONFIG or --kubeconfig to read its cluster",
     "Secret": _PRIVATE,
     "ConfigMap": _PRIVATE,
     **dict.fromkeys(

@@ -20,6 +20,8 @@ class Limits:
     aliases: int = 1_000
     alias_values: int = 100_000  # values that aliases may stand for, all together
     faults: int = 100
+    pages: int = 4_000  # of one list of a live cluster
+    answer_seconds: float = 60  # for one page
 
 
 DEFAULT = Limits()

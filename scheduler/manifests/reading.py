@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
-from scheduler.engine.errors import Invalid
+from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects import ObjectKey, key_of, kind_of, strip_nulls
 from scheduler.manifests import kinds
 from scheduler.manifests.check import class_needed, complaints, told, unknown_class
@@ -87,6 +87,13 @@ class Reader:
             except FileError as error:
                 self.report.faults.add(error.fault)
 
+    def read_page(self, name: str, data: bytes) -> None:
+        """A part of a list as an API server sent it, whose lines mean nothing. Raises FileError."""
+        self.budget.spend(name, len(data))
+        for item in read_json(name, data, self.limits, self._found(name)):
+            item.line = _no_line
+            self._take(item)
+
     def check(self) -> None:
         """Wrong entries leave `entries` and are told. Pods last: they name classes."""
         done, total = 0, len(self.entries)
@@ -114,11 +121,33 @@ class Reader:
         for complaint in self._complaints(entry.kind, manifest) or unknown_class(entry.kind, manifest, classes):
             self._fault(entry, told(complaint), complaint.path, about(key))
 
+    def rewrite(self, stage: str, change: Callable[[Manifest], Manifest], only: str = "") -> None:
+        """Changes checked entries, or those of one kind; the clock starts where it would have. Raises `Refused`."""
+        old, self.entries = self.entries, {}
+        for done, (key, entry) in enumerate(old.items()):
+            if done % TOLD_EVERY == 0:
+                self.progress(stage, done, len(old))
+            if only and entry.kind != only:
+                self.entries[key] = entry
+                continue
+            manifest = change(entry.manifest)
+            if wrong := self._complaints(entry.kind, manifest):
+                raise Refused(f"{stage}: {about(key)} would become invalid: {wrong[0]}.")
+            entry.place, entry.order = self.texts.put(msgspec.json.encode(manifest)), order_of(manifest)
+            self.entries[key_of(entry.kind, manifest)] = entry
+
+    def leave_out(self, key: ObjectKey, why: str) -> None:
+        """A checked entry counts as ignored after all."""
+        kind = self.entries.pop(key).kind
+        self.report.of(kind).taken -= 1
+        self.report.of(kind).ignored += 1
+        self.report.ignored[kind, why] += 1
+
     # --- files --------------------------------------------------------------------------------------------------------
 
     def _read(self, source: Source) -> None:
         def look(head: bytes, size: int) -> None:
-            self._tell_reading(source.name)
+            self.tell_reading(source.name)
             if begins_as(head) == "yaml":
                 self._bound_yaml(source.name, size)
 
@@ -126,7 +155,7 @@ class Reader:
             for item in self._items(source.name, as_utf8(source.name, raw)):
                 self._take(item)
 
-    def _tell_reading(self, name: str) -> None:
+    def tell_reading(self, name: str) -> None:
         self.progress(f"Reading {name}", self.items, self.expected if self.sources == 1 else 0)
 
     def _bound_yaml(self, name: str, size: int) -> None:
@@ -157,7 +186,7 @@ class Reader:
 
         def found(count: int) -> None:
             self.expected = max(self.expected, before + count)
-            self._tell_reading(name)
+            self.tell_reading(name)
 
         return found
 
@@ -166,7 +195,7 @@ class Reader:
     def _take(self, item: Item) -> None:
         self.items += 1
         if self.items % TOLD_EVERY == 0:
-            self._tell_reading(item.file)
+            self.tell_reading(item.file)
         if self.items > self.limits.objects:
             raise FileError(Fault(item.file, item.line(""), f"expected at most {self.limits.objects} objects"))
         for action, inner in unfold(item):
@@ -247,6 +276,10 @@ class Reader:
         count = self.report.of(kind)
         count.wrong += 1
         count.found += found
+
+
+def _no_line(path: str) -> int:
+    return 0
 
 
 def about(key: ObjectKey) -> str:

@@ -39,6 +39,7 @@ class Report:
     kinds: dict[str, Count] = field(default_factory=dict)
     ignored: Counter[tuple[str, str]] = field(default_factory=Counter)  # (kind or file, why)
     warnings: list[Notice] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)  # what was changed because it was asked for
 
     def of(self, kind: str) -> Count:
         return self.kinds.setdefault(kind, Count())
@@ -74,6 +75,7 @@ class Report:
                 }
                 for warning in self.warnings
             ],
+            "notes": self.notes,
             "faults": [vars(fault) for fault in self.faults],
             "fault_count": self.faults.count,
             "untold": self.faults.untold,

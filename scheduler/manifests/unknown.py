@@ -44,7 +44,8 @@ class UnknownFields:
             slip = self._slips.setdefault(key, _Slip(about, one))
             slip.count += 1
             if slip.count <= PLACES:
-                slip.places.append(f"{file}:{line(one.path)}")
+                number = line(one.path)
+                slip.places.append(f"{file}:{number}" if number else about)
 
     def told(self) -> list[Notice]:
         """What looks like a slip of the pen comes first."""

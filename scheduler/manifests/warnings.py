@@ -144,7 +144,7 @@ class _Pods:
                 "without them verdicts can differ."
             )
         yield from self._on_missing(nodes).notice(
-            "Pods on a node that is not in the file", "They take room on no node that is."
+            "Pods on a node that is not in the dump", "They take room on no node that is."
         )
         yield from self.finished.notice(
             "Finished pods (Succeeded or Failed)", "Kept for the lists, left out of scheduling."
@@ -195,13 +195,13 @@ class _References:
 
     def told(self) -> Iterator[Notice]:
         yield from self._missing(self.claims, "PersistentVolumeClaim").notice(
-            "PersistentVolumeClaims that waiting pods name and that are not in the file", "Those pods cannot be placed."
+            "PersistentVolumeClaims that waiting pods name and that are not in the dump", "Those pods cannot be placed."
         )
         yield from self._missing(self.classes, "PriorityClass").notice(
-            "PriorityClasses that pods name and that are not in the file", "The pods' own spec.priority is used."
+            "PriorityClasses that pods name and that are not in the dump", "The pods' own spec.priority is used."
         )
         yield from self._missing(self.namespaces, "Namespace").notice(
-            "Namespaces that pods are in and that are not in the file", "Selectors of namespaces see no labels there."
+            "Namespaces that pods are in and that are not in the dump", "Selectors of namespaces see no labels there."
         )
 
     def _missing(self, named: Iterable[str], kind: str) -> Names:

@@ -12,10 +12,10 @@ from scheduler.engine.controllers.owners import controller_of
 from scheduler.engine.errors import Invalid
 from scheduler.engine.labels import Selector, label_selector
 from scheduler.engine.objects import Pod, PodDisruptionBudget
+from scheduler.engine.objects.pods import MIRROR
 from scheduler.engine.simulation.simulation import Simulation
 
 Fate = Literal["replaced", "requeued", "lost", "stays", "blocked"]
-MIRROR = "kubernetes.io/config.mirror"
 BARE = "no controller owns it, so nothing makes it anew"
 DAEMON = "its DaemonSet ignores cordons and would start it again at once"
 STATIC = "a static pod: the kubelet itself runs it"

@@ -62,7 +62,7 @@ LIMITED = [{"name": "m", "resources": {"requests": {"example.com/gpu": "1"}, "li
         pytest.param(
             [*WELL, *(a_pod(f"p{n}", nodeName="gone") for n in range(5))],
             [
-                "Pods on a node that is not in the file: 5. They take room on no node that is. "
+                "Pods on a node that is not in the dump: 5. They take room on no node that is. "
                 "(kube-system/p0, kube-system/p1, kube-system/p2 and 2 more)"
             ],
             id="node is missing",
@@ -105,7 +105,7 @@ LIMITED = [{"name": "m", "resources": {"requests": {"example.com/gpu": "1"}, "li
         pytest.param(
             [*WELL, an_object("PersistentVolumeClaim", "c", "default"), a_pod("a", volumes=a_claim("c"))],
             [
-                "PersistentVolumeClaims that waiting pods name and that are not in the file: 1. Those pods cannot be "
+                "PersistentVolumeClaims that waiting pods name and that are not in the dump: 1. Those pods cannot be "
                 "placed. (kube-system/c)"
             ],
             id="claim is in another namespace",
@@ -113,7 +113,7 @@ LIMITED = [{"name": "m", "resources": {"requests": {"example.com/gpu": "1"}, "li
         pytest.param(
             [*WELL, a_pod("a", priorityClassName="gold"), a_pod("b", priorityClassName="system-node-critical")],
             [
-                "PriorityClasses that pods name and that are not in the file: 1. The pods' own spec.priority is used. "
+                "PriorityClasses that pods name and that are not in the dump: 1. The pods' own spec.priority is used. "
                 "(gold)"
             ],
             id="priority class",
@@ -121,7 +121,7 @@ LIMITED = [{"name": "m", "resources": {"requests": {"example.com/gpu": "1"}, "li
         pytest.param(
             [*WELL, a_pod("a", namespace="shop"), a_pod("b", namespace="data"), an_object("Namespace", "data")],
             [
-                "Namespaces that pods are in and that are not in the file: 1. Selectors of namespaces see no labels "
+                "Namespaces that pods are in and that are not in the dump: 1. Selectors of namespaces see no labels "
                 "there. (shop)"
             ],
             id="namespace",

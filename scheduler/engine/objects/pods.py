@@ -9,6 +9,8 @@ import msgspec
 from scheduler.engine.objects.base import KubernetesObject, ResourceList, Value
 from scheduler.engine.objects.selectors import Affinity, TopologySpreadConstraint
 
+MIRROR = "kubernetes.io/config.mirror"  # the annotation of a static pod
+
 
 class Toleration(Value, frozen=True):
     key: str | None = None

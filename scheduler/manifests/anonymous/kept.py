@@ -1,0 +1,133 @@
+"""What an anonymised object keeps, by the name of the field. Whatever is not listed is dropped."""
+
+from scheduler.engine.admission.admission import DEFAULT_SCHEDULER_NAME, NAMESPACE_NAME_LABEL, SYSTEM_PRIORITIES
+from scheduler.engine.controllers.deployments import DESIRED, HASH, MOST, REVISION
+from scheduler.engine.controllers.look import DELETION_COST, REVISION_HASH
+from scheduler.engine.controllers.sets import POD_INDEX, POD_NAME
+from scheduler.engine.objects.pods import MIRROR
+from scheduler.engine.uniteddeployment.spec import RESERVED_LABEL, REVISION_LABEL, SUBSET_LABEL
+from scheduler.engine.volumes import claims, zones
+from scheduler.engine.volumes.csi import IN_TREE
+from scheduler.engine.volumes.provisioning import NO_PROVISIONER
+from scheduler.manifests.warnings import CREATED_BY_ITSELF, HOSTNAME
+
+
+def _words(text: str, prefix: str = "") -> frozenset[str]:
+    return frozenset(prefix + word for word in text.split())
+
+
+# --- fields -----------------------------------------------------------------------------------------------------------
+
+DISKS = _words(
+    "csi gcePersistentDisk awsElasticBlockStore azureDisk azureFile cinder iscsi rbd portworxVolume vsphereVolume"
+)
+PARTS = DISKS | _words("""
+    metadata spec status ownerReferences conditions taints images containers initContainers resources ports limits
+    containerStatuses initContainerStatuses tolerations schedulingGates resourceClaims resourceClaimStatuses claims
+    extendedResourceClaimStatus affinity nodeAffinity podAffinity podAntiAffinity required preference podAffinityTerm
+    requiredDuringSchedulingIgnoredDuringExecution preferredDuringSchedulingIgnoredDuringExecution nodeSelectorTerms
+    matchExpressions matchFields selector labelSelector namespaceSelector topologySpreadConstraints overhead scheduling
+    volumes emptyDir persistentVolumeClaim ephemeral volumeClaimTemplate volumeClaimTemplates claimRef source drivers
+    allocatable allowedTopologies matchLabelExpressions nodeTopology template strategy updateStrategy rollingUpdate
+    ordinals scaleStrategy statefulSetTemplate advancedStatefulSetTemplate cloneSetTemplate deploymentTemplate topology
+    subsets subsetStatuses nodeSelectorTerm patch scheduleStrategy adaptive manualUpdate
+""")
+"""Objects, or lists of them, that are looked into."""
+
+PLAIN = _words("""
+    generation observedGeneration creationTimestamp deletionTimestamp startTime lastTransitionTime controller phase type
+    status unschedulable effect operator sizeBytes tolerationSeconds containerPort hostPort port protocol hostNetwork
+    restartPolicy priority preemptionPolicy globalDefault weight maxSkew minDomains whenUnsatisfiable nodeAffinityPolicy
+    nodeTaintsPolicy readOnly accessModes volumeMode volumeBindingMode count storageCapacity capacity maximumVolumeSize
+    replicas minReplicas maxReplicas readyReplicas availableReplicas updatedReplicas updatedReadyReplicas reservedPods
+    minReadySeconds revisionHistoryLimit podManagementPolicy podUpdatePolicy paused start reserveOrdinals partition
+    maxSurge maxUnavailable minAvailable disruptionsAllowed parallelism completions suspend active succeeded failed
+    terminationGracePeriodSeconds rescheduleCriticalSeconds unschedulableDuration reserveUnschedulablePods $patch
+""")
+"""Numbers, times and Kubernetes' own words."""
+
+AMOUNTS = _words(
+    "requests limits overhead podFixed capacity allocatable allocatedResources default defaultRequest max min"
+)
+LABELS = _words("labels matchLabels nodeSelector")
+KEYS = _words("key topologyKey topologyKeys matchLabelKeys mismatchLabelKeys")
+
+REFERENCES = {
+    field: sort
+    for sort, fields in {
+        "namespace": "namespace namespaces",
+        "node": "nodeName nominatedNodeName nodeID",
+        "pod": "disruptedPods podsToDelete",
+        "subset": "partitions",
+        "uid": "uid",
+        "scheduler": "schedulerName",
+        "priorityclass": "priorityClassName",
+        "runtimeclass": "runtimeClassName handler",
+        "storageclass": "storageClassName",
+        "attributes": "volumeAttributesClassName",
+        "service": "serviceName",
+        "pvc": "claimName",
+        "pv": "volumeName persistentVolumeName",
+        "driver": "driver provisioner attacher",
+        "device": "resourceClaimName resourceClaimTemplateName",
+        "value": "currentRevision updateRevision updatedRevision",
+    }.items()
+    for field in fields.split()
+}
+"""Fields that hold names (a map: as its keys), and what sort of thing they name."""
+
+NAMED = {
+    **dict.fromkeys(("containers", "initContainers", "containerStatuses", "initContainerStatuses"), "container"),
+    **dict.fromkeys(("resourceClaims", "resourceClaimStatuses", "claims"), "device"),
+    **dict.fromkeys(("volumes", "metadata"), "volume"),  # of templates, only those of claims have a name that counts
+    **dict.fromkeys(("subsets", "subsetStatuses"), "subset"),
+    "schedulingGates": "gate",
+    "drivers": "driver",
+    "claimRef": "pvc",
+}
+"""Parts that have a `name`, and its sort."""
+
+DISK_NAMES = _words("volumeHandle volumeID pdName diskURI diskName shareName volumePath iqn pool image monitors")
+
+# --- words that are Kubernetes' own -----------------------------------------------------------------------------------
+
+CONDITIONS = _words("""
+    Ready MemoryPressure DiskPressure PIDPressure NetworkUnavailable PodScheduled DisruptionTarget PodResizePending
+    PodResizeInProgress Complete Failed Schedulable
+""")
+REASONS = _words("Unschedulable SchedulingGated PreemptionByScheduler Infeasible Deferred")
+NAMES = {
+    "namespace": CREATED_BY_ITSELF,
+    "scheduler": frozenset({DEFAULT_SCHEDULER_NAME}),
+    "priorityclass": frozenset(SYSTEM_PRIORITIES),
+    "driver": frozenset({NO_PROVISIONER, *(name for one in IN_TREE.values() for name in (one.plugin, one.driver))}),
+    "disk": _words("rbd UNSPECIFIED"),
+    "value": _words("true false linux windows amd64 arm64"),
+}
+ZONE_KEYS = frozenset({zones.ZONE, zones.OLD_ZONE, *(one.zone_key for one in IN_TREE.values() if one.zone_key)})
+NAMING_KEYS = {
+    HOSTNAME: "node",
+    "metadata.name": "node",
+    NAMESPACE_NAME_LABEL: "namespace",
+    POD_NAME: "pod",
+    SUBSET_LABEL: "subset",
+}
+WELL_KNOWN_KEYS = frozenset().union(
+    NAMING_KEYS,
+    ZONE_KEYS,
+    zones.LABELS,
+    (HASH, REVISION_HASH, POD_INDEX, RESERVED_LABEL, REVISION_LABEL),
+    _words("app kubernetes.io/os kubernetes.io/arch nvidia.com/gpu CriticalAddonsOnly"),
+    _words("name instance component version part-of managed-by", "app.kubernetes.io/"),
+    _words("control-plane master worker", "node-role.kubernetes.io/"),
+    _words("instance-type not-ready unreachable unschedulable network-unavailable", "node.kubernetes.io/"),
+    _words("disk-pressure memory-pressure pid-pressure out-of-service", "node.kubernetes.io/"),
+)
+"""One by one, not by domain: anybody may write node-role.kubernetes.io/payroll."""
+
+NUMBER_ANNOTATIONS = frozenset({DESIRED, MOST, REVISION, DELETION_COST})
+NAME_ANNOTATIONS = {
+    **dict.fromkeys((MIRROR, claims.BIND_COMPLETED, *claims.IS_DEFAULT), "value"),
+    claims.SELECTED_NODE: "node",
+    claims.CLASS: "storageclass",
+}

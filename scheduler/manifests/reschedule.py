@@ -1,0 +1,48 @@
+"""Pods of a dump taken off their nodes, so that the scheduler places them anew."""
+
+from collections import Counter
+
+from scheduler.engine.admission.admission import DEFAULT_SCHEDULER_NAME
+from scheduler.engine.objects.pods import MIRROR
+from scheduler.engine.words import count
+from scheduler.manifests.reading import Manifest, Reader
+from scheduler.manifests.warnings import FINISHED
+
+_CLAIMS = ("resourceClaimStatuses", "extendedResourceClaimStatus")
+
+
+def reschedule_pods(reader: Reader) -> None:
+    """They keep their uid, by which claims know them, and their age, by which they queue. The report gets a note."""
+    fates: Counter[str] = Counter()
+
+    def unplace(pod: Manifest) -> Manifest:
+        status = pod.get("status", {})
+        status.pop("nominatedNodeName", None)  # it was a promise about the old placement
+        if pod["spec"].get("nodeName"):
+            why = _why_it_stays(pod)
+            fates[why] += 1
+            if not why:
+                del pod["spec"]["nodeName"]
+                pod["status"] = {"phase": "Pending", **{name: status[name] for name in _CLAIMS if name in status}}
+        return pod
+
+    reader.rewrite("Checking which pods to reschedule", unplace, only="Pod")
+    moved = f"{count(fates.pop('', 0), 'placed pod is', 'placed pods are')} back in the queue."
+    stayed = ", ".join(f"{number:,} {why}" for why, number in fates.most_common())
+    reader.report.notes.append(f"{moved} Left on their nodes: {stayed}." if stayed else moved)
+
+
+def _why_it_stays(pod: Manifest) -> str:
+    """Pods that belong to their node, or that nobody here would place again; "" of all others."""
+    metadata = pod["metadata"]
+    owners = {one.get("kind") for one in metadata.get("ownerReferences", ()) if one.get("controller")}
+    if pod.get("status", {}).get("phase") in FINISHED:
+        return "finished"
+    if metadata.get("deletionTimestamp"):
+        return "terminating"
+    if MIRROR in metadata.get("annotations", ()) or "Node" in owners:
+        return "static"
+    if "DaemonSet" in owners:
+        return "of DaemonSets"
+    is_ours = (pod["spec"].get("schedulerName") or DEFAULT_SCHEDULER_NAME) == DEFAULT_SCHEDULER_NAME
+    return "" if is_ours else "of other schedulers"
