@@ -42,6 +42,7 @@ PODIUM_ANONYMOUS_READ = env_str("PODIUM_ANONYMOUS_READ", "loopback")
 PODIUM_METRICS_TOKEN = env_str("PODIUM_METRICS_TOKEN")  # lets Prometheus read /metrics from elsewhere
 PODIUM_LOGIN_ATTEMPTS = env_int("PODIUM_LOGIN_ATTEMPTS", 10, 0, 1_000_000)  # that may fail in 5 minutes; 0: no limit
 PODIUM_MAX_UPLOAD_MIB = env_int("PODIUM_MAX_UPLOAD_MIB", 1024)
+PODIUM_KUBECONFIG = env_str("PODIUM_KUBECONFIG")  # a path; the import page offers its contexts
 
 INSTALLED_APPS = [
     "config.apps.AdminConfig",

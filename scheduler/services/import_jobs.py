@@ -23,6 +23,8 @@ from scheduler.engine.errors import PodiumError
 from scheduler.execution.jobs import Unsendable
 from scheduler.execution.presence import executor_now
 from scheduler.manifests.excerpts import excerpts
+from scheduler.manifests.kinds import KUBECONFIG
+from scheduler.manifests.live.kubeconfig import Context, context_of
 from scheduler.manifests.samples import BY_SLUG
 from scheduler.manifests.sources import GZIP, Source
 from scheduler.models import Job
@@ -71,7 +73,10 @@ def uploads() -> Path:
 
 
 def import_start(user: Any, name: str, **arguments: Any) -> Job:
-    """Arguments: `file` and `file_name`, or `sample`; `skip_invalid`; `replace`. The job starts after commit."""
+    """The job starts after commit.
+
+    Arguments: `file` and `file_name`, or `sample`, or `context`; `skip_invalid`, `replace`, `reschedule`, `anonymise`.
+    """
     job = Job.objects.create(kind=KIND, user=user, cluster_name=name, arguments=arguments, stage=WAITING_STAGE)
     job_signs.clear(job.pk)  # of a job of another database in the same directory
     transaction.on_commit(lambda: send(job.pk))
@@ -199,7 +204,8 @@ def _run(job: Job) -> None:
         state, result = FAILED, {"error": "Podium failed while importing; nothing was stored. Its log says why."}
     ours = Job.objects.filter(pk=job.pk, attempt=job.attempt, state__in=(RUNNING, state))
     ours.update(state=state, result=result, updated=timezone.now())
-    if state == CANCELLED or result.get("cluster"):
+    has_credentials = KUBECONFIG in result.get("report", {}).get("kinds", ())
+    if state == CANCELLED or result.get("cluster") or has_credentials:
         forget_file(job)
 
 
@@ -226,18 +232,26 @@ def _carry_out(job: Job, tell: "_Teller") -> dict[str, Any]:
             before_commit=lambda made: _end_with(job, {"cluster": made.name}),
         )
         return {"cluster": cluster.name}
-    source = sample.source if sample else None
-    sources = [source or Source(wanted["file_name"], Path(wanted["file"]))]
+    sources = _sources(wanted, sample.source if sample else None)
     imported = cluster_import(
         job.cluster_name,
         sources,
         skip_invalid=wanted["skip_invalid"],
         replace=wanted["replace"],
+        reschedule=wanted.get("reschedule", False),
+        anonymise=wanted.get("anonymise", False),
         actor=actor,
         progress=tell,
-        before_commit=lambda stored: _end_with(job, _told(stored, sources)),
+        before_commit=lambda stored: _end_with(job, _told(job, stored, sources)),
     )
-    return _told(imported, sources)
+    return _told(job, imported, sources)
+
+
+def _sources(wanted: dict[str, Any], sample: Source | None) -> list[Source] | Context:
+    """A job names a context alone: which kubeconfig is read is for the operator to say."""
+    if wanted.get("context"):
+        return context_of(settings.PODIUM_KUBECONFIG, wanted["context"])
+    return [sample or Source(wanted["file_name"], Path(wanted["file"]))]
 
 
 def _end_with(job: Job, result: dict[str, Any]) -> None:
@@ -249,9 +263,10 @@ def _end_with(job: Job, result: dict[str, Any]) -> None:
         raise LostError
 
 
-def _told(imported: Imported, sources: list[Source]) -> dict[str, Any]:
+def _told(job: Job, imported: Imported, sources: list[Source] | Context) -> dict[str, Any]:
     report = imported.report.as_json()
-    shown = excerpts(sources, imported.report.faults)
+    is_anonymous = imported.cluster is not None and job.arguments.get("anonymise")
+    shown = {} if is_anonymous or isinstance(sources, Context) else excerpts(sources, imported.report.faults)
     for fault, told in zip(imported.report.faults, report["faults"], strict=True):
         told["excerpt"] = shown.get(fault, [])
     return {"cluster": imported.cluster.name if imported.cluster else None, "report": report}
@@ -298,7 +313,8 @@ def with_progress(job: Job) -> Job:
 
 def has_file(job: Job) -> bool:
     """Whether the job can be done again."""
-    return bool(job.arguments.get("sample")) or Path(job.arguments.get("file", "/nonexistent")).is_file()
+    needs_none = job.arguments.get("sample") or job.arguments.get("context")
+    return bool(needs_none) or Path(job.arguments.get("file", "/nonexistent")).is_file()
 
 
 def short_text(job: Job) -> str:

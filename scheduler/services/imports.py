@@ -1,4 +1,4 @@
-"""Importing a cluster from Kubernetes files: read everything, check everything, then store all of it or nothing."""
+"""Importing a cluster from files or a live one: read everything, check everything, then store all of it or nothing."""
 
 import gc
 from collections.abc import Callable, Collection, Iterable, Iterator
@@ -11,11 +11,15 @@ from django.db.models import F, Q
 
 from scheduler.engine.errors import Refused
 from scheduler.engine.simulation.settings import Settings
+from scheduler.manifests.anonymous import anonymise_objects
 from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME, demo_manifests, rollout_manifests
 from scheduler.manifests.limits import DEFAULT, Limits
+from scheduler.manifests.live.kubeconfig import Context
+from scheduler.manifests.live.lists import read_live
 from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import TOLD_EVERY, Progress, Reader
 from scheduler.manifests.report import Notice, Report
+from scheduler.manifests.reschedule import reschedule_pods
 from scheduler.manifests.sources import Source
 from scheduler.manifests.warnings import Notices, overfull
 from scheduler.models import Cluster, Node
@@ -34,48 +38,58 @@ class Imported:
 
 def cluster_import(
     name: str,
-    sources: Iterable[Source],
+    sources: Iterable[Source] | Context,
     *,
     skip_invalid: bool = False,
     replace: bool = False,
+    reschedule: bool = False,
+    anonymise: bool = False,
     actor: str = "",
     progress: Progress | None = None,
     before_commit: Callable[[Imported], None] | None = None,
     limits: Limits = DEFAULT,
 ) -> Imported:
-    """A new cluster of what the files hold. Where anything is wrong nothing is stored, unless `skip_invalid`.
+    """A new cluster of files or of a live one. Where anything is wrong nothing is stored, unless `skip_invalid`.
 
     Raises `Invalid` for a bad name and `Refused` for a taken one, both before anything is read; `Refused` also where a
-    disk is full or may not be written to. `before_commit` is given the whole report; what it raises undoes everything.
+    disk is full or may not be written to, or a live cluster cannot be read.
+    `before_commit` is given the whole report; what it raises undoes everything.
     """
     checked(Cluster(name=name), replace)
     reader = Reader(limits, progress)
     with _no_collections(), _plain_refusals():
-        return _import(name, sources, reader, skip_invalid, replace, actor, progress, before_commit)
+        if isinstance(sources, Context):
+            read_live(sources, reader)
+        else:
+            reader.read(sources)
+        reader.check()
+        wanted = bool(reader.entries) and (skip_invalid or not reader.report.faults)
+        if wanted and reschedule:
+            reschedule_pods(reader)
+        if wanted and anonymise:
+            anonymise_objects(reader)
+        return _import(name, reader, wanted, replace, actor, progress, before_commit)
 
 
 def _import(
     name: str,
-    sources: Iterable[Source],
     reader: Reader,
-    skip_invalid: bool,
+    wanted: bool,
     replace: bool,
     actor: str,
     progress: Progress | None,
     before_commit: Callable[[Imported], None] | None,
 ) -> Imported:
-    reader.read(sources)
-    reader.check()
     report, seen = reader.report, Notices()
     supply = Supply(reader, seen)
     cluster = None
 
     def whole(stored: Cluster) -> None:
-        report.warnings = reader.unknown.told() + seen.told() + _overfull(stored)
+        report.warnings += reader.unknown.told() + seen.told() + _overfull(stored)
         if before_commit is not None:
             before_commit(Imported(report, stored))
 
-    if supply and (skip_invalid or not report.faults):
+    if supply and wanted:
         cluster = cluster_create(
             name,
             supply,
@@ -88,7 +102,7 @@ def _import(
         )
     else:
         supply.look_through(reader.progress)
-        report.warnings = reader.unknown.told() + seen.told()
+        report.warnings += reader.unknown.told() + seen.told()
     return Imported(report, cluster)
 
 

@@ -1,20 +1,22 @@
-"""`manage.py import_cluster NAME -f FILE…`: a new cluster from the files of a real one."""
+"""`manage.py import_cluster NAME -f FILE…`: a new cluster from the files of a real one, or from its API server."""
 
 import json
 import sys
 from argparse import ArgumentParser
 from typing import Any, NoReturn
 
+from django.conf import settings
 from django.core.management.base import BaseCommand
 
-from scheduler.engine.errors import PodiumError
+from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.words import count
 from scheduler.management.progress import told_on
 from scheduler.manifests.faults import FileError
 from scheduler.manifests.kinds import KUBECTL
 from scheduler.manifests.limits import DEFAULT
+from scheduler.manifests.live.kubeconfig import Context, context_of
 from scheduler.manifests.report import Report
-from scheduler.manifests.sources import sources_of
+from scheduler.manifests.sources import Source, sources_of
 from scheduler.services.imports import Imported, cluster_import
 
 INTERRUPTED = 130
@@ -22,14 +24,21 @@ EXAMPLE = f"To get such a file from a cluster: {KUBECTL}"
 
 
 class Command(BaseCommand):
-    help = f"Create a cluster from Kubernetes files (YAML or JSON, gzip or not). {EXAMPLE}"
+    help = f"Create a cluster from Kubernetes files (YAML or JSON, gzip or not) or a live cluster. {EXAMPLE}"
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("name", help="name of the new cluster")
         parser.add_argument(
-            "-f", "--filename", nargs="+", action="extend", required=True, metavar="FILE",
+            "-f", "--filename", nargs="+", action="extend", metavar="FILE",
             help="files and directories; - is standard input",
         )  # fmt: skip
+        parser.add_argument("--kubeconfig", metavar="FILE", help="read a live cluster (default: PODIUM_KUBECONFIG)")
+        parser.add_argument("--context", default="", help="read this context of the kubeconfig, not its current one")
+        parser.add_argument(
+            "--pods", choices=("keep", "reschedule"), default="keep",
+            help="whether placed pods keep their nodes (default) or go back to the queue",
+        )  # fmt: skip
+        parser.add_argument("--anonymise", action="store_true", help="replace names; drop env, args and annotations")
         parser.add_argument("--skip-invalid", action="store_true", help="leave out what is wrong and take the rest")
         parser.add_argument("--replace", action="store_true", help="take the place of a cluster of this name")
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
@@ -39,9 +48,11 @@ class Command(BaseCommand):
             with told_on(self.stderr) as progress:
                 imported = cluster_import(
                     options["name"],
-                    sources_of(options["filename"], DEFAULT),
+                    _sources(options["filename"], options["kubeconfig"], options["context"]),
                     skip_invalid=options["skip_invalid"],
                     replace=options["replace"],
+                    reschedule=options["pods"] == "reschedule",
+                    anonymise=options["anonymise"],
                     progress=progress,
                 )
         except FileError as error:
@@ -72,6 +83,12 @@ class Command(BaseCommand):
         self.stdout.write(outcome(imported))
 
 
+def _sources(files: list[str] | None, kubeconfig: str | None, context: str) -> list[Source] | Context:
+    if bool(files) == bool(kubeconfig or context):
+        raise Refused("Name either files (-f) or a live cluster (--kubeconfig, --context).")
+    return sources_of(files, DEFAULT) if files else context_of(kubeconfig or settings.PODIUM_KUBECONFIG, context)
+
+
 def summary(report: Report) -> list[str]:
     """The table of kinds, why some were ignored, and the warnings."""
     rows = [*sorted(report.kinds.items()), ("all", report.total)]
@@ -80,7 +97,7 @@ def summary(report: Report) -> list[str]:
     for kind, one in rows:
         lines.append(f"{kind:<{width}}  {one.found:>8,}  {one.taken:>8,}  {one.ignored:>8,}  {one.wrong:>8,}")
     lines += [f"ignored: {number:,} {what}: {why}" for (what, why), number in sorted(report.ignored.items())]
-    return lines + [f"warning: {notice}" for notice in report.warnings]
+    return lines + report.notes + [f"warning: {notice}" for notice in report.warnings]
 
 
 def outcome(imported: Imported) -> str:

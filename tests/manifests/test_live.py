@@ -1,0 +1,139 @@
+"""Reading a live cluster: what is asked, and what is told when that fails."""
+
+# ruff: noqa: F811
+import json
+import traceback
+
+import pytest
+import yaml
+from django.core.management import call_command
+
+from scheduler.engine.errors import Refused
+from scheduler.manifests.demo import rollout_manifests
+from scheduler.manifests.limits import Limits
+from scheduler.manifests.live.kubeconfig import context_of
+from scheduler.manifests.live.lists import RESOURCES, read_live
+from scheduler.manifests.reading import Reader
+from scheduler.models import Pod, QueueEntry
+from tests.manifests.api_server import PODS, TOKEN, api  # noqa: F401
+
+EXEC = "client.authentication.k8s.io/v1"
+
+
+def read(api, progress=None, **limits):
+    reader = Reader(Limits(**limits), progress)
+    read_live(context_of(str(api.kubeconfig)), reader)
+    reader.check()
+    return reader.report
+
+
+def refusal(api, **limits):
+    with pytest.raises(Refused) as refused:
+        read(api, **limits)
+    assert TOKEN not in "".join(traceback.format_exception(refused.value))
+    return str(refused.value)
+
+
+def plugin(script):
+    return {"exec": {"apiVersion": EXEC, "command": "sh", "args": ["-c", script]}}
+
+
+def test_every_page_is_read_and_kruise_is_not_missed(api):
+    report = read(api)
+    assert (report.total.taken, api.asked.count(PODS), report.warnings, report.faults.count) == (6, 3, [], 0)
+    assert not [path for path in api.asked if "secret" in path or "configmap" in path]
+
+
+def test_an_older_kruise_is_read_in_its_version(api):
+    (united,) = (one for one in rollout_manifests() if one["kind"] == "UnitedDeployment")
+    api.lists["/apis/apps.kruise.io/v1alpha1/uniteddeployments"] = [united]
+    assert read(api).of("UnitedDeployment").taken == 1
+
+
+def test_a_forbidden_list_that_is_optional_is_a_warning(api):
+    api.statuses["/apis/batch/v1/jobs", 0] = 403
+    assert [one.objects for one in read(api).warnings] == [("jobs.batch",)]
+
+
+@pytest.mark.parametrize(
+    ("first", "status", "words"),
+    [
+        (0, 403, "may not list pods"),
+        (0, 404, "Is it a Kubernetes API server"),
+        (2, 410, "expired before its last page"),
+        (2, 500, "answered 500"),
+        (0, 302, "answered 302"),
+        (0, 200, "not a Kubernetes list"),
+    ],
+)
+def test_a_list_that_fails_ends_the_import(api, first, status, words):
+    api.statuses[PODS, first] = status
+    assert words in refusal(api)
+
+
+@pytest.mark.parametrize(
+    ("config", "words"),
+    [
+        ({"user": {"token": "old"}}, "401 Unauthorized"),
+        ({"server": f"http://me:{TOKEN}@127.0.0.1:1"}, "cannot be reached"),
+        ({"server": "https://127.0.0.1:{port}"}, "TLS connection"),
+        ({"user": {"tokenFile": "/nonexistent"}}, "file that cannot be read"),
+        ({"user": plugin(f"echo {TOKEN} >&2; exit 1")}, "credential plugin (exec) failed"),
+    ],
+)
+def test_what_keeps_podium_out_is_told_without_credentials(api, caplog, config, words):
+    api.configure(**config)
+    assert words in refusal(api)
+    assert TOKEN not in caplog.text
+
+
+def test_a_credential_plugin_gives_the_token(api):
+    credential = json.dumps({"apiVersion": EXEC, "kind": "ExecCredential", "status": {"token": TOKEN}})
+    api.configure(user=plugin(f"echo '{credential}'"))
+    assert read(api).total.taken == 6
+
+
+@pytest.mark.parametrize("text", [f"token: [{TOKEN}", TOKEN, "", "{}", "contexts: [{name: a}]"])
+def test_a_broken_kubeconfig_is_not_quoted(api, text):
+    api.kubeconfig.write_text(text)
+    assert "The kubeconfig" in refusal(api)
+
+
+@pytest.mark.parametrize("limit", [{"pages": 2}, {"objects": 3}, {"total_bytes": 900}, {"value_bytes": 99}])
+def test_what_is_read_is_bounded(api, limit):
+    assert "expected at most" in refusal(api, **limit)
+
+
+def test_a_silent_server_is_given_up_on(api):
+    api.hangs = True
+    assert "did not answer within" in refusal(api, answer_seconds=0.3)
+
+
+def test_the_wait_for_an_answer_can_be_cancelled(api):
+    def cancel(*told):
+        if api.asked:
+            raise InterruptedError
+
+    api.hangs = True
+    with pytest.raises(InterruptedError):
+        read(api, cancel)
+
+
+def test_the_documented_role_allows_just_what_is_listed(settings):
+    role = yaml.safe_load((settings.BASE_DIR / "docs/import.md").read_text().split("```")[1].removeprefix("yaml"))
+    assert role["rules"] == [
+        {"apiGroups": [group], "resources": list(names), "verbs": ["list"]} for group, names in RESOURCES.items()
+    ]
+
+
+@pytest.mark.django_db
+def test_the_command_reads_reschedules_and_anonymises(api):
+    call_command("import_cluster", "mine", f"--kubeconfig={api.kubeconfig}", "--pods=reschedule", "--anonymise")
+    assert QueueEntry.objects.count() == Pod.objects.filter(name__startswith="pod-").count() == 5
+
+
+@pytest.mark.parametrize("arguments", [[], ["-f", "a.json", "--context", "prod"]])
+def test_the_command_wants_one_source(arguments, capsys):
+    with pytest.raises(SystemExit):
+        call_command("import_cluster", "mine", *arguments)
+    assert "either files" in capsys.readouterr().err
