@@ -9,7 +9,7 @@ from dashboard.build.present import present_us
 from dashboard.text import clock
 from dashboard.views.common import show
 from scheduler.manifests.kinds import KUBECTL
-from scheduler.models import Cluster, Node, Pod, QueueEntry
+from scheduler.models import Cluster, Job, Node, Pod, QueueEntry
 from scheduler.services.access import may_delete, may_write
 
 FEW = 12  # clusters that are told as cards; more are a table
@@ -31,7 +31,10 @@ def home(request: HttpRequest) -> HttpResponse:
     ]
     may_edit = may_write(request.user) or may_delete(request.user)
     few = len(rows) <= FEW
-    return show(request, "clusters.html", "clusters", rows=rows, few=few, kubectl=KUBECTL, may_edit=may_edit)
+    imports = Job.objects.filter(user__id=request.user.pk or 0, state__in=(Job.State.WAITING, Job.State.RUNNING))
+    return show(
+        request, "clusters.html", "clusters", rows=rows, few=few, kubectl=KUBECTL, may_edit=may_edit, imports=imports
+    )
 
 
 def _by_cluster(model: type[Node] | type[Pod] | type[QueueEntry]) -> dict[int, int]:
