@@ -1,4 +1,4 @@
-"""What somebody may send to have a cluster imported: a file, text, or the name of a sample; and what to call it."""
+"""What somebody may send to have a cluster imported: a file, text, a sample or a context; and how to store it."""
 
 import re
 import uuid
@@ -8,6 +8,8 @@ from typing import Any
 from django import forms
 from django.conf import settings
 
+from scheduler.engine.errors import Refused
+from scheduler.manifests.live.kubeconfig import context_names
 from scheduler.manifests.samples import BY_SLUG
 from scheduler.models import Cluster
 from scheduler.models.cluster import DNS_LABEL
@@ -28,12 +30,28 @@ class ImportForm(forms.Form):
     file = forms.FileField(required=False, allow_empty_file=True)
     text = forms.CharField(required=False, strip=False)
     sample = forms.ChoiceField(required=False, choices=[(slug, slug) for slug in BY_SLUG])
+    context = forms.CharField(required=False, strip=False)
+    pods = forms.ChoiceField(required=False, choices=[("keep", "Keep placement"), ("reschedule", "Reschedule")])
+    anonymise = forms.BooleanField(required=False)
     replace = forms.BooleanField(required=False)
     skip_invalid = forms.BooleanField(required=False)
 
     def __init__(self, *args: Any, may_replace: bool = False, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
         self.may_replace = may_replace
+        self.contexts: list[str] = []
+        self.kubeconfig_fault = ""
+        if settings.PODIUM_KUBECONFIG:
+            try:
+                self.contexts = context_names(settings.PODIUM_KUBECONFIG)
+            except Refused as fault:
+                self.kubeconfig_fault = str(fault)
+
+    def clean_context(self) -> str:
+        context: str = self.cleaned_data["context"]
+        if context and context not in self.contexts:
+            raise forms.ValidationError("This server offers no such context.")
+        return context
 
     def clean_file(self) -> Any:
         file = self.cleaned_data["file"]
@@ -45,7 +63,10 @@ class ImportForm(forms.Form):
 
     def clean(self) -> dict[str, Any]:
         data = self.cleaned_data
-        if not self.errors and not (data.get("file") or data.get("text", "").strip() or data.get("sample")):
+        brought = data.get("file") or data.get("text", "").strip() or data.get("sample")
+        if brought and data.get("context"):
+            self.add_error("context", "Choose either a live cluster or a file or text, not both.")
+        if not self.errors and not (brought or data.get("context")):
             self.add_error("file", "Choose a file, paste text, or pick a sample.")
         if not data.get("name") and "name" not in self.errors:
             data["name"] = free_name(self._base())
@@ -56,14 +77,19 @@ class ImportForm(forms.Form):
         return data
 
     def _base(self) -> str:
-        file = self.cleaned_data.get("file")
-        return self.cleaned_data.get("sample") or (file.name if file else "") or "cluster"
+        data, file = self.cleaned_data, self.cleaned_data.get("file")
+        if data.get("anonymise"):
+            return "anonymous"
+        return data.get("sample") or data.get("context") or (file.name if file else "") or "cluster"
 
     def arguments(self) -> dict[str, Any]:
         data = self.cleaned_data
         chosen = {"skip_invalid": data["skip_invalid"], "replace": data["replace"]}
         if data["sample"] and not data["file"]:
             return {"sample": data["sample"], **chosen}
+        chosen |= {"reschedule": data["pods"] == "reschedule", "anonymise": data["anonymise"]}
+        if data["context"]:
+            return {"context": data["context"], **chosen}
         forget_old_files()
         directory = uploads() / uuid.uuid4().hex
         directory.mkdir(mode=0o700)

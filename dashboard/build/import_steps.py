@@ -8,6 +8,7 @@ from scheduler.models import Job
 STEPS = (
     ("Reading", "Read the file"),
     ("Checking", "Check fields, quantities, names and references"),
+    ("Anonymising", "Anonymise"),
     ("Adding", "Build the cluster"),
     ("Writing", "Store it"),
 )
@@ -17,18 +18,28 @@ AT = {Job.State.RUNNING: "run", Job.State.WAITING: "wait", Job.State.CANCELLED: 
 
 def steps_of(job: Job) -> list[dict[str, Any]]:
     """One dict a step: label, state (wait run done fail skip), note, percent (None where the whole is unknown)."""
-    at = next((index for index, (word, _) in enumerate(STEPS) if job.stage.startswith(word)), -1)
+    planned = _planned(job)
+    at = next((index for index, (word, _) in enumerate(planned) if job.stage.startswith(word)), -1)
     if at > 0 and _is_unread(job):
         at = 0
     complete = job.state == Job.State.DONE and bool(job.result.get("cluster"))
     to_come = "wait" if job.state in (Job.State.WAITING, Job.State.RUNNING) else "skip"
     steps = []
-    for index, (word, label) in enumerate(STEPS):
+    for index, (word, label) in enumerate(planned):
         state = "done" if complete or index < at else to_come
         if index == at and not complete:
             state = AT.get(Job.State(job.state), "fail")
         steps.append({"label": label, "state": state, **_amount(job, word, state)})
     return steps
+
+
+def _planned(job: Job) -> list[tuple[str, str]]:
+    labels = dict(STEPS)
+    if job.arguments.get("context"):
+        labels["Reading"] = "Read the live cluster"
+    if not job.arguments.get("anonymise"):
+        del labels["Anonymising"]
+    return list(labels.items())
 
 
 def _is_unread(job: Job) -> bool:

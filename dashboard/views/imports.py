@@ -109,7 +109,7 @@ def import_job(request: HttpRequest, job: Job) -> HttpResponse:
         report=result.get("report"),
         error=result.get("error", ""),
         made=cluster,
-        file_name=job.arguments.get("file_name") or job.arguments.get("sample", ""),
+        file_name=job.arguments.get("file_name") or job.arguments.get("context") or job.arguments.get("sample", ""),
         can_take_rest=_can_take_rest(job),
         text=import_jobs.short_text(job) if result.get("report") and not cluster else "",
     )

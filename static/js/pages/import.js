@@ -8,19 +8,23 @@ const form = document.querySelector('[data-import-form]');
 const zone = form.querySelector('[data-drop-zone]');
 const file = form.elements.file;
 const name = form.elements.name;
+const unproposed = name.placeholder;
 
 startCopying();
+propose();
 
 takeDrops(zone, file, () => {
   propose();
   announce(`${file.files[0].name} chosen`);
 });
-file.addEventListener('change', propose);
+form.addEventListener('change', propose);
 
 function propose() {
-  if (!file.files.length) return;
-  const stem = file.files[0].name.split('.')[0].toLowerCase();
-  name.placeholder = stem.replace(/[^a-z0-9]+/g, '-').replace(/^-+|-+$/g, '').slice(0, 55) || 'cluster';
+  const { anonymise, context } = form.elements;
+  const source = anonymise.checked ? 'anonymous' : context?.value || file.files[0]?.name || '';
+  const stem = source.split('/').at(-1).split('.')[0].toLowerCase();
+  const proposed = stem.replace(/[^a-z0-9]+/g, '-').replace(/^-+|-+$/g, '').slice(0, 55) || 'cluster';
+  name.placeholder = source ? proposed : unproposed;
 }
 
 form.addEventListener('submit', (event) => {
