@@ -162,3 +162,12 @@ def test_another_domain_takes_a_pod_that_the_spread_keeps_out_and_it_is_called_t
     pods = [with_metadata(a_pod(f"w{at}", nodeName=f"n{at}"), labels={"app": "web"}) for at in (1, 2, 3)]
     pod = with_metadata(a_pod("x", topologySpreadConstraints=[rule]), labels={"app": "web"})
     assert "add-domain" in helpful([*a_site(), *pods, pod])
+
+
+@pytest.mark.parametrize("keys", [["rack"], [ZONE, "rack"], ["rack", "row"]])
+def test_a_spread_over_labels_that_no_node_has_may_become_a_preference(keys):
+    rules = [{"maxSkew": 1, "topologyKey": key, "whenUnsatisfiable": "DoNotSchedule"} for key in keys]
+    simulation = waiting([*a_site(), a_pod("x", topologySpreadConstraints=rules)])
+    best = next(one for one in tried(simulation) if one.result.fits)
+    assert best.fix.title.startswith("Only prefer the spread over `r")
+    assert lands_on(simulation, best) == best.result.node

@@ -132,7 +132,8 @@ def _with_more(simulation: Simulation, pod: Pod, fix: Fix, depth: int) -> list[C
     if found is None or found[1].error or len(found[1].feasible):
         return [(fix,)]
     after, cycle = found
-    more = _candidates(after, cycle.pod.pod, cycle, depth + 1)[:BESIDES]
+    besides = _candidates(after, cycle.pod.pod, cycle, depth + 1)
+    more = [candidate for candidate in besides if candidate[0].title != fix.title][:BESIDES]
     return [tuple(together([fix, one]) for one in candidate) for candidate in more] or [(fix,)]
 
 

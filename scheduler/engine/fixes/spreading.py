@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from scheduler.engine.cycle.attempt import Cycle
 
 TEMPLATE_HASH = "pod-template-hash"
+NO_LABEL, TOO_SKEWED = 1, 2  # in `Hard.verdicts`
 
 
 def spread_otherwise(cycle: Cycle, constraints: list[Hard], rows: Int64Array) -> list[Fix]:
@@ -30,24 +31,32 @@ def spread_otherwise(cycle: Cycle, constraints: list[Hard], rows: Int64Array) ->
     if len(hard) != len(constraints):
         return []
     verdicts = np.array([one.verdicts[one.domains.numbers[rows]] for one in constraints])
-    near = (verdicts != 0).sum(axis=0) == 1
-    return [
-        fix
-        for place, (at, one) in enumerate(hard)
-        if (over := near & (verdicts[place] == 2)).any()
-        for fix in _fixes(cycle, at, one, constraints[place], rows[over])
-    ]
+    broken = (verdicts != 0).sum(axis=0)
+    near = broken == broken.min(initial=len(constraints))
+    found: list[Fix] = []
+    for place, (at, one) in enumerate(hard):
+        path = ("spec", "topologySpreadConstraints", at)
+        if (over := near & (verdicts[place] == TOO_SKEWED)).any():
+            found += _fixes(cycle, path, one, constraints[place], rows[over])
+        elif (bare := near & (verdicts[place] == NO_LABEL)).any():
+            found += _whatever_the_skew(cycle, path, one, rows[bare])
+    return found
 
 
-def _fixes(cycle: Cycle, at: int, stated: TopologySpreadConstraint, one: Hard, rows: Int64Array) -> Iterator[Fix]:
-    pod, path, key = cycle.pod.pod, ("spec", "topologySpreadConstraints", at), f"`{stated.topology_key}`"
+def _fixes(cycle: Cycle, path: Path, stated: TopologySpreadConstraint, one: Hard, rows: Int64Array) -> Iterator[Fix]:
+    pod, key = cycle.pod.pod, f"`{stated.topology_key}`"
     needed = int(one.counts[one.domains.numbers[rows]].min()) + one.matches_itself - one.least
     yield from _counted_otherwise(cycle, path, stated, one)
     title = f"Allow a skew of **{needed}** over {key} instead of {stated.max_skew}"
     put = Put((*path, "maxSkew"), needed)
     yield Fix("max-skew", title, pod_patch(pod, put), Effort.SETTING, needed - stated.max_skew)
-    title = f"Only prefer the spread over {key} (ScheduleAnyway)"
-    yield Fix("schedule-anyway", title, pod_patch(pod, *_soft(path, stated)), Effort.SETTING, 10)
+    yield from _whatever_the_skew(cycle, path, stated, rows)
+
+
+def _whatever_the_skew(cycle: Cycle, path: Path, stated: TopologySpreadConstraint, rows: Int64Array) -> Iterator[Fix]:
+    """These also help where nodes lack the label."""
+    title = f"Only prefer the spread over `{stated.topology_key}` (ScheduleAnyway)"
+    yield Fix("schedule-anyway", title, pod_patch(cycle.pod.pod, *_soft(path, stated)), Effort.SETTING, 10)
     if stated.topology_key != HOSTNAME:
         yield _domain_more(cycle, stated.topology_key, cycle.snapshot.columns.nodes[int(rows[0])])
 
