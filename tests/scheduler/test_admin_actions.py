@@ -104,6 +104,8 @@ def test_requeued_pods_leave_their_nodes_and_wait_again(cluster, admin_client):
     assert [(pod.node_name, pod.queue) for pod in again] == [("", "active")] * 2
     assert next(pod for pod in again if pod.name == "placed").owner == "ReplicaSet/front"
     assert differences(cluster.pk) == []
+    run_action(admin_client, Pod, "requeue", again, _confirmed="1")
+    assert b"no pod had to be moved" in admin_client.get(page(Pod)).content
 
 
 def test_the_deletion_of_a_node_tells_of_its_pods_and_requeues_them(cluster, admin_client):

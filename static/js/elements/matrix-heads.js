@@ -46,7 +46,7 @@ function stateOf(cycle, algorithm, at, layer) {
   if (algorithm.state === 'reducing') return ['run', algorithm.worker || 'reduce', 'run'];
   if (algorithm.state === 'raw') return ['wait', 'next', 'wait'];
   if (algorithm.state === 'waiting') return ['wait', '', 'wait'];
-  if (shown.kind === 'value' && cycle.rows.names.length > 1 && flat(shown.values)) return ['', 'all equal', 'flat'];
+  if (shown.kind === 'value' && cycle.rows.names.length > 1 && flat(shown.values)) return ['', 'equal', 'flat'];
   return algorithm.state === 'set' ? ['tick', 'set', 'ok'] : ['', 'as is', ''];
 }
 

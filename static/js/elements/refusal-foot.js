@@ -65,10 +65,7 @@ function unrefused(cycle) {
 }
 
 // `node(s) had untolerated taint {dedicated: ml}` → `untolerated taint {dedicated: ml}`; the title has it whole.
-const short = (reason) =>
-  reason
-    .replace(/^node\(s\) (had |were |didn't )?/, (_, word) => (word === "didn't " ? 'no ' : ''))
-    .replace(/^no match /, 'no match: ');
+const short = (reason) => reason.replace(/^node\(s\) (had |were )?/, '');
 
 function legend(cycle, layer) {
   if (layer === 'total')

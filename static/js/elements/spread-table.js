@@ -55,5 +55,5 @@ function notes(rule) {
 
 const minimum = (rule) =>
   rule.size < rule.min_domains
-    ? `only ${rule.size} of at least ${plural(rule.min_domains, 'domain')} exist`
+    ? `it has ${plural(rule.size, 'domain')} and minDomains is ${rule.min_domains}`
     : `the fewest of ${plural(rule.size, 'domain')}`;

@@ -40,7 +40,7 @@ export class TimelineLegend {
     this.line = h('div', { class: 'event-key' });
     this.list = h('div', { class: 'menu-list event-key' });
     this.fold = h('details', { class: 'menu', hidden: true }, h('summary', { class: 'button button-quiet' }, 'Signs'), this.list);
-    this.root = h('div', { class: 'event-legend hide-m' }, this.line, this.fold);
+    this.root = h('div', { class: 'event-legend hide-s' }, this.line, this.fold);
     this.fold.addEventListener('keydown', (event) => {
       if (event.key !== 'Escape' || !this.fold.open) return;
       event.stopPropagation();
