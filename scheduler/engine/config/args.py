@@ -139,6 +139,13 @@ def fit(path: str, args: Manifest) -> Iterator[Invalid]:
         yield from _shape(f"{here}.shape", strategy["requestedToCapacityRatio"].get("shape", []))
 
 
+def missing_ratio(args: Manifest) -> Iterator[Invalid]:
+    """NodeResourcesFit: kube-scheduler does not check this, and crashes."""
+    strategy = args["scoringStrategy"]
+    if strategy.get("type") == "RequestedToCapacityRatio" and "requestedToCapacityRatio" not in strategy:
+        yield required("scoringStrategy.requestedToCapacityRatio", "it holds the shape")
+
+
 def _label_name(path: str, name: str) -> Iterator[Invalid]:
     yield from (fault(path, name, complaint) for complaint in syntax.qualified_name(name))
 

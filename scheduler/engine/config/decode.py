@@ -77,12 +77,17 @@ def check_args(path: str, entry: Manifest) -> None:
     """`entry`: one of `pluginConfig`. Raises Invalid for arguments that a plugin which is here does not take."""
     name, args = entry.get("name", ""), entry.get("args", {})
     try:
-        if name in ARGS:
-            _check_known_args(name, args)
-        elif (own := plugins.registry().get(name)) is not None and own.Args is not None:
-            _check_own_args({key: one for key, one in args.items() if key not in ("apiVersion", "kind")}, own.Args)
+        check_fields(name, args)
     except Invalid as error:
         raise Invalid(f"decoding {path}: decoding args for plugin {name}: {error}") from None
+
+
+def check_fields(name: str, args: Manifest) -> None:
+    """As `check_args`, with paths that begin at the arguments."""
+    if name in ARGS:
+        _check_known_args(name, args)
+    elif (own := plugins.registry().get(name)) is not None and own.Args is not None:
+        _check_own_args({key: one for key, one in args.items() if key not in ("apiVersion", "kind")}, own.Args)
 
 
 def _check_known_args(name: str, args: Manifest) -> None:

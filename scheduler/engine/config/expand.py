@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import msgspec
 
 from scheduler.engine import plugins
-from scheduler.engine.config.args import fit
+from scheduler.engine.config.args import fit, missing_ratio
 from scheduler.engine.config.catalogue import POINTS, known_plugins, type_name
 from scheduler.engine.config.defaults import needed_plugins
 from scheduler.engine.config.types import Manifest
@@ -55,9 +55,8 @@ def _check_fit(profile: Manifest) -> None:
     prefix = 'initializing plugin "NodeResourcesFit"'
     if errors := list(fit("", args)):
         raise Invalid(f"{prefix}: {aggregate(errors)}")
-    strategy = args["scoringStrategy"]
-    if strategy["type"] == "RequestedToCapacityRatio" and "requestedToCapacityRatio" not in strategy:
-        raise CrashError(f"{prefix}: scoringStrategy.requestedToCapacityRatio: Required value: it holds the shape")
+    if errors := list(missing_ratio(args)):
+        raise CrashError(f"{prefix}: {aggregate(errors)}")
 
 
 def _names(plugin_set: Manifest, field: str = "enabled") -> list[str]:

@@ -34,7 +34,7 @@ def validate(effective: Manifest) -> Iterator[Invalid]:
             yield Invalid("Duplicate value: {}", f"profiles[{number}].schedulerName")
         names.append(profile["schedulerName"])
     yield from _queue_sort(effective["profiles"])
-    yield from _percentage("percentageOfNodesToScore", effective["percentageOfNodesToScore"])
+    yield from percentage("percentageOfNodesToScore", effective["percentageOfNodesToScore"])
     yield from _backoff(effective["podInitialBackoffSeconds"], effective["podMaxBackoffSeconds"])
     yield from _extenders(effective.get("extenders", []))
 
@@ -62,7 +62,7 @@ def _backoff(initial: int, most: int) -> Iterator[Invalid]:
         yield fault("podMaxBackoffSeconds", most, "must be greater than or equal to PodInitialBackoffSeconds")
 
 
-def _percentage(path: str, value: int | None) -> Iterator[Invalid]:
+def percentage(path: str, value: int | None) -> Iterator[Invalid]:
     if value is not None and not 0 <= value <= 100:
         yield fault(path, value, "not in valid range [0-100]")
 
@@ -70,7 +70,7 @@ def _percentage(path: str, value: int | None) -> Iterator[Invalid]:
 def _profile(path: str, profile: Manifest) -> Iterator[Invalid]:
     if not profile["schedulerName"]:
         yield required(f"{path}.schedulerName")
-    yield from _percentage(f"{path}.percentageOfNodesToScore", profile.get("percentageOfNodesToScore"))
+    yield from percentage(f"{path}.percentageOfNodesToScore", profile.get("percentageOfNodesToScore"))
     for point in POINTS:
         for number, plugin in enumerate(profile["plugins"][point].get("enabled", ())):
             yield from _removed(f"{path}.plugins.{point}.enabled[{number}]", plugin["name"])
