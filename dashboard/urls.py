@@ -37,7 +37,7 @@ from dashboard.views.nodes import node_list, nodes_csv, nodes_state
 from dashboard.views.patterns import patterns
 from dashboard.views.pod import pod_csv, pod_issue, pod_json, pod_page, pod_why, story_json
 from dashboard.views.pods import pod_list, pod_table
-from dashboard.views.profiles import profile_page
+from dashboard.views.profiles import profile_page, profiles_yaml
 from dashboard.views.queue import flow_json, queue_page
 from dashboard.views.time import time_page
 from dashboard.views.undo import undo_events
@@ -113,6 +113,7 @@ cluster_patterns = [
     ),
     path("uniteddeployments/<str:namespace>/<str:name>/manifest.yaml", united_yaml, name="uniteddeployment-yaml"),
     path("profiles/", profile_page, name="profiles"),
+    path("profiles.yaml", profiles_yaml, name="profiles_yaml"),
     path("time/", time_page, name="time"),
 ]
 

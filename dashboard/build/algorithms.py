@@ -64,7 +64,9 @@ def algorithms_of(profile: Profile) -> list[Algorithm]:
 
 def _algorithm(profile: Profile, name: str) -> Algorithm:
     weight = profile.weight(name) if name in profile.enabled("score") else 0
-    return Algorithm(name, about(name), tuple(_points(profile, name)), weight, tuple(_flat(_arguments(profile, name))))
+    return Algorithm(
+        name, about(name), tuple(_points(profile, name)), weight, tuple(_flat(arguments_of(profile, name)))
+    )
 
 
 def _points(profile: Profile, name: str) -> Iterator[Point]:
@@ -77,13 +79,13 @@ def _points(profile: Profile, name: str) -> Iterator[Point]:
             yield Point(point[0].upper() + point[1:], order.index(name) + 1 if name in order else 0)
 
 
-def _arguments(profile: Profile, name: str) -> dict[str, Any]:
+def arguments_of(profile: Profile, name: str) -> dict[str, Any]:
     """As the profile states them, else the defaults, which a profile need not hold for what it does not enable."""
     known = plugins.registry().get(name)
     if name in ARGS or known is None or known.Args is None:
         given = profile.args(name) or args_defaulted(name, {}) or {}
         return {key: one for key, one in given.items() if key not in ("apiVersion", "kind")}
-    filled: dict[str, Any] = msgspec.to_builtins(msgspec.convert(profile.args(name), known.Args))
+    filled: dict[str, Any] = json.loads(msgspec.json.encode(msgspec.convert(profile.args(name), known.Args)))
     return filled
 
 

@@ -1,4 +1,4 @@
-"""The scheduler profiles of a cluster: which algorithms run, in which order, with which weights."""
+"""The scheduler profiles of a cluster: which algorithms run, in which order, with which weights and arguments."""
 
 import json
 from dataclasses import dataclass
@@ -6,15 +6,18 @@ from hashlib import sha256
 from typing import Any
 
 from django.core.exceptions import PermissionDenied
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
 from django.views.decorators.http import require_http_methods
 
 from dashboard.build.past import as_of
-from dashboard.profiles import Form, changes, configuration_of, fill, form_of, tell
+from dashboard.profiles.document import Document, document_of
+from dashboard.profiles.form import Form, changes, configuration_of, fill, form_of, tell
+from dashboard.profiles.presets import presets
 from dashboard.text import listed
-from dashboard.views.common import asked_seq, cluster_or_404, show
+from dashboard.views.common import asked_seq, cluster_or_404, past_view, show
 from dashboard.views.doing import tell as tell_done
+from dashboard.views.download import download, file_stem
 from scheduler import services, store
 from scheduler.engine import plugins
 from scheduler.engine.errors import Invalid, Refused
@@ -35,6 +38,7 @@ class Edited:
     configuration: dict[str, Any]
     profiles: list[Profile]
     forms: list[Form]
+    document: Document
 
     @property
     def base(self) -> str:
@@ -53,14 +57,41 @@ def profile_page(request: HttpRequest, cluster: str) -> HttpResponse:
         raise PermissionDenied("You may look at the profiles but not change them.")
     if at is not None:
         raise PermissionDenied(f"This page shows event {at}, which is the past: nothing can be written there.")
-    return _saved(request, edited) or _show(request, edited, status=400)
+    save = _replaced if "document" in request.POST else _saved
+    return save(request, edited) or _show(request, edited, status=400)
+
+
+@past_view
+def profiles_yaml(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
+    """The KubeSchedulerConfiguration as a file."""
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        text = document_of(simulation.configuration).saved
+    return download(request, lambda out: out.write(text), f"{file_stem(cluster)}-scheduler.yaml", "application/yaml")
 
 
 def _edited(row: Cluster) -> Edited:
     with store.reading(row.pk, row.seq) as simulation:
         shared, configuration = simulation.profiles, simulation.configuration
     profiles = list(shared)
-    return Edited(row, shared, configuration, profiles, [form_of(one, index) for index, one in enumerate(profiles)])
+    forms = [form_of(one, index, shared.effective["percentageOfNodesToScore"]) for index, one in enumerate(profiles)]
+    return Edited(row, shared, configuration, profiles, forms, document_of(configuration))
+
+
+def _replaced(request: HttpRequest, edited: Edited) -> HttpResponse | None:
+    """Back to the page if the YAML could be saved; else the document says what is wrong with it."""
+    document = edited.document
+    wished = document.read(request.POST["document"])
+    if request.POST.get("base", edited.base) != edited.base:
+        document.errors.append("Somebody else saved since this page was opened. Saving again replaces what they saved.")
+    if document.errors:
+        return None
+    try:
+        committed = services.profile_change(edited.row.pk, wished, actor=request.user.get_username())
+    except (Invalid, Refused) as fault:
+        document.errors.append(str(fault))
+        return None
+    tell_done(request, "Saved. The next cycle uses this configuration.", committed)
+    return redirect("profiles", cluster=edited.row.name)
 
 
 def _saved(request: HttpRequest, edited: Edited) -> HttpResponse | None:
@@ -95,12 +126,16 @@ def _to_write(forms: list[Form], profiles: list[Profile]) -> str:
 
 
 def _show(request: HttpRequest, edited: Edited, status: int = 200) -> HttpResponse:
+    offered = presets()
     response = show(
         request,
         "profiles.html",
         "profiles",
         edited.row,
         forms=edited.forms,
+        document=edited.document,
+        presets=offered,
+        preset_fields={one.name: one.fields for one in offered},
         base=edited.base,
         here=request.path,
         unsaved=status != 200,
@@ -108,7 +143,7 @@ def _show(request: HttpRequest, edited: Edited, status: int = 200) -> HttpRespon
         files=plugins.faults(),
         many=len(edited.forms) > 1,
         level=3 if len(edited.forms) > 1 else 2,
-        wrong=sum(form.wrong for form in edited.forms),
+        wrong=sum(form.wrong for form in edited.forms) + len(edited.document.errors),
         missing=sorted({name for form in edited.forms for name in form.faults if name}),
     )
     response.status_code = status

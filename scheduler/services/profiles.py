@@ -5,9 +5,12 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.commands import ChangeProfile
+from scheduler.engine.errors import Invalid
 from scheduler.engine.profile import Profiles
 from scheduler.engine.simulation.settings import Settings
 from scheduler.services.commit import Committed, execute
+
+NAME_LENGTH = 253  # what the table of profiles holds
 
 
 def profile_change(
@@ -17,6 +20,8 @@ def profile_change(
 
     `settings`: of clock and queue; None leaves them.
     """
-    Profiles.from_configuration(configuration)
+    for number, profile in enumerate(Profiles.from_configuration(configuration)):
+        if len(profile.scheduler_name) > NAME_LENGTH:
+            raise Invalid(f"must be no more than {NAME_LENGTH} characters", f"profiles[{number}].schedulerName")
     plain = None if settings is None else msgspec.to_builtins(settings)
     return execute(cluster_id, ChangeProfile(configuration, plain), actor=actor)

@@ -68,6 +68,12 @@ def test_a_wrong_weight_is_told_at_its_field_and_nothing_is_saved(visit, cluster
     expect(field).to_be_focused()
     expect(page.locator(".field-error")).to_contain_text("whole number")
     assert elsewhere(services.execute, cluster.pk).last_seq == before
+    field.fill("1")
+    expect(page.locator("[data-changed]")).to_have_count(1)  # the switch
+    page.get_by_role("button", name="Bin packing").click()
+    expect(page.get_by_label("scoringStrategy.type")).to_have_value("MostAllocated")
+    page.get_by_role("button", name="Default kube-scheduler").click()
+    expect(page.get_by_text("not saved yet")).to_be_hidden()
     visitor.complaints = [one for one in visitor.complaints if "400" not in one]
 
 

@@ -3,7 +3,7 @@
 import pytest
 from django.test import Client
 
-from dashboard.profiles import configuration_of, fill, form_of, tell
+from dashboard.profiles.form import configuration_of, fill, form_of, tell
 from dashboard.templatetags.podium import humped
 from scheduler import services
 from scheduler.engine import plugins
@@ -195,5 +195,5 @@ def test_the_page_shows_the_whole_profile(db):
     for name in ("SchedulingGates", "PrioritySort", "DefaultPreemption", "DefaultBinder", "DynamicResources"):
         assert f'<td class="stick">{humped(name)}' in page
     assert "<code>30&nbsp;s</code> at most" in page
-    assert "<code>percentageOfNodesToScore</code> <code>100</code>" in page
+    assert 'name="0-percentageOfNodesToScore" data-saved="100"' in page
     assert '<span class="dim">bindTimeoutSeconds</span> <code>600</code>' in page

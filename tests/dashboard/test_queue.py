@@ -8,9 +8,8 @@ from django.test import Client
 from dashboard.build.flow import flow, rules
 from dashboard.build.refusers import last_refusers
 from dashboard.payloads.queue import Flow, Lane, QueueRules
-from dashboard.profiles import KIND
 from scheduler import services, store
-from scheduler.engine.config.decode import API_VERSION
+from scheduler.engine.config.decode import API_VERSION, KIND
 from scheduler.engine.simulation.settings import PRESETS
 from scheduler.models import Cluster, Event
 from tests.dashboard.shapes import faults

@@ -1,31 +1,82 @@
 // The profiles: what was changed and not saved is told, and asked about before it is lost; what others save comes by itself.
+import { announce } from '../dom.js';
 import { fetched, follow, swap } from '../swap.js';
 import { running } from '../transport.js';
 
-const form = document.getElementById('profiles');
+const [form, yaml] = ['profiles', 'document'].map((id) => document.getElementById(id));
 const told = document.getElementById('p-unsaved');
-const written = () => new URLSearchParams(new FormData(form)).toString();
-let saved = form.dataset.unsaved === undefined ? written() : '';
-let leaving = false; // by a button that says so
-const isChanged = () => written() !== saved;
+const presets = JSON.parse(document.getElementById('presets').textContent);
+let settled = []; // forms that are being sent or discarded
 
-const differs = (field) => field.value !== field.defaultValue || field.checked !== field.defaultChecked;
-form.addEventListener('input', ({ target }) => {
-  if (told) told.hidden = !isChanged();
-  const row = target.closest('tr:not([data-changed=typed])'); // what came back with faults stays marked
-  row?.toggleAttribute('data-changed', [...row.querySelectorAll('input')].some(differs));
+const isSwitch = (field) => field.type === 'checkbox';
+const textOf = (field) => (isSwitch(field) && !field.checked ? '' : field.value.trim());
+const isChanged = (part) => [...part.querySelectorAll('[data-saved]')].some((one) => textOf(one) !== one.dataset.saved.trim());
+
+// [field, text] for each field that the preset of this button fills.
+function filledBy(button) {
+  const { profile } = button.closest('[data-profile]').dataset;
+  const pairs = Object.entries(presets[button.dataset.preset]).map(([name, text]) => [form.elements.namedItem(`${profile}-${name}`), text]);
+  return pairs.filter(([field]) => field);
+}
+
+// The order of scores changes no total, and what is switched off moves to the end once it is saved.
+const holds = ([field, text]) => /-score-.*-position$/.test(field.name) || textOf(field) === text;
+
+function mark() {
+  if (!told) return;
+  told.hidden = ![form, yaml].some(isChanged);
+  document.getElementById('p-save').setAttribute('form', isChanged(yaml) && !isChanged(form) ? yaml.id : form.id);
+  for (const row of form.querySelectorAll('[data-row]')) row.toggleAttribute('data-changed', isChanged(row));
+  for (const button of form.querySelectorAll('[data-preset]')) button.setAttribute('aria-pressed', filledBy(button).every(holds));
+}
+
+// What was said of a value does not hold for the one that runs, nor for a preset's.
+function clearFault(field) {
+  field.removeAttribute('aria-invalid');
+  field.closest('[data-row]')?.querySelector('.field-error')?.remove();
+}
+
+function apply(button) {
+  for (const [field, text] of filledBy(button)) {
+    if (textOf(field) !== text) field.closest('details')?.setAttribute('open', '');
+    if (isSwitch(field)) field.checked = Boolean(text);
+    else field.value = text;
+    clearFault(field);
+  }
+  mark();
+  announce(`${button.dataset.preset} is filled in`);
+}
+
+form.addEventListener('click', ({ target }) => {
+  const button = target.closest('[data-preset]');
+  if (button) apply(button);
 });
-const leave = () => {
-  leaving = true;
-};
-form.addEventListener('submit', leave);
-document.querySelector('[data-discard]')?.addEventListener('click', leave);
-addEventListener('beforeunload', (event) => !leaving && isChanged() && event.preventDefault());
+form.addEventListener('input', ({ target }) => {
+  if (target.matches('[aria-invalid]') && textOf(target) === target.dataset.saved) clearFault(target);
+  const weight = target.checked && target.closest('[data-row]').querySelector('[name$="-weight"]');
+  if (weight) weight.value ||= weight.dataset.saved; // a preset empties the weight of what it switches off
+});
+for (const one of [form, yaml]) {
+  one.addEventListener('input', mark);
+  one.addEventListener('submit', () => {
+    settled = [one];
+  });
+}
+document.querySelector('[data-discard]')?.addEventListener('click', () => {
+  settled = [form, yaml];
+});
+addEventListener('beforeunload', (event) => {
+  if ([form, yaml].some((one) => !settled.includes(one) && isChanged(one))) event.preventDefault();
+  settled = [];
+});
+addEventListener('pageshow', mark); // the browser may have put back what was typed
+mark();
 
 const { store } = await running;
+const baseOf = (page) => page.querySelector('#profiles [name=base]').value;
 follow(store, async () => {
-  const page = isChanged() ? null : await fetched(location.href);
-  if (!page || isChanged()) return;
+  const page = [form, yaml].some(isChanged) ? null : await fetched(location.href);
+  if (!page?.getElementById(form.id) || [form, yaml].some(isChanged) || baseOf(page) === baseOf(document)) return;
   swap(page);
-  saved = written();
+  mark();
 });

@@ -1,31 +1,33 @@
 """The profile editor's form: one line an algorithm, and the KubeSchedulerConfiguration that the lines stand for."""
 
+import dataclasses
 import re
 from collections.abc import Mapping
-from copy import deepcopy
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Any
 
 from dashboard.build.about import about, scores_whole_lists
 from dashboard.build.algorithms import Algorithm, algorithms_of
+from dashboard.profiles.arguments import Argument, Group, groups_of
+from dashboard.profiles.document import written_out
+from dashboard.profiles.fields import PERCENTAGE
 from scheduler.engine import plugins
 from scheduler.engine.config.catalogue import known_plugins
-from scheduler.engine.config.decode import API_VERSION
 from scheduler.engine.config.recorded import without
+from scheduler.engine.config.validate import percentage
 from scheduler.engine.errors import Invalid
 from scheduler.engine.profile import Profile
 
 MOST = 100  # the highest weight that the form takes: beyond it one algorithm drowns all others
 POINTS = ("filter", "score")
 BEFORE = {"filter": "preFilter", "score": "preScore"}
-KIND = "KubeSchedulerConfiguration"
 
 
 @dataclass(slots=True)
 class Line:
     """An algorithm at one extension point of one profile. `field`: the name of its inputs; `weight` as it was typed.
 
-    `changed`: whether what was typed is not what runs.
+    `saved`: its `texts` as they run.
     """
 
     name: str
@@ -36,7 +38,19 @@ class Line:
     position: int = 0
     error: str = ""
     about: str = ""
-    changed: bool = False
+    saved: dict[str, str] = dataclasses.field(init=False)
+
+    def __post_init__(self) -> None:
+        self.saved = self.texts
+
+    @property
+    def texts(self) -> dict[str, str]:
+        """What its inputs hold."""
+        return {"on": "on" if self.enabled else "", "position": str(self.position), "weight": self.weight}
+
+    @property
+    def changed(self) -> bool:
+        return self.texts != self.saved
 
     @property
     def default(self) -> int:
@@ -60,9 +74,10 @@ class Form:
     index: int
     lines: list[Line]
     algorithms: list[Algorithm]
-    percentage: int
+    percentage: Argument
+    groups: list[Group]
     error: str = ""
-    faults: dict[str, str] = field(default_factory=dict)
+    faults: dict[str, str] = dataclasses.field(default_factory=dict)
     dropped: bool = False
 
     def at(self, point: str) -> list[Line]:
@@ -77,13 +92,25 @@ class Form:
         return self.at("score")
 
     @property
+    def arguments(self) -> list[Argument]:
+        return [self.percentage, *(one for group in self.groups for one in group.arguments)]
+
+    @property
+    def arguments_changed(self) -> bool:
+        return any(one.changed for group in self.groups for one in group.arguments)
+
+    @property
     def wrong(self) -> int:
         """How many things are."""
-        return bool(self.error) + sum(bool(line.error) for line in self.lines)
+        errors = [self.error, *(line.error for line in self.lines), *(one.error for one in self.arguments)]
+        return sum(map(bool, errors))
 
 
-def form_of(profile: Profile, index: int) -> Form:
-    """What the profile runs now, in its order, then the algorithms that it leaves out."""
+def form_of(profile: Profile, index: int, inherited: int = 0) -> Form:
+    """What the profile runs now, in its order, then the algorithms that it leaves out.
+
+    `inherited`: the percentageOfNodesToScore of a profile that states none.
+    """
     lines: list[Line] = []
     for point in POINTS:
         enabled = profile.enabled(point)
@@ -92,8 +119,11 @@ def form_of(profile: Profile, index: int) -> Form:
             weight = str(profile.weight(name)) if point == "score" and name in enabled else ""
             inputs = f"{index}-{point}-{name}"
             lines.append(Line(name, point, inputs, name in enabled, weight, position, about=about(name)))
-    share, faults = profile.percentage_of_nodes_to_score, plugins.line_up(profile).faults
-    return Form(profile.scheduler_name, index, lines, algorithms_of(profile), share, faults=faults)
+    text, faults = str(profile.percentage_of_nodes_to_score), plugins.line_up(profile).faults
+    share = Argument(PERCENTAGE, f"{index}-{PERCENTAGE.path}", text, text, str(inherited))
+    return Form(
+        profile.scheduler_name, index, lines, algorithms_of(profile), share, groups_of(profile, index), faults=faults
+    )
 
 
 def default_weight(name: str) -> int:
@@ -106,19 +136,25 @@ def fill(form: Form, posted: Mapping[str, str]) -> None:
     if form.faults:
         form.error = "Switch off what is missing first, or put it right."
     for line in form.lines:
-        before = (line.enabled, line.position, line.weight)
+        if f"{line.field}-position" not in posted:  # it came after the page was opened
+            continue
         was_off, line.enabled = not line.enabled, f"{line.field}-on" in posted
         line.position = _position(line, posted.get(f"{line.field}-position", ""))
         if line.point == "score":
             _weigh(line, posted.get(f"{line.field}-weight", "").strip(), was_off)
-        line.changed = before != (line.enabled, line.position, line.weight)
     form.lines.sort(key=lambda line: (POINTS.index(line.point), line.position))
+    form.percentage.fill(posted)
+    form.percentage.refuse(percentage(PERCENTAGE.path, form.percentage.value))
+    for group in form.groups:
+        group.fill(posted)
 
 
 def _weigh(line: Line, typed: str, was_off: bool) -> None:
     line.weight = typed
-    if was_off and not typed:
+    if not typed and (was_off or not line.enabled):
         line.weight = str(line.default) if line.enabled else ""
+    elif typed == line.saved["weight"]:  # a configuration may hold more than the form takes
+        return
     elif not re.fullmatch(r"[0-9]{1,6}", typed) or not 0 <= int(typed) <= MOST:
         line.error = f"A weight is a whole number from 1 to {MOST}; 0 switches the algorithm off."
     elif int(typed) == 0:
@@ -143,6 +179,7 @@ def changes(wished: list[Form], now: list[Form]) -> list[str]:
         found += [
             f"the order of the {point}s" for point in POINTS if _kept(form, runs, point) != _kept(runs, form, point)
         ]
+        found += [one.field.path for one in form.arguments if one.changed]
     return found
 
 
@@ -153,14 +190,18 @@ def _kept(form: Form, other: Form, point: str) -> list[str]:
 
 
 def configuration_of(configuration: Mapping[str, Any], forms: list[Form], profiles: list[Profile]) -> dict[str, Any]:
-    """The configuration with the lines' order, switches and weights in it; everything else of it stays."""
-    made: dict[str, Any] = {"apiVersion": API_VERSION, "kind": KIND, **deepcopy(dict(configuration))}
-    listed = made.setdefault("profiles", [{"schedulerName": profile.scheduler_name} for profile in profiles])
+    """The configuration with what was changed in the forms; everything else of it stays."""
+    made = written_out(configuration)
+    listed = made["profiles"]
     for form in forms:
         if form.dropped:
             listed[form.index] = without(listed[form.index], set(form.faults))
-        points = listed[form.index].setdefault("plugins", {})
-        for point in POINTS:
+        if form.percentage.changed:
+            form.percentage.write(listed[form.index])
+        for group in form.groups:
+            group.write(listed[form.index])
+        for point in dict.fromkeys(line.point for line in form.lines if line.changed):
+            points = listed[form.index].setdefault("plugins", {})
             enabled = [_enabled(line) for line in form.at(point) if line.enabled]
             points[point] = {"disabled": [{"name": "*"}], "enabled": enabled}
             _prepare(points, form.at(point), profiles[form.index], point)

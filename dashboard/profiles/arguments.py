@@ -1,0 +1,125 @@
+"""Arguments as they are edited. Only what was changed is written, so the rest of a configuration stays as it is."""
+
+import re
+from collections.abc import Iterable, Mapping
+from copy import deepcopy
+from dataclasses import dataclass
+from typing import Any
+
+from dashboard.build.algorithms import arguments_of
+from dashboard.profiles.fields import Field, fields_of, with_arguments
+from scheduler.engine.config.parts import args_faults
+from scheduler.engine.errors import Invalid
+from scheduler.engine.profile import Profile, Profiles
+
+MOST_ROWS = 12
+
+
+@dataclass(slots=True)
+class Argument:
+    """`name`: of its input. `text`: as typed; `saved`: what runs; `default`: what an empty field stands for.
+
+    `value`: what a changed text says; None takes the argument out.
+    """
+
+    field: Field
+    name: str
+    text: str
+    saved: str
+    default: str = ""
+    value: Any = None
+    error: str = ""
+
+    @property
+    def changed(self) -> bool:
+        return self.text != self.saved
+
+    @property
+    def choices(self) -> list[str]:
+        return list(dict.fromkeys((*self.field.choices, self.text)))
+
+    @property
+    def rows(self) -> int:
+        return min(MOST_ROWS, self.text.count("\n") + 2)
+
+    def fill(self, posted: Mapping[str, str]) -> None:
+        typed = posted.get(self.name, self.saved).replace("\r\n", "\n")
+        if typed.strip() == self.saved.strip():
+            return
+        self.text = typed.rstrip() if self.field.notation.control == "lines" else typed.strip()
+        try:
+            self.value = self.field.notation.read(self.text) if self.text else None
+        except Invalid as fault:
+            self.error = str(fault)
+
+    def refuse(self, faults: Iterable[object]) -> None:
+        told = (str(fault).removeprefix(f"{self.field.path}: ") for fault in faults)
+        self.error = self.error or "; ".join(told)
+
+    def write(self, into: dict[str, Any]) -> None:
+        *parents, key = self.field.path.split(".")
+        for parent in parents:
+            into = into.setdefault(parent, {})
+        if self.value is None:
+            into.pop(key, None)
+        else:
+            into[key] = self.value
+
+
+@dataclass(slots=True)
+class Group:
+    """The arguments of one algorithm. `args`: as they run, with what was typed written into them."""
+
+    plugin: str
+    arguments: list[Argument]
+    args: dict[str, Any]
+
+    def fill(self, posted: Mapping[str, str]) -> None:
+        """Take over what was typed, and tell each fault of the engine at the field that it names."""
+        for one in self.arguments:
+            one.fill(posted)
+        changed = [one for one in self.arguments if one.changed and not one.error]
+        for one in changed:
+            one.write(self.args)
+        faults = args_faults(self.plugin, self.args) if changed else []
+        for one in self.arguments:
+            one.refuse(fault for fault in faults if (self._named(fault) or changed[0]) is one)
+
+    def _named(self, fault: str) -> Argument | None:
+        path = fault.removeprefix('strict decoding error: unknown field "')
+        for one in self.arguments:
+            if any(name and re.match(rf"{re.escape(name)}\b", path) for name in (one.field.path, one.field.alias)):
+                return one
+        return None
+
+    def write(self, profile: dict[str, Any]) -> None:
+        """Into `pluginConfig`. A nested argument goes whole: a `scoringStrategy` without its type is refused."""
+        keys = {one.field.path.partition(".")[0] for one in self.arguments if one.changed}
+        if not keys:
+            return
+        entries = profile.setdefault("pluginConfig", [])
+        entry = next((one for one in entries if one.get("name") == self.plugin), None)
+        if entry is None:
+            entries.append(entry := {"name": self.plugin})
+        kept = {key: one for key, one in entry.get("args", {}).items() if key not in keys}
+        entry["args"] = kept | {key: one for key, one in self.args.items() if key in keys}
+
+
+def groups_of(profile: Profile, index: int) -> list[Group]:
+    """Of every algorithm that takes arguments, enabled or not: it may be switched on by the same save."""
+    return [_group(profile, index, name) for name in with_arguments()]
+
+
+def _group(profile: Profile, index: int, name: str) -> Group:
+    args, defaults = arguments_of(profile, name), arguments_of(Profiles.default().first, name)
+    arguments = []
+    for field in fields_of(name, args):
+        text = _text(field, args)
+        arguments.append(Argument(field, f"{index}-{name}-{field.path}", text, text, _text(field, defaults)))
+    return Group(name, arguments, deepcopy(args))
+
+
+def _text(field: Field, value: Any) -> str:
+    for key in field.path.split("."):
+        value = (value or {}).get(key)
+    return "" if value is None else field.notation.write(value)

@@ -1,0 +1,62 @@
+"""The whole KubeSchedulerConfiguration as YAML: shown, and read from what was pasted."""
+
+import json
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from django.core.exceptions import ValidationError
+
+from scheduler.admin.fields import YamlField
+from scheduler.engine import config
+from scheduler.engine.objects import null_free
+from scheduler.manifests.export import yaml_text
+from scheduler.manifests.locate import field_line
+
+TOLD = 10  # faults
+ROWS = (10, 30)
+_PATH = re.compile(r'(?:decoding \.|strict decoding error: unknown field ")?([\w.\[\]]+)[:"]')
+
+
+@dataclass(slots=True)
+class Document:
+    """`text`: as typed; `saved`: what runs."""
+
+    text: str
+    saved: str
+    errors: list[str] = field(default_factory=list)
+
+    @property
+    def rows(self) -> int:
+        return max(ROWS[0], min(ROWS[1], self.text.count("\n") + 1))
+
+    def read(self, text: str) -> dict[str, Any]:
+        """The configuration that the text stands for, unless there are `errors` afterwards."""
+        self.text = text.replace("\r\n", "\n").lstrip("\n")
+        try:
+            wished: dict[str, Any] = YamlField(error_messages={"required": "Paste a configuration."}).clean(text)
+            config.read(wished)
+        except ValidationError as error:
+            self.errors = error.messages
+        except config.InvalidConfiguration as error:
+            self.errors = [self._located(one) for one in error.errors[:TOLD]]
+        else:
+            return written_out(wished)
+        return {}
+
+    def _located(self, fault: str) -> str:
+        found = _PATH.match(fault)
+        return f"Line {field_line(self.text, found[1]) + 1}: {fault}" if found else fault
+
+
+def written_out(configuration: Mapping[str, Any]) -> dict[str, Any]:
+    """A copy without nulls that has its head and at least one profile; what YAML aliases shared is apart."""
+    made = {**config.DEFAULT_DOCUMENT, **null_free(json.loads(json.dumps(dict(configuration))))}
+    made["profiles"] = made.get("profiles") or [{"schedulerName": config.DEFAULT_SCHEDULER_NAME}]
+    return made
+
+
+def document_of(configuration: Mapping[str, Any]) -> Document:
+    text = yaml_text(written_out(configuration))
+    return Document(text, text)

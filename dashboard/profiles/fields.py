@@ -1,0 +1,99 @@
+"""The arguments that the form offers: kube-scheduler's, described here, and those of any other algorithm's `Args`."""
+
+from typing import Any, NamedTuple
+
+from msgspec import inspect
+
+from dashboard.profiles.notation import NAMES, NUMBER, RESOURCES, SCALAR, SHAPE, TEXT, WEIGHTS, YAML, Notation
+from scheduler.engine import plugins
+from scheduler.engine.config.args import STRATEGIES
+
+
+class Field(NamedTuple):
+    """`path`: in the arguments, with dots. `alias`: another path by which kube-scheduler's messages name it."""
+
+    path: str
+    notation: Notation
+    about: str = ""
+    choices: tuple[str, ...] = ()
+    alias: str = ""
+
+
+FLAG = ("false", "true")
+NO_EFFECT = "Kept in the configuration; it has no effect in Podium."
+PERCENTAGE = Field(
+    "percentageOfNodesToScore",
+    NUMBER,
+    "Filter stops once this share of all nodes has passed, but not before 100 have. Only those are scored.",
+)
+IN_TREE = {
+    "NodeResourcesFit": (
+        Field("scoringStrategy.type", TEXT, "Prefer empty nodes, full nodes, or follow the shape below.", STRATEGIES),
+        Field("scoringStrategy.resources", WEIGHTS, "What is scored, with weights from 1 to 100: `cpu=2, memory=1`."),
+        Field(
+            "scoringStrategy.requestedToCapacityRatio",
+            SHAPE,
+            "The shape, as utilization (0 to 100) = score (0 to 10): `0=0, 100=10`.",
+            alias="scoringStrategy.shape",
+        ),
+        Field("ignoredResources", NAMES, "Extended resources that Filter does not check: `example.com/gpu`."),
+        Field("ignoredResourceGroups", NAMES, "The same for all resources of a domain: `example.com`."),
+    ),
+    "NodeResourcesBalancedAllocation": (Field("resources", RESOURCES, "Which should be requested in equal shares."),),
+    "PodTopologySpread": (
+        Field(
+            "defaultingType",
+            TEXT,
+            "For pods without constraints: the built-in ones, or the list below.",
+            ("System", "List"),
+        ),
+        Field("defaultConstraints", YAML, "A YAML list; each has `maxSkew`, `topologyKey` and `whenUnsatisfiable`."),
+    ),
+    "InterPodAffinity": (
+        Field("hardPodAffinityWeight", NUMBER, "What a running pod's required affinity to the new pod adds, 0 to 100."),
+        Field(
+            "ignorePreferredTermsOfExistingPods",
+            SCALAR,
+            "Skip scoring for a pod without preferred terms of its own.",
+            FLAG,
+        ),
+    ),
+    "NodeAffinity": (
+        Field("addedAffinity", YAML, "Applies to every pod of this profile. YAML, as a pod's `nodeAffinity`."),
+    ),
+    "DefaultPreemption": (
+        Field("minCandidateNodesPercentage", NUMBER, "How many candidates to look for, in percent of the nodes."),
+        Field("minCandidateNodesAbsolute", NUMBER, "The same as a number of nodes; the larger one counts."),
+    ),
+    "VolumeBinding": (Field("bindTimeoutSeconds", NUMBER, NO_EFFECT),),
+    "DynamicResources": (Field("filterTimeout", TEXT._replace(control="number"), NO_EFFECT),),
+}
+
+
+def with_arguments() -> list[str]:
+    """Names of the algorithms that take any, added ones first."""
+    return [*(name for name, one in plugins.registry().items() if one.Args and name not in IN_TREE), *IN_TREE]
+
+
+def fields_of(name: str, args: dict[str, Any]) -> tuple[Field, ...]:
+    """`args`: the values that the fields are to hold."""
+    if name in IN_TREE:
+        return IN_TREE[name]
+    struct = inspect.type_info(plugins.registry()[name].Args)
+    assert isinstance(struct, inspect.StructType)
+    return tuple(_declared(one.encode_name, one.type, args.get(one.encode_name)) for one in struct.fields)
+
+
+def _declared(path: str, kind: inspect.Type, value: Any) -> Field:
+    about = ""
+    if isinstance(kind, inspect.Metadata):
+        about, kind = (kind.extra_json_schema or {}).get("description", ""), kind.type
+    if isinstance(kind, inspect.BoolType):
+        return Field(path, SCALAR, about, FLAG)
+    if isinstance(kind, inspect.LiteralType):
+        return Field(path, SCALAR, about, tuple(map(SCALAR.write, kind.values)))
+    if isinstance(kind, inspect.IntType | inspect.FloatType):
+        return Field(path, NUMBER if isinstance(kind, inspect.IntType) else SCALAR, about)
+    if isinstance(kind, inspect.StrType) and "\n" not in (value or ""):
+        return Field(path, TEXT, about)
+    return Field(path, YAML, about or "As YAML.")

@@ -1,0 +1,57 @@
+"""Profiles to start from: kube-scheduler's default with a few fields changed. The browser puts them into the form."""
+
+from typing import NamedTuple
+
+from dashboard.profiles.form import form_of
+from scheduler.engine.profile import Profiles
+
+STRATEGY = "NodeResourcesFit-scoringStrategy"
+
+
+class Preset(NamedTuple):
+    """`fields`: by the names of inputs, without the profile's index; a switch is "on" or ""."""
+
+    name: str
+    about: str
+    fields: dict[str, str]
+
+
+_PACKING = {
+    "score-NodeResourcesFit-weight": "5",
+    "score-NodeResourcesBalancedAllocation-on": "",
+    "score-NodeResourcesBalancedAllocation-weight": "",
+}
+_CHANGES = (
+    Preset("Default", "kube-scheduler without a configuration.", {}),
+    Preset(
+        "Bin packing", "Fullest nodes first, so others stay empty.", {**_PACKING, f"{STRATEGY}.type": "MostAllocated"}
+    ),
+    Preset(
+        "Packing with headroom",
+        "Fullest nodes first, up to 80% requested.",
+        {
+            **_PACKING,
+            f"{STRATEGY}.type": "RequestedToCapacityRatio",
+            f"{STRATEGY}.requestedToCapacityRatio": "0=1, 80=10, 90=1",
+        },
+    ),
+    Preset(
+        "Spreading",
+        "Replicas apart, on the emptiest of all nodes.",
+        {
+            "score-PodTopologySpread-weight": "5",
+            "score-NodeResourcesFit-weight": "3",
+            "percentageOfNodesToScore": "100",
+        },
+    ),
+)
+
+
+def presets() -> list[Preset]:
+    """Each with a value for every field."""
+    form = form_of(Profiles.default().first, 0)
+    fields = {one.name: one.text for one in form.arguments}
+    for line in form.lines:
+        fields |= {f"{line.field}-{part}": text for part, text in line.saved.items()}
+    default = {name.removeprefix("0-"): text for name, text in fields.items()}
+    return [one._replace(fields=default | one.fields) for one in _CHANGES]
