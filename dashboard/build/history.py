@@ -3,6 +3,7 @@
 from typing import NamedTuple
 
 from dashboard.build.marks import QUEUES
+from dashboard.build.records import counting
 from scheduler.engine.explain.causes import named
 from scheduler.models import Event
 
@@ -27,9 +28,9 @@ class Line(NamedTuple):
 
 
 def history(cluster_id: int, key: str, up_to: int, limit: int = LINES) -> list[Line]:
-    """What happened to the pod `namespace/name` up to that event."""
+    """What happened to the pod `namespace/name` up to that event, but for what was undone."""
     rows = Event.objects.filter(cluster_id=cluster_id, object_key=f"Pod/{key}", seq__lte=up_to)
-    rows = rows.order_by("-seq")[:limit]
+    rows = rows.filter(counting(cluster_id, up_to)).order_by("-seq")[:limit]
     return [_line(row) for row in rows]
 
 
