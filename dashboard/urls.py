@@ -38,7 +38,7 @@ from dashboard.views.patterns import patterns
 from dashboard.views.pod import pod_csv, pod_issue, pod_json, pod_page, pod_why, story_json
 from dashboard.views.pods import pod_list, pod_table
 from dashboard.views.profiles import profile_page, profiles_yaml
-from dashboard.views.queue import flow_json, queue_page
+from dashboard.views.queue import flow_json, queue_counts, queue_page
 from dashboard.views.time import time_page
 from dashboard.views.undo import undo_events
 from dashboard.views.united import united_data, united_list, united_page, united_yaml
@@ -50,6 +50,7 @@ cluster_patterns = [
     path("marks.json", marks_json, name="marks"),
     path("lanes/<slug:lane>.json", lane_json, name="lane"),
     path("queue/", queue_page, name="queue"),
+    path("queue/counts/", queue_counts, name="queue_counts"),
     path("flow.json", flow_json, name="flow"),
     path("moves/", move_page, name="moves"),
     path("moves.json", moves_json, name="moves-json"),

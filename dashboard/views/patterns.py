@@ -16,6 +16,7 @@ from dashboard.learn.lesson import library
 from dashboard.learn.picture import picture
 from dashboard.payloads.why import Part, Versus
 from dashboard.views.common import show
+from dashboard.views.patterns_drawn import drawn
 from scheduler.models import Cluster
 
 SAMPLE = Path(__file__).resolve().parent.parent / "samples" / "patterns.json"
@@ -102,6 +103,7 @@ def patterns(request: HttpRequest) -> HttpResponse:
         "patterns.html",
         "patterns",
         **parts(),
+        **drawn(),
         pods=PODS,
         nodes=NODES,
         steps=STEPS,

@@ -19,6 +19,7 @@ from dashboard.build.past import is_past, rows_of
 from dashboard.build.records import CycleRecord, counting, cycle_records, ended_later
 from dashboard.build.requests import arithmetic
 from dashboard.build.story import story
+from dashboard.build.way_chart import stays_of, way_chart
 from dashboard.build.why.issue import issue
 from dashboard.build.why.message import FORMS, form_of
 from dashboard.build.why.page import Seen, against, seen, why
@@ -76,6 +77,7 @@ def pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) 
         tabs=_tabs(one),
         tab=_tab(request, one),
         lines=[(line, clock(line.at_us, cluster.start_us)) for line in history(cluster.pk, row.key, cluster.seq)],
+        way=way_chart(stays_of(cluster, row.key), cluster.start_us),
         attempts=[table_row(record, cluster) for record in one.records],
         request_of=arithmetic(one.pod),
         constraints=constraints(one.pod),

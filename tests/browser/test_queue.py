@@ -32,6 +32,11 @@ def test_the_graph_counts_and_follows_the_log(visit, cluster):
     elsewhere(services.cycle_step, cluster.pk)
     expect(page.get_by_role("link", name="ActiveQ to In flight, 2 moves: Pop (its turn came) 2")).to_be_visible()
     expect(page.get_by_role("link", name="Placed: 2 pods")).to_be_visible()
+    counts = page.locator("#q-over")
+    expect(counts).to_contain_text("ActiveQ 1 peak 3")
+    counts.get_by_role("button", name="Table").click()
+    elsewhere(services.undo, cluster.pk)
+    expect(counts.locator("tbody td").nth(3)).to_have_text("2")
 
 
 COVERED = """() => {
@@ -107,7 +112,7 @@ def test_a_line_of_the_graph_opens_its_moves(visit, cluster):
 
 def test_the_table_says_what_the_graph_says(visit, cluster):
     page = visit().open("/c/demo/queue/")
-    page.get_by_role("button", name="Table").click()
+    page.get_by_role("button", name="Table").first.click()
     table = page.get_by_role("table", name="Moves between the lanes, by event and hint")
     expect(table.get_by_role("row", name="ActiveQ In flight Pop its turn came <none> 1")).to_be_visible()
     expect(page.locator(".queue-graph")).to_be_hidden()

@@ -1,5 +1,6 @@
 // The page of the queues: lanes follow the news, the graph's figures are fetched when the log has grown.
 import { sentence } from '../dom.js';
+import { startLaneChart } from '../lane-chart.js';
 import { startTransport } from '../transport.js';
 import '../elements/queue-graph.js';
 import '../elements/lane-table.js';
@@ -14,6 +15,7 @@ const { store, base } = startTransport(server, {
   panels: 'queue-graph, lane-table, foreign-pods',
   past,
 });
+startLaneChart(store, base);
 
 document.querySelector('[data-lane-filter]').addEventListener('input', ({ target }) => {
   store.dispatch({ type: 'ui', ui: { filter: target.value.trim() } });
@@ -40,6 +42,7 @@ async function catchUp() {
 if (!past) {
   store.addEventListener('change', () => {
     none.hidden = store.state.cluster.pod_count > 0;
+    document.getElementById('q-over').hidden = store.state.flow.edges.length === 0;
     catchUp();
   });
   catchUp();
