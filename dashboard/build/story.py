@@ -32,6 +32,7 @@ from scheduler.models import Cluster, Event
 
 CHANGES, BINDINGS, TIMERS = 30, 10, 10  # events of each kind that are looked at
 FARTHEST = 20_000  # events between the first and the last one looked at
+VOLUMES = "PersistentVolume"  # begins the keys of volumes and of claims
 KINDS = ("Node", *RESOURCES)
 WHAT = {
     UNSCHEDULABLE_TIMEOUT.label: "The periodic flush",
@@ -150,11 +151,19 @@ def _own_move(row: Event, happening: Happening) -> dict[str, Any] | None:
 
 
 def _move_after(cluster: Cluster, key: str, row: Event) -> dict[str, Any] | None:
-    """The pod's move that this event caused: its first one before anything else happened."""
+    """The pod's move that this event caused: its first one before anything else happened.
+
+    A binding writes its volumes and claims before it wakes anybody: there the cause tells whose move it is.
+    """
     later = Event.objects.filter(cluster=cluster, seq__gt=row.seq)
     next_change = later.filter(kind__in=(*DONE, "CycleStarted", "CycleFinished")).order_by("seq")
-    end = next_change.values_list("seq", flat=True).first()
     moves = later.filter(object_key=f"Pod/{key}", kind="PodMoved", at_us=row.at_us)
+    if row.kind == "CycleFinished":
+        next_change = next_change.exclude(object_key__startswith=VOLUMES)
+        moves = moves.exclude(cause__startswith=VOLUMES)
+    elif row.object_key.startswith(VOLUMES):
+        moves = moves.exclude(cause__startswith="AssignedPod")
+    end = next_change.values_list("seq", flat=True).first()
     if end is not None:
         moves = moves.filter(seq__lt=end)
     for payload in moves.order_by("seq").values_list("payload", flat=True)[:3]:

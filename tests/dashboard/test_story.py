@@ -9,7 +9,7 @@ from scheduler import services
 from scheduler.engine.simulation.settings import CLASSIC
 from scheduler.models import Event
 from tests.dashboard.shapes import faults
-from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.builders import a_claim, a_cluster, a_node, a_pod, a_storage_class
 
 pytestmark = pytest.mark.django_db
 KEY = "default/big"
@@ -220,3 +220,26 @@ def test_a_retry_that_somebody_asked_for_is_told_as_that():
     cluster.refresh_from_db()
     event = newest(cluster)
     assert (event["what"], event["cause"], event["moved"]) == ("A retry was asked for", "ForceActivate", "active")
+
+
+def test_a_binding_and_not_the_claim_that_it_writes_is_what_wakes():
+    term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "db"}}}
+    big = a_pod("big", priority=9, affinity={"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}})
+    db = a_pod("db", volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}])
+    cluster = a_cluster(nodes=1, pods=0, bound=0, more=[a_storage_class("late"), a_claim("data", "late"), big, db])
+    for _ in range(2):
+        services.cycle_step(cluster.pk)
+    cluster.refresh_from_db()
+    moved = {one["what"]: one["moved"] for one in story(cluster, KEY, cluster.seq)["events"]}
+    assert moved["Pod default/db placed on node-0"] == "backoff"
+    assert moved["PersistentVolumeClaim default/data changed"] == ""
+
+
+def test_a_nomination_that_is_fulfilled_has_the_answer_that_woke_the_pod():
+    cluster = refused()
+    apply(cluster, a_pod("vip", priority=10) | {"status": {"nominatedNodeName": "node-1"}})
+    services.cycle_step(cluster.pk)
+    cluster.refresh_from_db()
+    event = newest(cluster)
+    assert event["cause"] == "AssignedPodDelete"
+    assert [one["event"] for one in event["answers"] if one["verdict"] == "queue"] == ["AssignedPodDelete"]

@@ -118,7 +118,8 @@ def changes(before: Simulation, happening: Happening, uid: str) -> list[Change]:
     if isinstance(happening, events.CycleFinished) and happening.decision["outcome"] == "bound":
         pod = before.pods[happening.pod]
         spec = msgspec.structs.replace(pod.spec, node_name=happening.decision["node"])
-        return [(ASSIGNED_POD_ADD, None, msgspec.structs.replace(pod, spec=spec))]
+        nomination = _deleted(before, pod, "Pod") if before.settings.fulfilled_nominations_wake else []
+        return [(ASSIGNED_POD_ADD, None, msgspec.structs.replace(pod, spec=spec)), *nomination]
     return []
 
 
