@@ -118,7 +118,7 @@ def form_of(profile: Profile, index: int, inherited: int = 0) -> Form:
         for position, name in enumerate([*enabled, *others], 1):
             weight = str(profile.weight(name)) if point == "score" and name in enabled else ""
             inputs = f"{index}-{point}-{name}"
-            lines.append(Line(name, point, inputs, name in enabled, weight, position, about=about(name)))
+            lines.append(Line(name, point, inputs, name in enabled, weight, position, about=about(name, point)))
     text, faults = str(profile.percentage_of_nodes_to_score), plugins.line_up(profile).faults
     share = Argument(PERCENTAGE, f"{index}-{PERCENTAGE.path}", text, text, str(inherited))
     return Form(

@@ -64,7 +64,8 @@ export function present(find, steps = STEPS) {
 export function beside(rect, size, room, gap = 12) {
   const within = (value, most) => Math.max(gap, Math.min(value, most - gap));
   const x = within(rect.left, room.width - size.width);
-  const y = within(rect.top, room.height - size.height);
+  const top = Math.max(rect.top, rect.bottom - size.height - gap); // low beside a pane: its neighbour's headline stays in sight
+  const y = within(top, room.height - size.height);
   const below = [rect.bottom + gap + size.height + gap <= room.height, { x, y: rect.bottom + gap }];
   const places = [
     ...(rect.bottom <= TOP_BAR ? [below] : []),

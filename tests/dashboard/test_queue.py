@@ -164,7 +164,7 @@ def test_what_keeps_few_nodes_closed_to_all_pods_does_not_hide_what_the_pod_lack
     cards = browser.get("/c/mixed/lanes/unschedulable.json").json()["cards"]
     assert {one["key"]: (one["plugins"][0], one["reason"]) for one in cards} == {
         "default/big": ("NodeResourcesFit", "insufficient cpu, asks for 64 (2 of 6 nodes)"),
-        "default/picky": ("NodeAffinity", "asks for pool=gpu (2 of 6 nodes, the rest cordoned)"),
+        "default/picky": ("NodeAffinity", "asks for pool=gpu (no match on 2 of 6 nodes; the rest are cordoned)"),
     }
 
 

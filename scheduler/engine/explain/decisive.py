@@ -35,9 +35,10 @@ def in_brief(refusals: Sequence[Refusal], nodes: int, pod: Pod) -> str:
         return ""
     first, *rest = refusals
     where = f"all {nodes:,} nodes" if first.count == nodes else f"{first.count:,} of {nodes:,} nodes"
-    if first.plugin == "NodeAffinity" and rest and all(one.plugin in CLOSED for one in rest):
-        # The nodes that it asks for may be just those.
-        where += f", the rest {' or '.join(dict.fromkeys(CLOSED[one.plugin] for one in rest))}"
+    if first.plugin == "NodeAffinity":
+        where = f"no match on {where}"
+        if rest and all(one.plugin in CLOSED for one in rest):  # the nodes that it asks for may be just those
+            where += f"; the rest are {' or '.join(dict.fromkeys(CLOSED[one.plugin] for one in rest))}"
     return _reason(first, pod) + (f" ({where})" if nodes > 1 else "")
 
 

@@ -104,7 +104,7 @@ def _other_value(cycle: Cycle, keys: tuple[str, ...], near: list[Node]) -> Itera
         old = (pod.spec.node_selector or {})[key]
         puts = Put(("spec", "nodeSelector", key), value)
         title = f"Ask for `{key}={value}` instead of `{old}`"
-        note = f"{count(nodes, 'node has', 'nodes have')} that label."
+        note = f"Of the nodes that come closest, {count(nodes, 'has', 'have')} that label."
         yield Fix("selector-value", title, pod_patch(pod, puts), Effort.GIVE_UP, 0.5, note=note)
 
 

@@ -6,7 +6,7 @@ import { filterSteps } from './filter-steps.js';
 import { ledger } from './step-ledger.js';
 
 const HINT = byKeys(
-  'Click a cell or a total of the matrix (or walk to it with the arrow keys and press Enter) to see how its number came about.',
+  'Click a cell or a total of the matrix (or press M, the arrow keys and Enter) to see how its number came about.',
   'Touch a cell or a total of the matrix to see how its number came about.',
 );
 

@@ -92,7 +92,7 @@ function extras(cycle, layer, sample) {
   const even = cycle.rows.names.length > 1 && kinds.some((one) => one.kind === 'value' && flat(one.values));
   const fewer = (at) => layer === 'raw' && cycle.algorithms[at].lower_is_better;
   return [
-    kinds.some((one, at) => one.kind === 'value' && best(one.values, fewer(at)).length) && sample('cell h20', 'best of its column', ''),
+    kinds.some((one, at) => one.kind === 'value' && best(one.values, fewer(at)).length) && sample('cell h20', 'best, if 3 or fewer', ''),
     kinds.some((one) => one.kind === 'skip') && sample('cell cell-skip', 'skip, not run for this pod'),
     cycle.score_failures && sample('cell cell-fail', 'failed'),
     kinds.some((one) => one.kind === 'raw') && sample('cell cell-raw', 'raw, not reduced yet'),

@@ -26,7 +26,8 @@ def otherwise(cycle: Cycle, parts: Sequence[tuple[Hindrance, BoolArray]]) -> str
     if len(parts) > 1 or not first:
         return "The message has other numbers: it counts each of these nodes at the first filter that refuses it."
     others = "the other one is" if earlier == 1 else f"the other {earlier:,} are"
-    return f"The message counts only {first:,} of them so: {others} refused by an earlier filter as well."
+    counted = f"The message's count for this reason includes only {first:,} of them"
+    return f"{counted}: {others} refused by an earlier filter as well."
 
 
 def _first_refused(cycle: Cycle, plugin: str) -> BoolArray:
