@@ -157,8 +157,9 @@ def test_pasted_yaml_is_saved_and_can_be_downloaded_as_at_any_event(admin_client
         (HEAD + "profile: []", "Line 3: strict decoding error"),
         (HEAD + "profiles:\n- schedulerName: " + "x" * 300, "253"),
         (HEAD + 'profiles:\n- schedulerName: "a\\0"', ""),
+        (HEAD + f"podInitialBackoffSeconds: {2**62}\npodMaxBackoffSeconds: {2**62}", "292 years"),
     ],
-    ids=range(7),
+    ids=range(8),
 )
 def test_wrong_yaml_stays_in_its_field_and_changes_nothing(admin_client, text, told):
     a_cluster(nodes=1, pods=0, name="demo")

@@ -11,7 +11,7 @@ _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 LATEST_US = 253_370_764_800 * SECOND_US
 """The year 9999: no clock is set beyond, since the API writes years with four digits. Runs have that year left."""
 _FIRST_US, _BEYOND_US = -62_135_596_800 * SECOND_US, 253_402_300_800 * SECOND_US
-_LONGEST_US = (2**63 - 1) // 1000
+LONGEST_US = (2**63 - 1) // 1000
 _UNITS_US = {"h": 3600 * SECOND_US, "m": 60 * SECOND_US, "s": SECOND_US, "ms": 1000, "us": 1, "µs": 1}
 _PART = re.compile(r"(\d+(?:\.\d*)?|\.\d+)(h|ms|m|s|us|µs)")
 
@@ -36,7 +36,7 @@ def duration_us(text: str) -> int | None:
     if not parts or "".join(number + unit for number, unit in parts) != text:
         return None
     size = sum(float(number) * _UNITS_US[unit] for number, unit in parts)
-    return (round(size) or None) if size <= _LONGEST_US else None
+    return (round(size) or None) if size <= LONGEST_US else None
 
 
 def to_rfc3339(at_us: int) -> str:

@@ -47,7 +47,7 @@ from scheduler.engine.simulation import cycles as simulation_cycles
 from scheduler.engine.simulation import invariants, script
 from scheduler.engine.simulation import objects as simulation_objects
 from scheduler.engine.simulation import time as simulation_time
-from scheduler.engine.simulation.clock import LATEST_US, Clock
+from scheduler.engine.simulation.clock import LATEST_US, LONGEST_US, Clock
 from scheduler.engine.simulation.gates import gates_of
 from scheduler.engine.simulation.hints import hints_of
 from scheduler.engine.simulation.parts import Changes, Departures, OpenCycle
@@ -215,7 +215,10 @@ class Simulation:
 
 def check_configuration(configuration: dict[str, Any], settings: dict[str, Any] | None) -> None:
     """Raises Invalid where either cannot be read."""
-    for profile in Profiles.from_configuration(configuration):
+    profiles, most = Profiles.from_configuration(configuration), LONGEST_US // SECOND_US
+    if profiles.max_backoff_seconds > most:
+        raise Invalid(f"must be no more than {most} (292 years, the longest Go duration)", "podMaxBackoffSeconds")
+    for profile in profiles:
         if fault := line_up(profile).fault:
             raise Invalid(fault)
     if settings is not None:
