@@ -115,3 +115,10 @@ def test_a_pod_without_a_uid_still_owns_its_ephemeral_claim():
     pod = a_pod("web", volumes=[{"name": "scratch", "ephemeral": {"volumeClaimTemplate": {"spec": claim["spec"]}}}])
     claim, pod = (one["metadata"] for one in rewritten(anonymise_objects, claim, pod))
     assert (claim["name"], claim["ownerReferences"][0]["uid"]) == ("pod-1-volume-1", pod["uid"])
+
+
+@pytest.mark.parametrize(("given", "kept"), [("1m30s", {"podium.dev/duration": "1m30s"}), ("acme", None)])
+def test_a_pod_keeps_its_lifetime(given, kept):
+    pod = a_pod("job")
+    pod["metadata"]["annotations"] = {"podium.dev/duration": given}
+    assert rewritten(anonymise_objects, pod)[0]["metadata"].get("annotations") == kept

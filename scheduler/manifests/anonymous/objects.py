@@ -4,6 +4,8 @@ from typing import Any
 
 from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.objects import kind_of
+from scheduler.engine.simulation.apply import DURATION_ANNOTATION
+from scheduler.engine.simulation.clock import duration_us
 from scheduler.engine.volumes.csi import BY_PLUGIN, MIGRATED_PLUGINS
 from scheduler.manifests.anonymous import kept
 from scheduler.manifests.anonymous.names import INTEGER, Names, sort_of
@@ -21,6 +23,12 @@ def _settle_uid(manifest: Map) -> None:
         bare = {"metadata": manifest["metadata"], "spec": {}}
         admitted = admit(kind_of(manifest["apiVersion"], manifest["kind"]), bare, Context.of([]))
         manifest["metadata"]["uid"] = admitted["metadata"].get("uid")
+
+
+def _is_number(annotation: str, text: str) -> bool:
+    if annotation == DURATION_ANNOTATION:
+        return duration_us(text) is not None
+    return annotation in kept.NUMBER_ANNOTATIONS and bool(INTEGER.fullmatch(text))
 
 
 class Anonymiser:
@@ -92,7 +100,7 @@ class Anonymiser:
         for key, value in given.items():
             if key in kept.NAME_ANNOTATIONS:
                 made[key] = self.names.name(kept.NAME_ANNOTATIONS[key], str(value))
-            elif key in kept.NUMBER_ANNOTATIONS and INTEGER.fullmatch(str(value)):
+            elif _is_number(key, str(value)):
                 made[key] = value
             elif key == MIGRATED_PLUGINS:
                 made[key] = ",".join(one for one in str(value).split(",") if one in BY_PLUGIN)
