@@ -29,8 +29,7 @@ def reconcile_deployment(state: Simulation, key: ObjectKey, workload: Workload) 
     """One pass over its ReplicaSets. Returns how long to wait before the next, µs, 0 if no time is known."""
     spec = workload.spec
     replicas, strategy = 1 if spec.replicas is None else spec.replicas, spec.strategy or {}
-    template = spec.template or {}
-    name = f"{workload.name}-{digest(template)}"
+    name = _new_name(workload, _replica_sets(state, key))
     if state.cluster.get("ReplicaSet", key[1], name) is None:
         add_checked(state, "ReplicaSet", _manifest(state, key, workload, name))
     sets = _replica_sets(state, key)
@@ -47,6 +46,21 @@ def reconcile_deployment(state: Simulation, key: ObjectKey, workload: Workload) 
     waits = [left for one in pods.values() if (left := one.wait_us(seconds, state.now_us))]
     write_status(state, key, status)
     return min(waits, default=0)
+
+
+def _new_name(workload: Workload, sets: dict[str, ReplicaSet]) -> str:
+    """Of the ReplicaSet with its template. An imported one is named by another hash; of several, the last revision."""
+    template = workload.spec.template or {}
+    name = f"{workload.name}-{digest(template)}"
+    if name in sets:
+        return name
+    equal = [one for one in sorted(sets) if _without_hash(sets[one].spec.template or {}) == _without_hash(template)]
+    return max(equal, key=lambda one: _number(sets[one].annotations.get(REVISION)) or 0, default=name)
+
+
+def _without_hash(template: Map) -> Map:
+    metadata = template.get("metadata") or {}
+    return {**template, "metadata": {**metadata, "labels": {**(metadata.get("labels") or {}), HASH: ""}}}
 
 
 def _is_recreate_blocked(strategy: Map, pods: dict[str, OwnedPods], name: str) -> bool:
