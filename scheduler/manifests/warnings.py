@@ -103,7 +103,7 @@ def overfull(names: Iterable[str]) -> Notice | None:
     found = Names()
     for name in names:
         found.add(name)
-    told = found.notice("Nodes whose pods request more than 100 %", "The pods stay; nothing more fits there.")
+    told = found.notice("Nodes whose pods request more than 100 %", "The pods stay; that resource is used up.")
     return next(told, None)
 
 

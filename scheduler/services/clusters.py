@@ -28,6 +28,7 @@ Progress = Callable[[str, int, int], None]
 """Stage, done, total. May raise to stop: nothing has been written then."""
 
 TELL_EVERY = 250
+BeforeCommit = Callable[[Cluster, Simulation], None]
 
 
 class Beginning(TypedDict, total=False):
@@ -50,7 +51,7 @@ def cluster_create(
     progress: Progress | None = None,
     replace: bool = False,
     prepared: bool = False,
-    before_commit: Callable[[Cluster], None] | None = None,
+    before_commit: BeforeCommit | None = None,
     **beginning: Unpack[Beginning],
 ) -> Cluster:
     """A new cluster with these objects, or nothing at all.
@@ -176,7 +177,7 @@ def _save(
     staging: Staging,
     tell: Progress,
     replace: bool,
-    before_commit: Callable[[Cluster], None] | None,
+    before_commit: BeforeCommit | None,
 ) -> list[int]:
     """All-or-nothing: one transaction, and the checkpoint that spares later readers the long way.
 
@@ -192,7 +193,7 @@ def _save(
         tell("Writing tables", 0, 1)
         store.checkpoint_save(cluster.pk, simulation.seq, blob.result())
         if before_commit is not None:
-            before_commit(cluster)
+            before_commit(cluster, simulation)
     tell("Writing tables", 1, 1)
     identity, _ = store.identity_of(cluster.pk)
     transaction.on_commit(lambda: store.restore(identity, simulation))

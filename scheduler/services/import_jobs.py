@@ -229,7 +229,7 @@ def _carry_out(job: Job, tell: "_Teller") -> dict[str, Any]:
             replace=wanted["replace"],
             actor=actor,
             progress=tell,
-            before_commit=lambda made: _end_with(job, {"cluster": made.name}),
+            before_commit=lambda made, _: _end_with(job, {"cluster": made.name}),
         )
         return {"cluster": cluster.name}
     sources = _sources(wanted, sample.source if sample else None)

@@ -1,16 +1,19 @@
 """Importing a cluster from files or a live one: read everything, check everything, then store all of it or nothing."""
 
 import gc
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 
 from django.db import OperationalError
-from django.db.models import F, Q
 
+from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.errors import Refused
 from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.values.requests import PODS, node_allocatable
 from scheduler.manifests.anonymous import anonymise_objects
 from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME, demo_manifests, rollout_manifests
 from scheduler.manifests.limits import DEFAULT, Limits
@@ -22,8 +25,8 @@ from scheduler.manifests.report import Notice, Report
 from scheduler.manifests.reschedule import reschedule_pods
 from scheduler.manifests.sources import Source
 from scheduler.manifests.warnings import Notices, overfull
-from scheduler.models import Cluster, Node
-from scheduler.services.clusters import checked, cluster_create
+from scheduler.models import Cluster
+from scheduler.services.clusters import BeforeCommit, checked, cluster_create
 
 ONE_CYCLE_A_SECOND = 0.01  # a cycle takes 10 ms of virtual time: the first run can be watched
 
@@ -84,8 +87,8 @@ def _import(
     supply = Supply(reader, seen)
     cluster = None
 
-    def whole(stored: Cluster) -> None:
-        report.warnings += reader.unknown.told() + seen.told() + _overfull(stored)
+    def whole(stored: Cluster, simulation: Simulation) -> None:
+        report.warnings += reader.unknown.told() + seen.told() + _overfull(simulation)
         if before_commit is not None:
             before_commit(Imported(report, stored))
 
@@ -154,13 +157,19 @@ def _no_collections() -> Iterator[None]:
             gc.enable()
 
 
-def _overfull(cluster: Cluster) -> list[Notice]:
+def _overfull(simulation: Simulation) -> list[Notice]:
     """Placed pods stay where they are, even on nodes that would not take them."""
-    over = (
-        Q(requested_milli_cpu__gt=F("milli_cpu")) | Q(requested_memory__gt=F("memory")) | Q(pod_count__gt=F("max_pods"))
-    )
-    notice = overfull(Node.objects.filter(over, cluster=cluster).values_list("name", flat=True))
+    notice = overfull(sorted(name for name, info in simulation.cluster.infos.items() if _is_overfull(info)))
     return [notice] if notice else []
+
+
+def _is_overfull(info: NodeInfo) -> bool:
+    if info.node is None:
+        return False
+    requested, allocatable = Counter({PODS: len(info.pods)}), node_allocatable(info.node)
+    for pod in info.pods:
+        requested.update(dict(pod.requested))
+    return any(amount > allocatable.get(name, 0) for name, amount in requested.items())
 
 
 def demo_create(
@@ -169,7 +178,7 @@ def demo_create(
     replace: bool = False,
     actor: str = "",
     progress: Progress | None = None,
-    before_commit: Callable[[Cluster], None] | None = None,
+    before_commit: BeforeCommit | None = None,
 ) -> Cluster:
     """The demo cluster. Raises `Invalid` for a bad name, `Refused` if it is taken and not to be replaced."""
     manifests = demo_manifests()
@@ -192,7 +201,7 @@ def rollout_create(
     replace: bool = False,
     actor: str = "",
     progress: Progress | None = None,
-    before_commit: Callable[[Cluster], None] | None = None,
+    before_commit: BeforeCommit | None = None,
 ) -> Cluster:
     """The cluster to watch a rollout in: its controllers are on. Raises as `demo_create` does."""
     manifests = rollout_manifests()

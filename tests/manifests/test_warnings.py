@@ -134,6 +134,6 @@ def test_warning(objects, told):
 
 def test_nodes_beyond_their_size_are_told():
     assert str(overfull(["n1"])) == (
-        "Nodes whose pods request more than 100 %: 1. The pods stay; nothing more fits there. (n1)"
+        "Nodes whose pods request more than 100 %: 1. The pods stay; that resource is used up. (n1)"
     )
     assert overfull([]) is None
