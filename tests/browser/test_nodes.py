@@ -104,6 +104,7 @@ def test_the_page_follows_the_news_and_finds_what_is_searched_for(visit, cluster
     page = visit().open("/c/demo/nodes/?view=table")
     page.get_by_role("searchbox").fill("-l pool=spot cpu<50%")
     page.keyboard.press("Enter")
+    page.wait_for_url(lambda url: "q=" in url)  # and for its scripts, which keep the focus
     page.get_by_role("link", name="cpu requests").press("Enter")
     expect(page.get_by_role("link", name="cpu requests")).to_be_focused()
     rows = page.locator("tr[data-row]")
