@@ -235,11 +235,12 @@ def test_a_binding_and_not_the_claim_that_it_writes_is_what_wakes():
     assert moved["PersistentVolumeClaim default/data changed"] == ""
 
 
-def test_a_nomination_that_is_fulfilled_has_the_answer_that_woke_the_pod():
+@pytest.mark.parametrize(("priority", "cause"), [(9, "AssignedPodDelete"), (8, "")])
+def test_a_fulfilled_nomination_is_answered_for_pods_of_at_most_its_priority(priority, cause):
     cluster = refused()
-    apply(cluster, a_pod("vip", priority=10) | {"status": {"nominatedNodeName": "node-1"}})
+    apply(cluster, a_pod("vip", priority=priority) | {"status": {"nominatedNodeName": "node-1"}})
     services.cycle_step(cluster.pk)
     cluster.refresh_from_db()
     event = newest(cluster)
-    assert event["cause"] == "AssignedPodDelete"
-    assert [one["event"] for one in event["answers"] if one["verdict"] == "queue"] == ["AssignedPodDelete"]
+    assert event["cause"] == cause
+    assert "".join(one["event"] for one in event["answers"] if one["verdict"] == "queue") == cause

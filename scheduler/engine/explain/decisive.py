@@ -13,6 +13,7 @@ from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Pod
 from scheduler.engine.values.quantity import format_compared
 from scheduler.engine.values.requests import pod_requests
+from scheduler.engine.words import count
 
 CLOSED = {"NodeUnschedulable": "cordoned", "TaintToleration": "tainted"}  # refuse most pods alike
 _INSUFFICIENT = "Insufficient "
@@ -34,7 +35,7 @@ def in_brief(refusals: Sequence[Refusal], nodes: int, pod: Pod) -> str:
     if not refusals:
         return ""
     first, *rest = refusals
-    where = f"all {nodes:,} nodes" if first.count == nodes else f"{first.count:,} of {nodes:,} nodes"
+    where = ("all " if first.count == nodes else f"{first.count:,} of ") + count(nodes, "node")
     if first.plugin == "NodeAffinity":
         where = f"no match on {where}"
         if rest and all(one.plugin in CLOSED for one in rest):  # the nodes that it asks for may be just those

@@ -81,9 +81,18 @@ def reasoned(before: Simulation, happening: Happening, pod: str) -> list[Reasone
     told = [
         _reasoned(before.control.hints, plugin, queued.pod, change)
         for change in changes(before, happening, uid_of(queued.pod))
+        if _reaches(change, queued.pod)
         for plugin in dict.fromkeys(queued.rejectors)
     ]
     return list(dict.fromkeys(told))
+
+
+def _reaches(change: Change, waiting: Pod) -> bool:
+    """A nomination that ends held no room against pods of a higher priority: they are not asked."""
+    event, old, _ = change
+    if event == ASSIGNED_POD_DELETE and isinstance(old, Pod) and not old.node_name:
+        return waiting.priority <= old.priority
+    return True
 
 
 def _reasoned(hints: Hints, plugin: str, pod: Pod, change: Change) -> Reasoned:
