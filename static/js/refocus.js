@@ -41,10 +41,10 @@ function ways(one) {
   const kind = form?.querySelector('input[name=form]');
   const within = (form?.id && `#${CSS.escape(form.id)}`) || (kind && `form:has([name=form][value="${CSS.escape(kind.value)}"])`);
   return [
+    one.closest('thead th') && 'th[aria-sort] a', // first: its address is now that of the page, which other links have too
     is('id') || is('href') || (one.name && is('name') + (one.matches('button, [type=radio]') ? is('value') : '')),
     within && one.matches('button') && `${within} button`,
     form?.matches('[role=search]') && 'form[role=search] .input',
-    one.closest('th') && 'th[aria-sort] a',
     one.closest('nav') && 'main .data-table-wrap',
     '#page',
   ].filter(Boolean);

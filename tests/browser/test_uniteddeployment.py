@@ -30,6 +30,12 @@ def replicas(page: Page) -> Any:
     return page.locator("#replicas")
 
 
+def press_when_loaded(page: Page, key: str) -> None:
+    """A page can be read before its scripts listen to keys."""
+    page.wait_for_load_state()
+    page.keyboard.press(key)
+
+
 def planned(page: Page, subset: str) -> Any:
     return page.locator(f"#u-planned-{subset}")
 
@@ -134,13 +140,13 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     history.get_by_role("row").filter(has_text="is asked for").first.get_by_role("link").first.click()
     expect(page.locator("#u-due")).to_contain_text("at event")
     expect(page.get_by_role("region", name="Phase update")).to_contain_text("its revision differs")
-    page.keyboard.press("]")
+    press_when_loaded(page, "]")
     expect(page.get_by_role("region", name="Phase status")).to_contain_text("updatedRevision")
     page.keyboard.press(".")
     expect(page.get_by_role("region", name="Phase status")).to_be_hidden()
-    page.keyboard.press("End")
+    press_when_loaded(page, "End")
     page.locator("body:has(#u-due:not(:has-text('at event')))").wait_for()
-    page.keyboard.press("t")
+    press_when_loaded(page, "t")
     where = page.get_by_role("region", name="Table of where pods are")
     where.get_by_role("link", name="b-1").first.click()
     expect(page.get_by_role("heading", level=1)).to_contain_text("b-1")
