@@ -4,6 +4,8 @@ VENV := .venv
 BIN := $(VENV)/bin
 # A process for each core, up to four. They take the tests in order and few at a time, so that all have work to the end.
 PYTEST := $(BIN)/python -m pytest --numprocesses=auto --maxprocesses=4 --maxschedchunk=4
+# Many container images set this; each of the dozens of processes that tests start would compile Podium anew.
+unexport PYTHONDONTWRITEBYTECODE
 
 .PHONY: help run setup test check lint types imports fmt plugin clean
 

@@ -1,5 +1,7 @@
 """What all tests share: no state of one test reaches the next, and every test that needs a database is marked so."""
 
+import gc
+
 import pytest
 from django.conf import settings as site
 from django.db import connection
@@ -19,6 +21,11 @@ def pytest_collection_modifyitems(items):
         if needs_database(item):
             item.add_marker(pytest.mark.database)
     items.sort(key=lambda item: item.get_closest_marker("browser") is not None)
+
+
+def pytest_collection_finish():
+    """The tests and their vectors live to the end: no collection of garbage need look through them."""
+    gc.freeze()
 
 
 @pytest.fixture(scope="session")
