@@ -134,7 +134,7 @@ class ScoreMatrix extends HTMLElement {
     this.window.draw(cycle, rows, sums, height);
     this.style.setProperty('--row-h', `${height}px`);
     const longest = rows.reduce((most, row) => Math.max(most, cycle.rows.names[row].length), 0);
-    this.style.setProperty('--name', `${Math.min(22, longest)}ch`);
+    this.style.setProperty('--name', `${Math.min(22, longest) / 2}rem`); // not ch: heads and rows differ in type
     this.style.setProperty('--n', cycle.algorithms.length);
     redraw(this.heads, h('div', { class: 'head-node' }, 'node'), heads(cycle, ui, this.store), totalHead(sums));
     const at = rows.indexOf(leaderOf(cycle, rows, sums.totals));
