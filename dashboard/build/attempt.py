@@ -8,6 +8,7 @@ from functools import cached_property
 from typing import Any
 
 from dashboard.build.records import CycleRecord
+from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.cycle.attempt import Cycle
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.cycle.score_errors import ScoreErrors
@@ -54,6 +55,10 @@ class Attempt:
     @cached_property
     def feasible_names(self) -> list[str]:
         return self.trace.feasible
+
+    def zone(self, at: int) -> str:
+        """Of the feasible node at that place: of thousands few are shown by name."""
+        return zone_of(self.cycle.snapshot.columns.nodes[self.cycle.feasible[at]])
 
     @cached_property
     def trace(self) -> Trace:

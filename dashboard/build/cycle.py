@@ -8,7 +8,6 @@ from dashboard.build.preemption import preemption
 from dashboard.build.scores import Scores, found_rows, score_rows
 from dashboard.build.sentence import sentence
 from dashboard.payloads.cycle import CycleView, ScoreRows, Tie
-from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.cycle.decision import LISTED_TIES
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.explain.sentence import failures
@@ -23,7 +22,6 @@ def cycle_view(made: Attempt) -> CycleView:
 
 def _view(made: Attempt) -> CycleView:
     cycle, record = made.cycle, made.record
-    zones = [zone_of(cycle.snapshot.columns.nodes[row]) for row in cycle.feasible.tolist()]
     knows_filter = made.shows("Filter")
     return {
         "number": record.number,
@@ -37,7 +35,7 @@ def _view(made: Attempt) -> CycleView:
         "phase": PHASES[made.reached],
         "phases": phases(made),
         "algorithms": algorithms(made),
-        "rows": rows(made, zones),
+        "rows": score_rows(scores_of(made)),
         "node_count": len(cycle.snapshot),
         "evaluated": made.trace.diagnosis.evaluated if knows_filter else 0,
         "feasible": len(cycle.feasible) if knows_filter else 0,
@@ -46,7 +44,7 @@ def _view(made: Attempt) -> CycleView:
         "score_failures": failures(made.errors) if made.errors else "",
         "winner": winner(made),
         "tie": tie(made),
-        "podium": podium(made, zones),
+        "podium": podium(made),
         "refusals": refusals(made),
         "funnel": funnel(made),
         "tasks": tasks(made),
@@ -56,25 +54,20 @@ def _view(made: Attempt) -> CycleView:
     }
 
 
-def rows(made: Attempt, zones: list[str]) -> ScoreRows:
-    return score_rows(scores_of(made, zones))
-
-
 def rows_found(made: Attempt, search: str, limit: int) -> ScoreRows:
     """The rows of single nodes, wherever they stand: of many, the page of a cycle has the best alone."""
-    zones = [zone_of(made.cycle.snapshot.columns.nodes[row]) for row in made.cycle.feasible.tolist()]
-    return found_rows(scores_of(made, zones), search, limit)
+    return found_rows(scores_of(made), search, limit)
 
 
-def scores_of(made: Attempt, zones: list[str]) -> Scores:
+def scores_of(made: Attempt) -> Scores:
     """Layer by layer as far as it is shown; every algorithm's row is None before."""
     empty = [None] * len(made.names)
     scored, scores = made.scored, made.scores
     if made.cycle.error and not scored and not made.lost:
-        return Scores([], [], empty, empty, empty, failed=[{}] * len(empty))
+        return Scores([], made.zone, empty, empty, empty, failed=[{}] * len(empty))
     return Scores(
         made.feasible_names,
-        zones,
+        made.zone,
         made.layer(made.raw) if scored and made.shows("Map") else empty,
         made.layer(made.normalized) if scored and made.shows("Reduce") else empty,
         made.layer(made.normalized, weighted=True) if scored and made.shows("Reduce") else empty,

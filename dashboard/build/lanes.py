@@ -1,15 +1,14 @@
 """The queues as lanes of cards, each card with the move that brought it where it is."""
 
 from collections.abc import Mapping
-from functools import lru_cache
 from itertools import chain, islice
 from typing import cast
 
-from dashboard.build.latest import Told, latest
+from dashboard.build.latest import latest
 from dashboard.build.refusers import last_refusers
+from dashboard.build.wakes import wakes
 from dashboard.payloads.queue import Card, Lane, LaneName
 from scheduler.engine.explain.causes import meaning_for, unasked
-from scheduler.engine.hints.table import events_of
 from scheduler.engine.queue.entry import (
     ACTIVE,
     BACKOFF,
@@ -22,9 +21,10 @@ from scheduler.engine.queue.entry import (
 )
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import flushed_us
+from scheduler.store import Logged
 
 LANE_LIMIT = 100
-Moves = dict[str, Told]
+Moves = dict[str, Logged]
 MOVED = "PodMoved"
 
 # ActiveQ and BackoffQ have an order; the two backoff heaps are one lane, the one that Pop may take from first.
@@ -78,17 +78,10 @@ def _say_reasons(made: list[Lane], cluster_id: int, simulation: Simulation) -> N
         if (pod := simulation.pod(key)) and (words := found.words(pod)):
             refused[key]["reason"] = words
     for one in chain.from_iterable(lane["cards"] for lane in made if lane["name"] == "unschedulable"):
-        plugins = one.get("plugins") if simulation.settings.queueing_hints else None
-        one["wakes"] = _wakes(*plugins) if plugins else "any event"
+        one["wakes"] = wakes(simulation.settings, one.get("plugins", ()), 1).short
 
 
-@lru_cache
-def _wakes(*plugins: str) -> str:
-    first, *more = events_of(*plugins) or ["no event"]
-    return f"{first} and {len(more)} more" if more else first
-
-
-def card(simulation: Simulation, queued: QueuedPod, move: Told | None) -> Card:
+def card(simulation: Simulation, queued: QueuedPod, move: Logged | None) -> Card:
     entry, pod = queued.entry, queued.pod
     made: Card = {
         "key": queued.key,

@@ -3,32 +3,18 @@
 A board that is being watched asks for the same hundreds of pods several times a second, and their history grows.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from datetime import datetime
-from typing import Any, NamedTuple
-
-from django.db.models import Max, Q, QuerySet
+from typing import NamedTuple
 
 from dashboard.build.kept import Kept
-from dashboard.build.records import counting
 from scheduler import store
-from scheduler.models import Event
 
 KEPT = 16  # clusters × kinds
 READ_ON = 1_000  # events: over a longer way, asking for each pod is as cheap
 MOST = 5_000  # pods that are remembered
-CHUNK = 500  # parameters of a query
 
-
-class Told(NamedTuple):
-    """An event, as far as it is asked for."""
-
-    seq: int
-    at_us: int
-    payload: dict[str, Any]
-
-
-Newest = dict[str, Told | None]
+Newest = dict[str, store.Logged | None]
 
 
 class Known(NamedTuple):
@@ -41,7 +27,7 @@ class Known(NamedTuple):
 _known: Kept[tuple[int, datetime, str], Known] = Kept(KEPT)
 
 
-def latest(cluster_id: int, kind: str, pods: Iterable[str], up_to: int) -> dict[str, Told]:
+def latest(cluster_id: int, kind: str, pods: Iterable[str], up_to: int) -> dict[str, store.Logged]:
     """The newest event of that kind that counts at `up_to`, by `namespace/name` of `pods`. None: left out.
 
     Raises Cluster.DoesNotExist.
@@ -65,33 +51,16 @@ def _leads(cluster_id: int, after: int, up_to: int) -> bool:
 
 def _read_on(cluster_id: int, kind: str, known: Known, up_to: int) -> Newest:
     newest = dict(known.newest)
-    if known.seq < up_to:
-        rows = Event.objects.filter(cluster_id=cluster_id, kind=kind, seq__gt=known.seq, seq__lte=up_to)
-        for told in _told(rows.order_by("seq")):
-            if told.payload["pod"] in newest:
-                newest[told.payload["pod"]] = told
+    for row in reversed(store.newest_of_kind(cluster_id, kind, known.seq, up_to, READ_ON)):
+        if row.payload["pod"] in newest:
+            newest[row.payload["pod"]] = row
     return newest
 
 
 def _asked(cluster_id: int, kind: str, pods: list[str], up_to: int) -> Newest:
     if not pods:
         return {}
-    # Within the aggregate, else SQLite goes through every event of the kind instead of those of the pods.
-    last_seq = Max("seq", filter=Q(counting(cluster_id, up_to), kind=kind))
-    last: list[int] = []
-    for chunk in _chunks([f"Pod/{pod}" for pod in pods]):
-        rows = Event.objects.filter(cluster_id=cluster_id, object_key__in=chunk).order_by().values_list("object_key")
-        last += rows.annotate(last=last_seq).filter(last__isnull=False).values_list("last", flat=True)
     newest: Newest = dict.fromkeys(pods)
-    for chunk in _chunks(last):
-        for told in _told(Event.objects.filter(cluster_id=cluster_id, seq__in=chunk)):
-            newest[told.payload["pod"]] = told
+    for row in store.newest_about(cluster_id, kind, [f"Pod/{pod}" for pod in pods], up_to):
+        newest[row.payload["pod"]] = row
     return newest
-
-
-def _told(rows: QuerySet[Event]) -> Iterator[Told]:
-    return (Told(*row) for row in rows.values_list("seq", "at_us", "payload"))
-
-
-def _chunks(values: list[Any]) -> Iterator[list[Any]]:
-    return (values[first : first + CHUNK] for first in range(0, len(values), CHUNK))

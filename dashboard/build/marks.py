@@ -18,7 +18,8 @@ QUEUES = {NOWHERE: "new", **NAMES, ERROR_BACKOFF: NAMES[BACKOFF]}
 DONE = {"ObjectAdded": "added", "ObjectUpdated": "changed", "ObjectPatched": "changed", "ObjectDeleted": "deleted"}
 OBJECT_KINDS = tuple(DONE)
 SCENARIO_KINDS = ("ScenarioLoaded", "ScenarioStepPlayed", "ScenarioCancelled")
-OTHER_KINDS = ("CycleFinished", "PodMoved", "ProfileChanged", "Reset", *SCENARIO_KINDS)
+OTHER_KINDS = ("CycleFinished", "PodMoved", "ProfileChanged", "Reset", "EventRecorded", *SCENARIO_KINDS)
+KINDS = {*OBJECT_KINDS, *OTHER_KINDS, "Reconciled"}
 
 
 def marks(cluster_id: int, up_to: int, after: int = 0, limit: int = MARK_LIMIT) -> list[Mark]:
@@ -26,16 +27,30 @@ def marks(cluster_id: int, up_to: int, after: int = 0, limit: int = MARK_LIMIT) 
     born = store.born_seq(cluster_id)
     if up_to < born:
         return []
-    rows = Event.objects.filter(cluster_id=cluster_id, seq__gt=max(after, born), seq__lte=up_to).order_by("-seq")
-    # Manifests are large and the title does not need them. What a controller writes down of its workload is no news.
-    objects = rows.filter(kind__in=OBJECT_KINDS).exclude(statuses_written()).defer("payload")[:limit]
-    others = rows.filter(kind__in=OTHER_KINDS)[:limit]
-    warnings = [row for row in rows.filter(kind="EventRecorded")[:limit] if row.payload["type"] == "Warning"]
-    made = [mark(row, {}) for row in objects] + [mark(row, row.payload) for row in (*others, *warnings)]
-    made += [_acted(mark(row, row.payload), told) for row, told in acts(rows, limit)]
+    stretch = store.Stretch(max(after, born), up_to)
+    # A step writes two or three kinds of events: the others need not be asked for.
+    kinds = store.kinds_between(cluster_id, *stretch) if up_to - stretch.after <= limit else KINDS
+    made = [
+        mark(row, row.payload)
+        for kind in kinds.intersection(OTHER_KINDS)
+        for row in store.newest_of_kind(cluster_id, kind, *stretch, limit)
+        if kind != "EventRecorded" or row.payload["type"] == "Warning"
+    ]
+    if not kinds.isdisjoint((*OBJECT_KINDS, "Reconciled")):
+        made += _of_objects(cluster_id, stretch, limit)
     if after == 0:
         made += _birth(cluster_id, born)
     return sorted(made, key=lambda one: one["seq"])[-limit:]
+
+
+def _of_objects(cluster_id: int, stretch: store.Stretch, limit: int) -> list[Mark]:
+    """Objects that changed, and the controllers that changed them."""
+    rows = Event.objects.filter(cluster_id=cluster_id, seq__gt=stretch.after, seq__lte=stretch.last).order_by("-seq")
+    # Manifests are large and the title does not need them. What a controller writes down of its workload is no news.
+    objects = rows.filter(kind__in=OBJECT_KINDS).exclude(statuses_written()).defer("payload")[:limit]
+    return [mark(row, {}) for row in objects] + [
+        _acted(mark(row, row.payload), told) for row, told in acts(rows, limit)
+    ]
 
 
 def _birth(cluster_id: int, born: int) -> list[Mark]:
@@ -56,7 +71,7 @@ def _acted(made: Mark, told: Sequence[Told]) -> Mark:
     return made
 
 
-def mark(row: Event, payload: dict[str, Any]) -> Mark:
+def mark(row: Event | store.Logged, payload: dict[str, Any]) -> Mark:
     made: Mark = {"seq": row.seq, "at_us": row.at_us, "track": "events", "sign": "object", "title": row.kind}
     if row.kind == "CycleFinished":
         _finished(made, row, payload["pod"], payload["decision"])
@@ -95,7 +110,7 @@ def _name(payload: dict[str, Any]) -> str:
     return f"{payload['object_kind']} {payload['namespace']}/{payload['name']}".replace(" /", " ")
 
 
-def _finished(made: Mark, row: Event, pod: str, decision: dict[str, Any]) -> None:
+def _finished(made: Mark, row: Event | store.Logged, pod: str, decision: dict[str, Any]) -> None:
     made["track"], made["cycle"] = "cycles", row.cycle or 0
     outcome = decision["outcome"]
     if outcome == "bound":

@@ -12,18 +12,18 @@ from scheduler.engine.cycle.scores import Scores
 PLACES = 3
 
 
-def podium(made: Attempt, zones: list[str]) -> list[PodiumPlace]:
+def podium(made: Attempt) -> list[PodiumPlace]:
     scores = made.scores
     if scores is None:
         return []
-    order = row_order(Rows(made.feasible_names, zones, [], [], [], scores.totals, scores.winner))[:PLACES]
+    order = row_order(Rows(made.feasible_names, made.zone, [], [], [], scores.totals, scores.winner))[:PLACES]
     places = ranks(np.sort(scores.totals)[::-1])[: len(order)].tolist()
     parts = [_parts(made, scores, int(at)) for at in order]
     return [
         {
             "place": place,
             "node": made.feasible_names[at],
-            "zone": zones[at],
+            "zone": made.zone(at),
             "total": int(scores.totals[at]),
             "parts": own,
             "differences": _differences(made.names, own, parts[0]),

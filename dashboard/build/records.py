@@ -36,8 +36,7 @@ class CycleRecord:
 
 def cycle_record(cluster_id: int, number: int, up_to: int) -> CycleRecord | None:
     """Cycle `number` as it stood at event `up_to`; None if it had not begun."""
-    rows = Event.objects.filter(cluster_id=cluster_id, cycle=number, kind__in=CYCLE_KINDS, seq__lte=up_to)
-    return _folded(rows.order_by("seq")).get(number)
+    return _folded(store.events_of_cycle(cluster_id, number, up_to)).get(number)
 
 
 def ended_later(cluster_id: int, record: CycleRecord) -> CycleRecord | None:
@@ -63,18 +62,19 @@ def last_cycle(cluster_id: int, up_to: int) -> int | None:
     begun = list(islice(_begun(cluster_id, up_to), LOOKED_AT))
     if not begun:
         return None
+    if not store.newest_of_kind(cluster_id, "ObjectDeleted", begun[0].seq, up_to):
+        return begun[0].cycle
     gone = _gone(cluster_id, begun, up_to)
     return next((row.cycle for row in begun if row.cycle not in gone), begun[0].cycle)
 
 
-def _begun(cluster_id: int, up_to: int) -> Iterator[Event]:
+def _begun(cluster_id: int, up_to: int) -> Iterator[store.Logged]:
     """The beginnings of cycles that count, newest first."""
     for stretch in reversed(store.lineage(cluster_id, up_to)):
-        begun = Event.objects.filter(cluster_id=cluster_id, kind="CycleStarted", seq__gt=stretch.after)
-        yield from begun.filter(seq__lte=stretch.last).order_by("-seq").only("seq", "cycle", "object_key")[:LOOKED_AT]
+        yield from store.newest_of_kind(cluster_id, "CycleStarted", *stretch, LOOKED_AT)
 
 
-def _gone(cluster_id: int, begun: Sequence[Event], up_to: int) -> set[int | None]:
+def _gone(cluster_id: int, begun: Sequence[store.Logged], up_to: int) -> set[int | None]:
     """Of these cycles, newest first, those that are over and whose pod was deleted afterwards."""
     after = Event.objects.filter(counting(cluster_id, up_to), cluster_id=cluster_id, seq__gt=begun[-1].seq)
     deletions = after.filter(kind="ObjectDeleted", object_key__in={row.object_key for row in begun}).order_by("seq")
@@ -89,7 +89,7 @@ def cycle_records(cluster_id: int, numbers: Iterable[int | None], up_to: int) ->
     return sorted(_folded(rows.order_by("seq")).values(), key=lambda record: -record.popped_seq)
 
 
-def _folded(rows: Iterable[Event]) -> dict[int, CycleRecord]:
+def _folded(rows: Iterable[Event | store.Logged]) -> dict[int, CycleRecord]:
     """Records by number. A number that an undo gave out twice keeps its latest cycle."""
     records: dict[int, CycleRecord] = {}
     for row in rows:
@@ -101,7 +101,7 @@ def _folded(rows: Iterable[Event]) -> dict[int, CycleRecord]:
             continue
         elif row.kind == "PhaseReached":
             records[number].phase = row.payload["phase"]
-        else:
+        elif row.kind == "CycleFinished":
             record = records[number]
             record.finished_seq, record.finished_us = row.seq, row.at_us
             record.decision = Decision.from_data(row.payload["decision"])

@@ -1,6 +1,6 @@
 """The score matrix as rows for the heatmap: best first, and binned by rank where there are too many to draw singly."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -19,10 +19,10 @@ Columns = Sequence[Int64Array | None]
 
 @dataclass(frozen=True, slots=True)
 class Scores:
-    """What is known of the feasible nodes at some phase. `names`, `zones`: in the order found."""
+    """What is known of the feasible nodes at some phase. `names`: in the order found; `zone`: of the nth."""
 
     names: Sequence[str]
-    zones: Sequence[str]
+    zone: Callable[[int], str]
     raw: Columns
     normalized: Columns
     weighted: Columns
@@ -42,7 +42,7 @@ def score_rows(scores: Scores) -> ScoreRows:
     totals = column(scores.totals)
     return {
         "names": [scores.names[order[at]] if size == 1 else f"{at + 1}–{at + size}" for at, size in bins],
-        "zones": [scores.zones[order[at]] if size == 1 else "" for at, size in bins],
+        "zones": [scores.zone(order[at]) if size == 1 else "" for at, size in bins],
         "raw": _layer(column, scores.raw),
         "normalized": _layer(column, scores.normalized),
         "weighted": _layer(column, scores.weighted),
@@ -65,7 +65,7 @@ def found_rows(scores: Scores, search: str, limit: int) -> ScoreRows:
 
     return {
         "names": [scores.names[row] for row in picked.tolist()],
-        "zones": [scores.zones[row] for row in picked.tolist()],
+        "zones": [scores.zone(row) for row in picked.tolist()],
         "raw": _layer(column, scores.raw),
         "normalized": _layer(column, scores.normalized),
         "weighted": _layer(column, scores.weighted),

@@ -1,6 +1,5 @@
 """Where a pod stands and why: one sentence, and a line of facts."""
 
-from collections.abc import Sequence
 from typing import NamedTuple
 
 from django.utils.html import format_html
@@ -9,11 +8,10 @@ from dashboard.build.ages import aged, ahead
 from dashboard.build.lanes import PLACES, released_us
 from dashboard.build.next_pod import before_others
 from dashboard.build.records import CycleRecord
+from dashboard.build.wakes import wakes
 from dashboard.build.why.evidence import Evidence
 from dashboard.text import count, listed
-from scheduler.engine.explain.causes import named
 from scheduler.engine.explain.why import Cause
-from scheduler.engine.hints.table import events_of
 from scheduler.engine.objects import Pod
 from scheduler.engine.queue.entry import GATED, IN_FLIGHT, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.simulation.simulation import Simulation
@@ -95,7 +93,8 @@ def _queued(simulation: Simulation, name: str, queued: QueuedPod, last: Last | N
     if queued.place == UNSCHEDULABLE:
         if flush := flushed_us(simulation, entry.timestamp_us):
             facts.append(format_html("flush in {}", ahead(now_us, flush)))
-        facts += _wakes([*entry.unschedulable_plugins, *entry.pending_plugins])
+        woken = wakes(simulation.settings, [*entry.unschedulable_plugins, *entry.pending_plugins], LISTED_EVENTS)
+        facts.append(format_html('<span title="{}">wakes on {}</span>', woken.whole, woken.short))
     elif lane == "backoff":
         released = released_us(simulation, entry.backoff_expiry_us)
         facts.append(format_html("backs off for {} more", ahead(now_us, released)))
@@ -118,17 +117,6 @@ def _facts(queued: QueuedPod, last: Last | None, now_us: int) -> list[str]:
     priority = queued.pod.priority
     tried = _tried(last, now_us) if last is not None else "not tried yet"
     return [*([f"priority {priority:,}"] if priority else []), tried]
-
-
-def _wakes(plugins: Sequence[str]) -> list[str]:
-    """The events that the plugins which refused it listen to."""
-    events = events_of(*plugins)
-    if not events:
-        return ["wakes on no event"]
-    more = f" and {len(events) - LISTED_EVENTS} more" if len(events) > LISTED_EVENTS else ""
-    first = ", ".join(events[:LISTED_EVENTS]) + more
-    told = "; ".join(map(named, events))
-    return [format_html('<span title="{}">wakes on {}</span>', told, first)]
 
 
 def _turn(simulation: Simulation, queued: QueuedPod) -> str:

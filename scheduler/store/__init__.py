@@ -6,18 +6,20 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.models import Cluster
 from scheduler.store import fold
-from scheduler.store.fold import (
-    CHECKPOINT_EVERY,
+from scheduler.store.fold import CHECKPOINT_EVERY, checkpoint_due, checkpoint_save, checkpoint_write
+from scheduler.store.log import (
+    Logged,
     Stretch,
     born_seq,
-    checkpoint_due,
-    checkpoint_save,
-    checkpoint_write,
     events_between,
+    events_of_cycle,
+    identity_of,
+    kinds_between,
     last_reset,
     lineage,
+    newest_about,
+    newest_of_kind,
 )
 from scheduler.store.places import Places
 from scheduler.store.pool import Identity, Pool
@@ -25,6 +27,7 @@ from scheduler.store.pool import Identity, Pool
 __all__ = [
     "CHECKPOINT_EVERY",
     "Identity",
+    "Logged",
     "Stretch",
     "born_seq",
     "borrow",
@@ -33,10 +36,14 @@ __all__ = [
     "checkpoint_save",
     "checkpoint_write",
     "events_between",
+    "events_of_cycle",
     "forget",
     "identity_of",
+    "kinds_between",
     "last_reset",
     "lineage",
+    "newest_about",
+    "newest_of_kind",
     "reading",
     "restore",
     "state_at",
@@ -50,12 +57,6 @@ _pool = Pool(POOL_OBJECTS, lambda simulation: fold.size_of(simulation))
 _shared: OrderedDict[tuple[Identity, int], Simulation] = OrderedDict()
 _places = Places(READERS)
 _mutex = threading.Lock()
-
-
-def identity_of(cluster_id: int) -> tuple[Identity, int]:
-    """The cluster's identity and the head of its log. Raises `Cluster.DoesNotExist`."""
-    created, seq = Cluster.objects.values_list("created", "seq").get(pk=cluster_id)
-    return (cluster_id, created), seq
 
 
 def borrow(cluster_id: int, seq: int | None = None) -> tuple[Identity, Simulation]:

@@ -1,66 +1,11 @@
 """Folding the log: from the nearest checkpoint to any seq, across resets, and writing checkpoints."""
 
-from collections.abc import Iterator
-from typing import NamedTuple
-
 from scheduler.engine.codec import codec
-from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.models import Checkpoint, Event
+from scheduler.models import Checkpoint
+from scheduler.store.log import checkpoint_seq, events_between, last_reset
 
 CHECKPOINT_EVERY = 2_000
-CHUNK = 2_000
-
-
-class Stretch(NamedTuple):
-    """Events with first < seq ≤ last."""
-
-    after: int
-    last: int
-
-
-def events_between(cluster_id: int, after: int, last: int) -> Iterator[Happened]:
-    """The events with after < seq ≤ last, in order. Raises `LookupError` where the log has a hole."""
-    rows = (
-        Event.objects.filter(cluster_id=cluster_id, seq__gt=after, seq__lte=last)
-        .order_by("seq")
-        .values_list("seq", "at_us", "version", "kind", "payload")
-    )
-    seen = after
-    for row in rows.iterator(CHUNK):
-        if row[0] != seen + 1:
-            break
-        yield codec.event_from_row(*row)
-        seen += 1
-    if seen < last:
-        raise LookupError(f"The log of cluster {cluster_id} has no event {seen + 1}.")
-
-
-def last_reset(cluster_id: int, after: int, last: int) -> tuple[int, int] | None:
-    """(seq, to_seq) of the newest reset in that stretch: what was before it no longer counts."""
-    found = (
-        Event.objects.filter(cluster_id=cluster_id, kind="Reset", seq__gt=after, seq__lte=last)
-        .order_by("-seq")
-        .values_list("seq", "payload")
-        .first()
-    )
-    return (found[0], int(found[1]["to_seq"])) if found else None
-
-
-def lineage(cluster_id: int, seq: int) -> list[Stretch]:
-    """The stretches of the log, oldest first, whose events alone make up the state at `seq`."""
-    stretches: list[Stretch] = []
-    while reset := last_reset(cluster_id, 0, seq):
-        stretches.append(Stretch(reset[0], seq))
-        seq = reset[1]
-    stretches.append(Stretch(0, seq))
-    return stretches[::-1]
-
-
-def born_seq(cluster_id: int) -> int:
-    """The last event that was written together with the cluster itself: that of its first checkpoint."""
-    first = Checkpoint.objects.filter(cluster_id=cluster_id).order_by("seq").values_list("seq", flat=True).first()
-    return first or 1
 
 
 def load(cluster_id: int, seq: int) -> Simulation:
@@ -90,11 +35,7 @@ def catch_up(simulation: Simulation, cluster_id: int, seq: int) -> Simulation:
 
 def has_shortcut(cluster_id: int, after: int, seq: int) -> bool:
     """Whether a checkpoint spares most of the way from `after` to `seq`."""
-    if seq - after <= CHECKPOINT_EVERY:
-        return False
-    return Checkpoint.objects.filter(
-        cluster_id=cluster_id, seq__gt=after + CHECKPOINT_EVERY // 2, seq__lte=seq, format=codec.CHECKPOINT_FORMAT
-    ).exists()
+    return seq - after > CHECKPOINT_EVERY and checkpoint_seq(cluster_id, seq) > after + CHECKPOINT_EVERY // 2
 
 
 def mark_of(simulation: Simulation) -> tuple[int, int]:
@@ -114,9 +55,7 @@ def checkpoint_due(simulation: Simulation) -> int:
 
 def checkpoint_write(cluster_id: int, simulation: Simulation, every: int = CHECKPOINT_EVERY) -> bool:
     """Keep `simulation`, which must be committed, if enough happened since the last checkpoint."""
-    newest = Checkpoint.objects.filter(cluster_id=cluster_id, format=codec.CHECKPOINT_FORMAT, seq__lte=simulation.seq)
-    since = newest.order_by("-seq").values_list("seq", flat=True).first() or 0
-    if simulation.seq - since < every:
+    if simulation.seq - checkpoint_seq(cluster_id, simulation.seq) < every:
         return False
     checkpoint_save(cluster_id, simulation.seq, codec.encode_checkpoint(simulation))
     return True

@@ -173,7 +173,7 @@ def test_a_row_of_many_nodes_tells_the_error_of_the_first_that_failed():
     count = SINGLE_ROWS * 2
     row = np.arange(count)
     cells = {count - 1: "first", 0: "last", 1: "the one before"}
-    rows = score_rows(Scores([""] * count, [""] * count, [row], [row], [row], totals=row, failed=[cells]))
+    rows = score_rows(Scores([""] * count, lambda _: "", [row], [row], [row], totals=row, failed=[cells]))
     failed = rows["failed"][0]
     assert failed[0] == "first"
     assert [said for said in failed[TOP_ROWS:] if said] == ["the one before"]

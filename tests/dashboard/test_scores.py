@@ -13,7 +13,7 @@ def made(totals=None, raw=None, winner=None):
     names = [f"n{i}" for i in range(count)]
     raw = np.arange(count) if raw is None else np.array(raw)
     totals = None if totals is None else np.array(totals)
-    return Scores(names, [""] * count, [raw, None], [raw, None], [raw * 2, None], totals, winner)
+    return Scores(names, lambda _: "", [raw, None], [raw, None], [raw * 2, None], totals, winner)
 
 
 def test_best_comes_first_and_ties_share_a_rank():

@@ -10,7 +10,7 @@ from scheduler.engine.codec import codec
 from scheduler.engine.commands import AdvanceClock, Schedule
 from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.services import cluster_delete, cluster_reset, execute, run_pause, runs
-from scheduler.store import fold
+from scheduler.store import fold, log
 from scheduler.store.places import Places
 from scheduler.store.pool import Pool
 from tests.scheduler.builders import a_cluster
@@ -214,3 +214,20 @@ def test_the_pool_keeps_two_states_of_one_seq_and_no_more():
     for _ in range(3):
         pool.put((1, "x"), Weighed(7, 1))
     assert len(pool) == 2
+
+
+def test_events_are_read_in_chunks_without_a_seam(cluster, monkeypatch):
+    monkeypatch.setattr(log, "CHUNK", 3)
+    assert [event.seq for event in store.events_between(cluster.pk, 1, 11)] == list(range(2, 12))
+
+
+def test_the_newest_event_about_an_object_is_one_that_was_not_undone(cluster, monkeypatch):
+    monkeypatch.setattr(log, "KEYS", 1)
+    cluster_reset(cluster.pk, cluster.seq + 2)
+    head = execute(cluster.pk, Schedule()).last_seq
+    found = store.newest_about(cluster.pk, "CycleFinished", [f"Pod/default/web-{at}" for at in range(4)], head)
+    assert {row.payload["pod"]: row.seq for row in found} == {"default/web-0": cluster.seq + 2, "default/web-1": head}
+
+
+def test_a_number_beyond_the_database_finds_nothing(cluster):
+    assert store.events_of_cycle(cluster.pk, 10**30, 10**30) == []

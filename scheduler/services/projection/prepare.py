@@ -100,7 +100,7 @@ def _patched_manifests(cluster_id: int, changes: Changes) -> Iterable[tuple[PodK
     written = changes.objects.keys() | changes.merges.keys()
     keys = [key for key in changes.patches if ("Pod", *key) not in written]
     for namespace, names in by_namespace(keys):
-        found = Pod.objects.filter(cluster_id=cluster_id, namespace=namespace, name__in=names)
+        found = Pod.objects.filter(cluster_id=cluster_id, namespace=namespace, name__in=names).order_by()
         for name, manifest in found.values_list("name", "manifest"):
             key = (namespace, name)
             yield key, msgspec.json.encode(rows.patched(manifest, changes.patches[key])).decode()

@@ -86,8 +86,8 @@ class Rows:
         )
 
     def _write_queue(self) -> None:
-        for pods in chunks(self.unqueued):
-            _owned(QueueEntry, self.cluster_id).filter(pod__in=pods).delete()
+        leave = f"DELETE FROM {QueueEntry._meta.db_table} WHERE cluster_id = %s AND pod = %s"
+        execute_many(leave, [(self.cluster_id, pod) for pod in self.unqueued])
         upsert(QueueEntry, self.queued)
 
     def _write_profiles(self) -> None:

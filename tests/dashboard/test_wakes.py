@@ -1,0 +1,14 @@
+"""Cards and the page of a pod say alike what wakes it."""
+
+import pytest
+
+from dashboard.build.wakes import wakes
+from scheduler.engine.simulation.settings import Settings
+
+
+@pytest.mark.parametrize(
+    ("hints", "plugins", "words"),
+    [(True, ["NodePorts"], "Pod/Delete and 1 more"), (False, ["NodePorts"], "any event"), (True, [], "any event")],
+)
+def test_only_hints_of_plugins_that_refused_narrow_what_wakes_a_pod(hints, plugins, words):
+    assert wakes(Settings(queueing_hints=hints), plugins, 1).short == words
