@@ -12,11 +12,12 @@ from channels.routing import ProtocolTypeRouter, URLRouter  # noqa: E402
 from channels.security.websocket import AllowedHostsOriginValidator  # noqa: E402
 
 from dashboard.routing import websocket_urlpatterns  # noqa: E402
+from dashboard.staticfiles import CollectedFiles  # noqa: E402
 from dashboard.uploads import BoundedBodies  # noqa: E402
 
 application = ProtocolTypeRouter(
     {
-        "http": BoundedBodies(http),
+        "http": CollectedFiles(BoundedBodies(http)),
         "websocket": AllowedHostsOriginValidator(AuthMiddlewareStack(URLRouter(websocket_urlpatterns))),
     }
 )

@@ -1,18 +1,23 @@
 """Static files: names carry a hash of their content, so browsers keep them for ever; plotly.js comes from its wheel."""
 
+import re
 from base64 import b64encode
 from collections.abc import Iterator
 from hashlib import sha256
+from io import BytesIO
 from pathlib import Path
 from typing import Any
 
 import plotly
 from django.contrib.staticfiles.finders import BaseFinder
 from django.contrib.staticfiles.utils import matches_patterns
+from django.core.files.base import ContentFile
 from django.core.files.storage import FileSystemStorage, Storage
-from django.http import HttpRequest, HttpResponse
+from django.http import HttpHeaders, HttpRequest, HttpResponse
 from whitenoise.middleware import WhiteNoiseMiddleware
 from whitenoise.storage import CompressedManifestStaticFilesStorage
+
+from dashboard.uploads import Application, Message, Receive, Send
 
 PLOTLY_NAME = "vendor/plotly.min.js"
 # The one style attribute that plotly.js (of the pinned version) sets as text: a policy can allow exactly this.
@@ -32,6 +37,8 @@ PLOTLY_STYLE_HASH = f"sha256-{b64encode(sha256(PLOTLY_STYLE.encode()).digest()).
 
 
 SCRIPTS = ("js/*.js", "admin/*.js")
+STYLES = "css/podium.css"
+IMPORT = re.compile(rb'@import url\("(.+)"\);')
 
 
 class ManifestStaticFiles(CompressedManifestStaticFilesStorage):  # type: ignore[misc]
@@ -47,18 +54,56 @@ class ManifestStaticFiles(CompressedManifestStaticFilesStorage):  # type: ignore
         super().__init__(*args, **kwargs)
         self._patterns.update(dict.fromkeys(SCRIPTS, self._patterns.pop("*.js")))
 
+    def post_process(self, paths: dict[str, tuple[Storage, str]], dry_run: bool = False, **options: Any) -> Any:
+        """The sheets that STYLES imports are written into it: one request before the first paint instead of fifty."""
+
+        def read(name: str) -> bytes:
+            storage, path = paths[name]
+            return Path(storage.path(path)).read_bytes()
+
+        if STYLES in paths and not dry_run:
+            joined = IMPORT.sub(lambda found: read(f"css/{found[1].decode()}"), read(STYLES))
+            self.delete(STYLES)
+            paths = {**paths, STYLES: (self, self.save(STYLES, ContentFile(joined)))}
+        return super().post_process(paths, dry_run=dry_run, **options)
+
 
 class StaticFilesMiddleware(WhiteNoiseMiddleware):  # type: ignore[misc]
     """WhiteNoise answers with an open file, which Django streams under ASGI only with a warning: give the bytes."""
 
     @staticmethod
     def serve(static_file: Any, request: HttpRequest) -> HttpResponse:
-        found = static_file.get_response(request.method, request.META)
-        content = b""
-        if found.file is not None:
-            with found.file:
-                content = found.file.read()
-        return HttpResponse(content, status=int(found.status), headers=dict(found.headers))
+        status, headers, content = _answer(static_file, request.method or "", request.META)
+        return HttpResponse(content, status=status, headers=headers)
+
+
+class CollectedFiles:
+    """Wraps an HTTP application and gives WhiteNoise's answers for collected files itself.
+
+    The board asks for over a hundred modules, and Django would start a thread for each. While files are looked up anew
+    at every request (DEBUG), none is known here and the middleware serves them.
+    """
+
+    def __init__(self, application: Application) -> None:
+        self.application = application
+        self.files = WhiteNoiseMiddleware().files
+
+    async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
+        if (static_file := self.files.get(scope["path"])) is None:
+            return await self.application(scope, receive, send)
+        asked = ((name.decode("latin1"), value.decode("latin1")) for name, value in scope["headers"])
+        meta = {HttpHeaders.to_wsgi_name(name): value for name, value in asked}
+        status, headers, content = _answer(static_file, scope["method"], meta)
+        headers["X-Content-Type-Options"] = "nosniff"
+        told = [(name.lower().encode(), value.encode()) for name, value in headers.items()]
+        await send({"type": "http.response.start", "status": status, "headers": told})
+        return await send({"type": "http.response.body", "body": content})
+
+
+def _answer(static_file: Any, method: str, meta: dict[str, Any]) -> tuple[int, dict[str, str], bytes]:
+    found = static_file.get_response(method, meta)
+    with found.file or BytesIO() as file:
+        return int(found.status), dict(found.headers), file.read()
 
 
 class _Wheel(FileSystemStorage):

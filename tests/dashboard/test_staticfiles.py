@@ -4,13 +4,15 @@ import re
 from pathlib import Path
 
 import plotly
+import pytest
+from asgiref.sync import async_to_sync
 from django.conf import settings
 from django.contrib.staticfiles import finders
 from django.contrib.staticfiles.utils import matches_patterns
 from django.core.management import call_command
 from django.test import override_settings
 
-from dashboard.staticfiles import PLOTLY_NAME, PLOTLY_STYLE, ManifestStaticFiles
+from dashboard.staticfiles import PLOTLY_NAME, PLOTLY_STYLE, CollectedFiles, ManifestStaticFiles
 
 BUNDLE = Path(plotly.__file__).parent / "package_data" / "plotly.min.js"
 
@@ -38,6 +40,39 @@ def test_collected_files_are_hashed_compressed_and_import_one_another_by_their_h
     imports = re.findall(r"""from\s*["']([^"']+)["']""", page)
     assert imports
     assert all(re.search(r"\.[0-9a-f]{12}\.js$", name) for name in imports)
+    styles = next((tmp_path / "css").glob("podium.*.css")).read_text()
+    assert "@import" not in styles
+    assert styles.index("--heat-00:") < styles.index(".pod-card {") < styles.rindex("forced-colors")
+
+
+@pytest.mark.parametrize(
+    ("method", "name", "headers", "status", "body"),
+    [
+        ("GET", "a.js", [], 200, b"plain and long"),
+        ("GET", "a.js", [(b"accept-encoding", b"gzip")], 200, b"packed"),
+        ("GET", "a.js", [(b"range", b"bytes=6-8")], 206, b"and"),
+        ("GET", "a.js", [(b"if-modified-since", b"Fri, 01 Jan 2100 00:00:00 GMT")], 304, b""),
+        ("HEAD", "a.js", [], 200, b""),
+        ("POST", "a.js", [], 405, b""),
+        ("GET", "../secret", [], 404, b"Django"),
+    ],
+)
+def test_collected_files_alone_are_served_before_django(tmp_path, settings, method, name, headers, status, body):
+    async def django(scope, receive, send):
+        await send({"type": "http.response.start", "status": 404, "headers": []})
+        await send({"type": "http.response.body", "body": b"Django"})
+
+    async def hear(message):
+        answer.update(message)
+
+    settings.STATIC_ROOT = tmp_path / "static"
+    settings.STATIC_ROOT.mkdir(exist_ok=True)
+    for path, text in {"static/a.js": "plain and long", "static/a.js.gz": "packed", "secret": "key"}.items():
+        (tmp_path / path).write_text(text)
+    answer, scope = {}, {"method": method, "path": f"/static/{name}", "headers": headers}
+    async_to_sync(CollectedFiles(django))(scope, None, hear)
+    assert (answer["status"], answer["body"]) == (status, body)
+    assert ((b"x-content-type-options", b"nosniff") in answer["headers"]) == (status != 404)
 
 
 def test_every_script_but_plotly_is_searched_for_names_of_others():

@@ -92,7 +92,7 @@ def test_a_line_of_a_stylesheet_holds_one_rule(sheet):
 
 
 def test_every_stylesheet_is_in_the_frame():
-    linked = (ROOT / "templates/partials/styles.html").read_text()
+    linked = (CSS / "podium.css").read_text() + (ROOT / "templates/base.html").read_text()
     for sheet in (ROOT / "static/css/components").glob("*.css"):
         assert f"components/{sheet.name}" in linked, sheet.name
 
