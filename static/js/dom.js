@@ -19,7 +19,8 @@ function filled(node, props, children) {
 
 // `onclick` style names add listeners; everything else is an attribute, absent where null, undefined or false.
 export function setProp(node, name, value) {
-  if (name.startsWith('on')) node.addEventListener(name.slice(2), value);
+  if (name === 'onclick') node.onclick = value; // a property, which morph.js can hand over
+  else if (name.startsWith('on')) node.addEventListener(name.slice(2), value);
   else if (value === null || value === undefined || value === false) node.removeAttribute(name);
   else {
     const text = value === true ? '' : String(value);
@@ -31,8 +32,12 @@ export function setProps(node, props) {
   for (const [name, value] of Object.entries(props)) setProp(node, name, value);
 }
 
+// Text that stands is changed in place: a new node would have the browser look at the style of all around it.
 export function setText(node, text) {
-  if (node.textContent !== text) node.textContent = text;
+  const only = node.firstChild;
+  if (text && only?.nodeName === '#text' && !only.nextSibling) {
+    if (only.data !== text) only.data = text;
+  } else if (node.textContent !== text) node.textContent = text;
 }
 
 export function icon(name, extra = '') {

@@ -1,12 +1,15 @@
-// When panels repaint: whole in the next frame for what a person did and what it led to; at most four times a second, and
-// in parts, for what else the server says and the clock's own ticks. The store hears `painted` at the end.
+// When panels repaint. What a person did: whole, in the next frame. What it led to: at once, but for the panels that stand
+// `aside`, which follow when that is on the screen. What else the server says, and the clock's own ticks: at most four times
+// a second, and in parts. The store hears `painted` at the end.
 const SERVER_INTERVAL = 250; // ms
-const PART = 6; // ms of a frame: style, layout and picture of what was painted come on top
+const PART = 3; // ms of a frame: style, layout and picture of what was painted come on top
 const UNASKED = new Set(['news', 'progress', 'loaded', 'tick']);
 
+// A panel that `measures` goes before those that only write: else the page is laid out twice in a frame.
+const placeOf = ({ constructor: { measures, aside } }) => (aside ? 2 : 0) + (measures ? 0 : 1);
+
 export function paintOn(store, panels) {
-  // A panel that measures goes before those that only write: else the page is laid out twice in a frame.
-  const ordered = [...panels].sort((a, b) => Boolean(b.constructor.measures) - Boolean(a.constructor.measures));
+  const ordered = [...panels].sort((a, b) => placeOf(a) - placeOf(b));
   let left = [...ordered]; // whom this pass has still to paint
   let begun = null; // what the first of them, which paints in `parts`, has still to do
   let frame = 0;
@@ -18,24 +21,36 @@ export function paintOn(store, panels) {
   const soon = () => {
     frame ||= requestAnimationFrame(paint);
   };
+  // Gives true where a part says that the frame has had its share.
   const step = () => {
     const [panel] = left;
     if (panel.parts) {
       begun ??= panel.parts(store.state);
-      if (!begun.next().done) return;
+      const { done, value } = begun.next();
+      if (!done) return value;
       begun = null;
     } else panel.update?.(store.state); // one may be defined later
     left.shift();
+    return false;
   };
   const paint = () => {
     frame = 0;
     clearTimeout(timer);
     timer = 0;
-    const until = whole ? Infinity : performance.now() + PART;
-    do step();
-    while (left.length && performance.now() < until);
+    const until = performance.now() + PART;
+    let full = false;
+    while (left.length && (whole || !full)) full = step() || performance.now() >= until;
     if (left.length) soon();
     else end();
+  };
+  const answer = () => {
+    cancelAnimationFrame(frame);
+    clearTimeout(timer);
+    frame = requestAnimationFrame(() => {
+      frame = 0;
+      timer = setTimeout(soon); // once this frame is made
+    });
+    while (left.length && !left[0].constructor.aside) step();
   };
   const end = () => {
     left = [...ordered];
@@ -47,12 +62,13 @@ export function paintOn(store, panels) {
   };
   store.addEventListener('change', (event) => {
     const unasked = UNASKED.has(event.detail.type);
-    const painting = left.length < ordered.length;
+    const painting = left.length < ordered.length || begun;
     told ||= unasked;
     if (!unasked || awaited(store.state, event.detail)) {
       whole = true;
       [left, begun] = [[...ordered], null];
-      soon();
+      if (unasked) answer();
+      else soon();
     } else if (painting) again = true;
     else if (!frame) wait(last + SERVER_INTERVAL - performance.now());
   });

@@ -51,7 +51,7 @@ export function startTransport(
     live.open();
     restoreSpeed(store, base);
     startTicking(store);
-    startAges(store);
+    if (!whole) startAges(store); // on the board the server writes none
     startWaysBack(store);
   }
   paintOn(store, all);

@@ -16,7 +16,8 @@ WIDTHS = (320, 640, 1000, 2560)  # the least, 1280 px at 200 %, where the head h
 SETTLED_MS = 8_000
 PAPER = 1047  # px: A4 across
 IN_DARK = ["color-contrast", "link-in-text-block"]  # the rules of axe that another theme can break
-axe = Axe()
+AXE = Axe().axe_script  # half a megabyte: given to a page once
+VIOLATIONS = "async (options) => (await axe.run(options)).violations"
 
 # Whether all elements have drawn themselves, and what moves has come to rest.
 READY = """() => document.readyState === 'complete' && !document.querySelector(':not(:defined)')
@@ -82,8 +83,10 @@ def violations(page: Page, rules: list[str] | None = None, but: str = "") -> lis
     """What axe finds (WCAG 2.2 AA and good practice), or only by some `rules`; `but`: one that is left out."""
     chosen = {"target-size": {"enabled": True}} | ({but: {"enabled": False}} if but else {})
     options: dict[str, Any] = {"runOnly": rules} if rules else {"rules": chosen}
+    if not page.evaluate("'axe' in window"):
+        page.evaluate(AXE)
     # Not by its own copies of our style sheets: it would ask for what they import beside the page.
-    found = axe.run(page, options={"preload": False, "resultTypes": ["violations"], **options}).response["violations"]
+    found = page.evaluate(VIOLATIONS, {"preload": False, "resultTypes": ["violations"], **options})
     return [f"{one['id']}: {node['html'][:160]}" for one in found for node in one["nodes"][:3]]
 
 

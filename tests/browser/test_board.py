@@ -54,12 +54,12 @@ def test_phase_by_phase_nothing_is_told_too_early(visit, cluster, writer):
     for words in ("is being placed.", "is being placed.", "6 of 6 nodes passed the filters"):
         phase.click()
         expect(page.locator("cycle-says")).to_contain_text(words)
-    figures = page.locator("score-matrix .textpoint")
+    figures = page.locator("score-matrix .plot-figures text")
     expect(page.locator(PAINTED).first).to_be_visible()  # cells that wait
     expect(figures).to_have_count(0)
     for _ in range(2):
         phase.click()
-        expect(phase).not_to_have_attribute("data-state", "busy")
+        expect(phase).not_to_have_attribute("aria-busy", "true")
     expect(figures.first).to_be_visible()
     expect(page.locator("cycle-says")).not_to_contain_text("leads")
     page.get_by_role("button", name="Step one cycle").click()

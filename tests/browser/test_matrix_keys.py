@@ -121,4 +121,4 @@ def test_the_list_of_keys_names_them(page):
 
 
 def test_ninety_nodes_have_figures_in_their_cells(page):
-    expect(page.locator("score-matrix .scatterlayer .textpoint").first).to_be_visible()
+    expect(page.locator("score-matrix .plot-figures text").first).to_be_visible()

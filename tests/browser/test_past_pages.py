@@ -22,6 +22,7 @@ def test_links_and_keys_keep_to_the_past_and_end_leaves_it(visit, cluster, write
     expect(page.locator(".banner")).to_contain_text("You are in the past")
     page.locator("td a").first.click()
     expect(page).to_have_url(re.compile(rf"/pods/default/web-0/\?at={cluster.seq}$"))
+    page.wait_for_load_state()  # keys are heard once the scripts are there
     page.keyboard.press("g")
     page.keyboard.press("n")
     expect(page).to_have_url(re.compile(rf"/nodes/\?at={cluster.seq}$"))

@@ -33,7 +33,7 @@ def page(visit: Any, site: Any, monkeypatch: Any) -> Any:
 
 
 def test_the_cell_that_failed_says_why(page):
-    marks = page.locator("score-matrix .scatterlayer text", has_text="✕")
+    marks = page.locator("score-matrix .plot-figures text", has_text="✕")
     expect(marks).to_have_count(1)
     marks.evaluate("mark => mark.scrollIntoView({block: 'center'})")
     box = marks.bounding_box()

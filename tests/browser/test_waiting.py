@@ -55,7 +55,7 @@ def test_space_runs_and_pauses_after_a_speed_was_chosen(visit, refused, runner, 
     pause = page.locator(".topbar").get_by_role("button", name="Pause")
     expect(pause).to_be_visible()
     # The news of the run may come before the answer to the key; until then another key is one too many.
-    expect(pause).not_to_have_attribute("data-state", "busy")
+    expect(pause).not_to_have_attribute("aria-busy", "true")
     assert wanted(refused) == ("running", 10.0)
     page.keyboard.press("Space")
     expect(page.locator(".topbar").get_by_role("button", name="Run", exact=True)).to_be_visible()

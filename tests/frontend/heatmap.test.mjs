@@ -2,6 +2,7 @@ import { test } from 'node:test';
 import assert from 'node:assert/strict';
 import { heatmap } from '../../static/js/charts/heatmap.js';
 import { rowHeight } from '../../static/js/charts/heatmap-layout.js';
+import { partAt } from '../../static/js/charts/total-bars.js';
 import { linesOf, totalsOf, valueOf } from '../../static/js/scores.js';
 import { asOf } from '../../static/js/phase-view.js';
 import { cycle, openCycle } from './fixture.mjs';
@@ -46,7 +47,7 @@ test('cells carry the values of the layer in the order of the rows', () => {
 test('a skipped algorithm is hatched and has no cell', () => {
   const held = openCycle();
   held.rows.raw = [[1, 2, 3], null, [4, 5, 6]];
-  const { data } = draw(held, { layer: 'raw' });
+  const { data } = draw(held, { layer: 'raw', hatched: true });
   const hatch = data.find((trace) => trace.type === 'bar');
   assert.deepEqual(hatch.x, [1]);
   assert.equal(
@@ -146,9 +147,11 @@ test('a cell is told in words; a binned row says how many it stands for', () => 
   );
 });
 
-test('the figure itself says nothing over its cells', () => {
-  for (const layer of ['raw', 'normalized', 'total'])
-    for (const trace of draw(cycle(), { layer }).data) assert.ok(['none', 'skip'].includes(trace.hoverinfo));
+test('a point of a total belongs to the algorithm whose part lies there', () => {
+  const held = openCycle();
+  held.rows.normalized = held.rows.weighted = [[30, 0, 0], null, [20, 5, 0]];
+  assert.deepEqual([0, 29.9, 30, 49.9, 50].map((points) => partAt(held, 0, points)), [0, 0, 2, 2, -1]);
+  assert.equal(partAt(held, 1, 0), 2);
 });
 
 // Fit failed on `b`, the reduce of Taint failed.

@@ -21,9 +21,6 @@ export function layout(cycle, columns, view, look) {
     barmode: total ? 'stack' : 'overlay',
     paper_bgcolor: 'rgba(0,0,0,0)',
     plot_bgcolor: 'rgba(0,0,0,0)',
-    dragmode: false,
-    uirevision: 'scores',
-    hovermode: 'closest',
     font: { family: look.mono, size: 11, color: look.token('--ink-2') },
     uniformtext: { mode: 'hide', minsize: 10 },
     xaxis: axis(total ? [0, scaleOf(cycle)] : [-0.5, columns.length - 0.5]),
@@ -32,7 +29,13 @@ export function layout(cycle, columns, view, look) {
   };
 }
 
-const axis = (range) => ({ range, visible: false, fixedrange: true, showgrid: false, zeroline: false, type: 'linear' });
+// From the axes' units to px.
+export function placeOf({ width, height, xaxis, yaxis }) {
+  const [[left, right], [bottom, top]] = [xaxis.range, yaxis.range];
+  return { x: (x) => ((x - left) / (right - left)) * width, y: (y) => ((y - top) / (bottom - top)) * height };
+}
+
+const axis = (range) => ({ range, visible: false, showgrid: false, zeroline: false, type: 'linear' });
 
 function rings(cycle, columns, view, look) {
   const place = new Map(view.order.map((row, y) => [row, y]));

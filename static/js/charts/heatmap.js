@@ -7,7 +7,8 @@ import { totalBars } from './total-bars.js';
 const FLIP = 42.5; // white text below, black from here: never under 4.5:1
 const QUIET = 0.35; // a column that does not separate the nodes
 
-// `view`: {layer, order, rowHeight, width, open: {row, at} | null}; `look`: {token, heat}. Rows are positions in `order`.
+// `view`: {layer, order, rowHeight, width, open: {row, at} | null, hatched: false where the page itself hatches};
+// `look`: {token, heat}. Rows are positions in `order`.
 export function heatmap(cycle, view, look) {
   const columns = cycle.algorithms.map((_, at) => column(cycle, at, view.layer));
   const data = view.layer === 'total' ? totalBars(cycle, view, look) : cells(cycle, columns, view, look);
@@ -36,7 +37,7 @@ function cells(cycle, columns, view, look) {
     heat(raw, plain(look.token('--sunken')), dense ? 0 : gap + 2),
     heat(wait, plain(look.token('--bar-2')), gap, 0.5),
     heat(failed, plain(look.token('--no')), gap),
-    hatch(columns, view, look),
+    view.hatched && hatch(columns, view, look),
   ];
   if (view.order.length <= NUMBERS_UP_TO) traces.push(...figures(columns, shade, quiet, fails, view, look));
   return traces.filter(
@@ -58,8 +59,6 @@ const heat = (z, colorscale, gap, opacity = 1) => ({
   xgap: gap,
   ygap: gap,
   showscale: false,
-  hoverongaps: false,
-  hoverinfo: 'none', // it is told beside the cell: see elements/matrix-tip.js
   opacity,
 });
 
@@ -72,7 +71,6 @@ function hatch(columns, view, look) {
     y: x.map(() => view.order.length),
     base: -0.5,
     width: 0.94,
-    hoverinfo: 'skip',
     marker: {
       color: 'rgba(0,0,0,0)',
       line: { width: 0 },
@@ -106,6 +104,5 @@ const text = (color) => ({
   y: [],
   text: [],
   textfont: { color },
-  hoverinfo: 'skip',
   cliponaxis: false,
 });

@@ -15,7 +15,7 @@ const MEANS = 'Dark is low, yellow is high; pale: equal on all nodes; hatched: s
 
 export function savePicture(cluster, cycle, { layer, order }, form) {
   const colours = lookOfFile();
-  const { data, layout } = heatmap(cycle, { layer, order, open: null, rowHeight: ROW, width: WIDTH - NAMES - TOTALS }, colours);
+  const { data, layout } = heatmap(cycle, { layer, order, open: null, hatched: true, rowHeight: ROW, width: WIDTH - NAMES - TOTALS }, colours);
   const [ink, dim] = [colours.token('--ink'), colours.token('--ink-2')];
   const { totals } = totalsOf(cycle);
   const axis = { visible: true, showgrid: false, zeroline: false, ticks: '', tickfont: { color: ink } };

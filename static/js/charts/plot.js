@@ -1,5 +1,6 @@
-// The only file that touches Plotly: loads it when first needed, draws once, then reacts. Colours come from tokens.css.
-import { paint, shown, wipe } from './first.js';
+// The only file that touches Plotly: loads it when first needed, and draws. Colours come from tokens.css.
+import { isText, write } from './figures.js';
+import { paint, wipe } from './sketch.js';
 
 // The bundled map library adds a style element unless one of this id is there; ours keeps the page's CSP whole.
 const MAP_STYLE = '9f215cf04c5486422605d13261cb87401f4e7763b6296af81e98efbc0130da53';
@@ -59,9 +60,15 @@ document.addEventListener('themechange', () => {
   looks = null;
 });
 
-// `figure`: {data, layout}. `on`: {click(point), hover(point), leave()}. Draws are queued, the newest figure wins.
-export async function draw(host, figure, on = {}) {
-  host.wantedFigure = figure;
+// A figure that will not stay: Plotly is spared it.
+export function sketch(host, figure) {
+  Object.assign(host, { wantedFigure: null, sketched: true });
+  paint(host, figure);
+}
+
+// `figure`: {data, layout}. Draws are queued, the newest figure wins. The pointer is the caller's business.
+export async function draw(host, figure) {
+  Object.assign(host, { wantedFigure: figure, sketched: false });
   if (!globalThis.Plotly) paint(host, figure);
   if (host.drawing) return host.drawing;
   host.drawing = (async () => {
@@ -71,12 +78,9 @@ export async function draw(host, figure, on = {}) {
     while (host.wantedFigure) {
       const { data, layout } = host.wantedFigure;
       host.wantedFigure = null;
-      if (host.classList.contains('js-plotly-plot')) await Plotly.react(host, data, layout);
-      else {
-        await Plotly.newPlot(host, data, layout, { displayModeBar: false, responsive: false, doubleClick: false });
-        wipe(host);
-        listen(host, on);
-      }
+      await Plotly.react(host, data.filter((trace) => !isText(trace)), layout, { staticPlot: true });
+      write(host, { data, layout });
+      if (!host.sketched) wipe(host);
     }
   })().finally(() => {
     host.drawing = null;
@@ -84,10 +88,10 @@ export async function draw(host, figure, on = {}) {
   return host.drawing;
 }
 
-function listen(host, on) {
-  if (on.click) host.on('plotly_click', (event) => on.click(event.points[0], event.event));
-  if (on.hover) host.on('plotly_hover', (event) => on.hover(event.points[0]));
-  if (on.leave) host.on('plotly_unhover', on.leave);
+// After the browser has loaded the page and shown what is there.
+async function shown() {
+  if (document.readyState !== 'complete') await new Promise((done) => addEventListener('load', done, { once: true }));
+  await new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
 }
 
 // A figure as a file, in the colours of `colours` (a look); a PNG at twice the size. `name`: ends on .png or .svg.

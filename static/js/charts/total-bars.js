@@ -27,9 +27,17 @@ export function totalBars(cycle, view, look) {
         insidetextanchor: 'middle',
         textangle: 0,
         textfont: { color: look.token('--ink') },
-        meta: at, // which algorithm, for whoever points at it
-        hoverinfo: 'none',
       },
     ];
+  });
+}
+
+// The algorithm whose part of a row's bar lies at so many `points`; -1 beyond its end.
+export function partAt(cycle, row, points) {
+  let end = 0;
+  return cycle.algorithms.findIndex((_, at) => {
+    const { kind, values } = column(cycle, at, 'weighted');
+    if (kind === 'value') end += values[row];
+    return points < end;
   });
 }

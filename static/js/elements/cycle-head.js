@@ -1,5 +1,6 @@
 // The head of the board's middle column: which cycle, where it stands, turning to others.
-import { h, icon, redraw } from '../dom.js';
+import { h, icon } from '../dom.js';
+import { morph } from '../morph.js';
 import { shortcut, withKey } from '../keyboard.js';
 import { bind } from '../keys.js';
 import { bindPhaseKeys } from './phase-keys.js';
@@ -54,7 +55,7 @@ class CycleHead extends HTMLElement {
         },
         icon(name),
       );
-    redraw(
+    morph(
       this,
       h('h2', { class: 'nowrap' }, `Cycle ${now.number}`),
       h('span', { class: `chip ${looks}` }, icon(sign), h('span', {}, word)),

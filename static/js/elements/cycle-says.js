@@ -1,5 +1,6 @@
 // The cycle in one sentence, and who computed it.
 import { announce, h, icon, parted, sentence } from '../dom.js';
+import { morph } from '../morph.js';
 import { plural } from '../format.js';
 import { lostTasks } from '../lost-tasks.js';
 
@@ -25,7 +26,7 @@ class CycleSays extends HTMLElement {
     this.linkPod(say, cycle.pod);
     const lost = lostTasks(cycle);
     const note = lost ? h('p', { class: 'cyc-lost' }, icon('warn'), h('span', {}, lost)) : '';
-    this.replaceChildren(h('div', { class: 'cyc-top' }, say, ' ', tasks(cycle, `${this.base}cycles/${cycle.number}/#h-timings`), note));
+    morph(this, h('div', { class: 'cyc-top' }, say, ' ', tasks(cycle, `${this.base}cycles/${cycle.number}/#h-timings`), note));
   }
 
   // What a step came to is told once. A run would never stop talking, and what stands there at first was not asked for.

@@ -1,6 +1,7 @@
 // Every event as a mark, in the order of the log, with the clock where it turns. On every page: whoever goes to a mark sees
 // that page as it was then. The board has all three tracks, other pages and phones one line.
 import { keyed, s, setProps, setText } from '../dom.js';
+import { morph } from '../morph.js';
 import { branch } from '../commands.js';
 import { clock, count, plural } from '../format.js';
 import { shape, times, undone, walk } from './timeline-marks.js';
@@ -16,6 +17,8 @@ const TRACKS = { events: 9, cycles: 26, moves: 43 };
 const ROOMY = 8; // px from mark to mark at which signs have their full size
 
 class EventTimeline extends HTMLElement {
+  static aside = true;
+
   start(store, { base }) {
     this.store = store;
     this.base = base;
@@ -69,7 +72,7 @@ class EventTimeline extends HTMLElement {
     this.lean = shown.length < 2 ? 1 : Math.min(1, (place(1) - place(0)) / ROOMY).toFixed(2); // signs that stand close are narrow
     const rule = (y, name) => s('line', { class: name, x1: 0, x2: width, y1: y, y2: y });
     const grid = () => [...times(shown, off, place, cluster, width), ...Object.values(TRACKS).map((y) => rule(y, 'grid'))];
-    this.rules.replaceChildren(...(this.small ? [rule(10, 'base')] : grid()));
+    morph(this.rules, ...(this.small ? [rule(10, 'base')] : grid()));
     const held = this.plot.contains(document.activeElement) ? document.activeElement : null;
     keyed(
       this.marks,

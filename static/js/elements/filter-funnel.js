@@ -1,5 +1,6 @@
 // Nodes left after each filter, in plugin order; filters skipped for this pod are told in one line.
 import { h, s } from '../dom.js';
+import { morph } from '../morph.js';
 import { count, plural } from '../format.js';
 import { gone } from './cycle-lost.js';
 
@@ -31,7 +32,8 @@ class FilterFunnel extends HTMLElement {
       cycle.evaluated < cycle.node_count
         ? `${count(cycle.evaluated)} of ${plural(cycle.node_count, 'node was', 'nodes were')} looked at.`
         : '';
-    this.replaceChildren(
+    morph(
+      this,
       head ? h('p', { class: 'soft' }, head) : '',
       h(
         'div',

@@ -37,6 +37,7 @@ class FirstCycle extends HTMLElement {
     this.hidden = over;
     if (over) this.replaceChildren();
     else redraw(this, ...this.content(lanes, cluster, command));
+    this.closest('.frame-board')?.toggleAttribute('data-first-step', Boolean(this.querySelector('.button-primary')));
   }
 
   content(lanes, cluster, command) {

@@ -1,24 +1,36 @@
 // The cells of the score matrix: the Plotly heatmap, a cell to open by mouse or by keys, a sentence for readers.
-import { draw, loadPlotly, look } from '../charts/plot.js';
+import { draw, loadPlotly, look, sketch } from '../charts/plot.js';
 import { heatmap } from '../charts/heatmap.js';
-import { totalsOf } from '../scores.js';
+import { partAt } from '../charts/total-bars.js';
+import { morph } from '../morph.js';
+import { column, scaleOf, totalsOf } from '../scores.js';
 import { h, icon } from '../dom.js';
 import { plural } from '../format.js';
 import { MatrixCursor } from './matrix-cursor.js';
 import { MatrixTip } from './matrix-tip.js';
 
 export class MatrixPlot {
-  // `middle` holds the plot and, above it, the cursor.
+  // `middle` holds the plot, under it the hatch of skipped columns, above it the cursor.
   constructor(middle, host, { explain, say }) {
     this.host = host;
-    this.explain = explain;
     this.width = 0; // px; as the element around it was last seen
     this.timer = null;
     this.fault = h('div', { class: 'banner banner-warn matrix-fault', role: 'alert', hidden: true });
     this.tip = new MatrixTip();
     this.cursor = new MatrixCursor({ explain, say, at: (cell, place) => this.point(cell, place) });
+    this.skipped = h('div', { class: 'matrix-skipped' });
+    middle.prepend(this.skipped);
     middle.append(this.cursor.node);
     document.body.append(this.tip.node);
+    host.addEventListener('click', (event) => {
+      const cell = this.under(event);
+      if (cell) explain(cell.row, cell.at);
+    });
+    host.addEventListener('pointermove', (event) => {
+      const cell = event.pointerType !== 'touch' && this.under(event);
+      if (cell) this.tip.show(this.cycle, cell.row, cell.at, cell.box);
+      else this.tip.hide();
+    });
     host.addEventListener('pointerleave', () => this.tip.hide());
   }
 
@@ -29,11 +41,12 @@ export class MatrixPlot {
     this.cursor.draw(cycle, view);
     if (this.cursor.held()) this.point(this.cursor.node, this.cursor.place);
     else this.tip.hide();
-    if (view.soon) this.redrawSoon();
-    else this.redraw();
+    this.redraw();
+    const columns = view.layer === 'total' ? [] : cycle.algorithms;
+    morph(this.skipped, ...columns.map((_, at) => h('i', { class: isSkipped(cycle, at) && 'cell-skip' })));
   }
 
-  // In a task of its own: a frame that also changes lanes and tiles would take too long.
+  // In a task of its own: not while the browser tells of sizes.
   redrawSoon() {
     this.timer ??= setTimeout(() => {
       this.timer = null;
@@ -47,38 +60,33 @@ export class MatrixPlot {
     this.host.style.height = `${view.order.length * view.rowHeight}px`;
     if (!width) return;
     const figure = heatmap(cycle, { ...view, open: openOf(cycle, view.open), width }, look());
-    const on = {
-      click: (point) => this.explain(...this.cell(point)),
-      hover: (point) => this.hover(point),
-      leave: () => this.tip.hide(),
-    };
-    draw(this.host, figure, on).then(
-      () => this.fault.toggleAttribute('hidden', true),
-      (fault) => this.tell(fault),
-    );
+    if (view.passing) sketch(this.host, figure);
+    else
+      draw(this.host, figure).then(
+        () => this.fault.toggleAttribute('hidden', true),
+        (fault) => this.tell(fault),
+      );
   }
 
-  // The first picture needs no Plotly, and stays.
+  // The sketch needs no Plotly, and stays.
   tell(fault) {
     if (!this.fault.hidden) return;
-    this.fault.replaceChildren(icon('warn'), h('p', {}, `${fault.message}, so cells cannot be clicked. Reload the page, or use the table.`));
+    this.fault.replaceChildren(icon('warn'), h('p', {}, `${fault.message}, so this is a sketch and cannot be saved as a picture. Reload the page.`));
     this.fault.hidden = false;
   }
 
-  // [row, algorithm] of a point of the figure.
-  cell(point) {
-    const total = this.view.layer === 'total';
-    return [this.view.order[Math.round(point.y)], total ? point.data.meta : Math.round(point.x)];
-  }
-
-  hover(point) {
-    const { top, left } = this.host.getBoundingClientRect();
-    const high = this.view.rowHeight;
-    const y = top + Math.round(point.y) * high;
-    const total = this.view.layer === 'total';
-    const wide = this.width / (total ? 1 : this.cycle.algorithms.length);
-    const x = total ? left : left + Math.round(point.x) * wide;
-    this.tip.show(this.cycle, ...this.cell(point), new DOMRect(x, y, wide, high));
+  // {row, at: which algorithm, box} of what the pointer is over; null where there is no score.
+  under({ clientX, clientY }) {
+    const { cycle, view } = this;
+    const { top, left, width } = this.host.getBoundingClientRect();
+    const [y, share] = [Math.floor((clientY - top) / view.rowHeight), (clientX - left) / width];
+    const row = view.order[y];
+    if (row === undefined) return null;
+    const total = view.layer === 'total';
+    const at = total ? partAt(cycle, row, share * scaleOf(cycle)) : Math.floor(share * cycle.algorithms.length);
+    if (!cycle.algorithms[at] || isSkipped(cycle, at)) return null;
+    const wide = total ? width : width / cycle.algorithms.length;
+    return { row, at, box: new DOMRect(total ? left : left + at * wide, top + y * view.rowHeight, wide, view.rowHeight) };
   }
 
   point(cell, place) {
@@ -88,12 +96,14 @@ export class MatrixPlot {
 }
 
 // Reading the charts' code takes the browser a moment: it is done while the page has nothing else to do, not when the
-// first scores come. Where it fails, the first picture tries again and says so.
+// first scores come. Where it fails, the first figure tries again and says so.
 export function ready() {
   const load = () => loadPlotly().catch(() => {});
   if ('requestIdleCallback' in globalThis) requestIdleCallback(load, { timeout: 3000 });
   else setTimeout(load, 500);
 }
+
+const isSkipped = (cycle, at) => column(cycle, at, 'raw').kind === 'skip';
 
 function openOf(cycle, cell) {
   if (!cell) return null;

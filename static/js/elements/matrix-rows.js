@@ -1,5 +1,5 @@
 // What stands left and right of a row of cells: rank, node and zone; total and its bar.
-import { h, meter, setMeter, setProp, setProps, setText } from '../dom.js';
+import { h, setProp, setProps, setText } from '../dom.js';
 import { ranks, scaleOf } from '../scores.js';
 
 const memo = new WeakMap();
@@ -36,13 +36,13 @@ export function labelRow(node, cycle, row, sums, base) {
 }
 
 export function totalRow(node, cycle, row, sums) {
-  if (!node) return h('div', { class: 'score-matrix-total', role: 'listitem' }, h('button', { class: 'cell-open', type: 'button', tabindex: '-1', title: 'What this total is made of' }), meter(0));
+  if (!node) return h('div', { class: 'score-matrix-total', role: 'listitem' }, h('button', { class: 'cell-open', type: 'button', tabindex: '-1', title: 'What this total is made of' }), h('i', { class: 'matrix-bar' }));
   const [figure, bar] = node.children;
   const total = sums.totals?.[row];
   const state = stateOf(cycle, row, sums.totals);
   setText(figure, total === undefined ? '' : String(total));
   setProp(figure, 'aria-label', total === undefined ? null : `${cycle.rows.names[row]}, total: ${total}`);
-  setMeter(bar, total === undefined ? 0 : total / scaleOf(cycle), state === 'win' ? 'm-acc' : '');
+  bar.style.flexGrow = ((total ?? 0) / scaleOf(cycle)).toFixed(3); // less than one: so much of the room
   setProps(node, { 'data-state': state, 'data-node': cycle.rows.bins[row] > 1 ? null : cycle.rows.names[row] });
   return node;
 }

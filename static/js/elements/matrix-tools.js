@@ -75,7 +75,7 @@ export function matrixTools(ui, large) {
     const key = choices.map(([, text]) => text).join();
     if (key !== sort.drawn) sort.replaceChildren(...choices.map(([value, text]) => h('option', { value }, text)));
     sort.drawn = key;
-    sort.value = String(chosen.sort);
+    if (sort.value !== String(chosen.sort)) sort.value = String(chosen.sort);
     setText(facts, `${plural(cycle.node_count, 'node')} → ${count(cycle.feasible)} feasible`);
   };
   return { root, find, show };

@@ -2,25 +2,27 @@
 import { keyed, setProps } from '../dom.js';
 import { labelRow, totalRow } from './matrix-rows.js';
 
-const BEYOND = 16; // rows kept ready above and below, so that Tab and a turn of the wheel meet no gap
+const WHOLE_UP_TO = 64; // rows: so few are all there, for whoever searches the page or has it read
+const BEYOND = 8; // rows kept ready above and below, so that Tab and a turn of the wheel meet no gap
 
 export class MatrixWindow {
   // `body` holds both columns and moves with the page.
   constructor(body, labels, totals, base) {
-    Object.assign(this, { body, labels, totals, base, first: 0, last: 0, rows: [] });
+    Object.assign(this, { body, labels, totals, base, first: 0, last: 0, shift: 0, seen: [0, 0], rows: [] });
     const soon = () => this.lookSoon();
     addEventListener('scroll', soon, { capture: true, passive: true });
     addEventListener('resize', soon, { passive: true });
+    const sizes = new ResizeObserver(soon); // its tab is opened, or what stands above is folded
+    for (const watched of [body, document.body]) sizes.observe(watched);
     addEventListener('beforeprint', () => this.show(0, this.rows.length));
     addEventListener('afterprint', soon);
   }
 
-  draw(cycle, rows, sums, height) {
-    Object.assign(this, { cycle, rows, sums, height });
+  // `passing`: the next cycle follows at once.
+  draw(cycle, rows, sums, height, passing) {
+    Object.assign(this, { cycle, rows, sums, height, whole: !passing && rows.length <= WHOLE_UP_TO });
     this.body.style.setProperty('--rows', rows.length);
-    const shown = Math.max(this.last - this.first, Math.ceil(innerHeight / height) + BEYOND);
-    const first = Math.max(0, Math.min(this.first, rows.length - shown));
-    this.show(first, first + shown);
+    this.showInView();
     this.lookSoon(); // what stands above may have grown
   }
 
@@ -33,13 +35,26 @@ export class MatrixWindow {
 
   // New rows only where the window comes near the end of those that exist.
   look() {
-    if (!this.rows.length) return;
+    if (!this.rows.length || this.whole) return;
     const { top } = this.body.getBoundingClientRect();
-    const first = Math.max(0, Math.floor(-top / this.height));
-    const last = Math.min(this.rows.length, Math.ceil((innerHeight - top) / this.height));
+    const room = this.body.closest('.pane-body')?.getBoundingClientRect() ?? { top: 0, bottom: innerHeight };
+    this.seen = [Math.max(0, room.top) - top, Math.min(innerHeight, room.bottom) - top];
+    const [first, last] = this.inView();
     const near = BEYOND / 2;
     const kept = (this.first === 0 || this.first <= first - near) && (this.last >= this.rows.length || this.last >= last + near);
-    if (!kept && last > 0) this.show(first - BEYOND, last + BEYOND);
+    if (!kept) this.showInView();
+  }
+
+  // [first, last) of the rows that were in view at the last look; of a matrix out of view, the nearer end.
+  inView() {
+    const within = (row) => Math.max(0, Math.min(this.rows.length, row));
+    const [top, bottom] = this.seen;
+    return [within(Math.floor(top / this.height)), within(Math.ceil(bottom / this.height))];
+  }
+
+  showInView() {
+    const [first, last] = this.whole ? [0, this.rows.length] : this.inView();
+    this.show(first - BEYOND, last + BEYOND);
   }
 
   show(first, last) {
@@ -49,27 +64,30 @@ export class MatrixWindow {
     this.fill(this.totals, totalRow);
   }
 
+  // The next cycle writes into the rows of the last, place by place: that is cheaper than to make or move them.
   fill(parent, row) {
     const { cycle, rows, sums, base } = this;
     keyed(
       parent,
       this.places(parent),
-      (at) => cycle.rows.names[rows[at]],
+      (at) => at - this.shift,
       () => row(),
       (node, at) => {
         row(node, cycle, rows[at], sums, base);
-        node.style.setProperty('--y', at);
+        if (node.place !== at) node.style.setProperty('--y', at);
+        node.place = at;
         setProps(node, { 'aria-posinset': at + 1, 'aria-setsize': rows.length });
       },
     );
   }
 
-  // Places of the window's rows; who has the focus keeps it, however far it is scrolled away.
+  // Places of the window's rows; who has the focus keeps it, however far it is scrolled away or moved by a new order.
   places(parent) {
     const places = Array.from({ length: this.last - this.first }, (_, at) => this.first + at);
     const focused = parent.contains(document.activeElement) ? document.activeElement.parentElement : null;
     const name = focused?.dataset.node;
     const held = name ? this.rows.findIndex((row) => this.cycle.rows.names[row] === name) : -1;
+    if (held >= 0) this.shift += held - focused.place;
     if (held >= 0 && held < this.first) places.unshift(held);
     if (held >= this.last) places.push(held);
     return places;

@@ -1,5 +1,6 @@
 // The cluster: nodes by zone as tiles, or as one map when they are many; with what the cycle says of each.
 import { h, keyed, setProps, setText } from '../dom.js';
+import { morph } from '../morph.js';
 import { percent, plural } from '../format.js';
 import { figures, key, noNodes, zone } from './cluster-figures.js';
 import { nodeTile, patchTile } from './node-tile.js';
@@ -17,6 +18,8 @@ const VIEWS = [
 ];
 
 class NodeGrid extends HTMLElement {
+  static aside = true;
+
   start(store, { base }) {
     this.base = base;
     this.total = h('span', { class: 'dim' });
@@ -71,7 +74,7 @@ class NodeGrid extends HTMLElement {
     [this.drawnMap, this.drawnView, this.view] = [map, ui.map, view];
     setText(this.total, plural(map.node_count, 'node'));
     for (const button of this.views) setProps(button, { 'aria-pressed': String(button.dataset.view === view) });
-    this.stats.replaceChildren(...figures(map, cluster.pods_foreign));
+    morph(this.stats, ...figures(map, cluster.pods_foreign));
     this.key.hidden = !map.node_count;
     this.toggleAttribute('data-cycle', cycle?.outcome === 'open');
     if (!map.node_count) return this.empty();

@@ -2,6 +2,7 @@
 import { s } from '../dom.js';
 
 const SHADES = 11;
+const OUTLINES = 144; // of one path: the browser works out all of a path to draw any of it, and an outline is dear
 
 const square = (x, y, side) => `M${x} ${y}h${side}v${side}h-${side}z`;
 const shadeOf = (share) => Math.min(SHADES - 1, Math.max(0, Math.round(share * (SHADES - 1))));
@@ -27,10 +28,12 @@ export function shades(cells, across, pitch) {
     if (cell.marked) lines.marked.push(square(x - 0.5, y - 0.5, side + 1));
   });
   const path = (name, parts) => parts.length && s('path', { class: name, d: parts.join('') });
+  const outlines = (name, parts) =>
+    Array.from({ length: Math.ceil(parts.length / OUTLINES) }, (_, at) => path(name, parts.slice(at * OUTLINES, (at + 1) * OUTLINES)));
   return [
     ...filled.map((parts, shade) => path(shadeClass(shade), parts)),
-    path('f-none', lines.none),
-    path('f-off', lines.off),
+    ...outlines('f-none', lines.none),
+    ...outlines('f-off', lines.off),
     path('f-down', lines.down),
     path('f-x', lines.cross),
     path('f-over', lines.over),

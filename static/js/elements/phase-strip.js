@@ -1,5 +1,6 @@
 // The cycle as a ruler: each phase filled as it completes, with its time or its note.
 import { h, icon } from '../dom.js';
+import { morph } from '../morph.js';
 import { milliseconds } from '../format.js';
 import { showPhase } from './phase-keys.js';
 
@@ -39,7 +40,7 @@ class PhaseStrip extends HTMLElement {
     const now = phases.findIndex((phase) => phase.state === 'run');
     const last = phases.findLastIndex((phase) => phase.state === 'done' || phase.state === 'fail');
     const items = phases.map((phase, at) => item(phase, at === (now >= 0 ? now : last), now));
-    this.replaceChildren(h('nav', { class: 'phase-strip', 'aria-label': 'Phases of this cycle' }, h('ol', {}, items)));
+    morph(this, h('nav', { class: 'phase-strip', 'aria-label': 'Phases of this cycle' }, h('ol', {}, items)));
   }
 }
 

@@ -1,30 +1,30 @@
 // One waiting pod: who on the first line, why on the second. Made once, then only what changed is set.
 import { h, icon, meter, setMeter, setProps, setText } from '../dom.js';
+import { morph } from '../morph.js';
 import { age, count, left, splitKey } from '../format.js';
 import { backoffOf } from '../waiting.js';
 
 const TAIL = 6; // letters at the end of a name that tell it from its siblings, and are never cut
 
-export function podCard(base, card) {
-  const [namespace, name] = splitKey(card.key);
-  const cut = Math.max(0, name.length - TAIL);
+// Empty, until `patchCard` says whose it is.
+export function podCard(base) {
   const parts = {
     rank: h('span', { class: 'pod-card-rank' }),
+    name: h('span', { class: 'pod-card-name' }, h('i'), h('i', {}, '/'), h('b'), h('b')),
     priority: h('span'),
     attempts: h('span'),
     age: h('span'),
     why: h('span', { class: 'pod-card-why' }),
   };
-  const node = h(
-    'a',
-    { class: 'pod-card', href: `${base}pods/${card.key}/`, 'data-key': card.key, title: opens(card) },
-    parts.rank,
-    h('span', { class: 'pod-card-name' }, h('i', {}, namespace), h('i', {}, '/'), h('b', {}, name.slice(0, cut)), h('b', {}, name.slice(cut))),
-    h('span', { class: 'pod-card-meta' }, parts.priority, parts.attempts, parts.age),
-    parts.why,
-  );
-  node.parts = parts;
-  return node;
+  const meta = h('span', { class: 'pod-card-meta' }, parts.priority, parts.attempts, parts.age);
+  return Object.assign(h('a', { class: 'pod-card' }, parts.rank, parts.name, meta, parts.why), { parts, base });
+}
+
+function rename(node, key) {
+  const [namespace, name] = splitKey(key);
+  const cut = Math.max(0, name.length - TAIL);
+  [namespace, '/', name.slice(0, cut), name.slice(cut)].forEach((text, at) => setText(node.parts.name.children[at], text));
+  setProps(node, { href: `${node.base}pods/${key}/`, 'data-key': key });
 }
 
 const opens = (card) => `${card.key}: click, and every node answers; click again for its page`;
@@ -33,6 +33,7 @@ const opens = (card) => `${card.key}: click, and every node answers; click again
 export function patchCard(node, card, context) {
   const { parts } = node;
   const { lane, nowUs } = context;
+  if (node.dataset.key !== card.key) rename(node, card.key);
   setText(parts.priority, count(card.priority));
   setText(parts.attempts, String(card.attempts));
   setText(parts.age, age(nowUs - card.since_us));
@@ -41,10 +42,10 @@ export function patchCard(node, card, context) {
   if (node.rankOf !== `${lane} ${card.rank}`) {
     node.rankOf = `${lane} ${card.rank}`;
     const sign = { in_flight: 'run', gated: 'lock' }[lane];
-    parts.rank.replaceChildren(sign ? icon(sign) : String(card.rank ?? ''));
+    morph(parts.rank, sign ? icon(sign) : String(card.rank ?? ''));
   }
   const cycle = lane === 'in_flight' ? context.cycle : ''; // else every card would be written anew with every cycle
-  const why = [lane, state, card.why, card.plugins?.join(), card.reason, card.wakes, card.gate, card.nominated_node, cycle].join('|');
+  const why = [lane, state, card.why, card.plugins?.join(), card.reason, card.wakes, !card.attempts, !card.flush_us, card.gate, card.nominated_node, cycle].join('|');
   if (node.why !== why) {
     node.why = why;
     parts.why.replaceChildren(...reasons(node, card, lane, state, context));
@@ -55,7 +56,6 @@ export function patchCard(node, card, context) {
 }
 
 function reasons(node, card, lane, state, { cycle }) {
-  const move = card.why ? [icon('up', 'icon-s'), h('span', { class: 'clip' }, card.why)] : [];
   if (lane === 'in_flight') return [h('span', { class: 'acc clip' }, cycle || 'being scheduled')];
   if (lane === 'gated') return [h('span', { class: 'clip' }, `waiting for scheduling gates: [${card.gate ?? ''}]`)];
   if (lane === 'backoff') {
@@ -65,18 +65,20 @@ function reasons(node, card, lane, state, { cycle }) {
     const title = [card.plugins?.join(', '), card.reason].filter(Boolean).join(': ') || null;
     return [node.bar, node.leftFor, h('span', { class: 'clip', title }, others.length ? `${first} +${others.length}` : first)];
   }
-  const chips = (card.plugins ?? [])
-    .slice(0, 1)
-    .map((plugin) => h('span', { class: 'chip chip-refuse', title: plugin }, icon('cross'), h('span', {}, plugin)));
-  const more = (card.plugins?.length ?? 0) - chips.length;
-  if (more > 0) chips.push(h('span', { class: 'dim nowrap', title: card.plugins.slice(-more).join(', ') }, `+${more}`));
-  if (lane === 'unschedulable') {
-    node.flush = card.flush_us ? h('span', { class: 'push nowrap' }) : null;
-    const reason = card.reason && h('span', { class: 'pod-card-reason', title: card.reason }, card.reason);
-    return [...chips, node.flush, reason, card.wakes && h('span', { class: 'pod-card-wakes' }, `wakes on ${card.wakes}`)].filter(Boolean);
-  }
-  const nominated = card.nominated_node ? [h('span', { class: 'clip' }, `nominated: ${card.nominated_node}`)] : [];
-  return [...(card.attempts || state === 'arrived' ? move : []), ...nominated];
+  if (lane === 'unschedulable') return refusal(node, card);
+  const move = card.why && (card.attempts || state === 'arrived') ? [icon('up', 'icon-s'), h('span', { class: 'clip' }, card.why)] : [];
+  return card.nominated_node ? [...move, h('span', { class: 'clip' }, `nominated: ${card.nominated_node}`)] : move;
+}
+
+function refusal(node, { plugins: [first, ...others] = [], flush_us: flush, reason, wakes }) {
+  node.flush = flush ? h('span', { class: 'push nowrap' }) : null;
+  return [
+    first && h('span', { class: 'chip chip-refuse', title: first }, icon('cross'), h('span', {}, first)),
+    others.length && h('span', { class: 'dim nowrap', title: others.join(', ') }, `+${others.length}`),
+    node.flush,
+    reason && h('span', { class: 'pod-card-reason', title: reason }, reason),
+    wakes && h('span', { class: 'pod-card-wakes' }, `wakes on ${wakes}`),
+  ].filter(Boolean);
 }
 
 function runBar(node, card, nowUs) {

@@ -3,6 +3,7 @@ import { announce, h, icon, keyed, setProps, setText } from '../dom.js';
 import { count } from '../format.js';
 import { measure, travel } from '../flip.js';
 import { bind } from '../keys.js';
+import { overwrite } from '../overwrite.js';
 import { Arrivals } from './lane-arrivals.js';
 import { LANES, laneOf, restOf } from './queue-lane.js';
 import { tellForeign } from './foreign-pods.js';
@@ -12,13 +13,14 @@ import { podCard, patchCard } from './pod-card.js';
 const STORM = 40; // events at once, some ten cycles: nobody can follow what moved meanwhile
 
 class QueueLanes extends HTMLElement {
+  static aside = true;
   static measures = true;
 
   start(store, { base }) {
     this.store = store;
     this.base = base;
     this.lanes = new Map();
-    this.arrivals = new Arrivals(() => this.update(this.store.state));
+    this.arrivals = new Arrivals(() => store.dispatch({ type: 'tick', now_us: store.state.cluster.now_us }));
     this.waiting = h('span', { class: 'dim' });
     this.filter = h('input', {
       class: 'input',
@@ -61,7 +63,8 @@ class QueueLanes extends HTMLElement {
     const key = [lanes, extra, ui.filter, cluster.now_us, cycle?.phase, ui.picked, this.arrivals.marked.size];
     if (this.drawn?.every((value, at) => value === key[at])) return;
     const moved = this.arrivals.of(lanes);
-    const before = cluster.seq - this.seq > STORM ? null : measure(this.body, moved);
+    const storm = cluster.seq - this.seq > STORM;
+    const before = storm ? null : measure(this.body, moved);
     this.seq = cluster.seq;
     setText(this.waiting, `${count(lanes.reduce((sum, lane) => sum + lane.count, 0))} waiting`);
     const context = {
@@ -71,7 +74,7 @@ class QueueLanes extends HTMLElement {
       cycle: cycle?.outcome === 'open' ? `${cycle.phase} · cycle ${cycle.number}` : '',
     };
     for (const lane of lanes) {
-      this.paint(lane, state, { ...context, lane: lane.name });
+      yield* this.paint(lane, state, { ...context, lane: lane.name }, storm);
       if (!before) yield;
     }
     tellForeign(this.foreign, this.base, cluster);
@@ -79,18 +82,14 @@ class QueueLanes extends HTMLElement {
     this.drawn = key; // not before: what is begun may be left for a newer state
   }
 
-  paint(lane, state, context) {
+  *paint(lane, state, context, storm) {
     const parts = this.lanes.get(lane.name);
     const all = [...lane.cards, ...(state.extra[lane.name] ?? [])];
     const cards = state.ui.filter ? all.filter((card) => card.key.includes(state.ui.filter)) : all;
     setText(parts.figure, state.ui.filter && lane.count ? `${count(cards.length)} of ${count(lane.count)}` : count(lane.count));
-    keyed(
-      parts.list,
-      cards,
-      (card) => card.key,
-      (card) => podCard(this.base, card),
-      (node, card) => patchCard(node, card, context),
-    );
+    const list = [parts.list, cards, (card) => card.key, () => podCard(this.base), (node, card) => patchCard(node, card, context)];
+    if (storm && !parts.list.contains(document.activeElement)) yield* overwrite(...list); // the focus stays with its pod
+    else keyed(...list);
     setProps(parts.root, { 'data-empty': !cards.length });
     if (parts.cards !== lane.cards) {
       parts.cards = lane.cards; // as many places as the longest priority needs

@@ -1,5 +1,6 @@
 // Under the matrix: how many nodes the filters refused and why, and what the looks of cells mean.
 import { h, icon } from '../dom.js';
+import { morph } from '../morph.js';
 import { count, plural } from '../format.js';
 import { best, column, flat } from '../scores.js';
 import { refusedBy } from './filter-funnel.js';
@@ -16,7 +17,8 @@ class RefusalFoot extends HTMLElement {
     const key = cycle ? [cycle, state.ui.layer, state.ui.view] : [];
     if (this.drawn && this.drawn.length === key.length && this.drawn.every((value, at) => value === key[at])) return;
     this.drawn = key;
-    this.replaceChildren(
+    morph(
+      this,
       cycle
         ? h(
             'div',

@@ -1,9 +1,11 @@
 // Back one event, step a phase, step a cycle, next timer, run or pause, speed. A button that cannot be used says why.
 import { h, icon, setProps } from '../dom.js';
+import { morph } from '../morph.js';
 import { blocked, runs, send } from '../commands.js';
 import { shortcut, withKey } from '../keyboard.js';
 import { SPEED_TITLE, offerSpeeds } from '../speeds.js';
 
+const AT_ONCE_MS = 100; // what is done so soon needs no sign that it is being done: it would only flicker
 const NAMES = {
   'step-phase': ['phase', 'Step one phase', '⇧S'],
   step: ['step', 'Step one cycle', 'S'],
@@ -79,7 +81,7 @@ class RunControls extends HTMLElement {
       const [, text, letter] = NAMES[button.dataset.command];
       this.label(button, state, button.dataset.command, text, letter);
     }
-    this.run.replaceChildren(icon(this.running ? 'pause' : 'play'));
+    morph(this.run, icon(this.running ? 'pause' : 'play'));
     this.label(this.run, state, this.running ? 'pause' : 'run', this.running ? 'Pause' : 'Run', 'Space');
     offerSpeeds(this.speed, cluster.speed, blocked(state, 'speed'));
   }
@@ -93,8 +95,11 @@ class RunControls extends HTMLElement {
       'aria-keyshortcuts': shortcut(letter),
       title: why ? `${text}: ${why}` : withKey(text, letter),
       'aria-disabled': why ? 'true' : null,
-      'data-state': busy ? 'busy' : null,
+      'aria-busy': busy ? 'true' : null,
     });
+    clearTimeout(button.timer);
+    if (busy) button.timer = setTimeout(() => setProps(button, { 'data-state': 'busy' }), AT_ONCE_MS);
+    else setProps(button, { 'data-state': null });
   }
 
   // Once a speed is chosen the next thing wanted is to run: Space does not open the list again.

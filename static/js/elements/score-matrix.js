@@ -1,5 +1,6 @@
 // Rows nodes, columns algorithms: heads, names and totals are HTML, the cells between them a Plotly heatmap; or its table twin.
 import { h, icon, redraw, setText, announce } from '../dom.js';
+import { morph } from '../morph.js';
 import { plural } from '../format.js';
 import { leaderOf, order, totalsOf } from '../scores.js';
 import { heads, totalHead } from './matrix-heads.js';
@@ -100,7 +101,7 @@ class ScoreMatrix extends HTMLElement {
     this.tools.show(cycle, ui);
     const note = noteOf(cycle, this.base);
     this.note.hidden = !note;
-    this.note.replaceChildren(icon('info'), h('p', {}, note));
+    if (note) morph(this.note, icon('info'), h('p', {}, note));
   }
 
   // Labels, cells and totals of the same rows in the same order and height.
@@ -129,14 +130,14 @@ class ScoreMatrix extends HTMLElement {
 
   drawHeat(cycle, ui, rows, sums) {
     const height = rowHeight(rows.length);
-    const view = { layer: ui.layer, order: rows, rowHeight: height, open: ui.cell, soon: this.running };
+    const view = { layer: ui.layer, order: rows, rowHeight: height, open: ui.cell, passing: this.running };
     this.plot.draw(cycle, view); // first: see charts/plot.js
-    this.window.draw(cycle, rows, sums, height);
+    this.window.draw(cycle, rows, sums, height, this.running);
     this.style.setProperty('--row-h', `${height}px`);
     const longest = rows.reduce((most, row) => Math.max(most, cycle.rows.names[row].length), 0);
     this.style.setProperty('--name', `${Math.min(22, longest) / 2}rem`); // not ch: heads and rows differ in type
     this.style.setProperty('--n', cycle.algorithms.length);
-    redraw(this.heads, h('div', { class: 'head-node' }, 'node'), heads(cycle, ui, this.store), totalHead(sums));
+    morph(this.heads, h('div', { class: 'head-node' }, 'node'), heads(cycle, ui, this.store), totalHead(sums));
     const at = rows.indexOf(leaderOf(cycle, rows, sums.totals));
     this.frame.hidden = at < 0;
     this.frame.style.setProperty('--at', at);

@@ -3,6 +3,8 @@ import { h, icon } from '../dom.js';
 import { count, plural } from '../format.js';
 
 class TieDraw extends HTMLElement {
+  static aside = true;
+
   start(store, { base, explain }) {
     this.base = base;
     this.open = (node) => explain?.(store.state.shown ?? store.state.cycle, node);

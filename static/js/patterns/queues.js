@@ -64,7 +64,7 @@ export function queueSections(sample) {
 
 // A card stands in its lane: what it shows depends on that.
 function cardOf(card, lane, nowUs, arrived) {
-  const node = podCard('#', card);
+  const node = podCard('#');
   patchCard(node, card, { lane, nowUs, arrived: new Set(arrived ? [card.key] : []), cycle: CYCLE });
   return h('div', { 'data-lane': lane }, node);
 }

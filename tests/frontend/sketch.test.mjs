@@ -1,7 +1,7 @@
-// The first picture of the matrix: every cell, its figure and its ring, where Plotly will draw them.
+// The sketch of the matrix: every cell, its figure and its ring, where Plotly draws them.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { colour, paint } from '../../static/js/charts/first.js';
+import { colour, paint } from '../../static/js/charts/sketch.js';
 
 const scale = [
   [0, 'white'],
@@ -12,8 +12,8 @@ const scale = [
 function host() {
   const drawn = [];
   const pen = {
-    ...Object.fromEntries(['scale', 'save', 'restore', 'beginPath', 'moveTo', 'lineTo', 'stroke'].map((name) => [name, () => {}])),
-    createPattern: () => 'hatch',
+    scale: () => {},
+    measureText: (words) => ({ width: words.length * 7 }),
     fillRect: (...box) => drawn.push(['cell', pen.fillStyle, ...box]),
     fillText: (...words) => drawn.push(['text', pen.fillStyle, ...words]),
     strokeRect: (...box) => drawn.push(['ring', pen.strokeStyle, ...box.map(Math.round)]),
@@ -34,7 +34,6 @@ const layout = {
 const data = [
   { type: 'heatmap', z: [[0, null], [50, 100]], colorscale: scale, zmin: 0, zmax: 100, xgap: 2, ygap: 2, opacity: 1 },
   { type: 'scatter', mode: 'text', x: [1], y: [1], text: ['7'], textfont: { color: 'red' } },
-  { type: 'bar', x: [0], y: [2] },
 ];
 
 test('cells, figures and rings stand where the layout puts them', () => {
@@ -49,11 +48,17 @@ test('cells, figures and rings stand where the layout puts them', () => {
   ]);
 });
 
-test('the column of a skipped algorithm is hatched from the first row to the last', () => {
+test('parts of a total stand end to end, with their figure where it has room', () => {
   const ours = host();
-  const marker = { pattern: { size: 6, solidity: 0.16, fgcolor: 'grey' } };
-  paint(ours, { data: [{ type: 'bar', x: [1], y: [2], base: -0.5, width: 1, marker }], layout: { ...layout, shapes: [] } });
-  assert.deepEqual(ours.drawn, [['cell', 'hatch', 100, 0, 100, 40]]);
+  const part = (color, x) => ({ type: 'bar', x, text: x.map(String), width: 1, marker: { color, line: { width: 1 } }, textfont: { color: 'ink' } });
+  paint(ours, { data: [part('a', [51, 0]), part('b', [5, 25])], layout: { ...layout, width: 256, xaxis: { range: [0, 256] }, shapes: [] } });
+  assert.deepEqual(ours.drawn, [
+    ['cell', 'a', 0, 0, 50, 20],
+    ['text', 'ink', '51', 25, 10],
+    ['cell', 'b', 51, 0, 4, 20],
+    ['cell', 'b', 0, 20, 24, 20],
+    ['text', 'ink', '25', 12, 30],
+  ]);
 });
 
 test('a second picture takes the place of the first', () => {

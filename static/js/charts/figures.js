@@ -1,0 +1,23 @@
+// The figures in the cells, written over Plotly's heatmap. Plotly would measure each of them, which at a hundred nodes
+// takes it longer than all the rest of a step.
+import { s, setProps, setText } from '../dom.js';
+import { placeOf } from './heatmap-layout.js';
+
+export const isText = (trace) => trace.mode === 'text';
+
+export function write(host, { data, layout }) {
+  const sheet = host.querySelector('.plot-figures') ?? host.appendChild(s('svg', { class: 'plot-figures' }));
+  setProps(sheet, { width: layout.width, height: layout.height, 'font-size': layout.font.size });
+  const place = placeOf(layout);
+  const cells = data
+    .filter(isText)
+    .flatMap(({ x, y, text, textfont }) => text.map((words, at) => ({ words, x: place.x(x[at]), y: place.y(y[at]), fill: textfont.color })))
+    .sort((a, b) => a.y - b.y || a.x - b.x); // a cell keeps its node, and often its figure
+  const standing = [...sheet.children];
+  for (const node of standing.slice(cells.length)) node.remove();
+  cells.forEach(({ words, ...looks }, at) => {
+    const node = standing[at] ?? sheet.appendChild(s('text'));
+    setProps(node, looks);
+    setText(node, words);
+  });
+}
