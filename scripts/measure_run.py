@@ -135,9 +135,8 @@ def measured(options: argparse.Namespace, up: int, site: str) -> dict[str, Any]:
 
     os.environ["DJANGO_ALLOW_ASYNC_UNSAFE"] = "true"  # Playwright's synchronous interface runs an event loop here
     cluster_id = make_cluster(options)
-    found = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))), None)
     with sync_playwright() as playwright:
-        launch = partial(playwright.chromium.launch, executable_path=found, args=["--no-sandbox"])
+        launch = partial(chromium, playwright)
         browser = launch()
         pages = [watch(browser, site) for _ in range(options.watchers)]
         before = cpu_seconds(up)
@@ -169,6 +168,12 @@ def make_cluster(options: argparse.Namespace) -> int:
     cluster = cluster_create(CLUSTER, made)
     store.forget()
     return int(cluster.pk)
+
+
+def chromium(playwright: Any) -> Any:
+    """The machine's own, headless."""
+    found = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))), None)
+    return playwright.chromium.launch(executable_path=found, args=["--no-sandbox"])
 
 
 def watch(browser: Any, site: str, script: str = "") -> Any:
@@ -217,7 +222,7 @@ def run(cluster_id: int, pages: list[Any]) -> dict[str, Any]:
 # Nothing of what it shows is in the browser's caches yet, Plotly's code is not compiled.
 FIRST_PICTURE = """
   const look = () => requestAnimationFrame(() => {
-    const there = document.querySelector('canvas.plot-first, .js-plotly-plot');
+    const there = document.querySelector('canvas.plot-sketch, .js-plotly-plot');
     if (there) requestAnimationFrame(() => { window.firstPictureMs = performance.now(); });
     else look();
   });

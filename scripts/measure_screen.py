@@ -3,19 +3,23 @@
 
 Everything is real: `manage.py up` in a temporary directory (SQLite, embedded broker, workers, uvicorn), Chromium. Every
 node is scored (percentageOfNodesToScore 100), in as many map ranges as the settings say, with a reduce per algorithm.
+
+Of each step three times are told. Painted: the heatmap is in the document, and two animation frames have begun since.
+Shown: the browser says that this picture has reached the screen (Element Timing). Whole board: the queues are painted
+too, and with them the nodes and the timeline. Ends with status 1 where the first misses its target.
 """
 
 import os
-import shutil
 import signal
 import subprocess
 import sys
 import tempfile
+from collections.abc import Sequence
 from pathlib import Path
 from statistics import quantiles
 from typing import Any
 
-from measure_run import free_port, wait_for
+from measure_run import chromium, free_port, wait_for
 
 ROOT = Path(__file__).resolve().parents[1]
 STEPS, WARM_UP, LOADS = 30, 3, 10
@@ -23,20 +27,38 @@ PASSWORD = "only-to-measure-1"
 TARGETS = {1_000: 150, 5_000: 300}
 
 STEP = """async () => {
-  const image = () => document.querySelector('score-matrix .heatmaplayer image')?.getAttribute('href');
-  const title = () => document.querySelector('cycle-head h2')?.textContent;
-  const frame = () => new Promise(requestAnimationFrame);
-  const [before, picture] = [title(), image()];
-  const drawn = new Promise((done, fail) => {
-    const look = () => title() !== before && image() && image() !== picture && done();
-    new MutationObserver(look).observe(document.body, { subtree: true, childList: true, attributeFilter: ['href'] });
-    setTimeout(() => fail(new Error('no new heatmap within ten seconds')), 10000);
+  const find = (one) => document.querySelector(one);
+  const [plot, head, lane] = ['.matrix-plot', 'cycle-head', '[data-lane=active]'].map(find);
+  const image = () => plot.querySelector('.heatmaplayer image')?.getAttribute('href');
+  const title = () => head.querySelector('h2')?.textContent;
+  const next = () => lane.querySelector('[data-key]').dataset.key;
+  const changed = (...readings) => new Promise((done, fail) => {
+    const before = readings.map((read) => read());
+    const watch = new MutationObserver(() => {
+      if (readings.every((read, at) => read() && read() !== before[at])) done(watch.disconnect());
+    });
+    watch.observe(document.body, { subtree: true, childList: true, characterData: true, attributeFilter: ['href'] });
+    setTimeout(() => fail(new Error('nothing new within ten seconds')), 10000);
   });
+  const frame = () => new Promise(requestAnimationFrame);
+  const painted = () => frame().then(frame).then(() => performance.now());
+  const shown = () => new Promise((done) => {
+    const dot = document.createElement('p');
+    dot.setAttribute('elementtiming', 'step');
+    dot.style.position = 'absolute';
+    dot.append('.');
+    head.append(dot);
+    new PerformanceObserver((told, watch) => {
+      watch.disconnect();
+      dot.remove();
+      done(told.getEntries()[0].renderTime);
+    }).observe({ type: 'element' });
+  });
+  const drawn = changed(title, image);
+  const ends = [drawn.then(painted), drawn.then(shown), changed(title, image, next).then(painted)];
   const began = performance.now();
   document.querySelector('run-controls [data-command=step]').click();
-  await drawn;
-  await frame(); await frame();  // what is in the document now is on the screen then
-  return performance.now() - began;
+  return (await Promise.all(ends)).map((end) => end - began);
 }"""
 
 # Useful: cards in the queues and nodes in the cluster pane.
@@ -112,20 +134,21 @@ def pod_manifest(name: str, i: int, node: str = "") -> dict[str, Any]:
 def in_browser(address: str, sizes: list[int]) -> None:
     from playwright.sync_api import sync_playwright
 
-    found = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))), None)
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=found, args=["--no-sandbox"])
-        print("nodes   step → heatmap painted: p50  p95  target    first useful paint: cold  p50")
+        browser = chromium(playwright)
+        print("ms      painted    shown      whole board  first useful paint")
+        print("nodes   p50  p95   p50  p95   p50  p95     cold  p50")
+        missed = []
         for nodes in sizes:
             loads = first_paints(browser, f"{address}/c/measure-{nodes}/")
-            steps = step_times(browser, address, nodes)
-            median, high = percentile(steps, 50), percentile(steps, 95)
-            target = TARGETS.get(nodes, 0)
-            print(
-                f"{nodes:>5}   {median:>27.0f} {high:>4.0f}  {target or '–':>6}"
-                f"    {loads[0]:>24.0f} {percentile(loads[1:], 50):>4.0f}   ms"
-            )
+            steps = list(zip(*step_times(browser, address, nodes), strict=True))
+            told = "  ".join(f"{percentile(times, 50):4.0f} {percentile(times, 95):4.0f}" for times in steps)
+            print(f"{nodes:5}  {told}     {loads[0]:4.0f} {percentile(loads[1:], 50):4.0f}")
+            if nodes in TARGETS and percentile(steps[0], 95) > TARGETS[nodes]:
+                missed.append(f"At {nodes} nodes p95 is above {TARGETS[nodes]} ms.")
         browser.close()
+    if missed:
+        sys.exit(" ".join(missed))
 
 
 def first_paints(browser: Any, address: str) -> list[float]:
@@ -142,7 +165,7 @@ def first_paints(browser: Any, address: str) -> list[float]:
     return times
 
 
-def step_times(browser: Any, address: str, nodes: int) -> list[float]:
+def step_times(browser: Any, address: str, nodes: int) -> list[list[float]]:
     page = browser.new_context(viewport={"width": 1440, "height": 900}).new_page()
     page.add_init_script("localStorage.setItem('podium-tour', 'seen')")
     page.goto(f"{address}/login/?next=/c/measure-{nodes}/")
@@ -162,7 +185,7 @@ def step_times(browser: Any, address: str, nodes: int) -> list[float]:
     return times[WARM_UP:]
 
 
-def percentile(times: list[float], share: int) -> float:
+def percentile(times: Sequence[float], share: int) -> float:
     return quantiles(times, n=100, method="inclusive")[share - 1]
 
 

@@ -15,7 +15,6 @@ grew by 10 % or more after the fifth minute.
 import argparse
 import json
 import os
-import shutil
 import sys
 import tempfile
 import time
@@ -23,7 +22,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
-from measure_run import CLUSTER, PASSWORD, ROOT, free_port, podium, watch
+from measure_run import CLUSTER, PASSWORD, ROOT, chromium, free_port, podium, watch
 from measure_screen import USEFUL, WAIT
 
 SETTLE_MS = 10_000  # the page and the first picture
@@ -60,6 +59,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--minutes", type=float, default=30)
     parser.add_argument("--pods", type=int, default=10_000)
     parser.add_argument("--nodes", type=int, default=50)
+    parser.add_argument("--fit", action="store_true", help="nodes have room: every cycle brings a heatmap")
     parser.add_argument("--trace", action="store_true")
     return parser.parse_args()
 
@@ -67,12 +67,11 @@ def arguments() -> argparse.Namespace:
 def measured(options: argparse.Namespace, site: str) -> dict[str, Any]:
     from playwright.sync_api import sync_playwright
 
-    cluster_id = make_cluster(options.nodes, options.pods)
+    cluster_id = make_cluster(options.nodes, options.pods, LEAST_CPU * 8 if options.fit else 2)
     from scheduler.services import run_start
 
-    found = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))), None)
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=found, args=["--no-sandbox"])
+        browser = chromium(playwright)
         page = watch(browser, site, OBSERVE + USEFUL)
         useful = page.evaluate(WAIT)
         page.wait_for_timeout(SETTLE_MS)
@@ -87,14 +86,14 @@ def measured(options: argparse.Namespace, site: str) -> dict[str, Any]:
     return {"first_useful_paint_ms": round(useful)} | summary(loading, tasks, heap) | seen
 
 
-def make_cluster(nodes: int, pods: int) -> int:
+def make_cluster(nodes: int, pods: int, cpu: int) -> int:
     import django
 
     django.setup()
     from scheduler import store
     from scheduler.services import cluster_create
 
-    cluster = cluster_create(CLUSTER, [*(node(f"node-{at}", 2) for at in range(nodes)), *map(pod, range(pods))])
+    cluster = cluster_create(CLUSTER, [*(node(f"node-{at}", cpu) for at in range(nodes)), *map(pod, range(pods))])
     store.forget()
     return int(cluster.pk)
 
