@@ -82,3 +82,37 @@ def test_a_matrix_drawn_behind_a_tab_has_its_names_when_that_is_opened(visit, cl
         schedule(page, cluster, 1)
     page.locator("board-tabs").get_by_text("Cycle").click()
     expect(page.locator(".matrix-labels > [aria-posinset='15']")).to_be_in_viewport()
+
+
+def test_keys_reach_totals_beyond_the_rows_kept_ready(visit, cluster):
+    page = board(visit())
+    for key in ("m", "End", "ArrowRight", *["PageDown"] * 7, "t"):
+        page.keyboard.press(key)
+        settle(page)
+    page.keyboard.press("t")
+    expect(page.locator(".matrix-totals > [aria-posinset='71'] button")).to_be_focused()
+
+
+def test_a_button_of_the_head_that_goes_hands_on_the_focus(visit, cluster):
+    page = board(visit())
+    schedule(page, cluster, 1)
+    for name in ("Newest", "Next cycle"):
+        page.keyboard.press(",")
+        expect(page.locator("cycle-head h2")).to_have_text("Cycle 1")
+        page.get_by_role("button", name=name).press("Enter")
+        expect(page.get_by_role("button", name="Previous cycle")).to_be_focused()
+
+
+def test_on_paper_of_another_width_cells_stand_under_their_heads(visit, cluster):
+    page = board(visit())
+    page.emulate_media(media="print")
+    told(page)
+    # In one task, as when printing: nothing can be drawn anew.
+    heads, cells = page.evaluate(
+        """(parts) => {
+          document.querySelector('score-matrix').style.width = '700px';
+          return parts.map((part) => document.querySelector(part).getBoundingClientRect().right);
+        }""",
+        [".matrix-cols", PAINTED],
+    )
+    assert cells == pytest.approx(heads, abs=2)

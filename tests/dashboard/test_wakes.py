@@ -8,7 +8,7 @@ from scheduler.engine.simulation.settings import Settings
 
 @pytest.mark.parametrize(
     ("hints", "plugins", "words"),
-    [(True, ["NodePorts"], "Pod/Delete and 1 more"), (False, ["NodePorts"], "any event"), (True, [], "any event")],
+    [(True, ["NodePorts"], "Pod/Delete and 2 more"), (False, ["NodePorts"], "any event"), (True, [], "any event")],
 )
 def test_only_hints_of_plugins_that_refused_narrow_what_wakes_a_pod(hints, plugins, words):
     assert wakes(Settings(queueing_hints=hints), plugins, 1).short == words

@@ -7,17 +7,17 @@ export const isText = (trace) => trace.mode === 'text';
 
 export function write(host, { data, layout }) {
   const sheet = host.querySelector('.plot-figures') ?? host.appendChild(s('svg', { class: 'plot-figures' }));
-  setProps(sheet, { width: layout.width, height: layout.height, 'font-size': layout.font.size });
-  const place = placeOf(layout);
+  setProps(sheet, { width: '100%', height: layout.height, 'font-size': layout.font.size });
+  const place = placeOf({ ...layout, width: 100 }); // in per cent, for paper of any width
   const cells = data
     .filter(isText)
     .flatMap(({ x, y, text, textfont }) => text.map((words, at) => ({ words, x: place.x(x[at]), y: place.y(y[at]), fill: textfont.color })))
     .sort((a, b) => a.y - b.y || a.x - b.x); // a cell keeps its node, and often its figure
   const standing = [...sheet.children];
   for (const node of standing.slice(cells.length)) node.remove();
-  cells.forEach(({ words, ...looks }, at) => {
+  cells.forEach(({ words, x, y, fill }, at) => {
     const node = standing[at] ?? sheet.appendChild(s('text'));
-    setProps(node, looks);
+    setProps(node, { x: `${x.toFixed(2)}%`, y, fill });
     setText(node, words);
   });
 }

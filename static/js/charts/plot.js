@@ -1,4 +1,5 @@
 // The only file that touches Plotly: loads it when first needed, and draws. Colours come from tokens.css.
+import { setProps } from '../dom.js';
 import { isText, write } from './figures.js';
 import { paint, wipe } from './sketch.js';
 
@@ -79,6 +80,9 @@ export async function draw(host, figure) {
       const { data, layout } = host.wantedFigure;
       host.wantedFigure = null;
       await Plotly.react(host, data.filter((trace) => !isText(trace)), layout, { staticPlot: true });
+      // Nothing is drawn anew for paper: there the picture is stretched to stand under its heads.
+      const stretch = { viewBox: `0 0 ${layout.width} ${layout.height}`, preserveAspectRatio: 'none' };
+      for (const sheet of host.querySelectorAll('.main-svg')) setProps(sheet, stretch);
       write(host, { data, layout });
       if (!host.sketched) wipe(host);
     }

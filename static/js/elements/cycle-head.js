@@ -55,6 +55,7 @@ class CycleHead extends HTMLElement {
         },
         icon(name),
       );
+    const held = this.contains(document.activeElement) ? document.activeElement : null;
     morph(
       this,
       h('h2', { class: 'nowrap' }, `Cycle ${now.number}`),
@@ -76,6 +77,7 @@ class CycleHead extends HTMLElement {
       arrow('Next cycle', '.', 'right', 1, now.number >= cycle.number),
       h('a', { class: 'button button-quiet', href: `${this.base}cycles/${now.number}/`, 'aria-label': 'Open' }, icon('link'), h('span', { class: shown ? 'hide-s' : null }, 'Open')),
     );
+    if (held && (held.disabled || !held.isConnected)) this.querySelector('button:enabled, a').focus({ preventScroll: true });
   }
 }
 

@@ -26,12 +26,8 @@ export class MatrixPlot {
       const cell = this.under(event);
       if (cell) explain(cell.row, cell.at);
     });
-    host.addEventListener('pointermove', (event) => {
-      const cell = event.pointerType !== 'touch' && this.under(event);
-      if (cell) this.tip.show(this.cycle, cell.row, cell.at, cell.box);
-      else this.tip.hide();
-    });
-    host.addEventListener('pointerleave', () => this.tip.hide());
+    host.addEventListener('pointermove', (event) => this.hover(event.pointerType === 'touch' ? null : this.under(event)));
+    host.addEventListener('pointerleave', () => this.hover(null));
   }
 
   draw(cycle, view) {
@@ -87,6 +83,15 @@ export class MatrixPlot {
     if (!cycle.algorithms[at] || isSkipped(cycle, at)) return null;
     const wide = total ? width : width / cycle.algorithms.length;
     return { row, at, box: new DOMRect(total ? left : left + at * wide, top + y * view.rowHeight, wide, view.rowHeight) };
+  }
+
+  // Once for a cell: a tip that Esc took away stays away.
+  hover(cell) {
+    const key = cell && `${this.cycle.number} ${cell.row} ${cell.at}`;
+    if (key === this.hovered) return;
+    this.hovered = key;
+    if (cell) this.tip.show(this.cycle, cell.row, cell.at, cell.box);
+    else this.tip.hide();
   }
 
   point(cell, place) {

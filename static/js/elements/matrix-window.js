@@ -57,6 +57,17 @@ export class MatrixWindow {
     this.show(first - BEYOND, last + BEYOND);
   }
 
+  // Brings the row of a node into being, for keys that jump farther than the rows kept ready.
+  reach(name) {
+    const at = this.placeOf(name);
+    if (at >= 0 && (at < this.first || at >= this.last)) this.show(at - BEYOND, at + BEYOND);
+    this.lookSoon();
+  }
+
+  placeOf(name) {
+    return this.rows.findIndex((row) => this.cycle.rows.names[row] === name);
+  }
+
   show(first, last) {
     this.first = Math.max(0, first);
     this.last = Math.min(this.rows.length, last);
@@ -85,8 +96,7 @@ export class MatrixWindow {
   places(parent) {
     const places = Array.from({ length: this.last - this.first }, (_, at) => this.first + at);
     const focused = parent.contains(document.activeElement) ? document.activeElement.parentElement : null;
-    const name = focused?.dataset.node;
-    const held = name ? this.rows.findIndex((row) => this.cycle.rows.names[row] === name) : -1;
+    const held = focused ? this.placeOf(focused.dataset.node) : -1;
     if (held >= 0) this.shift += held - focused.place;
     if (held >= 0 && held < this.first) places.unshift(held);
     if (held >= this.last) places.push(held);

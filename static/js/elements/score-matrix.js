@@ -39,7 +39,7 @@ class ScoreMatrix extends HTMLElement {
     });
     this.plot = new MatrixPlot(this.middle, this.host, { explain: this.explain, say: announce });
     this.heat.prepend(this.plot.fault);
-    this.sums = new TotalsWalk(this.totals, this.plot.cursor);
+    this.sums = new TotalsWalk(this.totals, this.plot.cursor, this.window);
     new ResizeObserver(([{ contentRect }]) => {
       if (!contentRect.width || contentRect.width === this.plot.width) return; // 0: hidden
       this.plot.width = contentRect.width;

@@ -4,8 +4,9 @@ import { TOTAL } from './matrix-twin.js';
 
 export class TotalsWalk {
   // `cursor`: of the cells; it hands over to here at the end of a row, and takes over at its beginning.
-  constructor(host, cursor) {
-    Object.assign(this, { host, cursor });
+  // `rows`: the MatrixWindow.
+  constructor(host, cursor, rows) {
+    Object.assign(this, { host, cursor, rows });
     cursor.beyond = (name) => this.focus(name);
     host.addEventListener('keydown', (event) => this.key(event));
   }
@@ -15,6 +16,7 @@ export class TotalsWalk {
   }
 
   focus(name) {
+    this.rows.reach(name);
     const button = this.button(name);
     if (!button?.textContent) return false;
     button.focus({ preventScroll: true });
