@@ -18,8 +18,14 @@ export function paintOn(store, panels) {
   let told = false;
   let whole = true;
   let again = false; // something unasked came that those who are painted already have not seen
+  const afterFrame = (call) => {
+    clearTimeout(timer);
+    frame = 0;
+    timer = setTimeout(call);
+  };
+  // A part is a task of its own between two frames: with their layout and picture it would be a long one.
   const soon = () => {
-    frame ||= requestAnimationFrame(paint);
+    frame ||= requestAnimationFrame(() => (whole ? paint() : afterFrame(paint)));
   };
   // Gives true where a part says that the frame has had its share.
   const step = () => {
@@ -34,9 +40,9 @@ export function paintOn(store, panels) {
     return false;
   };
   const paint = () => {
-    frame = 0;
+    cancelAnimationFrame(frame);
     clearTimeout(timer);
-    timer = 0;
+    frame = timer = 0;
     const until = performance.now() + PART;
     let full = false;
     while (left.length && (whole || !full)) full = step() || performance.now() >= until;
@@ -46,10 +52,7 @@ export function paintOn(store, panels) {
   const answer = () => {
     cancelAnimationFrame(frame);
     clearTimeout(timer);
-    frame = requestAnimationFrame(() => {
-      frame = 0;
-      timer = setTimeout(soon); // once this frame is made
-    });
+    frame = requestAnimationFrame(() => afterFrame(soon));
     while (left.length && !left[0].constructor.aside) step();
   };
   const end = () => {

@@ -27,7 +27,7 @@ function board(pending) {
   };
   return {
     tell: (type) => during(() => store.dispatchEvent(Object.assign(new Event('change'), { detail: { type } }))),
-    frame: () => pause(5).then(() => during(asked)),
+    frame: () => pause(5, during(asked)), // with what follows it at once
   };
 }
 

@@ -16,7 +16,13 @@ export function judges(cycle, { verdicts }) {
 }
 
 // The map without them: every node looks as it is; where the pod went stays marked.
-export function unjudged(map) {
-  const plain = ({ verdict: _, ...tile }) => tile;
-  return { ...map, groups: map.groups.map((group) => ({ ...group, tiles: group.tiles.map(plain) })) };
+export const unjudged = (map) => ({ ...map, groups: map.groups.map(plainGroup) });
+
+const plainTile = once(({ verdict: _, ...tile }) => tile);
+const plainGroup = once((group) => ({ ...group, tiles: group.tiles.map(plainTile) }));
+
+// The same object for the same object, so that what did not change is not drawn anew.
+function once(make) {
+  const made = new WeakMap();
+  return (from) => made.get(from) ?? made.set(from, make(from)).get(from);
 }
