@@ -18,10 +18,11 @@ def test_a_moment_is_saved_as_a_case_and_presented(visit: Any, writer: Any) -> N
     page.get_by_label("Title").fill("Far too big")
     page.get_by_role("button", name="Save the case").click()
     expect(page.get_by_role("heading", level=1)).to_have_text("Far too big")
+    settle(page)  # keys are heard once the scripts are there
     page.keyboard.press("p")
     expect(page.get_by_text("Question · 1 of 5")).to_be_visible()
     expect(page.locator(".topbar")).to_have_count(0)
-    found += violations(page)
+    found += settle(page) + violations(page)
     page.keyboard.press("PageDown")
     expect(page.get_by_text("Filter · 2 of 5")).to_be_visible()
     expect(page.get_by_role("heading", name="The cluster")).not_to_be_visible()
