@@ -1,6 +1,6 @@
 """What every step and every picture ask of the log.
 
-In plain SQL: an index answers each of these ten times faster than the ORM words it, and a step asks twenty.
+In plain SQL: an index answers each of these far sooner than the ORM words it, and a step asks twenty.
 """
 
 from collections.abc import Iterator, Sequence

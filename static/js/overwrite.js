@@ -1,5 +1,5 @@
-// A list of which nearly all is new, several times a second: to write into the nodes that stand, place by place, costs a
-// third of making them anew, and can be spread over frames without the list ever being short.
+// A list of which nearly all is new, several times a second: to write into the nodes that stand, place by place, costs
+// less than making them anew, and can be spread over frames without the list ever being short.
 const AT_ONCE = 15; // nodes that get another item in one frame
 
 // As `keyed` (dom.js), which can take over at any time; `patch` must be able to turn a node into that of any item.

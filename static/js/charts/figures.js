@@ -1,6 +1,6 @@
 // The figures in the cells, written over Plotly's heatmap. Plotly would measure each of them, which at a hundred nodes
 // takes it longer than all the rest of a step.
-import { s, setProps, setText } from '../dom.js';
+import { keyed, s, setProps, setText } from '../dom.js';
 import { placeOf } from './heatmap-layout.js';
 
 export const isText = (trace) => trace.mode === 'text';
@@ -13,11 +13,9 @@ export function write(host, { data, layout }) {
     .filter(isText)
     .flatMap(({ x, y, text, textfont }) => text.map((words, at) => ({ words, x: place.x(x[at]), y: place.y(y[at]), fill: textfont.color })))
     .sort((a, b) => a.y - b.y || a.x - b.x); // a cell keeps its node, and often its figure
-  const standing = [...sheet.children];
-  for (const node of standing.slice(cells.length)) node.remove();
-  cells.forEach(({ words, x, y, fill }, at) => {
-    const node = standing[at] ?? sheet.appendChild(s('text'));
+  const patch = (node, { words, x, y, fill }) => {
     setProps(node, { x: `${x.toFixed(2)}%`, y, fill });
     setText(node, words);
-  });
+  };
+  keyed(sheet, cells, (_, at) => at, () => s('text'), patch);
 }
