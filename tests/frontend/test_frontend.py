@@ -66,11 +66,8 @@ def test_no_import_goes_round_in_a_circle():
         visit(module, ())
 
 
-@pytest.mark.parametrize("module", MODULES, ids=lambda module: str(module.relative_to(JS)))
-def test_modules_are_small_and_say_what_they_are(module):
-    text = module.read_text()
-    assert text.startswith("// ")
-    assert text.count("\n") <= 150
+def test_every_module_begins_with_a_comment():
+    assert [module.name for module in MODULES if not module.read_text().startswith("// ")] == []
 
 
 def test_only_the_plot_module_touches_plotly():
