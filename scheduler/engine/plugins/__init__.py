@@ -1,4 +1,7 @@
-"""The algorithms, one file each. A file that defines a `Plugin` here is registered by being here."""
+"""Plugin discovery: every module or package in this folder, then the modules that entry points name.
+
+A package registers the `Plugin` classes that its `__init__.py` defines or imports from its own submodules.
+"""
 
 from __future__ import annotations
 
@@ -6,6 +9,8 @@ import importlib
 import pkgutil
 from collections.abc import Iterable
 from functools import cache
+from importlib.metadata import entry_points
+from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING
 
@@ -18,15 +23,17 @@ if TYPE_CHECKING:
     from scheduler.engine.profile import Profile
 
 
+ENTRY_POINT_GROUP = "podium.plugins"
+
 Faults = dict[str, list[str]]
-"""What is wrong with a file of this package, by its module's name."""
+"""Why plugins could not be loaded, by module name."""
 
 
 def register(modules: Iterable[ModuleType]) -> tuple[dict[str, type[Plugin]], Faults]:
     """Name → class, and what is wrong with algorithms that are left out."""
     known, faults = dict[str, type[Plugin]](), Faults()
     for module in modules:
-        algorithms = [value for value in vars(module).values() if _is_algorithm(value, module)]
+        algorithms = dict.fromkeys(value for value in vars(module).values() if _is_own_plugin(value, module))
         if not algorithms:
             faults[module.__name__] = ["no class in it is a Plugin"]
         for one in algorithms:
@@ -43,7 +50,9 @@ def register(modules: Iterable[ModuleType]) -> tuple[dict[str, type[Plugin]], Fa
 @cache
 def _discovered() -> tuple[dict[str, type[Plugin]], Faults]:
     modules, unreadable = list[ModuleType](), Faults()
-    for name in [f"{__name__}.{info.name}" for info in pkgutil.iter_modules(__path__)]:
+    built_in = [f"{__name__}.{info.name}" for info in pkgutil.iter_modules(__path__)]
+    installed = sorted({point.module for point in entry_points(group=ENTRY_POINT_GROUP)})
+    for name in built_in + installed:
         try:
             modules.append(importlib.import_module(name))
         except Exception as problem:  # a file that somebody is writing: it is named, and the others go on
@@ -53,17 +62,21 @@ def _discovered() -> tuple[dict[str, type[Plugin]], Faults]:
 
 
 def registry() -> dict[str, type[Plugin]]:
-    """All algorithms of this package by name, in order of their files."""
+    """All plugins by name: built-in ones in order of their modules, then installed ones."""
     return _discovered()[0]
 
 
 def faults() -> list[str]:
-    """What is wrong with files of this package, in sentences; their algorithms are left out."""
-    return [
-        f"scheduler/engine/plugins/{module.rpartition('.')[2]}.py: {fault}"
-        for module, found in _discovered()[1].items()
-        for fault in found
-    ]
+    """One message for each problem that kept a plugin from loading."""
+    return [f"{_describe_source(module)}: {fault}" for module, found in _discovered()[1].items() for fault in found]
+
+
+def _describe_source(module: str) -> str:
+    parent, _, name = module.rpartition(".")
+    if parent != __name__:
+        return f"{module} (entry point {ENTRY_POINT_GROUP})"
+    is_package = any(Path(folder, name).is_dir() for folder in __path__)
+    return f"scheduler/engine/plugins/{name}{'/__init__' if is_package else ''}.py"
 
 
 def fault_of(name: str) -> str:
@@ -81,9 +94,9 @@ def why_missing(name: str) -> str:
     return fault_of(name) or "no file in scheduler/engine/plugins defines it"
 
 
-def _is_algorithm(value: object, module: object) -> bool:
+def _is_own_plugin(value: object, module: ModuleType) -> bool:
     is_plugin = isinstance(value, type) and issubclass(value, Plugin) and value is not Plugin
-    return is_plugin and getattr(value, "__module__", "") == getattr(module, "__name__", None)
+    return is_plugin and f"{value.__module__}.".startswith(f"{module.__name__}.")
 
 
 _built: dict[int, tuple[Profile, LineUp]] = {}
