@@ -182,7 +182,18 @@ def test_amounts_side_by_side_are_in_one_unit(resource, amounts, texts):
         ("memory", (2 << 40, 15_623_456 << 10), ["2048Gi", "≈14.9Gi"]),
         ("memory", (10**12, 300 << 20), ["≈931.32Gi", "≈0.29Gi"]),
         ("memory", (1 << 40, (1 << 40) + (256 << 20)), ["1024Gi", "1024.25Gi"]),
+        ("memory", (8 << 30, 14 << 60), ["8Gi", "14Ei"]),
+        ("memory", (8 << 30, 2**63 - 1), ["8Gi", "≈8192Pi"]),
+        ("memory", (0, 100, 10**12), ["0", "100", "≈931.32Gi"]),
+        ("memory", (-(512 << 20), 3 << 30), ["-0.5Gi", "3Gi"]),
     ],
 )
 def test_amounts_of_a_sentence_are_short_and_look_alike_only_if_they_are(resource, amounts, texts):
     assert quantity.format_compared(resource, *amounts) == texts
+
+
+def test_compared_amounts_stay_within_five_percent_at_any_distance():
+    sizes = [3**exponent for exponent in range(40)]
+    for pair in ((small, large) for small in sizes for large in sizes):
+        for amount, text in zip(pair, quantity.format_compared("memory", *pair), strict=True):
+            assert abs(quantity.parse(text.strip("≈")) - amount) <= amount / 20, pair

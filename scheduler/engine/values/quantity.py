@@ -35,6 +35,10 @@ _DECIMAL_SUFFIX = {exponent: suffix for suffix, exponent in _DECIMAL.items()}
 _BINARY_SUFFIX = ("", *_BINARY)
 
 
+class UnsupportedQuantity(Invalid):
+    """Kubernetes would parse this quantity, but it exceeds Podium's limit on length or exponent."""
+
+
 class Amount(NamedTuple):
     """A parsed quantity. `scale`: decimal exponent of the int64 form, None where the original needs big decimals.
 
@@ -60,11 +64,11 @@ def read(q: Quantity | None) -> Amount:
     if shape is None:
         raise Invalid(BAD_SHAPE)
     if len(text) > _LONGEST:
-        raise Invalid(f"quantities have at most {_LONGEST} characters")
+        raise UnsupportedQuantity(f"quantities have at most {_LONGEST} characters")
     sign, digits, decimals, suffix = shape[1], shape[2] or "0", shape[3] or "", shape[4]
     base, exponent, format_ = _interpret(suffix)
     if abs(exponent) > 1000:
-        raise Invalid("exponent is out of range")
+        raise UnsupportedQuantity("exponent is out of range")
     exact = Fraction(int(digits + decimals), 10 ** len(decimals)) * Fraction(base) ** exponent
     scale = _int64_scale(len(digits), len(decimals), exponent, format_)
     if scale is None and not _DIGIT.match(text):
@@ -223,23 +227,28 @@ def format_compared(resource: str, *amounts: int) -> list[str]:
     """Amounts that people compare, in one unit: of cpu whole ones and parts of them, `48` and `7.86`, thousandths only
     where all are less than one; bytes in the unit of the largest, or in Gi, if two digits are enough, else as whole
     numbers of four digits, else rounded, `96Gi` and `≈14.9Gi`, but different amounts never look alike.
+
+    Amounts too far apart to share a unit each get their own (`8Gi`, `14Ei`), so that none is rounded to zero.
     """
     exact = format_together(resource, *amounts)
     if resource == "cpu" and max(map(abs, amounts), default=0) >= _MILLI:
         return [_cores(amount) for amount in amounts]
     if not is_bytes(resource) or not any(amounts):
         return exact
-    least, most = (_power(size) for size in (min(amount for amount in amounts if amount), max(amounts)))
+    sizes = [abs(amount) for amount in amounts if amount]
+    least, most = _power(min(sizes)), _power(max(sizes))
     for power in (most, min(most, _GIBI)):
         told = [_about(amount, power) for amount in amounts]
-        if not any(one.startswith("≈") for one in told):
+        if not any(one.startswith("≈") or len(one) > _LONG for one in told):
             return told
     if all(len(one.rstrip("KMGTPEi")) <= _DIGITS for one in exact):
         return exact
-    for power in (least, most, max(most - 1, 0)):
-        told = [_about(amount, power) for amount in amounts]
-        if max(map(len, told)) <= _LONG and len({one.strip("≈") for one in told}) == len(set(amounts)):
-            return told
+    powers = [power for power in (least, most, max(most - 1, 0)) if min(sizes) * 10 >= 1024**power]
+    candidates = [[_about(amount, power) for amount in amounts] for power in powers]
+    candidates.append([_about(amount, _power(abs(amount))) for amount in amounts])
+    for texts in candidates:
+        if max(map(len, texts)) <= _LONG and len({text.strip("≈") for text in texts}) == len(set(amounts)):
+            return texts
     return exact
 
 
@@ -257,10 +266,10 @@ def _power(size: int) -> int:
 def _about(amount: int, power: int) -> str:
     if not amount:
         return "0"
-    hundredths, rest = divmod(amount * 100, 1 << 10 * power)
+    hundredths, rest = divmod(abs(amount) * 100, 1 << 10 * power)
     whole, parts = divmod(hundredths + (rest >> 10 * power - 1 if power else 0), 100)
     text = f"{whole}.{parts:02d}".rstrip("0").removesuffix(".")
-    return f"{'≈' if rest else ''}{text}{_BINARY_SUFFIX[power]}"
+    return f"{'≈' if rest else ''}{'-' if amount < 0 else ''}{text}{_BINARY_SUFFIX[power]}"
 
 
 def is_bytes(resource: str) -> bool:
