@@ -2,8 +2,9 @@
 
 import pytest
 
-from scheduler.engine.config import DEFAULT_DOCUMENT
+from scheduler.engine.config import DEFAULT_DOCUMENT, InvalidConfiguration
 from scheduler.engine.profile import Profiles
+from tests.engine.builders import a_cycle, a_node, a_pod, verdicts
 
 
 def profiles_of(*profiles, **top):
@@ -103,3 +104,19 @@ def test_backoff_and_what_is_not_modelled():
     profiles = profiles_of(podMaxBackoffSeconds=60, extenders=[{"urlPrefix": "http://x"}])
     assert (profiles.initial_backoff_seconds, profiles.max_backoff_seconds) == (1, 60)
     assert profiles.not_modelled == ["Extender http://x is not modelled: it is never called."]
+
+
+EXTENDER = {"managedResources": [{"name": "example.com/a", "ignoredByScheduler": True}, {"name": "example.com/b"}]}
+
+
+def test_resources_left_to_an_extender_replace_the_ignored_resources_of_every_profile():
+    fit = {"name": "NodeResourcesFit", "args": {"ignoredResources": ["example.com/b"]}}
+    profiles = profiles_of({"schedulerName": "a"}, {"schedulerName": "b", "pluginConfig": [fit]}, extenders=[EXTENDER])
+    pod = a_pod(requests={"example.com/a": "1", "example.com/b": "1"})
+    found = [verdicts(a_cycle(pod, a_node(), profile=profile), "NodeResourcesFit") for profile in profiles]
+    assert found == [{"n1": "Insufficient example.com/b"}] * 2
+
+
+def test_resources_left_to_an_extender_need_node_resources_fit():
+    with pytest.raises(InvalidConfiguration, match="can't find NodeResourcesFitArgs"):
+        profiles_of({"plugins": {"multiPoint": {"disabled": [{"name": "NodeResourcesFit"}]}}}, extenders=[EXTENDER])

@@ -46,9 +46,28 @@ def read(document: Any) -> Configuration:
         raise InvalidConfiguration("load", [error]) from None
     if errors := list(validate(effective)):
         raise InvalidConfiguration("validate", errors)
+    _ignore_extender_resources(effective)
     for profile in effective["profiles"]:
         profile["pluginConfig"] = [as_written(entry) for entry in profile["pluginConfig"]]
     return Configuration(effective, tuple(_built(profile) for profile in effective["profiles"]))
+
+
+def _ignore_extender_resources(effective: Manifest) -> None:
+    """Replace NodeResourcesFit's `ignoredResources` in every profile with those marked `ignoredByScheduler`."""
+    names = [
+        resource["name"]
+        for extender in effective.get("extenders", ())
+        for resource in extender.get("managedResources", ())
+        if resource.get("ignoredByScheduler")
+    ]
+    if not names:
+        return
+    for profile in effective["profiles"]:
+        fit = next((entry for entry in profile["pluginConfig"] if entry["name"] == "NodeResourcesFit"), None)
+        if fit is None:
+            error = Invalid("couldn't build extenders: can't find NodeResourcesFitArgs in plugin config")
+            raise InvalidConfiguration("build", [error])
+        fit["args"] = {**(fit["args"] or {}), "ignoredResources": list(names)}
 
 
 def _built(profile: Manifest) -> Expanded:
