@@ -95,3 +95,20 @@ def test_without_a_file_there_is_one_clear_line(tmp_path, folder):
 )
 def test_the_first_difference(expected, found, difference):
     assert first_difference(expected, found) == difference
+
+
+def test_quantities_beyond_the_limits_are_skipped_and_the_other_rows_compared(capsys, tmp_path):
+    good = json.loads((VECTORS / "quantity/quantities.json").read_text())[0]
+    rows = [{"string": text, "valid": True} for text in ("1e1001", "1e-1001", "1" * 1001, "nonsense")]
+    (tmp_path / "quantities.json").write_text(json.dumps([*rows, good]))
+    (tmp_path / "arithmetic.json").write_text('[{"a": "1", "b": "1e2000", "cmp": -1}]')
+    report = json.loads(run(capsys, tmp_path, "-o", "json")[1])
+    assert report["kinds"] == {"quantity": {"passed": 1, "failed": 1, "skipped": 4}}
+
+
+@pytest.mark.parametrize(("number", "status"), [(2e6, 0), (3e6, 1), ("2000000.0", 1)])
+def test_a_rewritten_json_number_gets_its_exponent_back_only_if_it_is_equal(capsys, tmp_path, number, status):
+    row = {"json": number, "valid": True, "format": "DecimalExponent", "string_form": "2E6", "canonical": "2e6"}
+    row |= {"sign": 1, "value": 2_000_000, "as_int64": 2_000_000, "milli_value": 2_000_000_000}
+    (tmp_path / "quantities.json").write_text(json.dumps([row]))
+    assert run(capsys, tmp_path)[0] == status

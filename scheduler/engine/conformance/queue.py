@@ -12,7 +12,17 @@ from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.commands import ActivatePods, AddObject, DeleteObject, UpdateObject
 from scheduler.engine.events import CycleFinished, CycleStarted, ObjectAdded
 from scheduler.engine.hints.changes import node_changes, pod_changes
-from scheduler.engine.hints.event import ACTIONS, ASSIGNED_POD_ADD, RESOURCES, ClusterEvent, event_of
+from scheduler.engine.hints.event import (
+    ACTIONS,
+    ASSIGNED_POD,
+    ASSIGNED_POD_ADD,
+    NODE,
+    POD,
+    RESOURCES,
+    UNSCHEDULABLE_POD,
+    ClusterEvent,
+    event_of,
+)
 from scheduler.engine.objects import Node, Pod, decode
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, QueuedPod
 from scheduler.engine.queue.nominator import uid_of
@@ -21,7 +31,11 @@ from scheduler.engine.simulation.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 
 START_US = 1_735_689_600_000_000
-_KIND_OF = {resource: kind for kind, resource in RESOURCES.items()} | {"Node": "Node", "AssignedPod": "Pod"}
+_KIND_OF = {
+    **{resource: kind for kind, resource in RESOURCES.items()},
+    **dict.fromkeys((POD, ASSIGNED_POD, UNSCHEDULABLE_POD), "Pod"),
+    NODE: "Node",
+}
 _FIRES_AT_START = ("PersistentVolumeClaim", "ResourceClaim", "ResourceSlice", "DeviceClass")
 
 
@@ -119,8 +133,8 @@ class Script:
         event = ClusterEvent(wanted["resource"], ACTIONS[wanted["action"]], wanted.get("label", ""))
         event = event if event.name else event_of(event.resource, event.action)
         old, new = (
-            None if operation.get(end) is None else decode(_KIND_OF[wanted["resource"]], operation[end])
-            for end in ("old", "new")
+            None if manifest is None else decode(_KIND_OF.get(event.resource) or manifest["kind"], manifest)
+            for manifest in (operation.get("old"), operation.get("new"))
         )
         interest = self.simulation.control.hints.is_of_interest(event)
         self.simulation.control.move_all(event, old, new)

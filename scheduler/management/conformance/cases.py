@@ -48,7 +48,7 @@ def cases_of(path: Path) -> Iterator[Case]:
     """The cases of one file. Raises ValueError where it is no JSON or nothing that is known here."""
     name = path.name.removesuffix(".gz").removesuffix(".json")
     raw = gzip.decompress(path.read_bytes()) if path.suffix == ".gz" else path.read_bytes()
-    data = json.loads(raw, parse_float=str if name == "quantities" else None)
+    data = json.loads(raw, parse_float=quantities.JsonFloat if name == "quantities" else None)
     if isinstance(data, list):
         yield from _rows(name, data)
     elif "op" in data:
@@ -114,6 +114,9 @@ def _rows(name: str, rows: list[Data]) -> Iterator[Case]:
         raise ValueError("no table of a known name")
     kind, answer, inputs = _INPUTS[name]
     for number, row in enumerate(rows):
+        if kind == "quantity" and not quantities.is_supported(row):
+            yield Case(kind, f"{name}[{number}]", row, None)
+            continue
         left_out = inputs + (quantities.undefined(row) if name == "quantities" else ())
         yield Case(kind, f"{name}[{number}]", _without(row, left_out), partial(_answer, answer, row, left_out))
 

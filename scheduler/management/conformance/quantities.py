@@ -1,6 +1,7 @@
 """Rows of the quantity tables."""
 
 import json
+from decimal import Decimal
 from typing import Any
 
 from scheduler.engine.errors import Invalid
@@ -9,10 +10,34 @@ from scheduler.engine.values import quantity
 Row = dict[str, Any]
 
 
+class JsonFloat(str):
+    """The text of a JSON number that has a fraction or an exponent."""
+
+
 def as_spelled(row: Row) -> Row:
-    """The row with the number's own spelling: the table's writer turned `1e3` into 1000.0, but not in `string_form`."""
-    was_exponent = row.get("format") == quantity.DECIMAL_EXPONENT and row.get("json") == "1000.0"
-    return {**row, "json": row["string_form"]} if was_exponent else row
+    """Restore the spelling of a JSON number that the recorder rewrote as a float, such as `1e3` as `1000.0`.
+
+    `string_form` keeps the original notation. It is used only if it denotes the same number as the input.
+    """
+    number = row.get("json")
+    if not isinstance(number, JsonFloat) or not row["valid"] or not is_supported(row):
+        return row
+    if quantity.parse(number) != quantity.parse(row["string_form"]):
+        return row
+    if row["format"] != quantity.DECIMAL_EXPONENT:
+        return {**row, "json": f"{Decimal(number):f}"}
+    spelling = row["string_form"]
+    return {**row, "json": spelling if "e" in spelling.lower() else f"{Decimal(number).normalize():e}"}
+
+
+def is_supported(row: Row) -> bool:
+    """Return False if the row has a quantity that is beyond the limits of Podium's parser."""
+    try:
+        for text in (row["a"], row["b"]) if "a" in row else (_text(row),):
+            quantity.read(text)
+    except Invalid as error:
+        return not isinstance(error, quantity.UnsupportedQuantity)
+    return True
 
 
 def _text(row: Row) -> str | None:
@@ -49,7 +74,7 @@ def undefined(row: Row) -> tuple[str, ...]:
 
     A negative number that it holds as a big decimal overflows already where its nanos do.
     """
-    if not row["valid"]:
+    if not row["valid"] or not parsed(row)["valid"]:
         return ()
     amount = quantity.read(_text(row))
     size = abs(amount.value) * (quantity.NANO if amount.scale is None and amount.value < 0 else 1)

@@ -66,7 +66,7 @@ def _run_file(file: Path, report: Report) -> None:
     try:
         for case in cases_of(file):
             _run_case(case, file, report)
-    except (ValueError, KeyError, TypeError, OSError, EOFError) as error:
+    except Exception as error:  # a malformed file must not end the run
         report.tally("unreadable").failed += 1
         report.failures.append(Failure("unreadable", file.name, str(file), f"{type(error).__name__}: {error}"))
 
