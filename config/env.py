@@ -120,6 +120,14 @@ def names_of(host: str) -> list[str]:
     return [f"[{host}]" if ":" in host else host]
 
 
+def build_channel_prefix(redis_url: str) -> str:
+    """Pub/sub ignores the database number, so the prefix has to separate installations that share a server."""
+    parts = urlsplit(redis_url)
+    in_path = "" if parts.scheme == "unix" else parts.path.strip("/")
+    database = dict(parse_qsl(parts.query)).get("db", in_path).lstrip("0")
+    return f"podium-{database}" if database else "podium"
+
+
 def env_redis(name: str) -> str:
     """A `redis://`, `rediss://` or `unix://` address, or "" for the embedded server."""
     raw = env_str(name)

@@ -5,6 +5,7 @@ from pathlib import Path
 
 from config.env import (
     broker_url,
+    build_channel_prefix,
     env_bool,
     env_database,
     env_directory,
@@ -14,6 +15,7 @@ from config.env import (
     env_str,
     names_of,
 )
+from config.hosts import are_all_local
 
 BASE_DIR = Path(__file__).resolve().parent.parent
 DATA_DIR = env_directory("PODIUM_HOME", BASE_DIR / "var")
@@ -38,7 +40,9 @@ ALLOWED_HOSTS = list(dict.fromkeys(["localhost", "127.0.0.1", "[::1]", *names_of
 CSRF_TRUSTED_ORIGINS = env_list("CSRF_TRUSTED_ORIGINS")
 
 # Who may read without logging in: "loopback" (requests addressed to this machine alone), "everyone" or "nobody".
-PODIUM_ANONYMOUS_READ = env_str("PODIUM_ANONYMOUS_READ", "loopback")
+# A non-local host or HTTPS implies a proxy or remote visitors, and a proxy can make them look local.
+_local_only = are_all_local([HOST, *ALLOWED_HOSTS, *CSRF_TRUSTED_ORIGINS]) and not env_bool("HTTPS_ONLY")
+PODIUM_ANONYMOUS_READ = env_str("PODIUM_ANONYMOUS_READ", "loopback" if _local_only else "nobody")
 PODIUM_METRICS_TOKEN = env_str("PODIUM_METRICS_TOKEN")  # lets Prometheus read /metrics from elsewhere
 PODIUM_LOGIN_ATTEMPTS = env_int("PODIUM_LOGIN_ATTEMPTS", 10, 0, 1_000_000)  # that may fail in 5 minutes; 0: no limit
 PODIUM_MAX_UPLOAD_MIB = env_int("PODIUM_MAX_UPLOAD_MIB", 1024)
@@ -98,7 +102,10 @@ REDIS_EMBEDDED = not env_redis("REDIS_URL")
 CHANNEL_LAYERS = {
     "default": {
         "BACKEND": "dashboard.layer.HintLayer",
-        "CONFIG": {"hosts": [{"address": REDIS_URL, "socket_timeout": None}], "prefix": "podium"},
+        "CONFIG": {
+            "hosts": [{"address": REDIS_URL, "socket_timeout": None}],
+            "prefix": build_channel_prefix(REDIS_URL),
+        },
     }
 }
 

@@ -1,20 +1,31 @@
 """Who may see and who may change: reading is free on this machine alone, every write needs a login and a permission."""
 
 from collections.abc import Callable
-from ipaddress import ip_address
 from typing import Any
-from urllib.parse import urlsplit
 
 from django.conf import settings
 from django.contrib.auth.views import redirect_to_login
+from django.core.handlers.asgi import ASGIRequest
 from django.http import Http404, HttpRequest, HttpResponse, HttpResponseBase, JsonResponse
 
+from config.hosts import hostname, is_loopback
 from dashboard.staticfiles import PLOTLY_STYLE_HASH
 from scheduler.models import Cluster
 
 SAFE_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
 # A request that passed a proxy was not made on this machine, whatever address it came from last.
-PROXY_HEADERS = ("forwarded", "via", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip")
+PROXY_HEADERS = (
+    "forwarded",
+    "via",
+    "x-forwarded-for",
+    "x-forwarded-host",
+    "x-forwarded-port",
+    "x-forwarded-proto",
+    "x-forwarded-server",
+    "x-real-ip",
+    "cf-connecting-ip",
+    "true-client-ip",
+)
 
 SECURITY_HEADERS = {
     "Content-Security-Policy": "; ".join(
@@ -63,38 +74,40 @@ class AccessMiddleware:
 
 def may_read(request: HttpRequest) -> bool:
     """Whether whoever asks may see what is in the clusters."""
-    return request.user.is_authenticated or anonymous_may_read(request.get_host(), remote(request), request.headers)
+    if request.user.is_authenticated:
+        return True
+    return anonymous_may_read(request.get_host(), remote(request), request.headers, _get_http_version(request))
 
 
-def anonymous_may_read(host: str, client: str, headers: Any) -> bool:
+def anonymous_may_read(host: str, client: str, headers: Any, http_version: str = "1.1") -> bool:
     """Whether somebody who has not logged in may read. `host`: as addressed; `client`: the peer's IP address."""
     if settings.PODIUM_ANONYMOUS_READ == "everyone":
         return True
     return (
         settings.PODIUM_ANONYMOUS_READ == "loopback"
         and all(map(is_loopback, (settings.HOST, hostname(host), client)))
-        and not any(header in headers for header in PROXY_HEADERS)
+        and not _looks_proxied(host, headers, http_version)
     )
 
 
+def _looks_proxied(host: str, headers: Any, http_version: str) -> bool:
+    """nginx's plain `proxy_pass` adds no header and rewrites Host, but it uses HTTP/1.0 and passes Origin on."""
+    return (
+        http_version == "1.0"
+        or any(header in headers for header in PROXY_HEADERS)
+        or ("origin" in headers and not same_origin(headers["origin"], host))
+    )
+
+
+def _get_http_version(request: HttpRequest) -> str:
+    if isinstance(request, ASGIRequest):
+        return str(request.scope.get("http_version", "1.1"))
+    return str(request.META.get("SERVER_PROTOCOL", "")).removeprefix("HTTP/")
+
+
 def same_origin(origin: str, host: str) -> bool:
-    """Whether a websocket was opened by our own page (or one that CSRF_TRUSTED_ORIGINS names)."""
-    return bool(origin) and (urlsplit(origin).netloc == host or origin in settings.CSRF_TRUSTED_ORIGINS)
-
-
-def is_loopback(host: str) -> bool:
-    try:
-        return ip_address(host).is_loopback
-    except ValueError:
-        return host == "localhost"
-
-
-def hostname(host: str) -> str:
-    """`[::1]:8000` → `::1`, `localhost:8000` → `localhost`."""
-    try:
-        return urlsplit(f"//{host}").hostname or ""
-    except ValueError:
-        return ""
+    """Whether a request comes from our own page (or one that CSRF_TRUSTED_ORIGINS names)."""
+    return bool(origin) and (origin in (f"http://{host}", f"https://{host}") or origin in settings.CSRF_TRUSTED_ORIGINS)
 
 
 def remote(request: HttpRequest) -> str:

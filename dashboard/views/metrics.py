@@ -7,7 +7,7 @@ from django.utils.crypto import constant_time_compare
 from django.views.decorators.http import require_safe
 from prometheus_client import CONTENT_TYPE_LATEST
 
-from dashboard.access import anonymous_may_read, remote
+from dashboard.access import may_read
 from dashboard.metrics import exposition
 
 REFUSAL = "Send PODIUM_METRICS_TOKEN as 'Authorization: Bearer …', or log in.\n"
@@ -29,5 +29,4 @@ def may_scrape(request: HttpRequest) -> bool:
     scheme, _, shown = request.headers.get("Authorization", "").partition(" ")
     if token and scheme.lower() == "bearer" and constant_time_compare(shown.strip(), token):
         return True
-    reader = anonymous_may_read(request.get_host(), remote(request), request.headers)
-    return request.user.is_authenticated or reader
+    return may_read(request)

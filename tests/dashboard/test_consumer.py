@@ -9,6 +9,7 @@ from channels.auth import AuthMiddlewareStack
 from channels.layers import get_channel_layer
 from channels.routing import URLRouter
 from django.contrib.auth.models import User
+from django.db import OperationalError
 from django.test import Client
 
 from config.asgi import application
@@ -241,3 +242,56 @@ async def test_a_closed_socket_leaves_its_group(cluster):
     await browser.leave()
     await asyncio.sleep(0)
     assert not get_channel_layer().groups.get(group_of(cluster.pk))
+
+
+@pytest.mark.parametrize("task", ["send", "poll"])
+async def test_a_failing_task_is_logged_and_closes_the_socket(cluster, monkeypatch, caplog, task):
+    def fail(*args):
+        raise OperationalError("too many connections")
+
+    monkeypatch.setattr(consumers, "LOOK_SECONDS", 0.05)
+    browser = socket()
+    await opened(browser)
+    if task == "send":
+        monkeypatch.setattr(consumers, "news_text", fail)
+        await step(cluster)
+    else:
+        monkeypatch.setattr(consumers.BoardConsumer, "_head", fail)
+    assert await browser.closed() == 4500
+    assert "too many connections" in caplog.text
+    await browser.leave()
+
+
+async def test_a_hint_beyond_the_log_does_not_freeze_the_board(cluster):
+    browser = socket()
+    await opened(browser)
+    await say(cluster, {"type": "news", "cluster": cluster.pk, "seq": cluster.seq + 100})
+    assert await browser.closed() == 4500
+    await browser.leave()
+
+
+@pytest.mark.parametrize(
+    ("revoke", "idle"),
+    [
+        pytest.param(lambda client: client.logout(), False, id="logout"),
+        pytest.param(lambda client: client.logout(), True, id="logout while idle"),
+        pytest.param(lambda client: User.objects.update(is_active=False), False, id="deactivated"),
+        pytest.param(lambda client: User.objects.update(password="other"), False, id="new password"),
+        pytest.param(lambda client: User.objects.all().delete(), False, id="deleted"),
+    ],
+)
+async def test_no_state_is_sent_after_the_login_has_ended(cluster, settings, monkeypatch, revoke, idle):
+    settings.PODIUM_ANONYMOUS_READ = "nobody"
+    monkeypatch.setattr(consumers, "LOOK_SECONDS", 0.05 if idle else 60)
+    client = Client()
+    await client.aforce_login(await User.objects.acreate(username="mira"))
+    browser = socket(cookie=f"{settings.SESSION_COOKIE_NAME}={client.cookies[settings.SESSION_COOKIE_NAME].value}")
+    await opened(browser)
+    await step(cluster)
+    assert (await browser.hear())["type"] == "news"
+    await sync_to_async(revoke)(client)
+    if not idle:
+        await browser.say('{"type": "ack"}')
+        await step(cluster)
+    assert await browser.closed() == 4403
+    await browser.leave()

@@ -1,0 +1,25 @@
+"""Which host names and addresses refer to this machine only."""
+
+from collections.abc import Iterable
+from ipaddress import ip_address
+from urllib.parse import urlsplit
+
+
+def is_loopback(host: str) -> bool:
+    try:
+        return ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"
+
+
+def hostname(host: str) -> str:
+    """`[::1]:8000` → `::1`, `localhost:8000` → `localhost`."""
+    try:
+        return urlsplit(f"//{host}").hostname or ""
+    except ValueError:
+        return ""
+
+
+def are_all_local(addresses: Iterable[str]) -> bool:
+    """Whether every host name, IP address or origin is loopback. Wildcards are not."""
+    return all(is_loopback(address) or is_loopback(hostname(address.split("://")[-1])) for address in addresses)

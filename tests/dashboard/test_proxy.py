@@ -1,0 +1,120 @@
+"""Anonymous reading behind a reverse proxy: the default setting, and a real nginx in front of the real server."""
+
+import runpy
+import shutil
+import socket
+import subprocess
+import threading
+from contextlib import closing
+from http.client import HTTPConnection
+
+import pytest
+import uvicorn
+
+from config import settings as settings_module
+from config.asgi import application
+from scheduler.management.commands.web import UVICORN
+from tests.scheduler.builders import a_cluster
+from tests.services import wait_until
+
+NGINX = shutil.which("nginx") or shutil.which("nginx", path="/usr/sbin")
+CONFIG = """
+daemon off; master_process off; pid nginx.pid; error_log stderr;
+events {{}}
+http {{
+    access_log off;
+    client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;
+    server {{
+        listen 127.0.0.1:{port};
+        location /plain/ {{ proxy_pass {upstream}; }}
+        location /silent/ {{ proxy_pass {upstream}; proxy_http_version 1.1; }}
+        location /forwarded/ {{
+            proxy_pass {upstream}; proxy_http_version 1.1; proxy_set_header X-Forwarded-For $remote_addr;
+        }}
+    }}
+}}
+"""
+
+
+@pytest.mark.parametrize(
+    ("environment", "readers"),
+    [
+        ({}, "loopback"),
+        ({"HOST": "::1", "CSRF_TRUSTED_ORIGINS": "http://localhost:3000"}, "loopback"),
+        ({"HOST": "0.0.0.0"}, "nobody"),
+        ({"ALLOWED_HOSTS": "podium.example.com"}, "nobody"),
+        ({"ALLOWED_HOSTS": "*"}, "nobody"),
+        ({"CSRF_TRUSTED_ORIGINS": "https://podium.example.com"}, "nobody"),
+        ({"HTTPS_ONLY": "1"}, "nobody"),
+        ({"ALLOWED_HOSTS": "*", "PODIUM_ANONYMOUS_READ": "loopback"}, "loopback"),
+    ],
+)
+def test_a_non_local_setting_switches_default_anonymous_reading_off(monkeypatch, environment, readers):
+    for name, value in environment.items():
+        monkeypatch.setenv(name, value)
+    assert runpy.run_path(settings_module.__file__)["PODIUM_ANONYMOUS_READ"] == readers
+
+
+@pytest.mark.django_db
+@pytest.mark.parametrize(
+    ("extra", "status"),
+    [
+        ({"HTTP_ORIGIN": "http://localhost"}, 200),
+        ({"HTTP_REFERER": "https://docs.example.com/"}, 200),
+        ({"HTTP_ORIGIN": "https://podium.example.com"}, 401),
+        ({"HTTP_ORIGIN": "http://["}, 401),
+        ({"SERVER_PROTOCOL": "HTTP/1.0"}, 401),
+    ],
+)
+def test_signs_of_a_proxy_require_a_login(browser, extra, status):
+    assert browser.get("/metrics", **extra).status_code == status
+
+
+@pytest.fixture
+def podium_port(transactional_db):
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        server = uvicorn.Server(uvicorn.Config(application, **UVICORN))
+        thread = threading.Thread(target=server.run, args=([listener],), daemon=True)
+        thread.start()
+        wait_until(lambda: server.started)
+        yield listener.getsockname()[1]
+        server.should_exit = True
+        thread.join()
+
+
+@pytest.fixture
+def nginx_port(podium_port, tmp_path):
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        port = listener.getsockname()[1]
+    (tmp_path / "nginx.conf").write_text(CONFIG.format(port=port, upstream=f"http://127.0.0.1:{podium_port}/"))
+    with subprocess.Popen([NGINX, "-p", tmp_path, "-c", "nginx.conf"]) as nginx:
+        try:
+            wait_until((tmp_path / "nginx.pid").exists)  # written once nginx listens
+            yield port
+        finally:
+            nginx.terminate()
+
+
+def fetch_status(port, path, **headers):
+    with closing(HTTPConnection("127.0.0.1", port, timeout=30)) as connection:
+        connection.request("GET", path, headers=headers)
+        response = connection.getresponse()
+        response.read()
+        return response.status
+
+
+@pytest.mark.skipif(NGINX is None, reason="nginx is not installed")
+def test_visitors_behind_nginx_are_not_local(podium_port, nginx_port, admin_client, settings):
+    a_cluster(name="demo")
+    path = "/c/demo/objects.json"
+    cookie = f"{settings.SESSION_COOKIE_NAME}={admin_client.session.session_key}"
+    assert fetch_status(podium_port, path) == 200
+    assert fetch_status(nginx_port, f"/plain{path}") == 403
+    assert fetch_status(nginx_port, "/plain/metrics") == 401
+    assert fetch_status(nginx_port, f"/plain{path}", Cookie=cookie) == 200
+    assert fetch_status(nginx_port, f"/forwarded{path}") == 403
+    assert fetch_status(nginx_port, f"/silent{path}", Origin="https://podium.example.com") == 403
+    # The documented limit: only a setting protects against a proxy that leaves no trace.
+    assert fetch_status(nginx_port, f"/silent{path}") == 200
+    settings.PODIUM_ANONYMOUS_READ = "nobody"
+    assert fetch_status(nginx_port, f"/silent{path}") == 403
