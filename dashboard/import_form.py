@@ -33,6 +33,7 @@ class ImportForm(forms.Form):
     context = forms.CharField(required=False, strip=False)
     pods = forms.ChoiceField(required=False, choices=[("keep", "Keep placement"), ("reschedule", "Reschedule")])
     anonymise = forms.BooleanField(required=False)
+    redact = forms.BooleanField(required=False)
     replace = forms.BooleanField(required=False)
     skip_invalid = forms.BooleanField(required=False)
 
@@ -87,7 +88,7 @@ class ImportForm(forms.Form):
         chosen = {"skip_invalid": data["skip_invalid"], "replace": data["replace"]}
         if data["sample"] and not data["file"]:
             return {"sample": data["sample"], **chosen}
-        chosen |= {"reschedule": data["pods"] == "reschedule", "anonymise": data["anonymise"]}
+        chosen |= {"reschedule": data["pods"] == "reschedule", "anonymise": data["anonymise"], "redact": data["redact"]}
         if data["context"]:
             return {"context": data["context"], **chosen}
         forget_old_files()

@@ -15,12 +15,22 @@ from scheduler.engine.fixes.told import landed
 from scheduler.engine.fixes.trial import look_up_in
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.manifests.sensitive import mask_values
 from scheduler.services.objects import manifest_of
 
 BUDGET_SECONDS = 0.35
 
 
-def fixes(cluster_id: int, simulation: Simulation, key: str, first: int, *, is_now: bool, can_branch: bool) -> Fixes:
+def fixes(
+    cluster_id: int,
+    simulation: Simulation,
+    key: str,
+    first: int,
+    *,
+    is_now: bool,
+    can_branch: bool,
+    masked: bool = False,
+) -> Fixes:
     """Of pod `key`, from candidate `first` on; to be called while the state is lent. Raises Refused, PluginError."""
     began = time.monotonic()
     search = Search(simulation, key)
@@ -28,7 +38,7 @@ def fixes(cluster_id: int, simulation: Simulation, key: str, first: int, *, is_n
     look_up = _look_up(cluster_id, simulation, is_now)
     found, at = list[TriedFix](), min(first, total)
     while at < total:
-        found.append(_payload(search.try_candidate(at), search, look_up))
+        found.append(_payload(search.try_candidate(at), search, look_up, masked))
         at += 1
         if time.monotonic() - began > BUDGET_SECONDS:
             break
@@ -51,10 +61,10 @@ def _as_it_is(search: Search) -> str:
     return landed(result) if result.fits else ""
 
 
-def _payload(one: Tried, search: Search, look_up: Lookup) -> TriedFix:
+def _payload(one: Tried, search: Search, look_up: Lookup, masked: bool) -> TriedFix:
     report = fix_report(one, search.pod)
     del report["edits"]
-    report["changes"] = [_change(change) for change in changes(one.fix.edits, look_up)]
+    report["changes"] = [_change(change, masked) for change in changes(one.fix.edits, look_up)]
     return cast(TriedFix, report)
 
 
@@ -72,7 +82,8 @@ def _look_up(cluster_id: int, simulation: Simulation, is_now: bool) -> Lookup:
     return look_up
 
 
-def _change(change: Change) -> FixChange:
+def _change(change: Change, masked: bool) -> FixChange:
     kind, namespace, name = change.key
-    diff = manifest_diff(change.before, change.after) if change.after is not None else []
+    before, after = (mask_values(side) if masked else side for side in (change.before, change.after))
+    diff = manifest_diff(before, after) if after is not None else []
     return {"action": change.action, "kind": kind, "namespace": namespace, "name": name, "diff": diff}

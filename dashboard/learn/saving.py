@@ -5,10 +5,11 @@ from __future__ import annotations
 import msgspec
 
 from dashboard.learn.lesson import Ask, Head, Lesson, Theme
+from dashboard.learn.masking import write_documents
 from dashboard.learn.moment import Moment
 from dashboard.learn.page import outcome_of
 from dashboard.learn.play import Played, play
-from scheduler.manifests.export import yaml_text
+from scheduler.manifests.sensitive import mask_values
 
 THEMES: dict[Ask, Theme] = {
     "where": "resources",
@@ -70,13 +71,13 @@ def case_text(of: Moment, wish: Wish) -> str:
         settings=of.settings,
         seed=of.seed,
     )
-    lesson = Lesson("", 0, head, of.objects, "")
+    lesson = Lesson("", 0, head, mask_values(of.objects), "")
     played = play(lesson)
     answer = played.answer(head)
     said = msgspec.to_builtins(head) | {"answer": answer, "choices": wish.choices or _choices(of, wish, answer)}
     said["explanation"] = wish.explanation or _explanation(lesson, played, answer)
     first = {field: value for field, value in said.items() if value not in ("", [], {}, None)}
-    return "---\n".join(yaml_text(one) for one in (first, *of.objects))
+    return write_documents([first, *lesson.objects])
 
 
 def _about(wish: Wish) -> str:

@@ -17,16 +17,16 @@ from dashboard.case_form import CaseForm, asks, usual_nodes
 from dashboard.learn.bounds import MOST
 from dashboard.learn.excerpts import Told, told_with_lines
 from dashboard.learn.lesson import Lesson, library, text_of
+from dashboard.learn.masking import NAME, mask_case, restore_case
 from dashboard.learn.moment import glance, moment
 from dashboard.learn.reading import MOST_BYTES, CaseError, checked_case
 from dashboard.learn.saving import case_text
 from dashboard.views.common import NotThere, asked_seq, cluster_or_404, show
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.models import Case, Cluster
-from scheduler.services.access import may_create
+from scheduler.services.access import may_create, may_view_sensitive
 from scheduler.services.cases import case_create, case_delete, case_replace, may_change_case
 
-NAME = "case.yaml"
 RESERVED = "new"
 View = Callable[..., HttpResponseBase]
 
@@ -90,12 +90,17 @@ def case_new(request: HttpRequest) -> HttpResponseBase:
 def case_edit(request: HttpRequest, slug: str) -> HttpResponseBase:
     case = _own(request, slug)
     if request.method != "POST":
-        return _editor(request, case.text, case=case)
+        return _editor(request, case.text if may_view_sensitive(request.user) else _mask_text(case), case=case)
     text, faults = _brought(request)
     if not faults:
         try:
             head = checked_case(NAME, text).head
-            case_replace(case, head.title, head.question, text)
+            restored = restore_case(text, case.text)
+            if len(restored.encode()) > MOST_BYTES:
+                return _editor(
+                    request, text, [Told(f"With its masked values, this case exceeds {MOST_BYTES >> 10} KiB.")], case
+                )
+            case_replace(case, head.title, head.question, restored)
             messages.success(request, f"Saved “{head.title}”. Its answers were played.")
             return redirect("lesson", slug=slug)
         except CaseError as fault:
@@ -114,16 +119,24 @@ def case_remove(request: HttpRequest, slug: str) -> HttpResponseBase:
 
 @require_safe
 def case_file(request: HttpRequest, slug: str) -> HttpResponse:
-    """Any case as the file that it was read from."""
+    """Any case as the file that it was read from, with sensitive values masked for every reader."""
     if slug in library():
         text = text_of(slug)
     elif case := Case.objects.filter(slug=slug).first():
-        text = case.text
+        text = _mask_text(case)
     else:
         raise NotThere(f"There is no case `{slug}`.", ("/learn/", "All cases"))
     response = HttpResponse(text, content_type="application/yaml")
     response["Content-Disposition"] = f'attachment; filename="{slug}.yaml"'
     return response
+
+
+def _mask_text(case: Case) -> str:
+    try:
+        return mask_case(case.text)
+    except CaseError:
+        reason = "This case is not valid YAML, so it cannot be masked. An administrator can correct it."
+        raise NotThere(reason, ("/learn/", "All cases")) from None
 
 
 def _own(request: HttpRequest, slug: str) -> Case:

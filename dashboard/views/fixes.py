@@ -11,7 +11,7 @@ from dashboard.views.common import asked_number, asked_seq, cluster_view, json_r
 from scheduler import services, store
 from scheduler.engine.errors import Invalid, PluginError, Refused
 from scheduler.models import Cluster
-from scheduler.services.access import may_create, may_write
+from scheduler.services.access import may_create, may_view_sensitive, may_write
 
 BODY_LIMIT = 1_000
 NOT_ALLOWED = "You may look but not branch: ask for the permissions to add and to change clusters."
@@ -35,6 +35,7 @@ def fixes_json(request: HttpRequest, cluster: Cluster, namespace: str, name: str
                 asked_number(request, "from", 0),
                 is_now=at in (None, cluster.seq),
                 can_branch=_may_branch(request),
+                masked=not may_view_sensitive(request.user),
             )
         except (Refused, PluginError) as fault:
             return refuse(str(fault), 409)

@@ -21,6 +21,7 @@ from dashboard.learn.shelf import CaseError, Found, beside, find
 from dashboard.views.common import NotThere, show
 from scheduler.engine.simulation.settings import Settings
 from scheduler.manifests.scenario import read_scenario
+from scheduler.manifests.sensitive import mask_values
 from scheduler.models import Case, Cluster
 from scheduler.services.access import may_create
 from scheduler.services.cases import may_change_case
@@ -107,7 +108,11 @@ def lesson_open(request: HttpRequest, slug: str) -> HttpResponse:
 
 
 def _manifest(one: dict[str, Any]) -> dict[str, str]:
-    return {"kind": one["kind"], "name": one["metadata"]["name"], "text": yaml.safe_dump(one, sort_keys=False)}
+    return {
+        "kind": one["kind"],
+        "name": one["metadata"]["name"],
+        "text": yaml.safe_dump(mask_values(one), sort_keys=False),
+    }
 
 
 def found(slug: str) -> Found:

@@ -24,6 +24,7 @@ from scheduler import store
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.values.requests import CPU, node_allocatable
 from scheduler.models import Cluster, Node, Pod
+from scheduler.services.access import mask_for_user
 
 OWNERS = 16  # that are named; the pods themselves stand below
 
@@ -45,7 +46,7 @@ def _page(request: HttpRequest, cluster: Cluster, name: str) -> HttpResponse:
         "row": row,
         **_head(cluster, row),
         **_use(cluster, name),
-        **_told(row.manifest),
+        **_told(mask_for_user(request.user, row.manifest)),
         "pods": [table_row(pod, cluster.now_us) for pod in pods],
         "paging": pods,
         "here": request.get_full_path(),

@@ -2,7 +2,6 @@
 
 import json
 import re
-import zlib
 from collections.abc import Iterator
 from typing import Any, TextIO
 
@@ -10,6 +9,7 @@ import yaml
 from django.http import Http404, HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
 from django.urls import reverse
+from django.utils.crypto import salted_hmac
 from django.utils.http import urlencode
 
 from dashboard.build.ages import aged, before_start
@@ -43,6 +43,7 @@ from dashboard.views.download import TYPES, download, file_stem
 from scheduler.engine.objects import Pod as TypedPod
 from scheduler.engine.objects import decode
 from scheduler.models import Cluster, Event, Pod
+from scheduler.services.access import mask_for_user
 
 ATTEMPTS = 50
 CHOICES = 50
@@ -81,7 +82,7 @@ def pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) 
         attempts=[table_row(record, cluster) for record in one.records],
         request_of=arithmetic(one.pod),
         constraints=constraints(one.pod),
-        manifest=yaml.safe_dump(row.manifest, sort_keys=False, allow_unicode=True),
+        manifest=yaml.safe_dump(mask_for_user(request.user, row.manifest), sort_keys=False, allow_unicode=True),
         later=ended_later(cluster.pk, one.chosen) if one.chosen is not None and not one.chosen.finished_seq else None,
         changed_since=one.chosen is not None and _changed_since(cluster, row.key, one.chosen),
     )
@@ -97,8 +98,9 @@ def _part(one: Seen) -> str:
     """Changes when a page that stands open must show other evidence, not only another place in the queue."""
     row, last = one.row, one.chosen
     attempt = (last.number, last.phase, last.finished_seq) if last is not None else ()
-    wish = zlib.crc32(json.dumps(row.manifest.get("spec"), sort_keys=True).encode())
-    shown = (*attempt, len(one.records), one.is_last, row.node_name, bool(row.queue), row.queue == "gated", wish)
+    # Keyed, because a plain checksum would let a reader test guesses of masked values.
+    digest = salted_hmac("pod spec", json.dumps(row.manifest.get("spec"), sort_keys=True)).hexdigest()[:12]
+    shown = (*attempt, len(one.records), one.is_last, row.node_name, bool(row.queue), row.queue == "gated", digest)
     return "-".join(map(str, shown))
 
 

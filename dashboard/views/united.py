@@ -24,7 +24,7 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.uniteddeployment.versions import VERSIONS, converted
 from scheduler.models import Cluster, UnitedDeployment
-from scheduler.services.access import may_write
+from scheduler.services.access import mask_for_user, may_write
 
 EXPORTED = ("name", "namespace", "labels", "annotations")
 
@@ -116,7 +116,7 @@ def united_yaml(request: HttpRequest, cluster: Cluster, namespace: str, name: st
     except Invalid as fault:
         return HttpResponse(f"{fault}.\n", status=400, content_type="text/plain; charset=utf-8")
     made["metadata"] = {key: value for key, value in made["metadata"].items() if key in EXPORTED and value}
-    text = yaml.safe_dump(made, sort_keys=False, allow_unicode=True)
+    text = yaml.safe_dump(mask_for_user(request.user, made), sort_keys=False, allow_unicode=True)
     headers = {"Content-Disposition": f'attachment; filename="{name}.yaml"'}
     return HttpResponse(text, content_type="application/yaml; charset=utf-8", headers=headers)
 
@@ -196,7 +196,9 @@ def _show(
         view="table" if given.get("view") == "table" else "flow",
         state={},
         versions=VERSIONS,
-        manifest=yaml.dump(stored, Dumper=yaml.CSafeDumper, sort_keys=False, allow_unicode=True),
+        manifest=yaml.dump(
+            mask_for_user(request.user, stored), Dumper=yaml.CSafeDumper, sort_keys=False, allow_unicode=True
+        ),
         row=row,
         query=request.GET.urlencode(),
         kept=[(name, value) for name, value in request.GET.items() if name not in ("find", "page")],

@@ -23,6 +23,7 @@ from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.words import age, count, listed
 from scheduler.models import Cluster
 from scheduler.services import object_create, objects_delete
+from scheduler.services.access import may_view_sensitive
 from scheduler.services.admit import kind_of
 from scheduler.services.doomed import counts, going_with
 from scheduler.services.history import edit_undo, versions
@@ -138,7 +139,7 @@ class ObjectAdmin(ServiceAdmin):
         """The form, told what it cannot see: whether to save, and why it could not be saved a moment ago."""
         form = super().get_form(request, obj, change, **kwargs)
         told = {"checking": "_check" in request.POST, "fault": getattr(request, "podium_fault", "")}
-        return type(form.__name__, (form,), told)
+        return type(form.__name__, (form,), {**told, "masked": not may_view_sensitive(request.user)})
 
     def save_model(self, request: HttpRequest, obj: Any, form: Any, change: bool) -> None:
         cluster_id, actor = obj.cluster_id or form.cleaned_data["cluster"].pk, actor_of(request)
@@ -223,7 +224,7 @@ class ObjectAdmin(ServiceAdmin):
             return self._undo(request, obj)
         found = versions(obj.cluster_id, self.key_of(obj))
         context = {
-            "entries": entries(found),
+            "entries": entries(found, masked=not may_view_sensitive(request.user)),
             "number": len(found),
             "events_url": events_url(obj, self.key_of(obj)),
             "may_undo": self.has_change_permission(request, obj),

@@ -3,6 +3,9 @@
 Three manifests meet in a form: `base`, the stored object when the page was opened; `drawn`, what the fields showed
 (the same, until somebody switches between rows and YAML); and what is stored now. A field counts as edited where it
 differs from `drawn`; somebody else was faster where `base` differs from what is stored now.
+
+Everything sent to the browser comes from `visible`, the stored object as this user may see it. Masked values are
+restored in `result` last, after the form has been redrawn.
 """
 
 import copy
@@ -24,6 +27,7 @@ from scheduler.admin.rows import Rows, RowsField
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import key_of
 from scheduler.manifests.fields import refused_fields
+from scheduler.manifests.sensitive import mask_values, restore_values
 from scheduler.models import Cluster
 from scheduler.services import merge
 from scheduler.services.admit import Admission, InvalidObject, kind_of
@@ -52,21 +56,23 @@ class ManifestForm(ModelForm):
     kind = ""
     api_version = "v1"
     parts: dict[str, Path] = {}
+    masked = False  # the user may not view sensitive values
     checking = False  # only bring rows and YAML in step; nothing is saved
     fault = ""  # why the save that came before this look at the form failed
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
         self.stored: dict[str, Any] = (self.instance.manifest if self.instance.pk else None) or {}
+        self.visible = mask_values(self.stored) if self.masked else self.stored
         self.edited: list[str] = []
         self.theirs: list[tuple[str, str]] = []  # what somebody else saved meanwhile, as a diff
         self.in_yaml: list[str] = []  # what the API server would refuse, with the lines of the YAML
-        self.before = self._sent("base", self.stored)
+        self.before = self._sent("base", self.visible)
         self.shown = self._sent("drawn", self.before or {})
         for name, path in self.parts.items():
             if name in self.fields and (self.stored or name not in self.initial):
-                self.initial[name] = found(self.stored, path)
-        self.initial.update(manifest=self.stored, base=packed(self.stored), drawn="")
+                self.initial[name] = found(self.visible, path)
+        self.initial.update(manifest=self.visible, base=packed(self.visible), drawn="")
 
     def _sent(self, name: str, otherwise: dict[str, Any]) -> dict[str, Any] | None:
         text = self.data.get(name, "") if self.is_bound else ""
@@ -90,13 +96,22 @@ class ManifestForm(ModelForm):
         self.result = self.assembled(cleaned, written)
         if not self.errors:
             self._check_identity()
-        if not self.errors and self.before != self.stored:
+        if not self.errors and self.before != self.visible:
             self._take_turns()
         elif self.checking and not self.errors:
             self.show(self.result)
         if not self.errors:
+            self._restore_masked_values()
             self._check(cluster)
         return cleaned
+
+    def _restore_masked_values(self) -> None:
+        """For every user, because one who sees the real values may still paste a masked export."""
+        try:
+            self.result = restore_values(self.result, self.stored)
+        except Invalid as fault:
+            self.in_yaml.append(faults.told_at(fault, self.data.get("manifest", "")))
+            raise ValidationError({"manifest": self.in_yaml[-1]}) from fault
 
     def _written(self, cleaned: dict[str, Any]) -> dict[str, Any]:
         """The parts that were edited, as they are to stand in the manifest."""
@@ -185,11 +200,11 @@ class ManifestForm(ModelForm):
     def _take_turns(self) -> None:
         """Somebody else saved this object meanwhile: show both changes together, and ask."""
         base = self.before or {}
-        whole, clashes = merge.merged(base, self.result, self.stored)
+        whole, clashes = merge.merged(base, self.result, self.visible)
         self.result = whole
         self.show(whole)
-        self.theirs = list(islice(diff(base, self.stored), MOST_LINES))
-        self.add_error(None, faults.overtaken(merge.changed_paths(base, self.stored), clashes))
+        self.theirs = list(islice(diff(base, self.visible), MOST_LINES))
+        self.add_error(None, faults.overtaken(merge.changed_paths(base, self.visible), clashes))
 
     # --- what is drawn ----------------------------------------------------------------------------------------------
 
@@ -199,7 +214,7 @@ class ManifestForm(ModelForm):
         data.update(self.data)  # a QueryDict is taken with all its lists
         if self.cleaned_data.get("manifest") != manifest:
             data["manifest"] = to_yaml(manifest)
-        data["base"], data["drawn"] = packed(self.stored), packed(manifest)
+        data["base"], data["drawn"] = packed(self.visible), packed(manifest)
         for name, path in self.parts.items():
             field, value = self.fields.get(name), found(manifest, path)
             if isinstance(field, RowsField):

@@ -8,6 +8,7 @@ from typing import Any
 
 from scheduler.admin.fields import to_yaml
 from scheduler.engine.simulation.clock import to_rfc3339
+from scheduler.manifests.sensitive import mask_values
 from scheduler.services.history import Manifest, Version
 
 MOST_LINES = 300
@@ -35,24 +36,26 @@ class Entry:
         """Why there is no diff."""
         if self.version.kind == "ObjectAdded":
             return "This is how it began."
+        if self.version.before and self.version.after and self.version.before != self.version.after:
+            return "Only masked values changed."
         return "Nothing in the manifest differs." if self.version.before is not None else "What was before is not kept."
 
 
-def entries(versions: list[Version]) -> list[Entry]:
-    return [_entry(version) for version in versions[:SHOWN]]
+def entries(versions: list[Version], *, masked: bool = False) -> list[Entry]:
+    return [_entry(version, masked) for version in versions[:SHOWN]]
 
 
-def _entry(version: Version) -> Entry:
-    lines = list(islice(_diff(version), MOST_LINES + 1))
+def _entry(version: Version, masked: bool) -> Entry:
+    lines = list(islice(_diff(version, masked), MOST_LINES + 1))
     title = WORDS[version.kind] + (f" by {version.actor}" if version.actor else "")
     title += f" ({version.cause})" if version.cause else ""
     return Entry(version, title, to_rfc3339(version.at_us), lines[:MOST_LINES], len(lines) > MOST_LINES)
 
 
-def _diff(version: Version) -> Iterator[tuple[str, str]]:
+def _diff(version: Version, masked: bool) -> Iterator[tuple[str, str]]:
     """Lines with the class that colours them; none for what came into being or of what the beginning is not known."""
     if version.before is not None and version.kind != "ObjectDeleted":
-        yield from diff(version.before, version.after)
+        yield from diff(*(mask_values(side) if masked else side for side in (version.before, version.after)))
 
 
 def diff(before: Manifest | None, after: Manifest | None) -> Iterator[tuple[str, str]]:

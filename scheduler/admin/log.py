@@ -17,6 +17,7 @@ from scheduler.engine.cycle.decision import Outcome
 from scheduler.engine.events import Happening
 from scheduler.engine.simulation.clock import to_rfc3339
 from scheduler.models import Checkpoint, Event, Job, QueueEntry
+from scheduler.services.access import mask_for_user
 
 
 class KindFilter(admin.SimpleListFilter):
@@ -53,6 +54,13 @@ class EventAdmin(ReadOnlyAdmin):
     show_full_result_count = False
     fields = ("cluster", "number", "time", "kind", "version", "about", "cycle", "outcome", "actor", "happening")
     readonly_fields = ("number", "about", "happening", "time")
+
+    def get_object(self, request: HttpRequest, object_id: str, from_field: str | None = None) -> Any:
+        """The payload is masked on the instance, which this read-only admin never saves."""
+        event = super().get_object(request, object_id, from_field)
+        if event is not None:
+            event.payload = mask_for_user(request.user, event.payload)
+        return event
 
     @admin.display(description="Event", ordering="seq")
     def number(self, event: Event) -> str:

@@ -12,15 +12,18 @@ from django.template.loader import render_to_string
 from django.utils.safestring import SafeString
 
 from scheduler.admin.base import ReadOnlyAdmin
+from scheduler.services.access import VIEW_SENSITIVE
 
 ACTIONS = ("view", "change", "add", "delete")
 ORDER = (
     "cluster", "node", "pod", "uniteddeployment", "kubeobject", "profile",
     "event", "queueentry", "checkpoint", "job", "user", "group",
 )  # fmt: skip
+SENSITIVE = VIEW_SENSITIVE.partition(".")[2]
 HELP = (
     "To change clusters is also to run and to step them on the dashboard; "
-    "to add them is to import them; to delete them, to let an import replace one."
+    "to add them is to import them; to delete them, to let an import replace one. "
+    "Sensitive values are literal env values, commands, args and last-applied-configuration."
 )
 
 
@@ -31,7 +34,7 @@ def _place(model: Any) -> int:
 
 def _lines() -> list[tuple[str, str, tuple[str, ...]]]:
     """App and name of each model that the admin shows, what its list is called, and what can be permitted."""
-    return [
+    models = [
         (
             f"{model._meta.app_label}.{model._meta.model_name}",
             str(getattr(shown, "plural", "") or model._meta.verbose_name_plural),
@@ -39,11 +42,12 @@ def _lines() -> list[tuple[str, str, tuple[str, ...]]]:
         )
         for model, shown in sorted(admin.site._registry.items(), key=lambda one: _place(one[0]))
     ]
+    return [*models, (VIEW_SENSITIVE, "sensitive values", ACTIONS[:1])]
 
 
 def offered(held: Iterable[Any] = ()) -> QuerySet[Permission]:
     """What some page asks for, and what is held already: no save takes away what it does not show."""
-    wanted = Q(pk__in=list(held))
+    wanted = Q(pk__in=list(held)) | Q(content_type__app_label="scheduler", codename=SENSITIVE)
     for model, shown in admin.site._registry.items():
         actions = ACTIONS[:1] if isinstance(shown, ReadOnlyAdmin) else ACTIONS
         names = [get_permission_codename(action, model._meta) for action in actions]
@@ -53,6 +57,8 @@ def offered(held: Iterable[Any] = ()) -> QuerySet[Permission]:
 
 def _of(permission: Permission) -> tuple[str, str]:
     """What it is about, and what it permits."""
+    if permission.codename == SENSITIVE:
+        return VIEW_SENSITIVE, "view"
     kind = permission.content_type
     return f"{kind.app_label}.{kind.model}", permission.codename.removesuffix(f"_{kind.model}")
 

@@ -1,7 +1,8 @@
 """The event log as lines of JSON, one an event, oldest first. What was undone is in it as well."""
 
 import json
-from typing import TextIO
+from collections.abc import Callable
+from typing import Any, TextIO
 
 from scheduler.models import Cluster, Event
 
@@ -9,9 +10,9 @@ CHUNK = 2_000
 COLUMNS = ("seq", "at_us", "kind", "version", "object_key", "cycle", "actor", "payload")
 
 
-def write_event_log(cluster: Cluster, up_to: int, out: TextIO) -> None:
+def write_event_log(cluster: Cluster, up_to: int, out: TextIO, *, mask: Callable[[Any], Any] | None = None) -> None:
     """`at_us`: virtual time in µs since the epoch; `payload`: the happening, complete. Empty columns are left out."""
     rows = Event.objects.filter(cluster=cluster, seq__lte=up_to).order_by("seq").values_list(*COLUMNS)
     for row in rows.iterator(CHUNK):
         told = {name: value for name, value in zip(COLUMNS, row, strict=True) if value not in ("", None)}
-        out.write(json.dumps(told, ensure_ascii=False) + "\n")
+        out.write(json.dumps(mask(told) if mask else told, ensure_ascii=False) + "\n")

@@ -7,6 +7,7 @@ from typing import Any
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.values.requests import is_extended_resource
 from scheduler.manifests.report import Notice
+from scheduler.manifests.sensitive import MASK, has_sensitive_values, is_masked
 
 Manifest = dict[str, Any]
 HOSTNAME = "kubernetes.io/hostname"
@@ -66,6 +67,34 @@ class Notices:
         if not self._has_seen:
             return []
         return [*self._nodes.told(), *self._pods.told(self._nodes.names), *self._references.told()]
+
+
+class ImportNotices(Notices):
+    """Also reports sensitive and masked values, which matter only when objects are stored."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._sensitive, self._masked = Names(), Names()
+
+    def see(self, manifest: Manifest) -> None:
+        super().see(manifest)
+        for names, applies in ((self._sensitive, has_sensitive_values), (self._masked, is_masked)):
+            if applies(manifest):
+                name = key(manifest) if manifest["metadata"].get("namespace") else manifest["metadata"]["name"]
+                names.add(f"{manifest['kind']} {name}")
+
+    def told(self) -> list[Notice]:
+        return [
+            *super().told(),
+            *self._sensitive.notice(
+                "Objects with sensitive values (env, command, args or last-applied-configuration)",
+                "Users who may view sensitive values can read them. To drop them, import with Redact (--redact).",
+            ),
+            *self._masked.notice(
+                "Objects from a masked export",
+                f"Their sensitive values read {MASK}. Do not apply them to a real cluster.",
+            ),
+        ]
 
 
 # --- nodes ------------------------------------------------------------------------------------------------------------

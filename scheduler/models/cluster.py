@@ -39,6 +39,7 @@ class Cluster(models.Model):
 
     class Meta:
         ordering = ["name"]
+        permissions = [("view_sensitive_values", "Can view sensitive values")]
 
     def __str__(self) -> str:
         return self.name

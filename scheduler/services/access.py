@@ -1,7 +1,10 @@
-"""Who may change a cluster: a logged-in user with Django's permission for it."""
+"""Who may change a cluster or see its sensitive values: a logged-in user with Django's permission for it."""
 
 from django.contrib.auth.models import AbstractUser, AnonymousUser
 
+from scheduler.manifests.sensitive import Data, mask_values
+
+VIEW_SENSITIVE = "scheduler.view_sensitive_values"
 WRITE = "scheduler.change_cluster"
 IMPORT = "scheduler.add_cluster"
 REPLACE = "scheduler.delete_cluster"
@@ -17,3 +20,12 @@ def may_delete(user: AbstractUser | AnonymousUser) -> bool:
 
 def may_create(user: AbstractUser | AnonymousUser) -> bool:
     return bool(user.is_authenticated and user.is_active and user.has_perm(IMPORT))
+
+
+def may_view_sensitive(user: AbstractUser | AnonymousUser) -> bool:
+    return bool(user.is_authenticated and user.is_active and user.has_perm(VIEW_SENSITIVE))
+
+
+def mask_for_user(user: AbstractUser | AnonymousUser, data: Data) -> Data:
+    """Return a manifest, patch or event payload as this user may see it."""
+    return data if may_view_sensitive(user) else mask_values(data)

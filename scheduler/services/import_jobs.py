@@ -75,7 +75,8 @@ def uploads() -> Path:
 def import_start(user: Any, name: str, **arguments: Any) -> Job:
     """The job starts after commit.
 
-    Arguments: `file` and `file_name`, or `sample`, or `context`; `skip_invalid`, `replace`, `reschedule`, `anonymise`.
+    Arguments: `file` and `file_name`, or `sample`, or `context`; `skip_invalid`, `replace`, `reschedule`, `anonymise`,
+    `redact`.
     """
     job = Job.objects.create(kind=KIND, user=user, cluster_name=name, arguments=arguments, stage=WAITING_STAGE)
     job_signs.clear(job.pk)  # of a job of another database in the same directory
@@ -240,6 +241,7 @@ def _carry_out(job: Job, tell: "_Teller") -> dict[str, Any]:
         replace=wanted["replace"],
         reschedule=wanted.get("reschedule", False),
         anonymise=wanted.get("anonymise", False),
+        redact=wanted.get("redact", False),
         actor=actor,
         progress=tell,
         before_commit=lambda stored: _end_with(job, _told(job, stored, sources)),
@@ -265,8 +267,8 @@ def _end_with(job: Job, result: dict[str, Any]) -> None:
 
 def _told(job: Job, imported: Imported, sources: list[Source] | Context) -> dict[str, Any]:
     report = imported.report.as_json()
-    is_anonymous = imported.cluster is not None and job.arguments.get("anonymise")
-    shown = {} if is_anonymous or isinstance(sources, Context) else excerpts(sources, imported.report.faults)
+    hide_source = imported.cluster is not None and (job.arguments.get("anonymise") or job.arguments.get("redact"))
+    shown = {} if hide_source or isinstance(sources, Context) else excerpts(sources, imported.report.faults)
     for fault, told in zip(imported.report.faults, report["faults"], strict=True):
         told["excerpt"] = shown.get(fault, [])
     return {"cluster": imported.cluster.name if imported.cluster else None, "report": report}

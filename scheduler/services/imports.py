@@ -14,6 +14,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.simulation.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values.requests import PODS, node_allocatable
+from scheduler.engine.words import count
 from scheduler.manifests.anonymous import anonymise_objects
 from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME, demo_manifests, rollout_manifests
 from scheduler.manifests.limits import DEFAULT, Limits
@@ -23,8 +24,9 @@ from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import TOLD_EVERY, Progress, Reader
 from scheduler.manifests.report import Notice, Report
 from scheduler.manifests.reschedule import reschedule_pods
+from scheduler.manifests.sensitive import has_sensitive_values, remove_values
 from scheduler.manifests.sources import Source
-from scheduler.manifests.warnings import Notices, overfull
+from scheduler.manifests.warnings import ImportNotices, Notices, overfull
 from scheduler.models import Cluster
 from scheduler.services.clusters import BeforeCommit, checked, cluster_create
 
@@ -47,6 +49,7 @@ def cluster_import(
     replace: bool = False,
     reschedule: bool = False,
     anonymise: bool = False,
+    redact: bool = False,
     actor: str = "",
     progress: Progress | None = None,
     before_commit: Callable[[Imported], None] | None = None,
@@ -69,9 +72,23 @@ def cluster_import(
         wanted = bool(reader.entries) and (skip_invalid or not reader.report.faults)
         if wanted and reschedule:
             reschedule_pods(reader)
+        if wanted and redact:
+            _redact_objects(reader)
         if wanted and anonymise:
             anonymise_objects(reader)
         return _import(name, reader, wanted, replace, actor, progress, before_commit)
+
+
+def _redact_objects(reader: Reader) -> None:
+    changed = 0
+
+    def redact(manifest: dict[str, Any]) -> dict[str, Any]:
+        nonlocal changed
+        changed += has_sensitive_values(manifest)
+        return remove_values(manifest)
+
+    reader.rewrite("Checking for sensitive values", redact)
+    reader.report.notes.append(f"Redacted: sensitive values were dropped from {count(changed, 'object')}.")
 
 
 def _import(
@@ -83,7 +100,7 @@ def _import(
     progress: Progress | None,
     before_commit: Callable[[Imported], None] | None,
 ) -> Imported:
-    report, seen = reader.report, Notices()
+    report, seen = reader.report, ImportNotices()
     supply = Supply(reader, seen)
     cluster = None
 

@@ -10,6 +10,7 @@ from scheduler.services.import_jobs import job_run
 from tests.dashboard.import_page import BAD, GOOD, browser, home, post, sent, user
 from tests.manifests.api_server import PODS, TOKEN, api
 from tests.scheduler.builders import a_node, a_pod
+from tests.sensitive import CANARY, build_pod
 
 pytestmark = pytest.mark.django_db
 
@@ -85,3 +86,16 @@ def test_the_home_page_leads_to_ones_own_import_while_it_runs(browser, admin_cli
     assert response.url not in admin_client.get("/").text
     job_run(job.pk)
     assert response.url not in browser.get("/").text
+
+
+def test_a_redacted_import_keeps_no_value_in_its_report_or_upload(browser, home):
+    wrong = {"spec": build_pod(cpu="much")["spec"], "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "wrong"}}
+    source = json.dumps({"kind": "List", "items": [wrong, build_pod()]})
+    text = imported(browser, text=source, redact="on", skip_invalid="on")
+    assert "dropped from 1 object" in text
+    assert CANARY not in text + stored()
+    assert list((home / "uploads").iterdir()) == []
+
+
+def test_corrected_text_is_still_redacted(browser):
+    assert '<input type="hidden" name="redact"' in imported(browser, text=BAD, redact="on")

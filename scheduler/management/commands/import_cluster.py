@@ -39,6 +39,11 @@ class Command(BaseCommand):
             help="whether placed pods keep their nodes (default) or go back to the queue",
         )  # fmt: skip
         parser.add_argument("--anonymise", action="store_true", help="replace names; drop env, args and annotations")
+        parser.add_argument(
+            "--redact",
+            action="store_true",
+            help="drop literal env values, command, args and last-applied-configuration",
+        )
         parser.add_argument("--skip-invalid", action="store_true", help="leave out what is wrong and take the rest")
         parser.add_argument("--replace", action="store_true", help="take the place of a cluster of this name")
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
@@ -53,6 +58,7 @@ class Command(BaseCommand):
                     replace=options["replace"],
                     reschedule=options["pods"] == "reschedule",
                     anonymise=options["anonymise"],
+                    redact=options["redact"],
                     progress=progress,
                 )
         except FileError as error:

@@ -1,0 +1,43 @@
+"""Mask and restore sensitive values in the text of a case. Text without such values is left exactly as written."""
+
+from typing import Any
+
+from dashboard.learn.reading import LIMITS, CaseError
+from scheduler.engine.errors import Invalid
+from scheduler.manifests.export import yaml_text
+from scheduler.manifests.faults import Fault, FileError
+from scheduler.manifests.sensitive import MASK, mask_values, restore_values
+from scheduler.manifests.unfold import unfold
+from scheduler.manifests.yaml_reader import read_yaml
+
+NAME = "case.yaml"
+
+
+def mask_case(text: str) -> str:
+    """Raises `CaseError` if the text is not valid YAML."""
+    documents = _read_documents(text)
+    masked = mask_values(documents)
+    return text if masked is documents else write_documents(masked)
+
+
+def restore_case(edited: str, stored: str) -> str:
+    """Replace the placeholders in `edited` with the values in `stored`. Raises `CaseError`."""
+    if MASK not in edited:
+        return edited
+    documents = _read_documents(edited)
+    try:
+        restored = restore_values(documents, _read_documents(stored))
+    except Invalid as fault:
+        raise CaseError([Fault(NAME, 0, str(fault))]) from None
+    return edited if restored == documents else write_documents(restored)
+
+
+def write_documents(documents: list[Any]) -> str:
+    return "---\n".join(map(yaml_text, documents))
+
+
+def _read_documents(text: str) -> list[Any]:
+    try:
+        return [inner.value for item in read_yaml(NAME, text, LIMITS) for _, inner in unfold(item)]
+    except FileError as error:
+        raise CaseError([error.fault]) from None

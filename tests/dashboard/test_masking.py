@@ -1,0 +1,227 @@
+"""Sensitive values reach only users with the permission, and a masked form never overwrites them."""
+
+import json
+import re
+
+import pytest
+import yaml
+from django.contrib import admin
+from django.contrib.auth.models import Permission, User
+from django.test import Client
+from django.urls import URLResolver, reverse
+
+from dashboard import urls
+from dashboard.build import fixes
+from dashboard.build.delta import news_text
+from scheduler import services
+from scheduler.admin.packing import unpacked
+from scheduler.engine.simulation.settings import Settings
+from scheduler.manifests.scenario import read_scenario
+from scheduler.manifests.sensitive import MASK, mask_values
+from scheduler.models import Case, Event, Job, KubeObject, Node, Pod, UnitedDeployment
+from tests.scheduler.admin_page import edited, errors, fields_of, opened, page, save
+from tests.scheduler.builders import a_cluster
+from tests.sensitive import CANARY, build_objects, build_pod
+
+pytestmark = pytest.mark.django_db
+PERMISSION = "view_sensitive_values"
+
+
+def log_in(name, permissions):
+    user = User.objects.create_user(name, is_staff=True)
+    user.user_permissions.set(permissions)
+    client = Client(SERVER_NAME="localhost")
+    client.force_login(user)
+    return client
+
+
+@pytest.fixture
+def editor():
+    """Has every permission but the one to view sensitive values."""
+    return log_in("editor", Permission.objects.exclude(codename=PERMISSION))
+
+
+@pytest.fixture
+def cluster():
+    return a_cluster(0, 0, 0, "demo", more=build_objects(), settings=Settings(controllers=True))
+
+
+@pytest.fixture
+def pod(cluster):
+    return Pod.objects.get(name="app")
+
+
+@pytest.fixture
+def case(cluster, editor):
+    """A case whose stored text holds real values, as after an upload or an upgrade."""
+    assert editor.post("/c/demo/case/", {"ask": "where", "pod": "default/app"}).status_code == 302
+    case = Case.objects.get()
+    case.text = case.text.replace(MASK, CANARY)
+    case.save()
+    return case
+
+
+@pytest.fixture
+def history(cluster, case, monkeypatch):
+    """Copies the canaries into cycles, created workloads, revisions, an edit and a scenario."""
+    monkeypatch.setattr(fixes, "BUDGET_SECONDS", 60)
+    services.cycle_step(cluster.pk)
+    for _ in range(3):
+        services.controllers_step(cluster.pk)
+    services.cycle_step(cluster.pk)
+    rotate_password(cluster)
+    steps = [{"at": "10m", "action": "add", "object": build_pod("later")}]
+    services.scenario_load(cluster.pk, read_scenario("later", json.dumps(steps)))
+    Job.objects.create(pk=1, kind="import", state="failed", user=case.user)
+    cluster.refresh_from_db()
+
+
+def rotate_password(cluster, **labels):
+    def edit(manifest):
+        manifest["spec"]["containers"][0]["env"][0]["value"] = f"{CANARY}-rotated"
+        manifest["metadata"]["labels"].update(labels)
+        return manifest
+
+    services.objects_change(cluster.pk, [("Pod", "default", "app")], edit)
+
+
+def read_body(response):
+    """Includes the manifests that admin forms pack into hidden fields."""
+    text = response.getvalue().decode()
+    return text + str([unpacked(value) for value in re.findall(r'name="(?:base|drawn)" value="([^"]+)"', text)])
+
+
+def list_routes(patterns, inherited=()):
+    for pattern in patterns:
+        parameters = (*inherited, *pattern.pattern.regex.groupindex)
+        if isinstance(pattern, URLResolver):
+            yield from list_routes(pattern.url_patterns, parameters)
+        else:
+            yield pattern.name, parameters
+
+
+def fetch_dashboard(client, case, **query):
+    values = {
+        "cluster": "demo",
+        "namespace": "default",
+        "name": "app",
+        "number": 1,
+        "lane": "active",
+        "slug": case.slug,
+    }
+    for name, parameters in list_routes(urls.urlpatterns):
+        url = reverse(name, kwargs={key: values.get(key, "unknown") for key in parameters})
+        yield name, client.get(url, {"node": "app", "q": "app", "present": "", **query})
+
+
+def list_admin_urls():
+    for model in admin.site._registry:
+        if model._meta.app_label != "scheduler":
+            continue
+        yield page(model)
+        rows = model.objects.all()
+        if model is Event:
+            rows = [row for row in rows if CANARY in json.dumps(row.payload)]
+        for row in {getattr(row, "kind", row.pk): row for row in rows}.values():
+            yield from (page(model, view, row.pk) for view in ("change", "history", "delete"))
+
+
+def test_no_dashboard_route_reveals_a_value(history, cluster, case, browser, editor):
+    for client, query in ((editor, {}), (browser, {"at": cluster.seq - 1, "replicas": 3, "version": "v1alpha1"})):
+        responses = dict(fetch_dashboard(client, case, **query))
+        assert [name for name, response in responses.items() if CANARY in read_body(response)] == []
+        assert [name for name, response in responses.items() if response.status_code == 404] == []
+    assert CANARY not in news_text(cluster.pk, 1, cluster.seq)
+
+
+def test_the_permission_reveals_values_except_in_what_is_made_for_sharing(history, case):
+    client = log_in("trusted", Permission.objects.filter(codename=PERMISSION))
+    revealing = {name for name, response in fetch_dashboard(client, case) if CANARY in read_body(response)}
+    assert revealing == {
+        "objects",
+        "objects-yaml",
+        "events",
+        "pod",
+        "node",
+        "uniteddeployment",
+        "uniteddeployment-yaml",
+    }
+
+
+def test_no_admin_page_reveals_a_value(history, pod, editor, admin_client):
+    viewer = log_in("viewer", Permission.objects.filter(codename__startswith="view_").exclude(codename=PERMISSION))
+    revealing = [url for url in list_admin_urls() if CANARY in read_body(admin_client.get(url))]
+    assert {url.split("/")[3] for url in revealing} == {"pod", "node", "uniteddeployment", "kubeobject", "event"}
+    for client in (editor, viewer):
+        for url in revealing:
+            response = client.get(url)
+            assert response.status_code == 200
+            assert CANARY not in read_body(response), url
+    assert "Only masked values changed." in read_body(editor.get(page(Pod, "history", pod.pk)))
+
+
+def test_the_diff_of_a_fix_is_masked(browser, admin_client, monkeypatch):
+    """The first line of a container is shown as the context of a changed request."""
+    monkeypatch.setattr(fixes, "BUDGET_SECONDS", 60)
+    manifest = build_pod(cpu="5")
+    manifest["spec"]["containers"] = [
+        {"args": CANARY, "name": "main", "image": "a", "resources": {"requests": {"cpu": "5"}}}
+    ]
+    a_cluster(1, 0, 0, "demo", more=[manifest])
+    url = "/c/demo/pods/default/app/fixes.json"
+    assert CANARY in read_body(admin_client.get(url))
+    assert CANARY not in read_body(browser.get(url))
+
+
+def test_a_case_is_saved_masked_even_by_a_superuser(cluster, admin_client):
+    admin_client.post("/c/demo/case/", {"ask": "where", "pod": "default/app"})
+    assert CANARY not in Case.objects.get().text
+
+
+def test_editing_a_masked_case_keeps_its_values(case, editor):
+    url = reverse("case-edit", args=[case.slug])
+    text = editor.get(url).context["text"].replace(case.title, "Renamed")
+    assert editor.post(url, {"text": text}).status_code == 302
+    assert Case.objects.get().text == case.text.replace(case.title, "Renamed")
+
+
+@pytest.mark.parametrize("model", [Pod, Node, UnitedDeployment, KubeObject])
+def test_saving_a_masked_form_changes_only_what_was_edited(cluster, editor, model):
+    row, events = model.objects.first(), Event.objects.count()
+    expected = row.manifest
+    assert save(editor, row).status_code == 302
+    assert Event.objects.count() == events
+    assert save(editor, row, labels=[("team", "a")]).status_code == 302
+    expected["metadata"]["labels"] = {"team": "a"}
+    assert model.objects.get(pk=row.pk).manifest == expected
+
+
+def test_switching_tabs_and_resolving_a_conflict_neither_reveal_nor_lose_values(cluster, pod, editor):
+    url = page(Pod, "change", pod.pk)
+    switched = editor.post(url, edited(opened(editor, url), Pod, node_selector=[("disk", "ssd")], _check="1"))
+    rotate_password(cluster, team="b")
+    pod.refresh_from_db()
+    conflict = editor.post(url, fields_of(switched))
+    assert errors(conflict)
+    assert CANARY not in read_body(switched) + read_body(conflict)
+    assert editor.post(url, fields_of(conflict)).status_code == 302
+    assert Pod.objects.get(pk=pod.pk).manifest["spec"] == {**pod.manifest["spec"], "nodeSelector": {"disk": "ssd"}}
+
+
+def test_a_partly_edited_masked_value_is_refused(pod, editor):
+    manifest = mask_values(pod.manifest)
+    manifest["spec"]["containers"][0]["args"].append("--verbose")
+    response = save(editor, pod, manifest=yaml.safe_dump(manifest))
+    assert "spec.containers[0].args[0]" in errors(response)["manifest"][0]
+    assert CANARY not in read_body(response)
+    assert Pod.objects.get(pk=pod.pk).manifest == pod.manifest
+
+
+def test_pasting_a_masked_export_keeps_the_stored_values(pod, admin_client):
+    assert save(admin_client, pod, manifest=yaml.safe_dump(mask_values(pod.manifest))).status_code == 302
+    assert Pod.objects.get(pk=pod.pk).manifest == pod.manifest
+
+
+def test_the_user_form_offers_the_permission(admin_client):
+    url = reverse("admin:auth_user_change", args=[User.objects.create_user("mira").pk])
+    assert 'aria-label="Sensitive values: view"' in read_body(admin_client.get(url))

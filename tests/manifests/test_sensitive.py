@@ -1,0 +1,119 @@
+"""Masking, restoring and redacting sensitive values, and what an import reports about them."""
+
+import io
+import json
+
+import pytest
+from django.core.management import call_command
+
+from scheduler.engine.errors import Invalid
+from scheduler.manifests.sensitive import (
+    MASK,
+    has_sensitive_values,
+    is_masked,
+    mask_values,
+    remove_values,
+    restore_values,
+)
+from scheduler.models import Event, Pod
+from tests.sensitive import CANARY, build_objects, build_pod
+
+
+@pytest.mark.parametrize(
+    "data",
+    [
+        *build_objects(),
+        build_pod(),
+        {"ephemeralContainers": [{"command": CANARY, "env": {"A": CANARY}}]},
+        {"containers": [{"env": [f"A={CANARY}", f"B={CANARY}", {"C": CANARY}]}]},
+        {"$setElementOrder/args": [CANARY]},
+        {"annotations": {"copy": json.dumps({"inner": json.dumps(build_pod())})}},
+        {"annotations": {"truncated": json.dumps(build_pod())[:-5]}},
+        {"annotations": {"deep": "[" * 600 + json.dumps({"args": [CANARY]}) + "]" * 600}},
+    ],
+)
+def test_values_are_masked_restored_and_removed(data):
+    original = json.dumps(data)
+    masked = mask_values(data)
+    assert has_sensitive_values(data)
+    assert CANARY not in json.dumps(masked)
+    assert not has_sensitive_values(masked)
+    assert is_masked(masked) == ("kind" in data)
+    assert json.dumps(data) == original
+    assert restore_values({**masked, "new": 1}, data) == {**data, "new": 1}
+    assert CANARY not in json.dumps(remove_values(json.loads(original)))
+
+
+@pytest.mark.parametrize(
+    "data",
+    [
+        {"labels": {"env": "prod", "example.com/command": "run"}},
+        {"pluginConfig": [{"name": "Mine", "args": {"env": ["prod"]}}]},
+        {"containers": [{"args": [], "env": [{"name": "A", "valueFrom": {"secretKeyRef": {"name": "a"}}}]}]},
+        {"containers": [{"resources": {"requests": {"example.com/env": "1"}}}]},
+    ],
+)
+def test_other_values_are_left_alone(data):
+    assert mask_values(data) is data
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [
+        pytest.param(lambda containers: containers.reverse(), id="reorder"),
+        pytest.param(lambda containers: containers.pop(0), id="delete"),
+        pytest.param(lambda containers: containers[0].update(name="other"), id="rename"),
+        pytest.param(lambda containers: containers[0].update(args=["new"]), id="replace"),
+        pytest.param(lambda containers: containers[0]["env"].insert(0, {"name": "A", "value": "b"}), id="insert"),
+    ],
+)
+def test_editing_a_masked_copy_equals_editing_the_original(edit):
+    masked, expected = mask_values(build_pod()), build_pod()
+    for manifest in (masked, expected):
+        edit(manifest["spec"]["containers"])
+        manifest["metadata"]["labels"]["team"] = "a"
+    assert restore_values(masked, build_pod()) == expected
+
+
+@pytest.mark.parametrize(
+    "edit",
+    [
+        pytest.param(lambda containers: containers[0].update(image=MASK), id="moved to a visible field"),
+        pytest.param(lambda containers: containers.append({**containers[0], "name": "copy"}), id="copied"),
+        pytest.param(lambda containers: containers[0]["env"][0].update(value=f"{MASK}x"), id="extended"),
+    ],
+)
+def test_a_placeholder_without_a_counterpart_is_refused(edit):
+    masked = mask_values(build_pod())
+    edit(masked["spec"]["containers"])
+    with pytest.raises(Invalid, match="cannot be matched"):
+        restore_values(masked, build_pod())
+
+
+@pytest.fixture
+def run_import(db, tmp_path):
+    def run(objects, *flags):
+        file, out = tmp_path / "cluster.json", io.StringIO()
+        file.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+        call_command("import_cluster", "mine", *flags, "-f", str(file), stdout=out)
+        return out.getvalue()
+
+    return run
+
+
+def test_an_import_reports_values_and_the_export_command_keeps_them(run_import, capsys):
+    assert "last-applied-configuration): 5." in run_import(build_objects())
+    call_command("export_cluster", "mine")
+    assert capsys.readouterr().out.count(CANARY) == json.dumps(build_objects()).count(CANARY)
+
+
+def test_importing_masked_objects_warns(run_import):
+    report = run_import(mask_values(build_objects()))
+    assert "warning: Objects from a masked export: 5." in report
+    assert "--redact" not in report
+
+
+def test_redact_stores_no_value(run_import):
+    assert "dropped from 5 objects" in run_import(build_objects(), "--redact")
+    assert CANARY not in str(list(Event.objects.values_list("payload")))
+    assert Pod.objects.get().manifest["spec"]["containers"][0]["env"][0] == {"name": "PASSWORD"}
