@@ -1,6 +1,5 @@
-"""Where a branch comes from, and where branches went: their description says so, while nobody has rewritten it."""
+"""The parent of a branch, and the branches of a cluster."""
 
-import re
 from typing import NamedTuple
 
 from django.http import HttpRequest
@@ -8,14 +7,10 @@ from django.urls import reverse
 
 from scheduler.models import Cluster
 
-SAID = re.compile(r"Branch of (?P<name>[-a-z0-9]+) at event (?P<seq>\d{1,18})(, by [^: ]+)?(: (?P<done>.+))?")
-
 
 def branches_of(cluster: Cluster, most: int) -> list[str]:
-    """Names of the branches of a cluster that still say so, the newest first."""
-    younger = Cluster.objects.filter(created__gt=cluster.created)
-    said = younger.filter(description__startswith=f"Branch of {cluster.name} at event ")
-    return list(said.order_by("-created").values_list("name", flat=True)[:most])
+    """Names of the branches of a cluster, the newest first."""
+    return list(Cluster.objects.filter(parent_id=cluster.pk).order_by("-created").values_list("name", flat=True)[:most])
 
 
 class Origin(NamedTuple):
@@ -29,13 +24,10 @@ class Origin(NamedTuple):
 
 def origin_of(cluster: Cluster, request: HttpRequest) -> Origin | None:
     """None for a cluster that is no branch, or whose origin is gone."""
-    said = SAID.fullmatch(cluster.description)
-    if said is None:
+    if cluster.parent_id is None:
         return None
-    older = Cluster.objects.filter(name=said["name"], created__lt=cluster.created, seq__gte=int(said["seq"]))
-    if not older.exists():
-        return None
-    return Origin(said["name"], int(said["seq"]), said["done"] or "", _there(request, cluster.name, said["name"]))
+    name = Cluster.objects.filter(pk=cluster.parent_id).values_list("name", flat=True).first()
+    return Origin(name, cluster.parent_seq, cluster.applied_fix, _there(request, cluster.name, name)) if name else None
 
 
 def _there(request: HttpRequest, branch: str, origin: str) -> str:

@@ -22,6 +22,10 @@ class Cluster(models.Model):
     description = models.CharField(max_length=200, blank=True)
     created = models.DateTimeField(auto_now_add=True)
 
+    parent = models.ForeignKey("self", null=True, editable=False, on_delete=models.SET_NULL, related_name="branches")
+    parent_seq = models.BigIntegerField(default=0, editable=False, help_text="Event at which this branch was created.")
+    applied_fix = models.CharField(max_length=200, blank=True, editable=False, help_text="Fix this branch began with.")
+
     seq = models.BigIntegerField(default=0, editable=False)
     now_us = models.BigIntegerField(default=0, editable=False, help_text="Virtual time, µs since the Unix epoch.")
     start_us = models.BigIntegerField(default=0, editable=False)

@@ -29,12 +29,14 @@ def cluster_branch(cluster_id: int, seq: int | None = None, name: str = "", acto
         raise Refused(f"{origin.name} has no event {seq}: its log ends at {origin.seq}.")
     branch = checked(Cluster(name=name or branch_name(origin.name, seq)))
     branch.description = f"Branch of {origin.name} at event {seq}" + (f", by {actor}" if actor else "")
+    branch.parent, branch.parent_seq = origin, seq
     simulation = settled_at(cluster_id, seq)
     seq = simulation.seq
     branch.seq, branch.now_us, branch.start_us = seq, simulation.now_us, simulation.start_us
     branch.cycle, branch.speed, branch.tally = simulation.last_cycle, origin.speed, simulation.tally.dump()
     changes, blob = Changes.of(history(cluster_id, seq)), codec.encode_checkpoint(simulation)
     with transaction.atomic():
+        Cluster.objects.select_for_update().only("pk").get(pk=cluster_id)  # not deleted while its log is copied
         _insert(branch)
         _copy_log(cluster_id, branch.pk, seq)
         prepare(branch.pk, simulation, changes, (), everything=True).write()

@@ -33,7 +33,8 @@ def fix_branch(cluster_id: int, seq: int, pod: str, fix_id: str, actor: str = ""
         raise
     title = fix.title.replace("`", "").replace("**", "")[:TITLE_LENGTH]
     branch.description = f"{branch.description}: {title}"[:200]
-    Cluster.objects.filter(pk=branch.pk).update(description=branch.description)
+    branch.applied_fix = title
+    Cluster.objects.filter(pk=branch.pk).update(description=branch.description, applied_fix=title)
     return branch
 
 

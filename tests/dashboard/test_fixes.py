@@ -107,6 +107,7 @@ def test_a_branch_has_the_change_and_the_pod_goes_where_the_trial_went(cluster, 
         assert answer["address"] == reverse("pod", args=(branch.name, *POD))
         assert Event.objects.filter(cluster=branch, actor="mira").exists()
         assert kind == "move" or fix["title"].replace("`", "").replace("**", "") in branch.description
+        assert branch.description.endswith(f": {branch.applied_fix}")
         services.execute(branch.pk, Schedule())
         with store.reading(branch.pk) as simulation:
             assert simulation.pods["default/big"].node_name == fix["node"]

@@ -185,9 +185,7 @@ def test_a_branch_is_made_from_the_page_and_by_command(admin_client):
 def test_every_page_of_a_branch_says_where_it_comes_from_and_leads_to_the_same_page_there(admin_client):
     cluster = a_cluster(pods=1)
     services.cluster_branch(cluster.pk, 2, "early", "ada")
-    Cluster.objects.filter(name="early").update(
-        description=f"Branch of {cluster.name} at event 2, by ada: Uncordon n-1"
-    )
+    Cluster.objects.filter(name="early").update(description="Rewritten", applied_fix="Uncordon n-1")
     for place in ("", "pods/default/web-0/", "time/"):
         page = admin_client.get(f"/c/early/{place}").content.decode()
         assert f'<a class="topbar-origin hide-m" href="/c/{cluster.name}/{place}"' in page
