@@ -2,15 +2,17 @@
 PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
+KUBE_VERSION := 1.34.3
+KUBE := $(VENV)/kubernetes-$(KUBE_VERSION)
 # A process for each core, up to four. They take the tests in order and few at a time, so that all have work to the end.
 PYTEST := $(BIN)/python -m pytest --numprocesses=auto --maxprocesses=4 --maxschedchunk=4
 # Many container images set this; each of the dozens of processes that tests start would compile Podium anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help run setup test check lint types imports fmt plugin clean
+.PHONY: help run setup test test-cluster dist check lint types imports fmt plugin clean
 
 help: ## what one can make
-	@grep -E '^[a-z]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z]+):.*## /\1\t/' | expand -t 12
+	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
 
 run: $(VENV)/.runtime ## start the dashboard with a demo cluster
 	@exec $(BIN)/python manage.py up
@@ -24,11 +26,18 @@ test: $(VENV)/.dev $(VENV)/.browser check ## set-up, all checks, all tests
 	    DATABASE_URL="$$TEST_POSTGRES_URL" $(PYTEST) -m "database and not browser"; \
 	fi
 
+test-cluster: $(VENV)/.dev $(if $(PODIUM_KUBE_BIN),,$(KUBE)/.installed) ## the tests against a real control plane
+	PODIUM_KUBE_BIN="$(or $(PODIUM_KUBE_BIN),$(KUBE)/bin)" $(BIN)/python -m pytest tests/cluster
+
+dist: $(VENV)/.dev ## build the sdist and the wheel in dist/
+	$(BIN)/python -m hatchling build
+
 check: $(VENV)/.dev lint types imports ## the checks without the tests
 
 lint: $(VENV)/.dev
 	$(BIN)/ruff format --check .
 	$(BIN)/ruff check .
+	$(BIN)/python scripts/check_javascript.py
 
 types: $(VENV)/.dev
 	$(BIN)/mypy
@@ -60,4 +69,10 @@ $(VENV)/.dev: requirements-dev.txt requirements.txt $(BIN)/python
 
 $(VENV)/.browser: $(VENV)/.dev scripts/browser.sh
 	sh scripts/browser.sh $(BIN)
+	@touch $@
+
+$(KUBE)/.installed: | $(BIN)/python
+	@command -v micromamba >/dev/null || { echo "error: install micromamba, or set PODIUM_KUBE_BIN to a directory with etcd, kubectl and the Kubernetes server binaries" >&2; exit 1; }
+	micromamba create --yes --quiet --prefix "$(abspath $(KUBE))" --override-channels --channel conda-forge \
+	    kubernetes-server=$(KUBE_VERSION) kubernetes-client=$(KUBE_VERSION) etcd
 	@touch $@

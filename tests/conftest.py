@@ -6,6 +6,8 @@ import pytest
 from django.conf import settings as site
 from django.db import connection
 
+collect_ignore = ["cluster"]  # collected only when named, as `make test-cluster` does
+
 DATABASE_FIXTURES = {"db", "transactional_db", "django_db_reset_sequences", "live_server"}
 
 

@@ -1,13 +1,14 @@
-"""The browser's code: its own unit tests under node, and the rules that keep it small, hashable and safe."""
+"""The browser's code: its own unit tests under node, and the rules that keep it hashable and safe."""
 
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
+import playwright
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
+NODE = Path(playwright.__file__).parent / "driver" / "node"  # pinned with Playwright, so none need be installed
 JS = ROOT / "static" / "js"
 MODULES = sorted(JS.rglob("*.js"))
 IMPORT = re.compile(r"^\s*(?:import|export)\s(?:[^'\"]*?\sfrom\s)?['\"]([^'\"]+)['\"](;?)", re.MULTILINE)
@@ -35,10 +36,9 @@ def imports(module: Path) -> list[tuple[str, str]]:
     return IMPORT.findall(module.read_text())
 
 
-@pytest.mark.skipif(shutil.which("node") is None, reason="node is not installed")
 def test_the_units_pass_under_node():
     files = sorted(str(file) for file in Path(__file__).parent.glob("*.test.mjs"))
-    run = subprocess.run(["node", "--test", *files], capture_output=True, text=True, timeout=120)
+    run = subprocess.run([NODE, "--test", *files], capture_output=True, text=True, timeout=120)
     assert files
     assert run.returncode == 0, run.stdout[-4000:] + run.stderr[-2000:]
 

@@ -1,0 +1,30 @@
+"""Tests against a real control plane; `make test-cluster` runs them. Each test file gets an empty cluster."""
+
+import os
+from pathlib import Path
+
+import pytest
+
+from tests.cluster.control_plane import ControlPlane
+
+PROGRAMS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl")
+
+
+@pytest.fixture(scope="module")
+def control_plane(tmp_path_factory):
+    """etcd and the API server."""
+    binaries = Path(os.environ.get("PODIUM_KUBE_BIN", "")).absolute()
+    if missing := [name for name in PROGRAMS if not (binaries / name).is_file()]:
+        pytest.fail(f"PODIUM_KUBE_BIN must name a directory with {', '.join(missing)}.", pytrace=False)
+    with ControlPlane(binaries, tmp_path_factory.mktemp("control-plane")) as plane:
+        plane.start_api_server()
+        yield plane
+
+
+@pytest.fixture(scope="module")
+def running_cluster(control_plane):
+    """The same with the scheduler, the controller manager and a fake kubelet."""
+    control_plane.start_controllers()
+    control_plane.start_scheduler()
+    control_plane.start_kubelet()
+    return control_plane

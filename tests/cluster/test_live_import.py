@@ -1,0 +1,68 @@
+"""Importing from a real API server with the role and the commands that docs/import.md gives."""
+
+import json
+import re
+
+import pytest
+
+from scheduler.manifests.kinds import KUBECTL
+from scheduler.models import Cluster
+from tests.scheduler.builders import a_node, a_pod
+from tests.scheduler.commands import run
+from tests.services import ROOT
+
+DOCS = (ROOT / "docs/import.md").read_text()
+PODS = "/api/v1/namespaces/default/pods"
+
+
+@pytest.fixture(scope="module")
+def cluster(running_cluster):
+    """Two nodes, a Deployment with three running pods, and a pod that fits nowhere."""
+    plane = running_cluster
+    plane.apply(a_node("a"), a_node("b"))
+    plane.kubectl("create", "deployment", "web", "--image=web", "--replicas=3")
+    plane.kubectl("rollout", "status", "deployment/web")
+    plane.apply(a_pod("huge", cpu="100"))
+    plane.wait_until(lambda: plane.request("GET", f"{PODS}/huge")["status"].get("conditions"))
+    return plane
+
+
+def placements(items):
+    return {
+        item["metadata"]["name"]: item["spec"].get("nodeName") for item in items if item.get("kind", "Pod") == "Pod"
+    }
+
+
+def test_the_documented_role_imports_all_that_an_administrator_does(cluster, db, capsys):
+    cluster.kubectl("apply", "-f", "-", stdin=re.search(r"```yaml\n(apiVersion: rbac.*?)```", DOCS, re.DOTALL)[1])
+    *_, token = map(cluster.shell, re.findall(r"^    (kubectl create .*)", DOCS, re.MULTILINE))
+    reports = {}
+    for name, kubeconfig in (
+        ("admin", cluster.kubeconfig),
+        ("reader", cluster.write_kubeconfig("reader", token.strip())),
+    ):
+        imported = run(capsys, "import_cluster", name, "--kubeconfig", str(kubeconfig))
+        assert imported.status == 0, imported.err
+        reports[name] = imported.out.replace(f"as cluster {name}", "")
+    assert reports["reader"] == reports["admin"]  # a forbidden list would add a warning
+    stored = placements(json.loads(run(capsys, "export_cluster", "reader", "-o", "json").out)["items"])
+    assert len(stored) == 4
+    assert stored == placements(cluster.request("GET", PODS)["items"])
+
+
+def test_without_the_role_nothing_is_stored(cluster, db, capsys):
+    cluster.kubectl("create", "serviceaccount", "nobody")
+    kubeconfig = cluster.write_kubeconfig("nobody", cluster.kubectl("create", "token", "nobody").strip())
+    imported = run(capsys, "import_cluster", "live", "--kubeconfig", str(kubeconfig))
+    assert imported.status == 1
+    assert "nodes" in imported.err
+    assert not Cluster.objects.exists()
+
+
+def test_the_documented_dump_gives_the_real_schedulers_message(cluster, capsys):
+    cluster.shell(KUBECTL)
+    [condition] = cluster.request("GET", f"{PODS}/huge")["status"]["conditions"]
+    explained = run(
+        capsys, "explain", "-f", str(cluster.directory / "cluster.json"), "--pod", "default/huge", "-o", "json"
+    )
+    assert json.loads(explained.out)["message"] == condition["message"]
