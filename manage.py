@@ -1,22 +1,9 @@
 #!/usr/bin/env python
-"""Podium's command line."""
+"""Podium's and Django's commands, for use in a checkout."""
 
-import os
 import sys
 
-from django.core.exceptions import ImproperlyConfigured
-from django.core.management import execute_from_command_line
-from django.db import DatabaseError
+from config.cli import run_command
 
 if __name__ == "__main__":
-    os.environ.setdefault("DJANGO_SETTINGS_MODULE", "config.settings")
-    try:
-        execute_from_command_line(sys.argv)
-    except ImproperlyConfigured as fault:
-        sys.exit(f"error: {fault}")
-    except DatabaseError as fault:
-        from scheduler.management.migrated import not_migrated
-
-        if not (advice := not_migrated()):
-            raise
-        sys.exit(f"error: {advice} ({fault})")
+    run_command(sys.argv)

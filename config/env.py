@@ -48,9 +48,11 @@ def env_list(name: str) -> list[str]:
     return [part.strip() for part in env_str(name).split(",") if part.strip()]
 
 
-def env_directory(name: str, default: Path) -> Path:
+def env_directory(name: str, default: Path, create: bool = True) -> Path:
     """A directory of our own, made if it is missing: it holds the database and the secret key."""
     directory = Path(env_str(name, str(default))).absolute()
+    if not create:
+        return directory
     try:
         directory.mkdir(mode=0o700, parents=True, exist_ok=True)
     except OSError as fault:

@@ -1,8 +1,8 @@
 """One settings file for every place Podium runs; what differs comes from the environment (see README)."""
 
 import secrets
-from pathlib import Path
 
+from config import installation
 from config.env import (
     broker_url,
     build_channel_prefix,
@@ -17,8 +17,10 @@ from config.env import (
 )
 from config.hosts import are_all_local
 
-BASE_DIR = Path(__file__).resolve().parent.parent
-DATA_DIR = env_directory("PODIUM_HOME", BASE_DIR / "var")
+BASE_DIR = installation.BASE_DIR
+ASSETS_DIR = installation.ASSETS_DIR
+_offline = env_bool("_PODIUM_OFFLINE")  # set by config.cli for commands that must not create the data directory
+DATA_DIR = env_directory("PODIUM_HOME", installation.DEFAULT_DATA_DIR, create=not _offline)
 
 
 def _secret_key() -> str:
@@ -32,7 +34,7 @@ def _secret_key() -> str:
     return file.read_text().strip()
 
 
-SECRET_KEY = _secret_key()
+SECRET_KEY = secrets.token_urlsafe(50) if _offline else _secret_key()
 DEBUG = env_bool("DEBUG")
 HOST = env_str("HOST", "127.0.0.1")
 PORT = env_int("PORT", 8000, 1, 65535)
@@ -79,7 +81,7 @@ ASGI_APPLICATION = "config.asgi.application"
 TEMPLATES = [
     {
         "BACKEND": "django.template.backends.django.DjangoTemplates",
-        "DIRS": [BASE_DIR / "templates"],
+        "DIRS": [ASSETS_DIR / "templates"],
         "APP_DIRS": True,
         "OPTIONS": {
             "context_processors": [
@@ -146,8 +148,9 @@ LOGOUT_REDIRECT_URL = "/"
 
 STATIC_URL = "/static/"
 STATIC_ROOT = DATA_DIR / "static"
-STATIC_ROOT.mkdir(exist_ok=True)  # whitenoise warns of a missing one, also before the first collectstatic
-STATICFILES_DIRS = [BASE_DIR / "static"]
+if not _offline:
+    STATIC_ROOT.mkdir(exist_ok=True)  # whitenoise warns of a missing one, also before the first collectstatic
+STATICFILES_DIRS = [ASSETS_DIR / "static"]
 STATICFILES_FINDERS = [
     "django.contrib.staticfiles.finders.FileSystemFinder",
     "django.contrib.staticfiles.finders.AppDirectoriesFinder",

@@ -8,6 +8,7 @@ from typing import Any
 from django import forms
 from django.conf import settings
 
+from config.installation import PROGRAM
 from scheduler.engine.errors import Refused
 from scheduler.manifests.live.kubeconfig import context_names
 from scheduler.manifests.samples import BY_SLUG
@@ -59,7 +60,7 @@ class ImportForm(forms.Form):
         most = settings.PODIUM_MAX_UPLOAD_MIB
         if file is not None and (file.size or 0) > most * MIB:
             raise forms.ValidationError(f"This file is too large: at most {most} MiB. Compress it with gzip, or run "
-                                        "manage.py import_cluster on the server.")  # fmt: skip
+                                        f"{PROGRAM} import_cluster on the server.")  # fmt: skip
         return file
 
     def clean(self) -> dict[str, Any]:

@@ -27,7 +27,7 @@ from dashboard.views.health import healthz
 from dashboard.views.home import home
 from dashboard.views.imports import import_cancel, import_job, import_page, import_rest, import_state
 from dashboard.views.learn import learn, lesson_open, lesson_page
-from dashboard.views.login import login
+from dashboard.views.login import login, login_link
 from dashboard.views.metrics import metrics
 from dashboard.views.moves import move_page, move_table, moves_json
 from dashboard.views.node import node_lately, node_page
@@ -137,5 +137,6 @@ urlpatterns = [
     path("healthz", healthz, name="healthz"),
     path("metrics", metrics, name="metrics"),
     path("login/", login, name="login"),
+    path("login/link/", login_link, name="login-link"),
     path("logout/", auth.LogoutView.as_view(), name="logout"),
 ]

@@ -14,6 +14,7 @@ from django.core.exceptions import RequestDataTooBig
 from django.http import HttpRequest, JsonResponse
 from django.views.decorators.http import require_POST
 
+from config.installation import PROGRAM
 from dashboard.views.branches import tell_of_branch
 from dashboard.views.common import refuse
 from scheduler import execution, services
@@ -22,7 +23,7 @@ from scheduler.models import Cluster
 from scheduler.services.access import may_create, may_write
 
 BODY_LIMIT = 10_000
-NO_RUNNER = "No runner is there to drive this cluster: start one with `manage.py runner`."
+NO_RUNNER = f"No runner is there to drive this cluster: start one with `{PROGRAM} runner`."
 NOTHING_TO_POP = "No pod can be popped now: ActiveQ is empty."
 NOTHING_COMES = "Nothing will happen by itself: no pod can be popped and no timer is set."
 PAST = "This page shows event {}, which is the past: nothing can be written there. Go back to now, or branch from it."

@@ -128,8 +128,8 @@ def patterns(request: HttpRequest) -> HttpResponse:
 @cache
 def parts() -> dict[str, Any]:
     """Recorded payloads, the colours that tokens.css names, and the signs of the sprite."""
-    tokens = (settings.BASE_DIR / "static" / "css" / "tokens.css").read_text()
-    icons = (settings.BASE_DIR / "static" / "img" / "icons.svg").read_text()
+    tokens = (settings.ASSETS_DIR / "static" / "css" / "tokens.css").read_text()
+    icons = (settings.ASSETS_DIR / "static" / "img" / "icons.svg").read_text()
     united = json.loads(SAMPLE.with_name("united.json").read_text())
     colours = re.findall(r"--([\w-]+):\s*(?:light-dark\(|#)", tokens)
     return {

@@ -14,6 +14,7 @@ from django.urls import reverse
 from django.utils.html import format_html
 from django.views.decorators.http import require_http_methods
 
+from config.installation import PROGRAM
 from dashboard import time_form
 from dashboard.build.awaited import awaited
 from dashboard.build.origin import branches_of
@@ -35,7 +36,7 @@ DEEDS_SHOWN = 12
 BRANCHES_SHOWN = 5
 LOG_IN = "Log in with the permission to change clusters."
 NO_PERMISSION = "You may look but not change: the permission “Can change cluster” is missing."
-NO_RUNNER = "No runner is there to drive this cluster: start one with `manage.py runner`."
+NO_RUNNER = f"No runner is there to drive this cluster: start one with `{PROGRAM} runner`."
 
 
 @dataclass

@@ -19,6 +19,7 @@ from django.db.migrations.recorder import MigrationRecorder
 from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME
 from scheduler.models import Cluster
 from scheduler.services.imports import demo_create, rollout_create
+from scheduler.services.login_links import create_token
 
 ADMIN = "admin"
 PASSWORD_BYTES = 9  # 12 characters
@@ -79,6 +80,12 @@ def first_start(say: Callable[[str], None]) -> str | None:
     password = given or secrets.token_urlsafe(PASSWORD_BYTES)
     users.objects.create_superuser(username=ADMIN, email="", password=password)
     return None if given else password
+
+
+def create_admin_token() -> str:
+    """A login token for `admin`; "" if that account is gone, inactive or no longer a superuser."""
+    admin = get_user_model().objects.filter(username=ADMIN, is_active=True, is_superuser=True).first()
+    return create_token(admin) if admin is not None else ""
 
 
 def create_demo(say: Callable[[str], None]) -> None:

@@ -1,9 +1,17 @@
 """Whether the database has the tables of this version: a command that stumbles over it says so in one line."""
 
+from django.core.management import call_command
 from django.db import DatabaseError, connection
 from django.db.migrations.executor import MigrationExecutor
 
 from config.env import env_str
+from config.installation import PROGRAM
+
+
+def initialize_empty_database() -> None:
+    """Create the tables on first use. Upgrading existing ones is left to `up` and `migrate`."""
+    if not connection.introspection.table_names():
+        call_command("migrate", interactive=False, verbosity=0)
 
 
 def not_migrated() -> str:
@@ -15,4 +23,4 @@ def not_migrated() -> str:
     except DatabaseError:
         return ""
     name = "of DATABASE_URL" if env_str("DATABASE_URL") else str(connection.settings_dict["NAME"])
-    return f"The database {name} is not set up for this version of Podium: run `manage.py migrate` first."
+    return f"The database {name} is not set up for this version of Podium: run `{PROGRAM} migrate` first."

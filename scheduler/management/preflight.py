@@ -61,7 +61,7 @@ def listen(host: str, port: int) -> socket.socket:
 
 def _cannot_listen(host: str, port: int, fault: OSError) -> str:
     if fault.errno == errno.EADDRINUSE:
-        return f"Port {port} on {host} is in use. Stop what uses it, or choose another: PORT={port + 1} make run"
+        return f"Port {port} on {host} is in use. Stop what uses it, or choose another, e.g. PORT={port + 1}."
     if fault.errno == errno.EACCES:
         return f"Port {port} needs more rights than this user has: choose one above 1023, e.g. PORT=8000."
     return f"Cannot listen on {host} port {port}: {fault.strerror}."

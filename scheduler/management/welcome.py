@@ -5,14 +5,21 @@ from ipaddress import ip_address
 
 from django.conf import settings
 
+from config.installation import PROGRAM
+from scheduler.services.login_links import LIFETIME_MINUTES
 
-def welcome(address: str, password: str | None, seconds: float) -> Iterator[str]:
+
+def welcome(address: str, password: str | None, seconds: float, token: str = "") -> Iterator[str]:
     yield ""
     yield f"Podium is ready at {address} (started in {seconds:.1f} s; data in {settings.DATA_DIR})"
+    if token:
+        yield ""
+        yield f"  Open this link to log in. It works once, within {LIFETIME_MINUTES} minutes:"
+        yield f"  {address}login/link/?token={token}"
     if password:
         yield ""
-        yield f"  Log in to change things:  admin  {password}"
-        yield "  This password is shown only now. To set another: .venv/bin/python manage.py changepassword admin"
+        yield f"  User name and password:  admin  {password}"
+        yield f"  This password is shown only now. To set another: {PROGRAM} changepassword admin"
     if not stays_here(settings.HOST):
         yield ""
         yield from exposed()

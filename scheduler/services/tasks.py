@@ -1,12 +1,11 @@
 """Background jobs as Celery tasks: one more way in to the services."""
 
 import subprocess
-import sys
 import threading
 
 from celery import shared_task
-from django.conf import settings
 
+from config.installation import build_command
 from scheduler.services.import_jobs import TASK, is_small, job_run
 
 
@@ -19,6 +18,6 @@ def import_cluster(job_id: int) -> None:
     if is_small(job_id):
         job_run(job_id)
         return
-    command = [sys.executable, str(settings.BASE_DIR / "manage.py"), "import_job", str(job_id)]
+    command = build_command("import_job", str(job_id))
     process = subprocess.Popen(command, stdin=subprocess.DEVNULL)
     threading.Thread(target=process.wait, daemon=True).start()

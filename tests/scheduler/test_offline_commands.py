@@ -166,7 +166,7 @@ def test_profiles_are_chosen_by_the_pod(capsys, tmp_path):
 def test_help_teaches(capsys, command):
     ran = run(capsys, command, "--help")
     assert ran.status == 0
-    assert all(part in ran.out for part in ("examples:", f"  manage.py {command} -f cluster.json", "exit codes:"))
+    assert all(part in ran.out for part in ("examples:", f" {command} -f cluster.json", "exit codes:"))
 
 
 def test_a_closed_pipe_ends_without_a_traceback(tmp_path):

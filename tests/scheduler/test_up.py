@@ -17,9 +17,11 @@ from urllib.parse import urlencode
 
 import pytest
 
+from scheduler.management.embedded import find_server
 from tests.services import ROOT, wait_until
 
 PATIENCE_SECONDS = 90
+SERVER = Path(find_server()).name
 
 
 def free_port() -> int:
@@ -149,7 +151,7 @@ def test_up_starts_everything_and_stops_it_without_orphans(up, home):
     password = next(line.split()[-1] for line in first.lines if " admin  " in line)
     assert len(password) >= 12
     names = " ".join(first.descendants().values())
-    assert all(part in names for part in ("valkey-server", "manage.py worker", "manage.py runner", "manage.py web"))
+    assert all(part in names for part in (SERVER, "manage.py worker", "manage.py runner", "manage.py web"))
     pids = list(first.descendants())
     assert first.stop(signal.SIGINT) == 0
     wait_until(lambda: gone(pids), 5)
@@ -204,7 +206,7 @@ def test_a_pod_is_stepped_through_the_workers_and_the_rest_is_run(up):
 def test_a_child_that_dies_is_started_again_and_nothing_survives_a_kill(up):
     running = up(PODIUM_ADMIN_PASSWORD="correct horse battery").wait_until_ready()
     assert "correct horse" not in running.text
-    for count, name in enumerate(("web", "valkey-server", "worker"), start=1):
+    for count, name in enumerate(("web", SERVER, "worker"), start=1):
         before = running.child(name)
         os.kill(before, signal.SIGKILL)
         wait_until(lambda: running.text.count("(signal SIGKILL); starting it again in 1 s") == count)  # noqa: B023

@@ -6,6 +6,7 @@ from typing import Any
 from django.core.management.base import BaseCommand, CommandError
 
 from scheduler.engine.errors import PodiumError
+from scheduler.management.migrated import initialize_empty_database
 from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME
 from scheduler.services.imports import demo_create, rollout_create
 
@@ -19,6 +20,7 @@ class Command(BaseCommand):
         parser.add_argument("--replace", action="store_true", help="take the place of a cluster of this name")
 
     def handle(self, *args: Any, **options: Any) -> None:
+        initialize_empty_database()
         try:
             create, name = (rollout_create, ROLLOUT_NAME) if options["rollout"] else (demo_create, DEMO_NAME)
             cluster = create(options["name"] or name, replace=options["replace"])

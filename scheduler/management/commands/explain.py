@@ -21,13 +21,13 @@ class Command(OfflineCommand):
     help = "Explain what kube-scheduler would do with a pending pod, number for number. Needs no database."
     lesson = """\
 examples:
-  manage.py explain -f cluster.json                        every pending pod, each on the cluster as it is
-  manage.py explain -f nodes.yaml pods/ --pod shop/web-1   one pod; objects may lie in several files
-  kubectl get no,po -A -o json | manage.py explain -f -    straight from a cluster
-  manage.py explain -f cluster.json --config sched.yaml    with profiles, weights and arguments of your own
-  manage.py explain -f cluster.json --pod shop/web-1 --node node-3   also every filter and score there, step by step
-  manage.py explain -f cluster.json --pod shop/web-1 --fixes         also what would make it fit, each change tried
-  manage.py explain -f cluster.json -o json | jq           every verdict and score of every node
+  %(prog)s -f cluster.json                        every pending pod, each on the cluster as it is
+  %(prog)s -f nodes.yaml pods/ --pod shop/web-1   one pod; objects may lie in several files
+  kubectl get no,po -A -o json | %(prog)s -f -    straight from a cluster
+  %(prog)s -f cluster.json --config sched.yaml    with profiles, weights and arguments of your own
+  %(prog)s -f cluster.json --pod shop/web-1 --node node-3   also every filter and score there, step by step
+  %(prog)s -f cluster.json --pod shop/web-1 --fixes         also what would make it fit, each change tried
+  %(prog)s -f cluster.json -o json | jq           every verdict and score of every node
 
 Each pod gets one scheduling cycle; nothing is bound, so no pod sees the others' placement (see: simulate). Scores have
 three layers: what the algorithm counts, that brought to 0 to 100, and that times the weight. One fitting node is taken

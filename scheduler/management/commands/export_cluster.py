@@ -13,7 +13,7 @@ from scheduler.manifests.export import cluster_objects, write_json, write_yaml
 from scheduler.models import Cluster
 from scheduler.services.past import objects_at
 
-EXAMPLE = "For instance, what demo held at event 120: manage.py export_cluster demo --at 120 > demo-event-120.yaml"
+EXAMPLE = "For instance, what demo held at event 120: %(prog)s demo --at 120 > demo-event-120.yaml"
 
 
 class Command(BaseCommand):

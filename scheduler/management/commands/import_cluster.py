@@ -10,6 +10,7 @@ from django.core.management.base import BaseCommand
 
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.words import count
+from scheduler.management.migrated import initialize_empty_database
 from scheduler.management.progress import told_on
 from scheduler.manifests.faults import FileError
 from scheduler.manifests.kinds import KUBECTL
@@ -49,6 +50,7 @@ class Command(BaseCommand):
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
 
     def handle(self, *args: Any, **options: Any) -> None:
+        initialize_empty_database()
         try:
             with told_on(self.stderr) as progress:
                 imported = cluster_import(

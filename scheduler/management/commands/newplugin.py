@@ -1,6 +1,7 @@
 """`manage.py newplugin MyAlgorithm`: a new scheduling algorithm that works, and its test, ready to be changed."""
 
 import re
+import shlex
 from argparse import ArgumentParser
 from pathlib import Path
 from string import Template
@@ -8,6 +9,8 @@ from typing import Any
 
 from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
+
+from config.installation import INSTALLED
 
 TEMPLATES = Path(__file__).resolve().parent.parent / "newplugin"
 FILES = {
@@ -18,6 +21,14 @@ NEXT = """\
 {name} is known from now on, and off until a profile enables it. CONTRIBUTING.md says how, and what each hook answers.
 Its test:    .venv/bin/python -m pytest {test}
 All checks:  make fmt check"""
+PACKAGE_FILES = {
+    "algorithm.py.txt": "podium_{module}/podium_{module}/__init__.py",
+    "pyproject.toml.txt": "podium_{module}/pyproject.toml",
+}
+PACKAGE_NEXT = """\
+Install the package into Podium's environment, then enable {name} in a profile:
+  pipx inject --editable podium {folder}
+With uv, repeat your `uv tool install` command and add: --with-editable {folder}"""
 
 
 class Command(BaseCommand):
@@ -26,14 +37,22 @@ class Command(BaseCommand):
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("name", nargs="?", default="", help="name in the manner of NodeAffinity")
-        parser.add_argument("--root", type=Path, default=settings.BASE_DIR, help="where the project lies")
+        parser.add_argument("--root", type=Path, help="default: the checkout, or the working directory for a package")
+        parser.add_argument(
+            "--package",
+            action="store_true",
+            default=INSTALLED,
+            help="write an installable package (always so in an installed copy)",
+        )
 
     def handle(self, *args: Any, **options: Any) -> None:
-        name, root = options["name"], Path(options["root"])
+        name, package = options["name"], options["package"]
+        root = Path(options["root"] or (Path.cwd() if package else settings.BASE_DIR))
         if not re.fullmatch(r"[A-Z][A-Za-z0-9]{1,62}", name):
             raise CommandError(f'"{name}" is no name for an algorithm; one is written like NodeAffinity')
         module = snake_case(name)
-        files = {root / place.format(module=module): TEMPLATES / template for template, place in FILES.items()}
+        layout = PACKAGE_FILES if package else FILES
+        files = {root / place.format(module=module): TEMPLATES / template for template, place in layout.items()}
         for path in files:
             if path.exists():
                 raise CommandError(f"{path.relative_to(root)} is already there")
@@ -42,7 +61,11 @@ class Command(BaseCommand):
             text = Template(template.read_text("utf-8")).substitute(name=name, module=module)
             path.write_text(text, encoding="utf-8")
             self.stdout.write(f"wrote {path.relative_to(root)}")
-        self.stdout.write(NEXT.format(name=name, test=FILES["test.py.txt"].format(module=module)))
+        if package:
+            folder = shlex.quote(str(root.absolute() / f"podium_{module}"))
+            self.stdout.write(PACKAGE_NEXT.format(name=name, folder=folder))
+        else:
+            self.stdout.write(NEXT.format(name=name, test=FILES["test.py.txt"].format(module=module)))
 
 
 def snake_case(name: str) -> str:

@@ -24,10 +24,10 @@ class Command(OfflineCommand):
     help = "Plan one pass of OpenKruise's UnitedDeployment controller, number for number. Needs no database."
     lesson = """\
 examples:
-  manage.py plan -f ud.yaml                  replicas of each subset, how they came about, what would be done
-  manage.py plan -f ud.yaml --replicas 12    the same at another size
-  manage.py plan -f ud.yaml cluster.json     with the workloads and pods that it has already
-  manage.py plan -f ud.yaml -o json          with the manifests that would be written
+  %(prog)s -f ud.yaml                  replicas of each subset, how they came about, what would be done
+  %(prog)s -f ud.yaml --replicas 12    the same at another size
+  %(prog)s -f ud.yaml cluster.json     with the workloads and pods that it has already
+  %(prog)s -f ud.yaml -o json          with the manifests that would be written
 
 The object is defaulted as the webhook does it and then checked; what the webhook would refuse is told, and what the
 controller would do all the same. Workloads count if the UnitedDeployment controls them or would adopt them.

@@ -5,6 +5,7 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
 
+from config.installation import PROGRAM
 from scheduler.engine.words import count
 from scheduler.models import Cluster
 from scheduler.services.projection import differences, rebuild
@@ -38,5 +39,5 @@ class Command(BaseCommand):
             self.stdout.write(line)
         if found:
             rows = count(len(found), "row differs", "rows differ")
-            raise CommandError(f"{rows} from the log. Run: manage.py rebuild {cluster}")
+            raise CommandError(f"{rows} from the log. Run: {PROGRAM} rebuild {cluster}")
         self.stdout.write(f"The tables of {cluster} are what its log says, up to event {cluster.seq}.")

@@ -26,10 +26,10 @@ class Command(OfflineCommand):
     help = "Schedule all pending pods of Kubernetes files as kube-scheduler would. Needs no database."
     lesson = """\
 examples:
-  manage.py simulate -f cluster.json                        each pod is placed before the next one comes
-  manage.py simulate -f cluster.json --arrive together      all are queued first; priority decides who begins
-  manage.py simulate -f nodes.yaml app.yaml --seed 7        other draws among nodes with equal totals
-  manage.py simulate -f c.json --tie-break first -o json    no draws: the node whose name comes first
+  %(prog)s -f cluster.json                        each pod is placed before the next one comes
+  %(prog)s -f cluster.json --arrive together      all are queued first; priority decides who begins
+  %(prog)s -f nodes.yaml app.yaml --seed 7        other draws among nodes with equal totals
+  %(prog)s -f c.json --tie-break first -o json    no draws: the node whose name comes first
 
 Pods come in file order, one second apart. A pod that fits nowhere may evict others (DefaultPreemption); it waits and is
 tried again when something happens that could help it, as in a live cluster. The run ends when no pod can be tried any

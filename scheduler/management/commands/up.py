@@ -14,6 +14,7 @@ from typing import Any
 from django.conf import settings
 from django.core.management.base import BaseCommand
 
+from config.installation import build_command
 from scheduler.management import bootstrap, plugin_files, preflight
 from scheduler.management.embedded import clear_stale_socket, embedded_socket, server_command, wait_for_redis
 from scheduler.management.errors import StartError
@@ -73,8 +74,8 @@ class Command(BaseCommand):
             gathered.result()
         self.start_child("web", f"--fd={listener.fileno()}", fds=[listener.fileno()])
         if self.wait_for_web():
-            for line in welcome(address, password, time.monotonic() - self.began):
-                self.say(line)
+            token = bootstrap.create_admin_token()
+            self.say("\n".join(welcome(address, password, time.monotonic() - self.began, token)))
 
     def start_redis(self) -> None:
         if not settings.REDIS_EMBEDDED:
@@ -88,8 +89,7 @@ class Command(BaseCommand):
             raise StartError(f"The embedded Redis-compatible server does not answer on {path}: {fault}.")
 
     def start_child(self, name: str, *arguments: str, grace: float = 5, fds: Sequence[int] = ()) -> None:
-        command = [sys.executable, str(settings.BASE_DIR / "manage.py"), name, *arguments]
-        self.supervisor.start(Child(name, command, grace, fds))
+        self.supervisor.start(Child(name, build_command(name, *arguments), grace, fds))
 
     def wait_for_web(self) -> bool:
         """Until the web answers, or somebody wants to stop."""

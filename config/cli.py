@@ -1,0 +1,123 @@
+"""The entry points of `podium`, `kubectl-podium` and `manage.py`."""
+
+import os
+import sys
+from difflib import get_close_matches
+from itertools import takewhile
+from pathlib import Path
+
+from django.core.exceptions import ImproperlyConfigured
+from django.core.management import BaseCommand, ManagementUtility
+from django.db import DatabaseError
+
+from config import __version__
+
+VERSION = f"podium {__version__}"
+# These run without a database or a data directory.
+OFFLINE_GROUPS = {
+    "Analyse files (no server or database)": {
+        "explain": "Show why a pod is pending, or where it would go",
+        "simulate": "Schedule all pending pods",
+        "plan": "Show how a UnitedDeployment would distribute its replicas",
+    },
+    "Extend and verify the scheduler": {
+        "newplugin": "Create a scheduling plugin from a template",
+        "conformance": "Compare Podium with recordings of kube-scheduler",
+        "benchmark": "Measure scheduling throughput",
+    },
+}
+GROUPS = {
+    "Get started": {
+        "up": "Start the dashboard and everything it needs",
+        "demo": "Create the demo cluster",
+    },
+    "Import and export": {
+        "import-cluster": "Store a cluster from files or from an API server",
+        "export-cluster": "Print a stored cluster as Kubernetes objects",
+    },
+    "Work with a stored cluster": {
+        "step": "Run one cycle, phase or event",
+        "run": "Run until a condition is met",
+        "scenario": "Load a file of timed changes",
+        "branch": "Copy a cluster as it was at an event",
+        "undo": "Undo the last action",
+        "rebuild": "Rebuild the tables from the event log",
+    },
+    **OFFLINE_GROUPS,
+    "Run one part of the server": {
+        "web": "Serve the dashboard",
+        "worker": "Run scoring tasks and background jobs",
+        "runner": "Advance the clusters that are running",
+        "import-job": "Process one uploaded import (started by the worker)",
+    },
+}
+COMMANDS = [name for group in GROUPS.values() for name in group]
+OFFLINE_COMMANDS = {name for group in OFFLINE_GROUPS.values() for name in group}
+# Needed to operate an installed copy, so `podium` accepts them without listing them.
+DJANGO_COMMANDS = ["changepassword", "check", "clearsessions", "collectstatic", "createsuperuser", "migrate", "shell"]
+DJANGO_OPTIONS = {"--settings", "--pythonpath", "--traceback", "--verbosity", "--force-color", "--version"}
+HELP = ("help", "--help", "-h")
+USAGE_ERROR = 2
+
+
+class Dispatcher(ManagementUtility):
+    """Django's dispatcher, with hyphens in command names and Podium's version."""
+
+    def fetch_command(self, subcommand: str) -> BaseCommand:
+        command = super().fetch_command(subcommand.replace("-", "_"))
+        command.get_version = lambda: VERSION  # type: ignore[method-assign]
+        if subcommand.replace("_", "-") in COMMANDS:
+            command.suppressed_base_arguments = DJANGO_OPTIONS
+        return command
+
+
+def main() -> None:
+    """Run `podium` or `kubectl podium`."""
+    program = "kubectl podium" if Path(sys.argv[0]).name == "kubectl-podium" else "podium"
+    arguments = sys.argv[1:]
+    if all(argument in HELP for argument in arguments):
+        print(format_help(program))
+        return
+    if arguments[0] in HELP:
+        arguments = [arguments[1], "--help"]
+    name = arguments[0].replace("_", "-")
+    if name not in (*COMMANDS, *DJANGO_COMMANDS, "version", "--version"):
+        suggestion = "".join(f" Did you mean {match}?" for match in get_close_matches(name, COMMANDS, n=1))
+        print(f"error: unknown command {arguments[0]!r}.{suggestion} See `{program} --help`.", file=sys.stderr)
+        sys.exit(USAGE_ERROR)
+    os.environ["DJANGO_SETTINGS_MODULE"] = "config.settings"  # the shell may name another project's
+    run_command([program, *arguments])
+
+
+def run_command(argv: list[str]) -> None:
+    """Run any management command, reporting configuration errors in one line."""
+    name = argv[1].replace("_", "-") if argv[1:] else "help"
+    if name in ("version", "--version"):
+        print(VERSION)
+        return
+    options = set(takewhile(lambda argument: argument != "--", argv[2:]))
+    offline = name in OFFLINE_COMMANDS or name in HELP or bool(options & {"--help", "-h", "--version"})
+    os.environ["_PODIUM_OFFLINE"] = str(offline)  # read by config.settings
+    try:
+        Dispatcher(argv).execute()
+    except ImproperlyConfigured as error:
+        sys.exit(f"error: {error}")
+    except DatabaseError as error:
+        from scheduler.management.migrated import not_migrated
+
+        if not (advice := not_migrated()):
+            raise
+        sys.exit(f"error: {advice} ({error})")
+
+
+def format_help(program: str) -> str:
+    width = max(map(len, COMMANDS))
+    lines = [f"usage: {program} COMMAND [OPTIONS]", "", "See why a Kubernetes pod is pending, or why it went there."]
+    for title, group in GROUPS.items():
+        lines += ["", f"{title}:", *(f"  {name:<{width}}  {summary}" for name, summary in group.items())]
+    lines += ["", f"`{program} COMMAND --help` describes a command. `{program} --version` prints the version."]
+    return "\n".join(lines)
+
+
+if __name__ == "__main__":
+    main()

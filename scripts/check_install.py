@@ -1,0 +1,127 @@
+#!/usr/bin/env python
+"""Install Podium outside the checkout and use it in a browser: once from a wheel, once from the git URL of HEAD.
+
+    .venv/bin/python scripts/check_install.py [--source wheel|git]
+
+Each installation gets a new virtual environment and resolves its dependencies from the package index, which takes
+minutes. tests/browser/test_installed.py runs the same steps with the dependencies that are already installed.
+"""
+
+import argparse
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from urllib.parse import urljoin
+
+from playwright.sync_api import Browser, expect, sync_playwright
+
+ROOT = Path(__file__).resolve().parents[1]
+DUMP = ROOT / "tests/data/real-1.36/all.json.gz"
+TIMEOUT_MS = 90_000
+
+
+def run(*command: str | Path, cwd: Path, env: dict[str, str] | None = None) -> str:
+    result = subprocess.run(command, cwd=cwd, env=env, capture_output=True, text=True)
+    assert result.returncode == 0, result.stdout + result.stderr
+    return result.stdout
+
+
+def build_wheel(directory: Path) -> Path:
+    """Build the wheel from the sdist, so that a file missing from either shows."""
+    build = (sys.executable, "-m", "hatchling", "build", "--directory", directory, "--target")
+    run(*build, "sdist", cwd=ROOT)
+    [sdist] = directory.glob("*.tar.gz")
+    run("tar", "xzf", sdist, cwd=directory)
+    run(*build, "wheel", cwd=directory / sdist.name.removesuffix(".tar.gz"))
+    return next(directory.glob("*.whl"))
+
+
+def create_user(home: Path) -> dict[str, str]:
+    """Create a home directory with files named like Podium's packages, and return the user's environment."""
+    home.mkdir()
+    for name in ("config", "dashboard", "scheduler"):
+        (home / f"{name}.py").write_text("raise SystemExit('imported from the working directory')")
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        port = server.getsockname()[1]
+    return {
+        "PATH": os.environ["PATH"],
+        "HOME": str(home),
+        "PORT": str(port),
+        "DJANGO_SETTINGS_MODULE": "another.project",
+        "PODIUM_STEP_DEADLINE_MS": str(TIMEOUT_MS),  # on a busy machine, wait for the worker instead of replacing it
+    }
+
+
+@contextmanager
+def start_podium(podium: Path, env: dict[str, str]) -> Iterator[str]:
+    """Run `podium up` and yield its login link."""
+    log = Path(env["HOME"], "up.log")
+    with log.open("w") as out, subprocess.Popen([podium, "up"], cwd=log.parent, env=env, stdout=out, stderr=out) as up:
+        try:
+            deadline = time.monotonic() + TIMEOUT_MS / 1000
+            while not (link := re.search(r"(http\S+token=\w+)\n", log.read_text())):
+                assert up.poll() is None, "podium up exited"
+                assert time.monotonic() < deadline, "podium up did not start"
+                time.sleep(0.1)
+            yield link[1]
+        finally:
+            up.terminate()
+            print(log.read_text())
+
+
+def check_dashboard(podium: Path, env: dict[str, str], browser: Browser) -> None:
+    """Log in by link, import a real dump, step a pod through Celery and see its heatmap."""
+    with start_podium(podium, env) as link, browser.new_context(base_url=urljoin(link, "/")) as context:
+        context.set_default_timeout(TIMEOUT_MS)
+        page = context.new_page()
+        page.add_locator_handler(page.locator("dialog.tour"), lambda: page.keyboard.press("Escape"))
+        page.goto(link)
+        page.goto("/import/")
+        page.get_by_label("File of a cluster").set_input_files(DUMP)
+        page.get_by_label("Name of the new cluster").fill("real")
+        page.locator("#id_pods").select_option("reschedule")  # its pending pods fit nowhere, so they have no scores
+        page.get_by_role("button", name="Import", exact=True).click()
+        page.get_by_role("link", name="Open the board").click()
+        page.get_by_role("button", name="Step the first cycle").click()
+        expect(page.locator("score-matrix .heatmaplayer image").first).to_be_visible(timeout=TIMEOUT_MS)
+        assert page.request.get("/c/real/state.json").json()["cluster"]["executor"] == "celery"
+        page.screenshot(path=ROOT / "build/screens/installed.png")
+        for path in ("/learn/", "/patterns/", "/admin/"):
+            assert page.request.get(path, max_redirects=0).status == 200, path
+    assert list(Path(env["HOME"]).rglob("podium/podium.sqlite3")), "the data is not in the user's data directory"
+
+
+def check_source(source: str, browser: Browser) -> None:
+    with tempfile.TemporaryDirectory(prefix="podium-", dir="/tmp") as name:  # short: it will hold a Unix socket
+        directory = Path(name)
+        if source == "wheel":
+            requirement = str(build_wheel(directory))
+        else:
+            requirement = f"git+{ROOT.as_uri()}@{run('git', 'rev-parse', 'HEAD', cwd=ROOT).strip()}"
+        run(sys.executable, "-m", "venv", "venv", cwd=directory)
+        run(directory / "venv/bin/pip", "install", "--no-compile", requirement, cwd=directory)
+        check_dashboard(directory / "venv/bin/podium", create_user(directory / "home"), browser)
+    print(f"ok: installed from {source}", flush=True)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--source", choices=("wheel", "git"), action="append", help="default: both")
+    sources = parser.parse_args().source or ("wheel", "git")
+    chromium = next(filter(None, map(shutil.which, ("chromium-headless-shell", "chromium", "google-chrome"))), None)
+    with sync_playwright() as playwright:
+        browser = playwright.chromium.launch(executable_path=chromium, args=["--no-sandbox"])
+        for source in sources:
+            check_source(source, browser)
+
+
+if __name__ == "__main__":
+    main()

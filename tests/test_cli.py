@@ -1,0 +1,67 @@
+"""The `podium` command, `manage.py`, and the dependencies that the package declares."""
+
+import os
+import subprocess
+import sys
+import tomllib
+
+import pytest
+from django.core.management import get_commands
+from packaging.requirements import Requirement
+from packaging.utils import canonicalize_name
+
+from config import __version__, cli
+from tests.services import ROOT
+
+CLUSTER = ROOT / "tests/data/golden/gke-5-nodes-real-pending.yaml"
+
+
+def manage(home, *arguments):
+    environment = {**os.environ, "PODIUM_HOME": str(home), "DATABASE_URL": ""}
+    command = [sys.executable, ROOT / "manage.py", *arguments]
+    result = subprocess.run(command, env=environment, capture_output=True, text=True)
+    assert result.returncode == 0, result.stderr
+    return result.stdout
+
+
+@pytest.mark.parametrize("arguments", [[], ["--help"], ["-h"], ["help"]])
+def test_help_lists_exactly_podiums_commands(monkeypatch, capsys, arguments):
+    monkeypatch.setattr(sys, "argv", ["podium", *arguments])
+    cli.main()
+    listed = [line.split()[0] for line in capsys.readouterr().out.splitlines() if line.startswith("  ")]
+    ours = [name.replace("_", "-") for name, app in get_commands().items() if app in ("scheduler", "dashboard")]
+    assert sorted(listed) == sorted(ours)
+
+
+def test_a_misspelled_command_gets_a_suggestion(monkeypatch, capsys):
+    monkeypatch.setattr(sys, "argv", ["/bin/kubectl-podium", "explian"])
+    with pytest.raises(SystemExit, match="2"):
+        cli.main()
+    assert "Did you mean explain? See `kubectl podium --help`." in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("arguments", "expected"),
+    [
+        (["--version"], f"podium {__version__}\n"),
+        (["step", "--version"], f"podium {__version__}\n"),
+        (["import-cluster", "--help"], "usage: manage.py import-cluster"),
+        (["explain", "-f", CLUSTER], "0/5 nodes are available"),
+    ],
+)
+def test_offline_commands_create_no_data_directory(tmp_path, arguments, expected):
+    assert expected in manage(tmp_path / "home", *arguments)
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_the_first_import_creates_the_database(tmp_path):
+    assert "as cluster mine" in manage(tmp_path / "home", "import-cluster", "mine", "-f", CLUSTER)
+
+
+def test_every_dependency_is_pinned_within_its_range():
+    lines = (ROOT / "requirements.txt").read_text().splitlines()
+    pins = {canonicalize_name(pin.name): pin for pin in (Requirement(line) for line in lines if line[0] != "#")}
+    for dependency in map(Requirement, tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"]):
+        pin = pins[canonicalize_name(dependency.name)]
+        assert str(pin.specifier).removeprefix("==") in dependency.specifier, dependency
+        assert pin.marker == dependency.marker
