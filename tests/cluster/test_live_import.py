@@ -65,4 +65,4 @@ def test_the_documented_dump_gives_the_real_schedulers_message(cluster, capsys):
     explained = run(
         capsys, "explain", "-f", str(cluster.directory / "cluster.json"), "--pod", "default/huge", "-o", "json"
     )
-    assert json.loads(explained.out)["message"] == condition["message"]
+    assert json.loads(explained.out)["fit_error"] == condition["message"]
