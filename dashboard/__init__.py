@@ -1,0 +1,1 @@
+import scheduler as scheduler  # installs the import aliases, which cover this package too

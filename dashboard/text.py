@@ -3,10 +3,10 @@
 from collections.abc import Sequence
 from datetime import UTC, datetime
 
-from scheduler.engine.simulation.clock import from_rfc3339
+from scheduler.engine.clock import from_rfc3339
+from scheduler.engine.formatting import age, count, listed
 from scheduler.engine.values.quantity import format_amount as quantity
 from scheduler.engine.values.quantity import is_bytes
-from scheduler.engine.words import age, count, listed
 
 __all__ = [
     "age",

@@ -7,9 +7,9 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.clock import duration_us
 from scheduler.engine.errors import Invalid
-from scheduler.engine.simulation.clock import duration_us
-from scheduler.engine.simulation.settings import PRESETS, Settings, with_controllers
+from scheduler.engine.settings import PRESETS, Settings, with_controllers
 
 SWITCHES = {
     "queueing_hints": "Queueing hints: only events that could help a pod wake it",

@@ -1,0 +1,3 @@
+from scheduler.aliases import install_aliases
+
+install_aliases()

@@ -15,10 +15,10 @@ from typing import Any
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from scheduler.engine.admission.admission import Context, admit
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AddObject, AdvanceClock, AdvanceToNextTimer, Schedule, UpdateObject
 from scheduler.engine.controllers import fire
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.simulation.settings import SECOND_US
 from scheduler.engine.simulation.simulation import Simulation
 
 LABELS = {"app": "web"}

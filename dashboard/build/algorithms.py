@@ -12,7 +12,7 @@ from scheduler.engine import plugins
 from scheduler.engine.config.args_defaults import args_defaulted
 from scheduler.engine.config.args_types import ARGS
 from scheduler.engine.config.catalogue import known_plugins
-from scheduler.engine.profile import Profile
+from scheduler.engine.framework.profile import Profile
 
 POINTS = (
     "preEnqueue",

@@ -2,7 +2,7 @@
 
 from dashboard.build.filters import first_word
 from dashboard.payloads.answers import AnswerGroup, Answers
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.why import cause
 from scheduler.engine.simulation.outlook import outlook
 from scheduler.engine.simulation.simulation import Simulation

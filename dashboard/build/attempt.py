@@ -9,12 +9,12 @@ from typing import Any
 
 from dashboard.build.records import CycleRecord
 from scheduler.engine.cluster.node_tree import zone_of
-from scheduler.engine.cycle.attempt import Cycle
 from scheduler.engine.cycle.phases import PHASES
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.cycle.score_errors import ScoreErrors
 from scheduler.engine.cycle.scores import Scores
+from scheduler.engine.cycle.trace import Trace
 from scheduler.engine.errors import PluginError
-from scheduler.engine.explain.trace import Trace
 from scheduler.engine.framework import Int64Array, Plugin
 
 FIRST_SHOWN = PHASES.index("Pop")

@@ -2,7 +2,7 @@
 
 from dashboard.payloads.cluster import Until
 from scheduler import store
-from scheduler.engine import until
+from scheduler.engine.simulation import until
 from scheduler.models import Cluster
 
 

@@ -5,12 +5,12 @@ from typing import Any
 from dashboard.build.lanes import gate, released_us
 from dashboard.build.marks import QUEUES
 from dashboard.text import age, clock, count, listed
-from scheduler.engine.hints.event import BACKOFF_COMPLETE, FORCE_ACTIVATE, UNSCHEDULABLE_TIMEOUT
+from scheduler.engine.explain.requeue import Reasoned
+from scheduler.engine.framework.cluster_event import BACKOFF_COMPLETE, FORCE_ACTIVATE, UNSCHEDULABLE_TIMEOUT
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, GATED, IN_FLIGHT, UNSCHEDULABLE, QueuedPod
-from scheduler.engine.simulation.moves import POP_FROM_BACKOFF
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.simulation.story_hints import Reasoned
 from scheduler.engine.simulation.time import flushed_us
+from scheduler.engine.state.moves import POP_FROM_BACKOFF
 
 
 def conclusion(before: Simulation, key: str, told: list[Reasoned], move: dict[str, Any] | None) -> str:

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from dashboard.text import listed
+from scheduler.engine.formatting import count
 from scheduler.engine.objects import (
     LabelSelector,
     LabelSelectorRequirement,
@@ -13,7 +14,6 @@ from scheduler.engine.objects import (
     Toleration,
     TopologySpreadConstraint,
 )
-from scheduler.engine.words import count
 
 SIGNS = {"In": "is", "NotIn": "is not", "Exists": "is set", "DoesNotExist": "is not set", "Gt": ">", "Lt": "<"}
 

@@ -8,7 +8,7 @@ from itertools import chain, groupby, islice
 from dashboard.build.acted import statuses_written
 from dashboard.build.marks import DONE, OBJECT_KINDS, SCENARIO_KINDS, mark
 from scheduler import store
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 from scheduler.models import Cluster, Event
 
 KINDS = (*OBJECT_KINDS, *SCENARIO_KINDS, "ProfileChanged", "Reset")

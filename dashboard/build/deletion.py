@@ -6,7 +6,7 @@ from django.utils.html import format_html
 
 from dashboard.build.ages import aged, ahead
 from dashboard.text import SECOND_US
-from scheduler.engine.simulation.clock import from_rfc3339
+from scheduler.engine.clock import from_rfc3339
 
 
 def deletion_facts(manifest: dict[str, Any], now_us: int) -> list[str]:

@@ -5,9 +5,9 @@ from dashboard.build.attempt import Attempt
 from dashboard.build.explain_node import filters_of
 from dashboard.build.steps import NoSuchCell, step_lines
 from dashboard.payloads.explain import ExplainedCell, FailedCell, StepLine
-from scheduler.engine.cycle.unprepared import explained
 from scheduler.engine.explain.steps import explain_normalize
 from scheduler.engine.framework import Step
+from scheduler.engine.runtime.unprepared import explained
 
 
 def explain_cell(made: Attempt, node: str, algorithm: str) -> ExplainedCell | FailedCell:

@@ -4,7 +4,7 @@ from dashboard.build.attempt import Attempt
 from dashboard.build.tile_rows import Marks
 from dashboard.payloads.cycle import FunnelStep
 from dashboard.payloads.refusals import Refusal
-from scheduler.engine.cycle.decision import merged
+from scheduler.engine.runtime.diagnosis import merged
 
 SHORT = {
     "NodeUnschedulable": "cordoned",

@@ -6,13 +6,13 @@ from typing import Any, cast
 
 from dashboard.build.manifest_diff import manifest_diff
 from dashboard.payloads.fixes import FixChange, Fixes, TriedFix
+from scheduler.engine.analysis.fixes.changes import Change, changes
+from scheduler.engine.analysis.fixes.making import Lookup
+from scheduler.engine.analysis.fixes.report import fix_report
+from scheduler.engine.analysis.fixes.search import Search, Tried
+from scheduler.engine.analysis.fixes.told import landed
+from scheduler.engine.analysis.fixes.trial import look_up_in
 from scheduler.engine.errors import Refused
-from scheduler.engine.fixes.changes import Change, changes
-from scheduler.engine.fixes.making import Lookup
-from scheduler.engine.fixes.report import fix_report
-from scheduler.engine.fixes.search import Search, Tried
-from scheduler.engine.fixes.told import landed
-from scheduler.engine.fixes.trial import look_up_in
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.sensitive import mask_values

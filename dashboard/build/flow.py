@@ -3,12 +3,13 @@
 from collections import defaultdict
 
 from dashboard.payloads.queue import Flow, FlowCause, FlowEdge, QueueRules
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.explain.causes import meaning
 from scheduler.engine.hints.table import events_of
 from scheduler.engine.queue.entry import NOWHERE, PLACES
-from scheduler.engine.simulation.moves import BOUND, Move
-from scheduler.engine.simulation.settings import PRESETS, SECOND_US, with_controllers
+from scheduler.engine.settings import PRESETS, with_controllers
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.moves import BOUND, Move
 
 NEW = "new"
 

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 from scheduler.models import Job
 
 STEPS = (

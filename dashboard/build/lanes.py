@@ -8,17 +8,9 @@ from dashboard.build.latest import latest
 from dashboard.build.refusers import last_refusers
 from dashboard.build.wakes import wakes
 from dashboard.payloads.queue import Card, Lane, LaneName
+from scheduler.engine.events import Entry
 from scheduler.engine.explain.causes import meaning_for, unasked
-from scheduler.engine.queue.entry import (
-    ACTIVE,
-    BACKOFF,
-    ERROR_BACKOFF,
-    GATED,
-    IN_FLIGHT,
-    UNSCHEDULABLE,
-    Entry,
-    QueuedPod,
-)
+from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, IN_FLIGHT, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import flushed_us
 from scheduler.store import Logged

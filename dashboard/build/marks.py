@@ -8,8 +8,8 @@ from dashboard.build.united.told import Told
 from dashboard.payloads.board import Mark
 from scheduler import store
 from scheduler.engine.explain.causes import named
+from scheduler.engine.formatting import count
 from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF, NAMES, NOWHERE
-from scheduler.engine.words import count
 from scheduler.models import Event
 
 MARK_LIMIT = 400

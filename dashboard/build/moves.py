@@ -9,8 +9,8 @@ from django.db.models import Q, QuerySet
 from dashboard.build.records import counting
 from scheduler import store
 from scheduler.engine.queue.entry import IN_FLIGHT, NAMES, NOWHERE, PLACES
-from scheduler.engine.simulation.moves import BOUND, GONE
-from scheduler.engine.simulation.tally import TallyData
+from scheduler.engine.state.moves import BOUND, GONE
+from scheduler.engine.state.tally import TallyData
 from scheduler.models import Cluster, Event
 
 NEW = "new"

@@ -3,10 +3,10 @@
 from collections.abc import Iterator
 
 from dashboard.text import age, clock
+from scheduler.engine.formatting import count
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, IN_FLIGHT, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import flushed_us, released_us
-from scheduler.engine.words import count
 
 MILLI_US, SECOND_US = 1_000, 1_000_000
 

@@ -3,11 +3,11 @@
 from dashboard.build.attempt import Attempt
 from dashboard.payloads.preemption import PreemptionCandidate, PreemptionView, Victim
 from dashboard.payloads.refusals import Refusal
-from scheduler.engine.cycle.decision import LISTED_NODES
-from scheduler.engine.preemption.choice import RULES
-from scheduler.engine.preemption.importance import NOW, start_us
-from scheduler.engine.preemption.record import Preemption
-from scheduler.engine.preemption.victims import Victims
+from scheduler.engine.plugins.default_preemption.choice import RULES
+from scheduler.engine.plugins.default_preemption.importance import NOW, start_us
+from scheduler.engine.plugins.default_preemption.record import Preemption
+from scheduler.engine.plugins.default_preemption.victims import Victims
+from scheduler.engine.runtime.diagnosis import LISTED_NODES
 
 LISTED_CANDIDATES, LISTED_VICTIMS = 20, 20
 

@@ -11,9 +11,9 @@ import msgspec
 from dashboard.build.kept import Kept
 from dashboard.build.latest import latest
 from scheduler import store
-from scheduler.engine.cycle.decision import Refusal
 from scheduler.engine.explain.decisive import decisive_first, in_brief
 from scheduler.engine.objects import Pod
+from scheduler.engine.runtime.diagnosis import Refusal
 
 KEPT = 2_000
 

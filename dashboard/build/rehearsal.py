@@ -4,10 +4,10 @@ from dataclasses import dataclass
 from typing import Any
 
 from dashboard.build.refusers import refused_in
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AdvanceToNextTimer, Command, Schedule
 from scheduler.engine.events import CycleFinished
 from scheduler.engine.objects import Pod
-from scheduler.engine.simulation.settings import SECOND_US
 from scheduler.engine.simulation.simulation import Simulation
 
 QUIET_US, LONGEST_US = 5 * SECOND_US, 120 * SECOND_US

@@ -3,7 +3,7 @@
 from dashboard.build.attempt import Attempt
 from scheduler.engine.explain import sentence as finished
 from scheduler.engine.explain.refused import refused
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 
 
 def sentence(made: Attempt) -> str:

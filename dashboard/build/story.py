@@ -13,10 +13,10 @@ from dashboard.build.marks import DONE
 from dashboard.build.records import counting
 from dashboard.payloads.story import PodStory, StoryAnswer, StoryEvent
 from scheduler import store
-from scheduler.engine.codec import codec
 from scheduler.engine.events import Happening
 from scheduler.engine.explain.causes import meaning
-from scheduler.engine.hints.event import (
+from scheduler.engine.explain.requeue import Reasoned, reasoned
+from scheduler.engine.framework.cluster_event import (
     ATTEMPT_FAILURE,
     BACKOFF_COMPLETE,
     FORCE_ACTIVATE,
@@ -24,10 +24,10 @@ from scheduler.engine.hints.event import (
     UNSCHEDULABLE_TIMEOUT,
 )
 from scheduler.engine.queue.entry import UNSCHEDULABLE
-from scheduler.engine.simulation.moves import POP_FROM_BACKOFF, move_of
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.simulation.story_hints import Reasoned, reasoned
 from scheduler.engine.simulation.time import flushed_us
+from scheduler.engine.state.moves import POP_FROM_BACKOFF, move_of
 from scheduler.models import Cluster, Event
 
 CHANGES, BINDINGS, TIMERS = 30, 10, 10  # events of each kind that are looked at

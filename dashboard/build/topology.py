@@ -2,12 +2,18 @@
 
 from dashboard.build.attempt import Attempt
 from dashboard.payloads.topology import AffinityTerm, SpreadRule, Topology
-from scheduler.engine.arithmetic.pod_affinity import Term
-from scheduler.engine.arithmetic.spread import Constraint
+from scheduler.engine.cluster.affinity_terms import Term
+from scheduler.engine.formatting import listed
 from scheduler.engine.labels import Selector
-from scheduler.engine.topology.affinity import FoundTerm, filtering_terms, scoring_terms
-from scheduler.engine.topology.spread import Domains, HardSpread, SoftSpread, hard_spread, soft_spread
-from scheduler.engine.words import listed
+from scheduler.engine.plugins.inter_pod_affinity.topology import FoundTerm, filtering_terms, scoring_terms
+from scheduler.engine.plugins.pod_topology_spread.constraints import Constraint
+from scheduler.engine.plugins.pod_topology_spread.topology import (
+    Domains,
+    HardSpread,
+    SoftSpread,
+    hard_spread,
+    soft_spread,
+)
 
 LISTED_DOMAINS = LISTED_TERMS = 100
 

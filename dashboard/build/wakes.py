@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from scheduler.engine.explain.causes import named
 from scheduler.engine.hints.table import events_of
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 
 
 class Wakes(NamedTuple):

@@ -13,7 +13,7 @@ from dashboard.build.lane_chart import TITLES
 from dashboard.build.records import counting
 from dashboard.text import SECOND_US, age, clock
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, IN_FLIGHT, UNSCHEDULABLE
-from scheduler.engine.simulation.moves import BOUND, GONE
+from scheduler.engine.state.moves import BOUND, GONE
 from scheduler.models import Cluster, Event
 
 STAYS = 24  # the newest are drawn

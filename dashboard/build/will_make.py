@@ -6,8 +6,8 @@ import msgspec
 from django.urls import reverse
 
 from scheduler import store
-from scheduler.engine.controllers.owners import MANAGED, controller_of
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.models import Cluster
 
 UNITED = "UnitedDeployment"

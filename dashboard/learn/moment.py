@@ -12,10 +12,10 @@ from dashboard.learn.lesson import Manifest, named
 from dashboard.learn.nearest import nearest
 from scheduler import store
 from scheduler.engine.errors import Refused
+from scheduler.engine.formatting import count
 from scheduler.engine.objects import UnitedDeployment as United
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.words import count
 from scheduler.models import Cluster, KubeObject, Node, Pod, UnitedDeployment
 from scheduler.services.projection.rebuild import whole
 

@@ -12,11 +12,12 @@ from dashboard.build.marks import QUEUES
 from dashboard.build.records import CycleRecord
 from dashboard.build.united.rehearsal import pods_of
 from dashboard.learn.lesson import LANES, PENDING, Head, Lesson, Manifest, Task
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AddObject, AdvanceClock, AdvanceToNextTimer, FinishCycle, LoadScenario, PopPod
 from scheduler.engine.conformance.cycles import admitted
 from scheduler.engine.errors import Refused
 from scheduler.engine.objects import key_of
-from scheduler.engine.simulation.settings import SECOND_US, Settings
+from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.scenario import read_scenario
 from scheduler.services.scenarios import planned

@@ -14,7 +14,7 @@ from dashboard.learn.play import play
 from scheduler.engine.errors import Invalid, PodiumError
 from scheduler.engine.objects import kind_of, null_free
 from scheduler.engine.profile import Profiles
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.manifests.check import complaints, told
 from scheduler.manifests.faults import Fault, FileError
 from scheduler.manifests.fields import refused_fields

@@ -13,7 +13,7 @@ from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metri
 from dashboard.metrics.counters import counters, histograms
 from dashboard.metrics.families import Numbers, family_of
 from dashboard.metrics.gauges import gauges
-from scheduler.engine.simulation.tally import TallyData
+from scheduler.engine.state.tally import TallyData
 from scheduler.models import Cluster
 
 

@@ -8,8 +8,8 @@ from prometheus_client.core import CounterMetricFamily, Metric
 from dashboard.metrics.families import Numbers, family_of, histogram_of
 from dashboard.metrics.gauges import QUEUES
 from scheduler.engine.queue.entry import GATED
-from scheduler.engine.simulation.moves import POP_FROM_BACKOFF
-from scheduler.engine.simulation.tally import TallyData
+from scheduler.engine.state.moves import POP_FROM_BACKOFF
+from scheduler.engine.state.tally import TallyData
 
 INCOMING = {**QUEUES, GATED: "unschedulable"}  # kube-scheduler counts a gated pod's coming as one to unschedulable
 TRIES, VICTIMS = (1, 2, 4, 8, 16), (1, 2, 4, 8, 16, 32, 64)

@@ -10,7 +10,8 @@ from dashboard.build.algorithms import arguments_of
 from dashboard.profiles.fields import Field, fields_of, with_arguments
 from scheduler.engine.config.parts import args_faults
 from scheduler.engine.errors import Invalid
-from scheduler.engine.profile import Profile, Profiles
+from scheduler.engine.framework.profile import Profile
+from scheduler.engine.profile import Profiles
 
 MOST_ROWS = 12
 

@@ -16,7 +16,7 @@ from scheduler.engine.config.catalogue import known_plugins
 from scheduler.engine.config.recorded import without
 from scheduler.engine.config.validate import percentage
 from scheduler.engine.errors import Invalid
-from scheduler.engine.profile import Profile
+from scheduler.engine.framework.profile import Profile
 
 MOST = 100  # the highest weight that the form takes: beyond it one algorithm drowns all others
 POINTS = ("filter", "score")

@@ -19,7 +19,7 @@ from dashboard.learn.page import opened, outcome
 from dashboard.learn.picture import picture
 from dashboard.learn.shelf import CaseError, Found, beside, find
 from dashboard.views.common import NotThere, show
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
 from scheduler.manifests.sensitive import mask_values
 from scheduler.models import Case, Cluster

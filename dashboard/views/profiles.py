@@ -21,7 +21,8 @@ from dashboard.views.download import download, file_stem
 from scheduler import services, store
 from scheduler.engine import plugins
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.profile import Profile, Profiles
+from scheduler.engine.framework.profile import Profile
+from scheduler.engine.profile import Profiles
 from scheduler.models import Cluster
 from scheduler.services.access import may_write
 

@@ -25,7 +25,7 @@ from dashboard.views.branches import tell_of_branch
 from dashboard.views.common import asked_seq, cluster_or_404, show, whole_number
 from scheduler import execution, services, store
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.simulation.settings import PRESETS
+from scheduler.engine.settings import PRESETS
 from scheduler.manifests.scenario import ACTIONS, ScenarioError, read_scenario
 from scheduler.models import Cluster
 from scheduler.services.access import may_create, may_write

@@ -19,8 +19,8 @@ from scheduler.admin.returning import ReturningAdmin, link
 from scheduler.admin.undoing import note, ways_back
 from scheduler.admin.viewing import Viewed, viewed
 from scheduler.engine.errors import PodiumError
+from scheduler.engine.formatting import age, count, listed
 from scheduler.engine.objects import ObjectKey, key_of
-from scheduler.engine.words import age, count, listed
 from scheduler.models import Cluster
 from scheduler.services import object_create, objects_delete
 from scheduler.services.access import may_view_sensitive

@@ -16,9 +16,9 @@ from scheduler.admin.forms import ModelForm
 from scheduler.admin.lists import says
 from scheduler.admin.returning import link
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import count
 from scheduler.engine.profile import Profiles
-from scheduler.engine.simulation.tally import TallyData
-from scheduler.engine.words import count
+from scheduler.engine.state.tally import TallyData
 from scheduler.models import Cluster
 from scheduler.services import cluster_create, cluster_delete, run_pause
 

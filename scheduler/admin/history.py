@@ -7,7 +7,7 @@ from itertools import islice
 from typing import Any
 
 from scheduler.admin.fields import to_yaml
-from scheduler.engine.simulation.clock import to_rfc3339
+from scheduler.engine.clock import to_rfc3339
 from scheduler.manifests.sensitive import mask_values
 from scheduler.services.history import Manifest, Version
 

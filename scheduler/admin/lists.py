@@ -11,7 +11,7 @@ from django.utils.safestring import SafeString, mark_safe
 
 from scheduler.admin.origin import EVERY_ROW, FILTERS, carried
 from scheduler.admin.words import ours
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 
 if TYPE_CHECKING:  # Django's own class takes no type argument when it runs
     ModelAdmin = admin.ModelAdmin[Any]

@@ -16,8 +16,8 @@ from scheduler.admin.base import ObjectAdmin
 from scheduler.admin.undoing import note
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
+from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.words import count
 from scheduler.models import Node
 from scheduler.services import nodes, nodes_cordon, nodes_drain, objects_change, write
 from scheduler.services.commit import Committed

@@ -13,7 +13,7 @@ from django.utils.safestring import SafeString, mark_safe
 from scheduler.admin.lists import ListAdmin, says, without_links
 from scheduler.admin.people_forms import NewPersonForm, PasswordForm, PersonForm, TeamForm
 from scheduler.admin.permits import sentences
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 
 if TYPE_CHECKING:  # Django's own class takes no type argument when it runs
     Base = UserAdmin[User]

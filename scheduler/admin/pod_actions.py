@@ -11,7 +11,7 @@ from scheduler.admin.action_page import ActionPage, Preview
 from scheduler.admin.base import ObjectAdmin
 from scheduler.admin.undoing import has_written, note
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 from scheduler.models import Pod
 from scheduler.services.pods import pods_activate, pods_clone, pods_requeue
 

@@ -18,7 +18,7 @@ from scheduler.admin.paths import put
 from scheduler.admin.pod_actions import PodActions
 from scheduler.admin.returning import link
 from scheduler.admin.rows import Rows
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 from scheduler.models import Event, Pod, QueueEntry
 
 CONTAINERS = ("spec", "containers")

@@ -11,8 +11,8 @@ from scheduler.admin.action_page import ActionPage, Preview
 from scheduler.admin.base import ObjectAdmin
 from scheduler.admin.undoing import note
 from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.words import count
 from scheduler.services.workloads import workloads_scale
 
 SCALED = (

@@ -15,7 +15,7 @@ from scheduler.admin.paths import Path, found
 from scheduler.admin.rows import Rows
 from scheduler.admin.scale_action import ScaleAction
 from scheduler.admin.subsets import SubsetRows
-from scheduler.engine.uniteddeployment.spec import WorkloadKind
+from scheduler.engine.objects.uniteddeployment import WorkloadKind
 from scheduler.models import UnitedDeployment
 
 Manifest = dict[str, Any]

@@ -15,32 +15,7 @@ import msgspec
 from scheduler.engine import config
 from scheduler.engine.config import DEFAULT_SCHEDULER_NAME
 from scheduler.engine.config.recorded import Faults, read_recorded
-
-
-class Profile(msgspec.Struct, frozen=True):
-    """One scheduler. `plugins` and `weights` are in effective order; `arguments` are plain data per plugin.
-
-    `faults`: what a recorded profile asks for and cannot have any more, by algorithm. It must not schedule with any.
-    """
-
-    scheduler_name: str
-    plugins: dict[str, tuple[str, ...]]
-    weights: dict[str, int]
-    arguments: dict[str, dict[str, Any]] = {}
-    percentage_of_nodes_to_score: int = 0
-    faults: Faults = {}
-
-    def enabled(self, point: str) -> tuple[str, ...]:
-        """Names of the plugins at an extension point (`filter`, `preScore`, …) in the order in which they run."""
-        return self.plugins[point]
-
-    def weight(self, name: str) -> int:
-        """The score weight of a plugin; 0 if it does not score."""
-        return self.weights.get(name, 0)
-
-    def args(self, name: str) -> dict[str, Any]:
-        """The plugin's arguments with all defaults filled in, as in `<Plugin>Args`; {} if it has none."""
-        return self.arguments.get(name, {})
+from scheduler.engine.framework.profile import Profile
 
 
 class Profiles(msgspec.Struct, frozen=True):

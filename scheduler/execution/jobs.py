@@ -12,8 +12,8 @@ from django.conf import settings
 from kombu.exceptions import OperationalError
 
 from scheduler.engine.cycle.score_errors import CellErrors
+from scheduler.engine.formatting import count
 from scheduler.engine.framework import Int64Array
-from scheduler.engine.words import count
 from scheduler.execution.exchange import Exchange, Result
 from scheduler.execution.redis import Unavailable
 from scheduler.execution.report import CORE

@@ -13,7 +13,7 @@ from typing import Any, TextIO
 
 from scheduler import store
 from scheduler.engine.queue.entry import NAMES as LANES
-from scheduler.engine.simulation.moves import GONE
+from scheduler.engine.state.moves import GONE
 from scheduler.models import Cluster, Event
 
 CHUNK = 2_000

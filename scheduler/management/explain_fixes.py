@@ -3,14 +3,14 @@
 from collections.abc import Iterator
 from typing import Any
 
+from scheduler.engine.analysis.fixes.report import fix_report
+from scheduler.engine.analysis.fixes.search import Search, Tried, ranked
+from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.commands import AddObject
 from scheduler.engine.conformance.cycles import admitted
 from scheduler.engine.errors import PluginError, Refused
-from scheduler.engine.fixes.report import fix_report
-from scheduler.engine.fixes.search import Search, Tried, ranked
-from scheduler.engine.simulation.clock import from_rfc3339
+from scheduler.engine.formatting import count, listed
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.words import count, listed
 from scheduler.management.offline import Input
 from scheduler.management.text import aligned, plain, section
 from scheduler.manifests.order import newest_us

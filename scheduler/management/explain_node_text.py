@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.filters import FilterCell, explain_filters
 from scheduler.engine.explain.steps import explain_cell
 from scheduler.engine.explain.wording import lines

@@ -3,12 +3,12 @@
 from collections.abc import Iterator
 from typing import Any
 
-from scheduler.engine.cycle.attempt import Cycle
-from scheduler.engine.cycle.decision import merged
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.explain.lead import ranking
 from scheduler.engine.explain.sentence import sentence
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
+from scheduler.engine.runtime.diagnosis import merged
 from scheduler.management.explain_node_text import node_told
 from scheduler.management.explaining import Explained
 from scheduler.management.text import aligned, plain, section, some

@@ -9,7 +9,7 @@ from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.conformance.cycles import cluster_of, gate, nominated_pods
 from scheduler.engine.conformance.sequence import profile_of
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import cycle_report, gated_report
 from scheduler.engine.framework import Status
 from scheduler.engine.objects import Pod

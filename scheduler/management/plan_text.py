@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
+from scheduler.engine.formatting import count
 from scheduler.engine.uniteddeployment.derivation import rule, told
-from scheduler.engine.words import count
 from scheduler.management.planning import Planned
 from scheduler.management.text import aligned, plain, section
 

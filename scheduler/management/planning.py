@@ -5,13 +5,13 @@ from dataclasses import dataclass
 from typing import Any
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment, decode
+from scheduler.engine.objects.uniteddeployment_status import to_manifest
 from scheduler.engine.uniteddeployment.claims import Candidate
 from scheduler.engine.uniteddeployment.defaulting import defaulted
 from scheduler.engine.uniteddeployment.finding import find
 from scheduler.engine.uniteddeployment.read_back import claims_in, read_in
 from scheduler.engine.uniteddeployment.reconcile import Pass, reconcile
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment, decode
-from scheduler.engine.uniteddeployment.status import to_manifest
 from scheduler.engine.uniteddeployment.validation import validate
 from scheduler.manifests.order import newest_us
 

@@ -3,12 +3,13 @@
 from collections import Counter
 from typing import NamedTuple
 
-from scheduler.engine.cycle.attempt import Cycle
-from scheduler.engine.cycle.decision import Decision, merged
+from scheduler.engine.cycle.decision import Decision
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import node_sums
-from scheduler.engine.simulation.parts import OpenCycle
+from scheduler.engine.formatting import count
+from scheduler.engine.runtime.diagnosis import merged
+from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.values.quantity import format_together
-from scheduler.engine.words import count
 from scheduler.management.simulating import Run
 from scheduler.management.text import aligned, section, some
 

@@ -4,16 +4,16 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AddObject, AdvanceClock, LoadScenario
 from scheduler.engine.conformance.cycles import admitted
 from scheduler.engine.conformance.until_idle import SETTINGS, START_US, left, until_idle
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import node_sums
 from scheduler.engine.objects import key_of
 from scheduler.engine.queue.entry import GATED
-from scheduler.engine.simulation.parts import OpenCycle
-from scheduler.engine.simulation.settings import SECOND_US
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.offline import Input, Unreadable
 from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import Manifest, Progress

@@ -7,8 +7,8 @@ from functools import lru_cache
 from typing import Any
 
 from scheduler.engine.admission.admission import validate
+from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.errors import Invalid
-from scheduler.engine.simulation.clock import from_rfc3339
 from scheduler.engine.uniteddeployment import validation as united_deployment
 from scheduler.engine.uniteddeployment.defaulting import defaulted
 from scheduler.engine.validation import validate_null_free

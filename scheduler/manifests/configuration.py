@@ -4,7 +4,7 @@ from typing import Any
 
 from scheduler.engine.config import InvalidConfiguration
 from scheduler.engine.errors import Invalid
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 from scheduler.manifests.faults import Fault, FileError
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.yaml_reader import read_yaml

@@ -3,8 +3,8 @@
 from collections import Counter
 
 from scheduler.engine.admission.admission import DEFAULT_SCHEDULER_NAME
+from scheduler.engine.formatting import count
 from scheduler.engine.objects.pods import MIRROR
-from scheduler.engine.words import count
 from scheduler.manifests.reading import Manifest, Reader
 from scheduler.manifests.warnings import FINISHED
 

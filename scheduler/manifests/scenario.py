@@ -4,10 +4,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
+from scheduler.engine.clock import duration_us, from_rfc3339
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import count
 from scheduler.engine.objects import null_free
-from scheduler.engine.simulation.clock import duration_us, from_rfc3339
-from scheduler.engine.words import count
 from scheduler.manifests.faults import Fault, FileError
 from scheduler.manifests.fields import refused_fields
 from scheduler.manifests.items import Item, type_name

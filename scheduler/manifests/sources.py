@@ -16,7 +16,7 @@ from functools import partial
 from pathlib import Path
 from typing import IO
 
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 from scheduler.manifests.faults import Fault, FileError
 from scheduler.manifests.limits import MIB, Limits
 

@@ -13,9 +13,9 @@ from scheduler.engine.events import (
     ProfileChanged,
     ResetDone,
 )
+from scheduler.engine.formatting import age, count
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.words import age, count
 
 FRUITLESS = 3
 CONTROLLERS_US = 60_000_000

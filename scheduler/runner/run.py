@@ -4,9 +4,9 @@ import time
 from collections.abc import Sequence
 
 from scheduler import store
-from scheduler.engine import until
 from scheduler.engine.commands import AdvanceClock
 from scheduler.engine.events import Event
+from scheduler.engine.simulation import until
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.execution import pacemaker, precedence
 from scheduler.models import Cluster

@@ -2,10 +2,10 @@
 
 from collections.abc import Sequence
 
-from scheduler.engine import until
 from scheduler.engine.events import Event
+from scheduler.engine.simulation import until
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.until import Condition
+from scheduler.engine.simulation.until import Condition
 
 
 class Stop:

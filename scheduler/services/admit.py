@@ -7,9 +7,9 @@ import msgspec
 
 from scheduler.engine import objects
 from scheduler.engine.admission.admission import LOOKED_UP, Context, admit, fill_in
+from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.errors import Invalid, aggregate
 from scheduler.engine.objects import KubernetesObject, Pod, UnitedDeployment
-from scheduler.engine.simulation.clock import to_rfc3339
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.uniteddeployment.validation import validate_update
 from scheduler.manifests.check import complaints

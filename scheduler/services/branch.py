@@ -3,8 +3,8 @@
 from django.db import IntegrityError, connection, transaction
 
 from scheduler import store
-from scheduler.engine.codec import codec
 from scheduler.engine.errors import Refused
+from scheduler.engine.simulation.codec import codec
 from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.services.clusters import checked
 from scheduler.services.news import publish

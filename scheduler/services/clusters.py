@@ -9,11 +9,11 @@ from django.core.exceptions import ValidationError
 from django.db import IntegrityError, transaction
 
 from scheduler import store
-from scheduler.engine.codec import codec
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.profile import Profiles
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.order import rank_of
 from scheduler.models import Cluster, Event

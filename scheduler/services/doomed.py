@@ -4,8 +4,8 @@ from collections import Counter
 from collections.abc import Iterable
 
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.simulation.objects import contents
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import contents
 
 
 def going_with(simulation: Simulation, keys: Iterable[ObjectKey]) -> list[ObjectKey]:

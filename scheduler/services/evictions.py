@@ -8,12 +8,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal
 
-from scheduler.engine.controllers.owners import controller_of
 from scheduler.engine.errors import Invalid
 from scheduler.engine.labels import Selector, label_selector
 from scheduler.engine.objects import Pod, PodDisruptionBudget
 from scheduler.engine.objects.pods import MIRROR
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.owners import controller_of
 
 Fate = Literal["replaced", "requeued", "lost", "stays", "blocked"]
 BARE = "no controller owns it, so nothing makes it anew"

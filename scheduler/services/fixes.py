@@ -1,12 +1,12 @@
 """A fix of a pending pod, carried out on a branch: what was tried in memory becomes a cluster to go on with."""
 
 from scheduler import store
+from scheduler.engine.analysis.fixes.edits import commands
+from scheduler.engine.analysis.fixes.search import Search
 from scheduler.engine.commands import ActivatePods, AddObject, Command, UpdateObject
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.events import Event as Happened
-from scheduler.engine.fixes.change import Fix
-from scheduler.engine.fixes.edits import commands
-from scheduler.engine.fixes.search import Search
+from scheduler.engine.framework.fixes.change import Fix
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.services.admit import Admission

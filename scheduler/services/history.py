@@ -6,9 +6,9 @@ from typing import Any
 
 from scheduler import store
 from scheduler.engine.errors import Refused
+from scheduler.engine.formatting import listed
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.patch import merge_patch
-from scheduler.engine.words import listed
 from scheduler.models import Cluster, Event
 from scheduler.services import merge
 from scheduler.services.commit import Committed

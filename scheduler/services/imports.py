@@ -11,10 +11,10 @@ from django.db import OperationalError
 
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.errors import Refused
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.formatting import count
+from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values.requests import PODS, node_allocatable
-from scheduler.engine.words import count
 from scheduler.manifests.anonymous import anonymise_objects
 from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME, demo_manifests, rollout_manifests
 from scheduler.manifests.limits import DEFAULT, Limits

@@ -3,10 +3,10 @@
 from collections.abc import Iterable
 from typing import Any
 
-from scheduler.engine.codec import codec
 from scheduler.engine.events import CycleFinished
 from scheduler.engine.events import Event as Happened
-from scheduler.engine.simulation.moves import move_of
+from scheduler.engine.simulation.codec import codec
+from scheduler.engine.state.moves import move_of
 from scheduler.models import Event
 from scheduler.services.sql import insert_values, values
 

@@ -7,7 +7,7 @@ import msgspec
 from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.errors import Invalid
 from scheduler.engine.profile import Profiles
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.services.commit import Committed, execute
 
 NAME_LENGTH = 253  # what the table of profiles holds

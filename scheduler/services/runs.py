@@ -1,8 +1,8 @@
 """What the runner is asked to do. The wish is on the cluster's row and is no event: it changes no state."""
 
 from scheduler import store
-from scheduler.engine import until as stopping
 from scheduler.engine.errors import Invalid
+from scheduler.engine.simulation import until as stopping
 from scheduler.models import Cluster
 from scheduler.services.news import publish
 

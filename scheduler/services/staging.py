@@ -9,11 +9,11 @@ from typing import Any, cast
 import msgspec
 from django.db import models
 
-from scheduler.engine.codec import codec
 from scheduler.engine.commands import AddObject
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.events import ObjectAdded, PodMoved, PodUnqueued
 from scheduler.engine.objects import key_of
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.texts import Place, Texts
 from scheduler.models import Event, KubeObject, Node, Pod, QueueEntry, UnitedDeployment

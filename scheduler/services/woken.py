@@ -4,8 +4,8 @@ from django.urls import reverse
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import SafeString
 
+from scheduler.engine.formatting import count
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
-from scheduler.engine.words import count
 from scheduler.models import Cluster, Event, QueueEntry
 
 NAMED = 5

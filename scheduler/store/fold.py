@@ -1,6 +1,6 @@
 """Folding the log: from the nearest checkpoint to any seq, across resets, and writing checkpoints."""
 
-from scheduler.engine.codec import codec
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Checkpoint
 from scheduler.store.log import checkpoint_seq, events_between, last_reset

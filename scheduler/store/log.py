@@ -10,8 +10,8 @@ import msgspec
 from django.db import connection
 from django.db.models import BigIntegerField
 
-from scheduler.engine.codec import codec
 from scheduler.engine.events import Event as Happened
+from scheduler.engine.simulation.codec import codec
 from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.store.pool import Identity
 

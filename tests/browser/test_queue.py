@@ -8,7 +8,7 @@ from playwright.sync_api import expect
 
 from dashboard.build import flow
 from scheduler import services
-from scheduler.engine.simulation.moves import Move
+from scheduler.engine.state.moves import Move
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import PHONE, too_wide
 from tests.scheduler.builders import a_cluster, a_node, a_pod

@@ -9,7 +9,7 @@ from playwright.sync_api import expect
 from scheduler import services
 from scheduler.engine import plugins
 from scheduler.engine.config import DEFAULT_DOCUMENT
-from scheduler.engine.simulation.settings import CLASSIC
+from scheduler.engine.settings import CLASSIC
 from tests.browser.conftest import elsewhere
 from tests.engine.list_algorithms import CpuPlace, Fragile
 from tests.scheduler.builders import a_cluster, a_node

@@ -8,7 +8,7 @@ from dashboard.build.answers import answers
 from dashboard.build.filters import short_reason
 from dashboard.payloads.answers import Answers
 from scheduler import services, store
-from scheduler.engine.codec.codec import encode_checkpoint
+from scheduler.engine.simulation.codec.codec import encode_checkpoint
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

@@ -11,9 +11,9 @@ from dashboard.build import fixes as build
 from dashboard.build.manifest_diff import manifest_diff
 from dashboard.payloads.fixes import Fixes
 from scheduler import services, store
-from scheduler.engine.codec.codec import encode_checkpoint
+from scheduler.engine.analysis.fixes.search import Search
 from scheduler.engine.commands import Schedule
-from scheduler.engine.fixes.search import Search
+from scheduler.engine.simulation.codec.codec import encode_checkpoint
 from scheduler.models import Cluster, Event
 from tests.dashboard.shapes import faults
 from tests.engine.test_fixes_storage import CASES as CLAIMS

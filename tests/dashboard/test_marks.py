@@ -5,7 +5,7 @@ import pytest
 from dashboard.build.board import board_state
 from dashboard.build.marks import marks
 from dashboard.payloads.board import Mark
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
 from scheduler.models import Event
 from scheduler.services import clock_advance, cycle_step, object_create, scenario_cancel, scenario_load

@@ -15,7 +15,7 @@ from dashboard.build import fixes
 from dashboard.build.delta import news_text
 from scheduler import services
 from scheduler.admin.packing import unpacked
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
 from scheduler.manifests.sensitive import MASK, mask_values
 from scheduler.models import Case, Event, Job, KubeObject, Node, Pod, UnitedDeployment

@@ -10,9 +10,9 @@ from dashboard.build.nodes.leaving import BLOCKED, delete_preview, drain_preview
 from dashboard.build.nodes.rehearsal import COMMANDS
 from dashboard.build.rehearsal import come_to_rest
 from scheduler import services, store
-from scheduler.engine.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.commands import AdvanceToNextTimer, Schedule
 from scheduler.engine.errors import Refused
+from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.models import Cluster, Event, Node, Pod
 from scheduler.services.imports import rollout_create
 from tests.scheduler.builders import a_cluster, a_node, a_pod

@@ -7,7 +7,7 @@ import pytest
 from django.conf import settings
 
 from dashboard.templatetags.podium import counted
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 
 ROOT = Path(settings.BASE_DIR)
 NOUN = """algorithm attempt claim cluster cycle document domain event file filter lesson line lot move node number

@@ -10,7 +10,7 @@ from dashboard.build.refusers import last_refusers
 from dashboard.payloads.queue import Flow, Lane, QueueRules
 from scheduler import services, store
 from scheduler.engine.config.decode import API_VERSION, KIND
-from scheduler.engine.simulation.settings import PRESETS
+from scheduler.engine.settings import PRESETS
 from scheduler.models import Cluster, Event
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod

@@ -8,7 +8,8 @@ from django.test import Client
 from dashboard.build.refusers import last_refusers
 from dashboard.build.results import bare, reasons
 from scheduler import services, store
-from scheduler.engine.cycle.decision import Decision, Refusal
+from scheduler.engine.cycle.decision import Decision
+from scheduler.engine.runtime.diagnosis import Refusal
 from tests.scheduler.builders import a_node, a_pod
 
 

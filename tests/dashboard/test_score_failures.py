@@ -13,7 +13,7 @@ from dashboard.payloads.explain import FailedCell
 from scheduler import services, store
 from scheduler.engine import plugins
 from scheduler.engine.config import DEFAULT_DOCUMENT
-from scheduler.engine.simulation.settings import CLASSIC, Settings
+from scheduler.engine.settings import CLASSIC, Settings
 from tests.dashboard.shapes import faults
 from tests.engine.list_algorithms import CpuPlace, Fragile, NoReduce, NoReserve
 from tests.scheduler.builders import a_cluster, a_node

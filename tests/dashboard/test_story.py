@@ -6,7 +6,7 @@ from django.test import Client
 from dashboard.build.story import story
 from dashboard.payloads.story import PodStory
 from scheduler import services
-from scheduler.engine.simulation.settings import CLASSIC
+from scheduler.engine.settings import CLASSIC
 from scheduler.models import Event
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_claim, a_cluster, a_node, a_pod, a_storage_class

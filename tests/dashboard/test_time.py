@@ -8,7 +8,7 @@ from django.test import Client
 
 from dashboard.time_form import KIND
 from scheduler import services, store
-from scheduler.engine.simulation.settings import CLASSIC, Settings
+from scheduler.engine.settings import CLASSIC, Settings
 from scheduler.models import Cluster, Event, Node, Pod
 from scheduler.services import cycle_step, node_delete, run_start
 from tests.scheduler.builders import a_cluster

@@ -11,7 +11,7 @@ from dashboard.build.united.notes import ENDLESS
 from dashboard.build.united.plan import Of, _told
 from scheduler import services, store
 from scheduler.engine.commands import AddObject, AdvanceToNextTimer
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.engine.uniteddeployment.defaulting import defaulted
 from scheduler.manifests.check import complaints
 from scheduler.models import Cluster, Event, UnitedDeployment

@@ -4,7 +4,7 @@ import pytest
 
 from dashboard.build.marks import marks
 from scheduler import services
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.models import Cluster, Event
 from tests.dashboard.test_united import ADDRESS
 from tests.engine.builders import a_node

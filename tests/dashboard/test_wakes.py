@@ -3,7 +3,7 @@
 import pytest
 
 from dashboard.build.wakes import wakes
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 
 
 @pytest.mark.parametrize(

@@ -8,9 +8,10 @@ from msgspec.structs import fields
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.conformance import cluster_of
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.framework.profile import Profile
 from scheduler.engine.objects import PodSpec
-from scheduler.engine.profile import Profile, Profiles
+from scheduler.engine.profile import Profiles
 
 Manifest = dict[str, Any]
 SPEC_FIELDS = {field.encode_name for field in fields(PodSpec)}

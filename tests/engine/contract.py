@@ -8,10 +8,10 @@ from typing import Any
 import numpy as np
 
 from scheduler.engine.cluster.pod_info import PodInfo
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.steps import evaluate, explain_normalize, explain_score
 from scheduler.engine.framework import Nodes, Plugin
-from scheduler.engine.framework.reading import too_narrow
+from scheduler.engine.framework.watch import too_narrow
 from scheduler.engine.objects import Pod, decode
 from tests.engine.builders import a_pod
 

@@ -25,7 +25,7 @@ from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event
 from scheduler.engine.scenario import ScenarioStep
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.scenario import START_US, a_node, a_pod, with_metadata
 

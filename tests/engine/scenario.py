@@ -15,7 +15,7 @@ from scheduler.engine.commands import (
 )
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.events import Event
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 
 START_US = 1_735_689_600_000_000

@@ -2,10 +2,10 @@
 
 import pytest
 
-from scheduler.engine.codec import codec
+from scheduler.engine.analysis.reschedule import anew
 from scheduler.engine.errors import Refused
 from scheduler.engine.explain.anew import told_anew
-from scheduler.engine.simulation.anew import anew
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.fork import fork
 from tests.engine.scenario import Scenario, a_node, a_pod, with_metadata
 

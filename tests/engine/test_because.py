@@ -2,9 +2,9 @@
 
 import pytest
 
-from scheduler.engine.simulation.settings import CLASSIC, Settings
+from scheduler.engine.explain.requeue import reasoned
+from scheduler.engine.settings import CLASSIC, Settings
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.simulation.story_hints import reasoned
 from tests.engine.scenario import Scenario, a_node, a_pod, with_metadata
 
 TAINT = {"taints": [{"key": "dedicated", "value": "db", "effect": "NoSchedule"}]}

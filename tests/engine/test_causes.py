@@ -3,15 +3,16 @@
 import pytest
 
 from scheduler.engine.explain.causes import OWN, meaning, meaning_for, unasked
-from scheduler.engine.hints import event
-from scheduler.engine.hints.event import ASSIGNED_POD, NODE, POD, RESOURCES, Action, event_of
-from scheduler.engine.hints.table import _TABLE, events_of
-from scheduler.engine.simulation import moves
+from scheduler.engine.framework import IN_TREE
+from scheduler.engine.framework import cluster_event as event
+from scheduler.engine.framework.cluster_event import ASSIGNED_POD, NODE, POD, RESOURCES, Action, event_of
+from scheduler.engine.hints.table import events_of
+from scheduler.engine.state import moves
 
 CHANGES = (Action.ADD, Action.DELETE, Action.UPDATE)
 
 
-@pytest.mark.parametrize("plugin", sorted(_TABLE))
+@pytest.mark.parametrize("plugin", sorted(IN_TREE))
 def test_whatever_a_plugin_listens_to_has_words(plugin):
     assert [name for name in events_of(plugin) if not meaning(name)] == []
 

@@ -3,9 +3,9 @@
 import msgspec
 import pytest
 
-from scheduler.engine.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.commands import DeleteObject
 from scheduler.engine.events import ObjectDeleted
+from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.values.requests import pod_requests
 from tests.engine.workload_world import World, a_template, a_united_deployment, a_workload
 

@@ -4,9 +4,9 @@ import msgspec
 import pytest
 
 from scheduler.engine.commands import AddObject, UpdateObject
-from scheduler.engine.controllers.owners import Owners
 from scheduler.engine.controllers.united import planned_pass
 from scheduler.engine.errors import Invalid
+from scheduler.engine.state.owners import Owners
 from tests.engine.workload_world import SUBSET, World, a_template, a_united_deployment, a_workload
 
 KEY = ("UnitedDeployment", "default", "ud")

@@ -5,11 +5,11 @@ import copy
 import msgspec
 import pytest
 
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AddObject, AdvanceClock, DeleteObject
 from scheduler.engine.controllers import daemons, making
 from scheduler.engine.simulation import time as simulation_time
-from scheduler.engine.simulation.objects import read
-from scheduler.engine.simulation.settings import SECOND_US
+from scheduler.engine.state.objects import read
 from scheduler.engine.validation import validate
 from scheduler.engine.workloads.amounts import BURST
 from tests.engine.workload_world import World, a_united_deployment, a_workload

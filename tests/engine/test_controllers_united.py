@@ -4,7 +4,7 @@ import msgspec
 import pytest
 
 from scheduler.engine.commands import UpdateObject
-from scheduler.engine.uniteddeployment.status import UPDATED
+from scheduler.engine.objects.uniteddeployment_status import UPDATED
 from tests.engine.workload_world import SUBSET, World, a_united_deployment
 from tests.scheduler.cases import load
 

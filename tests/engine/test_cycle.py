@@ -5,11 +5,10 @@ import pytest
 
 from scheduler.engine import plugins
 from scheduler.engine.cluster.pod_info import PodInfo
-from scheduler.engine.cycle.attempt import Cycle
 from scheduler.engine.cycle.decision import LISTED_TIES, Decision
-from scheduler.engine.cycle.filtering import node_status
+from scheduler.engine.cycle.map_reduce import ExtraScore
 from scheduler.engine.cycle.phases import PHASES
-from scheduler.engine.cycle.prepared import ExtraScore
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import cycle_report
 from scheduler.engine.framework import (
     Plugin,
@@ -21,6 +20,7 @@ from scheduler.engine.framework import (
     unschedulable,
 )
 from scheduler.engine.profile import Profiles
+from scheduler.engine.runtime.filtering import node_status
 from tests.engine.builders import a_cluster, a_cycle, a_node, a_pod, only
 
 PROFILE = Profiles.default().first

@@ -8,9 +8,8 @@ import pytest
 from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.conformance import cluster_of, nominated_pods
-from scheduler.engine.cycle.attempt import Cycle
-from scheduler.engine.cycle.outcome import refusal_message
-from scheduler.engine.cycle.search import feasible_nodes_to_find
+from scheduler.engine.cycle.schedule_one import Cycle, format_fit_error
+from scheduler.engine.framework.sampling import feasible_nodes_to_find
 from scheduler.engine.objects import decode
 from scheduler.engine.profile import Profiles
 from tests.engine.vectors import Vector, params, rows
@@ -74,7 +73,7 @@ def step_of(cycle: Cycle, expected: dict[str, Any]) -> dict[str, Any]:
     if len(trace.feasible) > 1:
         step["totals"] = dict(zip(trace.feasible, trace.scores.totals.tolist(), strict=True))
     if decision.outcome == "unschedulable":
-        message = refusal_message(cycle, trace.diagnosis, post_filter=False)
+        message = format_fit_error(cycle, trace.diagnosis, post_filter=False)
         step["fit_error_without_postfilter"] = message
     return step
 

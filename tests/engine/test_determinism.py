@@ -9,10 +9,10 @@ import pytest
 from hypothesis import given, settings
 
 from scheduler.engine.admission.admission import Context, admit
-from scheduler.engine.codec import codec
 from scheduler.engine.commands import LoadScenario
 from scheduler.engine.queue.entry import QueuedPod
 from scheduler.engine.scenario import ScenarioStep
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.random_commands import lived, scripts
 from tests.engine.scenario import START_US, Scenario, a_node, a_pod, with_metadata

@@ -4,10 +4,10 @@ import numpy as np
 import pytest
 
 from scheduler.engine.conformance import vector_cycle
-from scheduler.engine.explain.checks import with_verdict
-from scheduler.engine.explain.scales import between, default_scale, fewest_first
 from scheduler.engine.explain.steps import evaluate, explain_cell, explain_score
 from scheduler.engine.framework import Step, default_normalize
+from scheduler.engine.framework.checks import with_verdict
+from scheduler.engine.framework.scale import between, default_scale, fewest_first
 from tests.engine.builders import a_cycle, a_node, a_pod
 from tests.engine.test_cycle_vectors import VECTORS
 from tests.engine.vectors import Vector

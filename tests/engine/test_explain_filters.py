@@ -5,9 +5,9 @@ from typing import Any
 import pytest
 
 from scheduler.engine.conformance import gate, vector_cycle
+from scheduler.engine.cycle.trace import NOT_EVALUATED
 from scheduler.engine.explain.filters import explain_filters
 from scheduler.engine.explain.steps import evaluate
-from scheduler.engine.explain.trace import NOT_EVALUATED
 from scheduler.engine.framework import Code, Step
 from tests.engine.builders import a_cycle, a_node, a_pod
 from tests.engine.test_cycle_vectors import VECTORS

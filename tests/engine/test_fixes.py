@@ -4,16 +4,16 @@ from typing import Any
 
 import pytest
 
-from scheduler.engine.codec import codec
+from scheduler.engine.analysis.fixes.changes import changes
+from scheduler.engine.analysis.fixes.edits import commands
+from scheduler.engine.analysis.fixes.search import Search, Tried, ranked
+from scheduler.engine.analysis.fixes.told import told
+from scheduler.engine.analysis.fixes.trial import look_up_in, try_out
 from scheduler.engine.commands import ActivatePods, AddObject, AdvanceToNextTimer, Schedule
 from scheduler.engine.errors import Refused
-from scheduler.engine.fixes.change import Clone, Patch, Put, Restart
-from scheduler.engine.fixes.changes import changes
-from scheduler.engine.fixes.combining import merged
-from scheduler.engine.fixes.edits import commands
-from scheduler.engine.fixes.search import Search, Tried, ranked
-from scheduler.engine.fixes.told import told
-from scheduler.engine.fixes.trial import look_up_in, try_out
+from scheduler.engine.framework.fixes.change import Clone, Patch, Put, Restart
+from scheduler.engine.framework.fixes.combining import merged
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.scenario import Manifest, Scenario, a_node, a_pod, with_metadata
 from tests.engine.workload_world import World, a_template, a_workload

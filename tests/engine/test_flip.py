@@ -7,8 +7,8 @@ import numpy as np
 import pytest
 from msgspec.structs import replace
 
+from scheduler.engine.analysis.weights import Flip, flips, smallest, tried
 from scheduler.engine.cycle.scores import Scores, choose
-from scheduler.engine.explain.flip import Flip, flips, smallest, tried
 from scheduler.engine.explain.versus import differences, told
 from tests.engine.builders import a_cycle, a_node, a_pod
 

@@ -2,9 +2,9 @@
 
 from hypothesis import given, settings
 
-from scheduler.engine.codec import codec
+from scheduler.engine.settings import Settings
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.fork import fork
-from scheduler.engine.simulation.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.random_commands import lived, perform, scripts
 from tests.engine.scenario import START_US

@@ -2,9 +2,9 @@
 
 import pytest
 
-from scheduler.engine.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.objects import KINDS, api_kind, kind_of
 from scheduler.engine.objects.groups import GROUPS
+from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from tests.engine.workload_world import World, a_template, a_workload
 
 KRUISE = "apps.kruise.io/v1beta1"

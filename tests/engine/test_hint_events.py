@@ -2,9 +2,9 @@
 
 import pytest
 
+from scheduler.engine.framework.cluster_event import Action, event_of, matches
 from scheduler.engine.hints.changes import node_changes, pod_changes
 from scheduler.engine.hints.decide import Hints
-from scheduler.engine.hints.event import Action, event_of, matches
 from scheduler.engine.profile import Profiles
 from tests.engine.typed import labelled, node, pod
 

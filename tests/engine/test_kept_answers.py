@@ -10,13 +10,13 @@ from hypothesis import event, given, settings
 from hypothesis import strategies as st
 
 from scheduler.engine.cluster.columns import Columns
-from scheduler.engine.codec import codec
 from scheduler.engine.commands import AddObject, AdvanceToNextTimer, Command, DeleteObject, Schedule, UpdateObject
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event, ObjectDeleted
-from scheduler.engine.memo import rows as local_rows
 from scheduler.engine.objects import Pod
+from scheduler.engine.runtime import cache as local_rows
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.scenario import START_US, a_pod, with_metadata
 

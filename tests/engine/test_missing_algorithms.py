@@ -5,12 +5,12 @@ import numpy as np
 import pytest
 
 from scheduler.engine import plugins
-from scheduler.engine.codec import codec
 from scheduler.engine.commands import ChangeProfile, PopPod, Schedule
 from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.framework import Plugin
 from scheduler.engine.profile import Profiles
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.builders import a_cycle, only
 from tests.engine.scenario import Scenario, a_node, a_pod

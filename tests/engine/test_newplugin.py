@@ -14,13 +14,13 @@ from django.conf import settings
 from django.core.management import CommandError, call_command
 
 from scheduler.engine import plugins
+from scheduler.engine.analysis.fixes.candidates import candidates
+from scheduler.engine.analysis.fixes.near_misses import Near
 from scheduler.engine.errors import Invalid
-from scheduler.engine.fixes import change
-from scheduler.engine.fixes.candidates import candidates
-from scheduler.engine.fixes.near import Near
-from scheduler.engine.fixes.requests import lowered
 from scheduler.engine.framework import Plugin, faults_of
 from scheduler.engine.framework.answers import CHECKS
+from scheduler.engine.framework.fixes import change
+from scheduler.engine.framework.fixes.requests import lowered
 from scheduler.engine.profile import Profiles
 from scheduler.management.commands.newplugin import snake_case
 from tests.engine.builders import a_cycle, a_node, a_pod, raw_scores, verdicts, with_algorithm

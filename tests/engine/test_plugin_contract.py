@@ -165,7 +165,7 @@ def test_helpers_may_have_names_of_their_own():
 
 
 def test_a_gate_that_fails_holds_the_pod_and_says_why(monkeypatch):
-    from scheduler.engine.simulation.gates import gates_of
+    from scheduler.engine.simulation.queue_plugins import build_gates
     from tests.engine.scenario import Scenario, a_pod
 
     known = {**plugins.registry(), "Mine": a_plugin(pre_enqueue=lambda self, pod: None)}
@@ -180,7 +180,7 @@ def test_a_gate_that_fails_holds_the_pod_and_says_why(monkeypatch):
     )
     scenario.add(a_pod("web"))
     assert scenario.place("web") == "gated"
-    gates = dict(gates_of(scenario.simulation.profiles, ())["default-scheduler"])
+    gates = dict(build_gates(scenario.simulation.profiles, ())["default-scheduler"])
     status: Status = gates["Mine"](scenario.simulation.pod("default/web"))
     assert status.message == "Mine.pre_enqueue must return a Status, not None"
 

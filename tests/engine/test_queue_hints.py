@@ -1,16 +1,14 @@
 """Which change is worth another attempt, plugin by plugin: the hint table of kube-scheduler v1.34.1."""
 
-import msgspec
 import pytest
 
-from scheduler.engine.hints.context import Context
+from scheduler.engine.events import Entry
+from scheduler.engine.framework.cluster_event import ACTIONS, RESOURCES, UNSCHEDULABLE_TIMEOUT, Action, event_of
+from scheduler.engine.framework.hints import HintContext
 from scheduler.engine.hints.decide import Hints, Strategy
-from scheduler.engine.hints.event import ACTIONS, RESOURCES, UNSCHEDULABLE_TIMEOUT, Action, event_of
-from scheduler.engine.hints.storage import MIGRATED_PLUGINS
-from scheduler.engine.labels import node_selector
-from scheduler.engine.objects import NodeSelector, decode
+from scheduler.engine.objects import decode
 from scheduler.engine.profile import Profiles
-from scheduler.engine.queue.entry import Entry
+from scheduler.engine.volumes.csi import MIGRATED_PLUGINS
 from tests.engine.scenario import a_node
 from tests.engine.typed import labelled, node, pod, thing
 
@@ -429,8 +427,8 @@ def test_a_required_term_that_cannot_be_read_counts_as_yes_where_no_other_matche
 
 def test_the_profiles_added_affinity_counts_too():
     terms = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "zone", "operator": "In", "values": ["a"]}]}]}
-    added = node_selector(msgspec.convert(terms, NodeSelector))
-    hints = Hints({"default-scheduler": PLUGINS}, {"default-scheduler": Context(added)})
+    added = {"NodeAffinity": {"addedAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}}}
+    hints = Hints({"default-scheduler": PLUGINS}, {"default-scheduler": HintContext(added)})
     assert asks("NodeAffinity", pod(), "Node", "Add", None, node(labels=ZONED), hints)
     assert not asks("NodeAffinity", pod(), "Node", "Add", None, node(), hints)
 

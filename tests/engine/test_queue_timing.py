@@ -2,10 +2,10 @@
 
 import pytest
 
+from scheduler.engine.clock import LATEST_US, SECOND_US
 from scheduler.engine.commands import ActivatePods, AdvanceClock, AdvanceToNextTimer
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.simulation.clock import LATEST_US
-from scheduler.engine.simulation.settings import CLASSIC, PRESETS, SECOND_US, Settings
+from scheduler.engine.settings import CLASSIC, PRESETS, Settings
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.scenario import START_US, Scenario, a_node, a_pod, kinds, with_metadata
 

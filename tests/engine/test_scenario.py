@@ -3,10 +3,10 @@
 import pytest
 
 from scheduler.engine.admission.admission import Context, admit
-from scheduler.engine.codec import codec
 from scheduler.engine.commands import CancelScenario, LoadScenario
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.scenario import ScenarioStep
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.scenario import START_US, Scenario, a_node, a_pod
 

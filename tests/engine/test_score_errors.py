@@ -6,7 +6,7 @@ import pytest
 
 from scheduler.engine import plugins
 from scheduler.engine.cycle.score_errors import LISTED_ERRORS, ScoreErrors
-from scheduler.engine.simulation.settings import CLASSIC, PRESETS, Settings
+from scheduler.engine.settings import CLASSIC, PRESETS, Settings
 from tests.engine import list_algorithms, scenario
 from tests.engine.builders import a_cycle, a_node, a_pod, with_algorithm
 from tests.engine.list_algorithms import CpuPlace, Fragile, FragileList, NoReduce

@@ -3,8 +3,8 @@
 import numpy as np
 import pytest
 
-from scheduler.engine.cycle.fit_error import event_note, fit_error, histogram
-from scheduler.engine.cycle.search import search
+from scheduler.engine.framework.sampling import search
+from scheduler.engine.runtime.diagnosis import event_note, fit_error, histogram
 
 
 @pytest.mark.parametrize(

@@ -5,9 +5,9 @@ from collections import Counter
 import pytest
 
 from scheduler.engine.conformance.select_host import heap_pop_order, heap_walk
-from scheduler.engine.cycle.draw import dice, draw
-from scheduler.engine.cycle.select import reservoir
-from scheduler.engine.simulation.settings import CLASSIC, Settings
+from scheduler.engine.cycle.scores import sample_reservoir
+from scheduler.engine.settings import CLASSIC, Settings
+from scheduler.engine.values.draw import dice, draw
 from tests.engine.scenario import Scenario, a_node, a_pod
 from tests.engine.vectors import ROOT, read
 
@@ -19,7 +19,7 @@ def test_the_heap_gives_out_nodes_as_go_s_does(case):
     assert heap_pop_order(case["scores"]) == case["pop_order"]
 
 
-@pytest.mark.parametrize("choose", [heap_walk, reservoir])
+@pytest.mark.parametrize("choose", [heap_walk, sample_reservoir])
 def test_every_tie_wins_equally_often(choose):
     scores = [7, 9, 9, 3, 9, 9, 1]
     wins = Counter(choose(scores, dice(seed, 1)) for seed in range(4000))
@@ -29,11 +29,11 @@ def test_every_tie_wins_equally_often(choose):
 
 def test_reservoir_forgets_ties_of_a_lower_score():
     asked = []
-    assert reservoir([5, 5, 8, 8], lambda n: asked.append(n) or 1) == 2
+    assert sample_reservoir([5, 5, 8, 8], lambda n: asked.append(n) or 1) == 2
     assert asked == [2, 2]
 
 
-@pytest.mark.parametrize("choose", [heap_walk, reservoir])
+@pytest.mark.parametrize("choose", [heap_walk, sample_reservoir])
 def test_a_single_best_is_chosen_without_a_draw(choose):
     assert choose([4, 9, 5, 1], lambda n: pytest.fail("nothing to draw")) == 1
 
@@ -44,7 +44,7 @@ def test_the_heap_walk_draws_once_a_further_tie():
     assert asked == [2, 3]
 
 
-@pytest.mark.parametrize("choose", [heap_walk, reservoir])
+@pytest.mark.parametrize("choose", [heap_walk, sample_reservoir])
 def test_nothing_to_choose_from_is_an_error(choose):
     with pytest.raises(ValueError, match="empty priority list"):
         choose([], lambda n: 0)
@@ -78,7 +78,7 @@ def bound_to(seed: int, settings: Settings) -> str:
 
 def test_the_classic_preset_chooses_by_a_draw_at_each_tie_of_the_list():
     chosen = [bound_to(seed, CLASSIC) for seed in range(40)]
-    assert chosen == [f"n{reservoir([1] * 5, dice(seed, 1))}" for seed in range(40)]
+    assert chosen == [f"n{sample_reservoir([1] * 5, dice(seed, 1))}" for seed in range(40)]
     assert chosen != [bound_to(seed, Settings()) for seed in range(40)]
     assert set(chosen) == {f"n{place}" for place in range(5)}
 

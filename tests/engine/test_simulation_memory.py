@@ -3,8 +3,8 @@
 import gc
 import weakref
 
-from scheduler.engine.codec import codec
 from scheduler.engine.commands import AddObject, Schedule
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.scenario import a_node, a_pod
 

@@ -11,7 +11,7 @@ from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.commands import AddObject, AdvanceClock, FinishCycle, PopPod
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, UNSCHEDULABLE
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.vectors import Vector, load
 

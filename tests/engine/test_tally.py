@@ -2,11 +2,11 @@
 
 from collections import Counter
 
-from scheduler.engine.codec import codec
-from scheduler.engine.simulation.moves import Move, move_of
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.simulation.tally import Tally
+from scheduler.engine.state.moves import Move, move_of
+from scheduler.engine.state.tally import Tally
 from tests.engine.scenario import Scenario, a_node, a_pod
 
 

@@ -4,13 +4,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from scheduler.engine.objects.uniteddeployment import decode
 from scheduler.engine.uniteddeployment.allocation import AllocationError
 from scheduler.engine.uniteddeployment.allocators import allocate
 from scheduler.engine.uniteddeployment.derivation import fresh, why
 from scheduler.engine.uniteddeployment.partitions import next_partitions
 from scheduler.engine.uniteddeployment.reasons import reasons
 from scheduler.engine.uniteddeployment.slow_start import batches
-from scheduler.engine.uniteddeployment.spec import decode
 from scheduler.engine.uniteddeployment.state import ExistingSubset, Schedulability
 
 NAMES = ("a", "b", "c", "d")

@@ -8,10 +8,10 @@ from scheduler.engine.conformance.united_state import found, schedulability
 from scheduler.engine.explain.operations import OPERATIONS
 from scheduler.engine.explain.steps import evaluate
 from scheduler.engine.explain.wording import SUMS, lines
+from scheduler.engine.objects.uniteddeployment import decode
 from scheduler.engine.uniteddeployment.allocation import AllocationError
 from scheduler.engine.uniteddeployment.allocators import allocate
 from scheduler.engine.uniteddeployment.arithmetic import planned
-from scheduler.engine.uniteddeployment.spec import decode
 from tests.engine.vectors import ROOT
 
 FILES = sorted((ROOT / "united-deployment").glob("*/*.json"))

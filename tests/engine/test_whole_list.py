@@ -4,7 +4,7 @@ import numpy as np
 import pytest
 
 from scheduler.engine import plugins
-from scheduler.engine.cycle.prepared import ExtraScore
+from scheduler.engine.cycle.map_reduce import ExtraScore
 from scheduler.engine.framework import Plugin, faults_of
 from tests.engine.builders import a_cycle, a_node, a_pod, only, raw_scores, with_algorithm
 from tests.engine.contract import assert_contract

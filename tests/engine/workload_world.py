@@ -3,10 +3,10 @@
 from typing import Any
 
 from scheduler.engine.admission.admission import Context, admit
-from scheduler.engine.codec.codec import encode_checkpoint
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AddObject, AdvanceClock, AdvanceToNextTimer, DeleteObject, Schedule, UpdateObject
 from scheduler.engine.events import Event
-from scheduler.engine.simulation.settings import SECOND_US
+from scheduler.engine.simulation.codec.codec import encode_checkpoint
 from scheduler.engine.simulation.simulation import Simulation
 from tests.engine.builders import a_node
 

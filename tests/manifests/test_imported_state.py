@@ -5,7 +5,7 @@ import json
 import pytest
 
 from scheduler import services
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.manifests.sources import Source
 from scheduler.models import KubeObject, Node, Pod
 from scheduler.services.imports import cluster_import

@@ -2,7 +2,7 @@
 
 import pytest
 
-from scheduler.engine.simulation.clock import LATEST_US
+from scheduler.engine.clock import LATEST_US
 from scheduler.manifests.order import newest_us, order_of
 
 SECOND = 1_000_000

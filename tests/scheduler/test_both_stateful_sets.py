@@ -6,7 +6,7 @@ import json
 import pytest
 
 from scheduler import services
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.manifests.export import cluster_objects, write_json, write_yaml
 from scheduler.manifests.sources import Source
 from scheduler.models import Event, KubeObject, Pod

@@ -3,9 +3,9 @@
 import pytest
 
 from scheduler import store
-from scheduler.engine.codec import codec
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
+from scheduler.engine.simulation.codec import codec
 from scheduler.models import Cluster, Event, Pod
 from scheduler.services import (
     clock_advance,

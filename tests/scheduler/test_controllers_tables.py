@@ -7,7 +7,7 @@ import pytest
 from scheduler import services, store
 from scheduler.engine.commands import AdvanceToNextTimer, Schedule
 from scheduler.engine.errors import Refused
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.manifests.export import cluster_objects, write_json
 from scheduler.manifests.sources import Source
 from scheduler.models import Event, KubeObject, Pod, UnitedDeployment

@@ -9,7 +9,7 @@ from django.utils import timezone
 
 from scheduler import store
 from scheduler.engine.commands import Schedule
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.execution import alive
 from scheduler.execution.redis import client

@@ -6,8 +6,8 @@ import pytest
 from django.db import connection
 
 from scheduler import store
-from scheduler.engine.codec import codec
 from scheduler.engine.commands import AdvanceClock, Schedule
+from scheduler.engine.simulation.codec import codec
 from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.services import cluster_delete, cluster_reset, execute, run_pause, runs
 from scheduler.store import fold, log

@@ -9,13 +9,13 @@ import numpy as np
 from dashboard.build.nodes.fleet import Fleet, Ints
 from dashboard.build.nodes.trial import MOST, tried
 from scheduler.engine.cluster.pod_info import PodInfo
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import count
 from scheduler.engine.objects import Pod, decode
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values import quantity
 from scheduler.engine.values.requests import PODS
-from scheduler.engine.words import count
 
 LONGEST = 300
 
@@ -46,7 +46,7 @@ class Room:
 def room(simulation: Simulation, fleet: Fleet, text: str) -> Room:
     """`text`: a pod (`shop/web-7`) or a size (`cpu=500m,memory=1Gi`). Raises `Invalid`."""
     pod = _pod(simulation, text.strip())
-    profile = simulation.profiles.get(pod.spec.scheduler_name) or simulation.profiles.first
+    profile = simulation.get_profile(pod)
     cycle = Cycle(
         simulation.cluster.glance(),
         profile,

@@ -7,11 +7,11 @@ from typing import Any
 
 from dashboard.build.kept import Kept
 from dashboard.build.rehearsal import Rest, cannot_rehearse, come_to_rest
-from scheduler.engine.controllers.owners import controller_of
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.events import Event
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.owners import controller_of
 from scheduler.services.evictions import Leaving
 
 OBJECTS, COMMANDS = 40_000, 3_000

@@ -3,7 +3,7 @@
 from collections import Counter, defaultdict
 
 from scheduler.engine.cluster.pod_info import PodInfo
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import KubernetesObject, Pod
 from scheduler.engine.objects.patch import patched
@@ -14,7 +14,7 @@ MOST = 300
 
 def tried(simulation: Simulation, pod: Pod) -> Counter[str]:
     """Copies by node, until none finds one or MOST are placed. Nothing of the state is changed. Raises `Invalid`."""
-    profile = simulation.profiles.get(pod.spec.scheduler_name) or simulation.profiles.first
+    profile = simulation.get_profile(pod)
     start = snapshot = simulation.cluster.glance()
     added: dict[int, list[PodInfo]] = defaultdict(list)
     found: Counter[str] = Counter()

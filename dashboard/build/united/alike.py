@@ -3,7 +3,7 @@
 from collections.abc import Hashable, Iterable, Mapping, Sequence
 from typing import Any, TypeVar
 
-from scheduler.engine.words import count, listed
+from scheduler.engine.formatting import count, listed
 
 SINGLE, NAMED = 12, 3
 Thing = TypeVar("Thing")

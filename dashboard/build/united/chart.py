@@ -14,7 +14,7 @@ from dashboard.build.united.history import Moment
 from dashboard.build.united.names import apart
 from dashboard.build.united.told import Standing
 from dashboard.text import clock
-from scheduler.engine.simulation.settings import SECOND_US
+from scheduler.engine.clock import SECOND_US
 
 TOP, THICK = 26, 22
 LANES, CLOSE, ROOM = 8, 11, 16

@@ -3,17 +3,16 @@
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from scheduler.engine.clock import SECOND_US, from_rfc3339
 from scheduler.engine.controllers.united import planned_pass
+from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects import UnitedDeployment as UnitedDeploymentObject
-from scheduler.engine.simulation.clock import from_rfc3339
-from scheduler.engine.simulation.settings import SECOND_US
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment
+from scheduler.engine.objects.uniteddeployment_status import FALSE, SCHEDULABLE, condition
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.uniteddeployment.pending import timed_out
 from scheduler.engine.uniteddeployment.reconcile import Pass
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment
-from scheduler.engine.uniteddeployment.status import FALSE, SCHEDULABLE, condition
-from scheduler.engine.words import count
 
 TRIED = 4  # moments whose pass is planned: each costs a plan
 

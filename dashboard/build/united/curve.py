@@ -8,10 +8,10 @@ import msgspec
 
 from dashboard.build.united.colours import subset_colour
 from dashboard.build.united.names import numbered
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment
 from scheduler.engine.uniteddeployment.allocation import AllocationError
 from scheduler.engine.uniteddeployment.allocators import allocate
 from scheduler.engine.uniteddeployment.reconcile import Pass
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment
 
 LEAST, COLUMNS = 12, 24
 LEFT, TOP, BOTTOM, WIDTH, HEIGHT = 34, 30, 160, 540, 190

@@ -9,12 +9,12 @@ from dashboard.build.united.passes import counted
 from dashboard.build.united.told import short
 from dashboard.text import clock, microseconds
 from scheduler import store
-from scheduler.engine.controllers.owners import owners_of
 from scheduler.engine.controllers.united import stored_revisions
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.uniteddeployment_status import Condition, Status
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import owners_of
 from scheduler.engine.uniteddeployment.state import ExistingSubset
-from scheduler.engine.uniteddeployment.status import Condition, Status
 from scheduler.engine.workloads.owned import OwnedPod
 from scheduler.models import Cluster, Event
 

@@ -9,8 +9,8 @@ from typing import Any
 from dashboard.build.united.colours import subset_colour
 from dashboard.build.united.names import apart, fitted
 from scheduler.engine.cluster.node_tree import zone_of
+from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.words import count
 
 NODES, SUBSETS = 14, 10
 OTHER_SUBSETS = sys.maxsize  # in place of a subset's number: it is sorted last

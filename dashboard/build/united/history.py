@@ -14,9 +14,9 @@ from dashboard.build.united.told import Manifest, Sign, Standing, Told, patched,
 from dashboard.build.united.whereabouts import between, placed
 from dashboard.build.united.wish import differences
 from dashboard.text import clock
+from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.words import count
 from scheduler.models import Cluster, Event
 
 MOMENTS, EVENTS, PODS = 40, 600, 400

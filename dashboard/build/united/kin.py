@@ -9,10 +9,11 @@ from django.db.models import Q, QuerySet, TextField
 from django.db.models.functions import Cast
 
 from dashboard.build.united.passes import counted
-from scheduler.engine.controllers.owners import Owners, owners_of
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.uniteddeployment.spec import SUBSET_LABEL
+from scheduler.engine.state.objects import owners_of
+from scheduler.engine.state.owners import Owners
 from scheduler.models import Event
 
 Manifest = dict[str, Any]

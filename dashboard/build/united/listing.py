@@ -9,13 +9,14 @@ from dashboard.build.united.colours import subset_colour
 from dashboard.build.united.names import numbered
 from dashboard.build.united.subsets import counted
 from dashboard.text import microseconds
-from scheduler.engine.controllers.owners import Owners, owners_of
 from scheduler.engine.controllers.united import existing_subsets
+from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects import uniteddeployment as united
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.uniteddeployment import spec as united
+from scheduler.engine.state.objects import owners_of
+from scheduler.engine.state.owners import Owners
 from scheduler.engine.uniteddeployment.state import ExistingSubset
-from scheduler.engine.words import count
 
 NAMED = 6
 KIND = "UnitedDeployment"

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 
 from dashboard.text import begin_alike
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 
 LETTERS, TOLD = 17, 12
 

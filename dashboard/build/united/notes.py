@@ -1,9 +1,9 @@
 """What surprises people: where the controller's code does something else than the manual says or than one expects."""
 
+from scheduler.engine.formatting import count
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment, WorkloadKind
 from scheduler.engine.uniteddeployment.reconcile import Pass
 from scheduler.engine.uniteddeployment.revisions import selector_of
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment, WorkloadKind
-from scheduler.engine.words import count
 
 CONTRADICTION = (
     "The manual says that numbers that contradict `replicas` are ignored and shared out anew. The code does not do "

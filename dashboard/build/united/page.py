@@ -11,10 +11,10 @@ from dashboard.build.united.rehearsal import Rehearsal
 from dashboard.build.united.seen import Seen
 from dashboard.build.united.split import Reading, split
 from dashboard.build.united.wish import FAULTS
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.simulation.settings import SECOND_US
+from scheduler.engine.objects import uniteddeployment as united
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.uniteddeployment import spec as united
 from scheduler.engine.uniteddeployment.reasons import reasons
 from scheduler.engine.uniteddeployment.reconcile import Pass
 from scheduler.engine.uniteddeployment.state import ExistingSubset

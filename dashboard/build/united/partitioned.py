@@ -2,9 +2,9 @@
 
 from collections.abc import Sequence
 
+from scheduler.engine.formatting import count
+from scheduler.engine.objects.uniteddeployment import WorkloadKind
 from scheduler.engine.uniteddeployment.reconcile import Pass
-from scheduler.engine.uniteddeployment.spec import WorkloadKind
-from scheduler.engine.words import count
 from scheduler.engine.workloads.owned import OwnedPod
 
 

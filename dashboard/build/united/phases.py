@@ -8,15 +8,15 @@ from dashboard.build.united import partitioned
 from dashboard.build.united.plan import differences
 from dashboard.build.united.told import short
 from dashboard.build.united.written import changes
-from scheduler.engine.simulation.settings import SECOND_US
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.formatting import count
+from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL, UnitedDeployment
+from scheduler.engine.objects.uniteddeployment_status import Status
 from scheduler.engine.uniteddeployment.derivation import why
 from scheduler.engine.uniteddeployment.partitions import asked_partitions
 from scheduler.engine.uniteddeployment.pending import timed_out
 from scheduler.engine.uniteddeployment.reconcile import Pass
-from scheduler.engine.uniteddeployment.spec import SUBSET_LABEL, UnitedDeployment
 from scheduler.engine.uniteddeployment.state import ExistingSubset
-from scheduler.engine.uniteddeployment.status import Status
-from scheduler.engine.words import count
 
 NAMES = ("read", "allocate", "partition", "provision", "update", "status")
 NO_SUBSET = "no workload"

@@ -6,10 +6,10 @@ from dataclasses import dataclass
 
 from dashboard.build.united import alike, partitioned
 from dashboard.build.united.rehearsal import LostPod, NewPod, Rehearsal
+from scheduler.engine.formatting import count
 from scheduler.engine.uniteddeployment.actions import Create, Update
 from scheduler.engine.uniteddeployment.reconcile import Pass
 from scheduler.engine.uniteddeployment.state import ExistingSubset
-from scheduler.engine.words import count
 
 REASONS = {"revision": "its revision differs", "patch": "its patch differs", "still updating": "it is still updating"}
 ADOPTED = "adopted: it matches, and nobody controls it"

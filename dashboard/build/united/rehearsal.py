@@ -6,14 +6,15 @@ from typing import Any
 
 from dashboard.build.kept import Kept
 from dashboard.build.rehearsal import cannot_rehearse, come_to_rest
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import UpdateObject
-from scheduler.engine.controllers.owners import Owners, owners_of
 from scheduler.engine.controllers.united import existing_subsets
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.fork import fork
-from scheduler.engine.simulation.settings import SECOND_US
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import owners_of
+from scheduler.engine.state.owners import Owners
 from scheduler.engine.uniteddeployment.reconcile import Pass
 
 OBJECTS, REPLICAS, COMMANDS = 6_000, 1_000, 1_500

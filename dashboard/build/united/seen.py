@@ -12,8 +12,8 @@ from dashboard.build.united.wish import Wish, tell, wish
 from scheduler.engine.controllers.united import planned_pass
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import ObjectKey, UnitedDeployment, decode
+from scheduler.engine.objects import uniteddeployment as united
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.uniteddeployment import spec as united
 from scheduler.engine.uniteddeployment.reconcile import Pass
 from scheduler.engine.uniteddeployment.validation import validate_update
 from scheduler.models import Cluster

@@ -7,9 +7,9 @@ from typing import Any
 from dashboard.build.ages import ahead
 from dashboard.build.united import partitioned
 from dashboard.build.united.coming import Turn
+from scheduler.engine.formatting import count, listed
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.uniteddeployment.reconcile import Pass
-from scheduler.engine.words import count, listed
 
 Rows = Sequence[Mapping[str, Any]]
 NAMED = 3

@@ -8,13 +8,13 @@ from dashboard.build.united import alike, coming, facts, plan, sentence, subsets
 from dashboard.build.united.seen import Seen
 from dashboard.build.united.sentence import Moment
 from dashboard.text import clock
+from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.uniteddeployment.arithmetic import with_left
 from scheduler.engine.uniteddeployment.derivation import fresh, rule, why
 from scheduler.engine.uniteddeployment.reconcile import Pass
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment
-from scheduler.engine.words import count
 from scheduler.models import Cluster
 
 PASSES = {

@@ -10,10 +10,10 @@ from dashboard.build.united.rehearsal import Rehearsal
 from dashboard.build.united.sums import planned_steps, sums
 from dashboard.build.united.told import short
 from dashboard.build.united.wish import Wish
-from scheduler.engine.uniteddeployment import spec as united
+from scheduler.engine.objects import uniteddeployment as united
+from scheduler.engine.objects.uniteddeployment_status import SCHEDULABLE, Status, condition
 from scheduler.engine.uniteddeployment.reconcile import Pass
 from scheduler.engine.uniteddeployment.state import ExistingSubset
-from scheduler.engine.uniteddeployment.status import SCHEDULABLE, Status, condition
 from scheduler.engine.uniteddeployment.updates import updated_replicas
 
 Manifest = dict[str, Any]

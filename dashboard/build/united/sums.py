@@ -5,10 +5,10 @@ from typing import Any
 
 from scheduler.engine.explain.wording import Line, lines
 from scheduler.engine.framework import Step
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment
 from scheduler.engine.uniteddeployment import arithmetic
 from scheduler.engine.uniteddeployment.partitions import asked_partitions
 from scheduler.engine.uniteddeployment.reconcile import Pass
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment
 
 
 def sums(

@@ -4,8 +4,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal, NamedTuple
 
+from scheduler.engine.formatting import count, listed
 from scheduler.engine.objects.patch import merge_patch
-from scheduler.engine.words import count, listed
 
 Manifest = dict[str, Any]
 Sign = Literal["controller", "held", "back"]

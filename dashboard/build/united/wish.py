@@ -8,10 +8,10 @@ from typing import Any
 
 from scheduler.engine.controllers.united import FAIL
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import listed
+from scheduler.engine.objects.uniteddeployment import CRITICAL_SECONDS, UNSCHEDULABLE_SECONDS, WorkloadKind
 from scheduler.engine.uniteddeployment.defaulting import fill_in
-from scheduler.engine.uniteddeployment.spec import CRITICAL_SECONDS, UNSCHEDULABLE_SECONDS, WorkloadKind
 from scheduler.engine.uniteddeployment.validation import validate
-from scheduler.engine.words import listed
 
 Manifest = dict[str, Any]
 STRATEGIES = ("Fixed", "Adaptive", "Reserve")

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator, Sequence
 
+from scheduler.engine.objects.uniteddeployment_status import Condition, Status
 from scheduler.engine.uniteddeployment.reconcile import Pass
-from scheduler.engine.uniteddeployment.status import Condition, Status
 from scheduler.engine.uniteddeployment.updates import updated_replicas
 
 Change = tuple[str, str, str, bool]  # field, before, after, whether it speaks of something that failed

@@ -6,11 +6,11 @@ from dashboard.build.attempt import Attempt
 from dashboard.build.records import CycleRecord
 from dashboard.build.why.versus import versus
 from dashboard.payloads.why import Part, Versus
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.analysis.reschedule import anew
 from scheduler.engine.cycle.phases import PHASES
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.anew import told_anew
 from scheduler.engine.explain.lead import ranking
-from scheduler.engine.simulation.anew import anew
 from scheduler.engine.simulation.simulation import Simulation
 
 BEST = 5

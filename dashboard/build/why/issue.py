@@ -12,8 +12,8 @@ from dashboard.build.why.table import VERDICTS
 from dashboard.payloads.why import Form
 from scheduler import store
 from scheduler.engine.explain.why.room import Room
+from scheduler.engine.formatting import count
 from scheduler.engine.values.quantity import format_compared
-from scheduler.engine.words import count
 from scheduler.manifests.stand_ins import StandIns
 from scheduler.models import Cluster
 

@@ -3,8 +3,8 @@
 from dashboard.build.attempt import Attempt
 from dashboard.build.failures import failures_of, told
 from dashboard.payloads.why import Flipped, Part, Versus
+from scheduler.engine.analysis.weights import Flip, flips, smallest, tried
 from scheduler.engine.cycle.scores import Scores
-from scheduler.engine.explain.flip import Flip, flips, smallest, tried
 from scheduler.engine.explain.lead import rival
 from scheduler.engine.explain.versus import differences
 from scheduler.engine.explain.versus import told as in_words

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from scheduler.engine.objects import StorageClass
-from scheduler.engine.volumes.claims import CLASS, is_default
+from scheduler.engine.objects.storage import CLASS, is_default
 
 
 def default_class(classes: Iterable[StorageClass]) -> str:

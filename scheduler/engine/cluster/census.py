@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from scheduler.engine.framework import Int64Array
+from scheduler.engine.values.arrays import Int64Array
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.columns import Columns

@@ -17,13 +17,14 @@ from scheduler.engine.cluster.change_log import ChangeLog
 from scheduler.engine.cluster.domains import DomainSums
 from scheduler.engine.cluster.images import image_names
 from scheduler.engine.cluster.keys import FIXED, PODS, TYPES, Key, checked
+from scheduler.engine.cluster.memo import Memo
+from scheduler.engine.cluster.nodes import Nodes
 from scheduler.engine.cluster.pod_counters import MAKING, TERM, Amount, PodCounters
 from scheduler.engine.cluster.pod_info import Placed, PodInfo
 from scheduler.engine.cluster.vocabulary import Vocabulary
-from scheduler.engine.framework import Int64Array, Nodes
 from scheduler.engine.labels import NAME_FIELD
-from scheduler.engine.memo.answers import Memo
 from scheduler.engine.objects import Node, Taint
+from scheduler.engine.values.arrays import Int64Array
 from scheduler.engine.values.requests import node_allocatable
 
 MAX_COUNTERS, MAX_POD_KINDS = 2048, 65536

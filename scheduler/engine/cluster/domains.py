@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from scheduler.engine.framework import BoolArray, Int64Array
+from scheduler.engine.values.arrays import BoolArray, Int64Array
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.columns import Columns

@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
-from scheduler.engine.framework import Int64Array
 from scheduler.engine.objects import Node
+from scheduler.engine.values.arrays import Int64Array
 
 
 @dataclass(slots=True)

@@ -10,7 +10,7 @@ from collections.abc import Callable, Hashable, Mapping
 from threading import RLock
 from typing import TypeAlias
 
-from scheduler.engine.arithmetic.pod_affinity import Role, Term, readable_terms_of
+from scheduler.engine.cluster.affinity_terms import Role, Term, readable_terms_of
 from scheduler.engine.cluster.pod_info import PodInfo
 
 CounterKey: TypeAlias = tuple[Hashable, ...]

@@ -9,10 +9,11 @@ import numpy as np
 from numpy.typing import NDArray
 
 from scheduler.engine.cluster.columns import Columns
+from scheduler.engine.cluster.nodes import Nodes
 from scheduler.engine.cluster.vocabulary import Vocabulary
-from scheduler.engine.framework import BoolArray, Nodes, Reads
 from scheduler.engine.labels import NAME_FIELD, NodeSelector, NodeTerm, RequiredNodeAffinity, Requirement
 from scheduler.engine.objects import Toleration
+from scheduler.engine.values.arrays import BoolArray, Reads
 from scheduler.engine.values.taints import first_untolerated
 
 _FIELD_IN = "in"

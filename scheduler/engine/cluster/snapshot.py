@@ -10,8 +10,8 @@ from scheduler.engine.cluster.columns import Columns
 from scheduler.engine.cluster.images import ImageStates
 from scheduler.engine.cluster.keys import Key
 from scheduler.engine.cluster.pod_counters import Amount
-from scheduler.engine.framework import Int64Array
 from scheduler.engine.objects import KubernetesObject
+from scheduler.engine.values.arrays import Int64Array
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.node_info import NodeInfo

@@ -8,9 +8,8 @@ from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.conformance.cycles import Manifest, cluster_of
 from scheduler.engine.conformance.sequence import attempt, bind, profile_of, without_post_filter
 from scheduler.engine.conformance.until_idle import best
-from scheduler.engine.cycle.attempt import Cycle
-from scheduler.engine.cycle.outcome import refusal_message
-from scheduler.engine.cycle.search import feasible_nodes_to_find
+from scheduler.engine.cycle.schedule_one import Cycle, format_fit_error
+from scheduler.engine.framework.sampling import feasible_nodes_to_find
 from scheduler.engine.objects import Pod, decode
 from scheduler.engine.profile import Profiles
 
@@ -98,5 +97,5 @@ def _chosen(cycle: Cycle) -> Manifest:
     if trace.scoring_bypassed:
         chosen["scoring_bypassed"] = True
     if not trace.feasible:
-        chosen["fit_error_without_postfilter"] = refusal_message(cycle, trace.diagnosis, post_filter=False)
+        chosen["fit_error_without_postfilter"] = format_fit_error(cycle, trace.diagnosis, post_filter=False)
     return chosen

@@ -9,13 +9,14 @@ import msgspec
 from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.state import ClusterState
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError
 from scheduler.engine.explain.report import cycle_report, gated_report
 from scheduler.engine.framework import Status, unresolvable
+from scheduler.engine.framework.profile import Profile
 from scheduler.engine.objects import Pod, decode, kind_of
 from scheduler.engine.plugins import of_profile
-from scheduler.engine.profile import Profile, Profiles
+from scheduler.engine.profile import Profiles
 
 Manifest = dict[str, Any]
 

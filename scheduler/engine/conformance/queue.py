@@ -11,8 +11,7 @@ from typing import Any
 from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.commands import ActivatePods, AddObject, DeleteObject, UpdateObject
 from scheduler.engine.events import CycleFinished, CycleStarted, ObjectAdded
-from scheduler.engine.hints.changes import node_changes, pod_changes
-from scheduler.engine.hints.event import (
+from scheduler.engine.framework.cluster_event import (
     ACTIONS,
     ASSIGNED_POD,
     ASSIGNED_POD_ADD,
@@ -23,12 +22,13 @@ from scheduler.engine.hints.event import (
     ClusterEvent,
     event_of,
 )
+from scheduler.engine.hints.changes import node_changes, pod_changes
 from scheduler.engine.objects import Node, Pod, decode
+from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, QueuedPod
-from scheduler.engine.queue.nominator import uid_of
-from scheduler.engine.simulation.parts import OpenCycle
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.parts import OpenCycle
 
 START_US = 1_735_689_600_000_000
 _KIND_OF = {

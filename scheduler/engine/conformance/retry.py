@@ -5,11 +5,11 @@ from __future__ import annotations
 from itertools import islice
 from typing import Any
 
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AddObject, AdvanceClock
 from scheduler.engine.conformance.cycles import admitted
 from scheduler.engine.conformance.until_idle import SETTINGS, START_US, left, step_report, until_idle
 from scheduler.engine.objects import key_of
-from scheduler.engine.simulation.settings import SECOND_US
 from scheduler.engine.simulation.simulation import Simulation
 
 MOST_STEPS = 100_000

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from scheduler.engine.cycle.select import Intn
+from scheduler.engine.cycle.scores import Intn
 
 
 def heap_pop_order(scores: Sequence[int]) -> list[int]:

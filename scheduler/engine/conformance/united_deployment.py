@@ -7,10 +7,11 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.conformance.united_pass import run_pass
 from scheduler.engine.conformance.united_state import canon, found, owned_pod, schedulability
 from scheduler.engine.errors import Invalid
-from scheduler.engine.simulation.settings import SECOND_US
+from scheduler.engine.objects.uniteddeployment import decode
 from scheduler.engine.uniteddeployment import validation
 from scheduler.engine.uniteddeployment.allocation import AllocationError
 from scheduler.engine.uniteddeployment.allocators import allocate
@@ -20,7 +21,6 @@ from scheduler.engine.uniteddeployment.pending import Wait, reserved, timed_out
 from scheduler.engine.uniteddeployment.rendering import render
 from scheduler.engine.uniteddeployment.revisions import Revision, revisions
 from scheduler.engine.uniteddeployment.slow_start import slow_start
-from scheduler.engine.uniteddeployment.spec import decode
 
 Data = dict[str, Any]
 _STAND_IN = "{{updatedRevision}}"

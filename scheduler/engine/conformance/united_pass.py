@@ -7,15 +7,14 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.clock import SECOND_US, from_rfc3339
 from scheduler.engine.conformance.united_state import canon, found
 from scheduler.engine.errors import Invalid
-from scheduler.engine.simulation.clock import from_rfc3339
-from scheduler.engine.simulation.settings import SECOND_US
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment, WorkloadKind, decode
+from scheduler.engine.objects.uniteddeployment_status import to_manifest
 from scheduler.engine.uniteddeployment.actions import Faults, Update
 from scheduler.engine.uniteddeployment.reconcile import Found, Pass, reconcile
 from scheduler.engine.uniteddeployment.revisions import Revision
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment, WorkloadKind, decode
-from scheduler.engine.uniteddeployment.status import to_manifest
 
 Data = dict[str, Any]
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from operator import itemgetter
 from typing import Any
 
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.errors import Invalid
-from scheduler.engine.simulation.settings import SECOND_US
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment, WorkloadKind
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment, WorkloadKind
 from scheduler.engine.uniteddeployment.state import ExistingSubset, Schedulability
 from scheduler.engine.workloads.owned import OwnedPod
 

@@ -7,13 +7,12 @@ from dataclasses import replace
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from scheduler.engine.commands import FinishCycle, PopPod
-from scheduler.engine.cycle.attempt import Cycle
 from scheduler.engine.cycle.decision import Decision
-from scheduler.engine.cycle.outcome import bound
+from scheduler.engine.cycle.schedule_one import Cycle, build_bound_decision
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, UNSCHEDULABLE
-from scheduler.engine.simulation.parts import OpenCycle
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.parts import OpenCycle
 
 START_US = 1_735_689_600_000_000
 SETTINGS = Settings(backoff_flush_us=0, leftover_flush_us=0, fulfilled_nominations_wake=False)
@@ -73,7 +72,7 @@ def take_smallest_name(cycle: Cycle) -> Decision:
         drawn = min(range(len(scores.tied)), key=lambda place: names[int(scores.tied[place])])
         winner = int(scores.tied[drawn])
         cycle.scores = replace(scores, drawn=drawn, winner=winner)
-        cycle.decision = decision = bound(cycle)
+        cycle.decision = decision = build_bound_decision(cycle)
     return decision
 
 

@@ -3,30 +3,28 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
 from scheduler.engine.commands import UpdateObject
-from scheduler.engine.controllers.owners import Owners, owners_of
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.simulation.objects import update
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment, WorkloadKind
+from scheduler.engine.state.objects import owners_of, update
+from scheduler.engine.state.owners import Owners
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.claims import Candidate, Claims, claim, owners_without
 from scheduler.engine.uniteddeployment.rendering import owners_with
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment, WorkloadKind
-
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
 
 
 def claims_now(
-    state: Simulation, key: ObjectKey, ud: UnitedDeployment, owners: Owners
+    state: SimulationState, key: ObjectKey, ud: UnitedDeployment, owners: Owners
 ) -> Mapping[WorkloadKind, Claims]:
     """By kind. Raises Invalid."""
     return {kind: claim(ud, _candidates(state, key, kind, owners)) for kind in WorkloadKind}
 
 
-def _candidates(state: Simulation, key: ObjectKey, kind: WorkloadKind, owners: Owners) -> Iterator[Candidate]:
+def _candidates(state: SimulationState, key: ObjectKey, kind: WorkloadKind, owners: Owners) -> Iterator[Candidate]:
     for keys, is_owned in ((owners.of(key, kind.label), True), (owners.orphans(kind.label), False)):
         for _, namespace, name in keys:
             one = state.cluster.get(kind.label, namespace, name)
@@ -35,7 +33,7 @@ def _candidates(state: Simulation, key: ObjectKey, kind: WorkloadKind, owners: O
                 yield Candidate(kind, namespace, name, one.uid, one.labels, is_owned, is_deleting, one)
 
 
-def take_over(state: Simulation, key: ObjectKey, ud: UnitedDeployment) -> Mapping[WorkloadKind, Claims]:
+def take_over(state: SimulationState, key: ObjectKey, ud: UnitedDeployment) -> Mapping[WorkloadKind, Claims]:
     """Claims as they are when those on the template's kind are written: other kinds are for provisioning."""
     claims = claims_now(state, key, ud, owners_of(state))
     own = claims[ud.workload_kind] if ud.workload_kind is not None else Claims()
@@ -46,7 +44,7 @@ def take_over(state: Simulation, key: ObjectKey, ud: UnitedDeployment) -> Mappin
 
 
 def write_claims(
-    state: Simulation, ud: UnitedDeployment, adopted: Iterable[Candidate], released: Iterable[Candidate]
+    state: SimulationState, ud: UnitedDeployment, adopted: Iterable[Candidate], released: Iterable[Candidate]
 ) -> None:
     """Owner references of what it takes over, and of what it lets go."""
     for one in adopted:
@@ -60,7 +58,7 @@ def _references(one: Candidate) -> list[dict[str, Any]]:
     return found
 
 
-def _write(state: Simulation, one: Candidate, references: list[dict[str, Any]]) -> None:
+def _write(state: SimulationState, one: Candidate, references: list[dict[str, Any]]) -> None:
     plain: dict[str, Any] = msgspec.to_builtins(one.value)
     metadata = {name: value for name, value in plain["metadata"].items() if name != "ownerReferences"}
     metadata |= {"ownerReferences": references} if references else {}

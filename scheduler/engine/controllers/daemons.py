@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
 from scheduler.engine.controllers import revisions
 from scheduler.engine.controllers.look import REVISION_HASH, owned_pods
@@ -11,19 +11,17 @@ from scheduler.engine.controllers.making import drawn_name, make_pod, spec_of
 from scheduler.engine.controllers.writing import carry_out
 from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Node, ObjectKey, Pod, Workload
-from scheduler.engine.simulation.objects import read
+from scheduler.engine.state.objects import read
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.taints import first_untolerated
 from scheduler.engine.workloads.actions import NewPod
 from scheduler.engine.workloads.daemon_set import daemon_set
 from scheduler.engine.workloads.daemon_template import pod_template
 
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
-
 _ANY = ""
 
 
-def reconcile_daemon_set(state: Simulation, key: ObjectKey, workload: Workload) -> int:
+def reconcile_daemon_set(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
     """One pass. Returns how long to wait before the next, µs, 0 if no time is known. Raises PassFailed."""
     template = workload.spec.template or {}
     updated = revisions.updated_revision(state, key, workload, template)
@@ -41,7 +39,7 @@ def reconcile_daemon_set(state: Simulation, key: ObjectKey, workload: Workload) 
     return waits
 
 
-def _eligible(state: Simulation, key: ObjectKey, template: dict[str, Any]) -> list[str]:
+def _eligible(state: SimulationState, key: ObjectKey, template: dict[str, Any]) -> list[str]:
     """Looked up anew where the template or any node has changed."""
     assert state.owners is not None
     kept = state.owners.eligible

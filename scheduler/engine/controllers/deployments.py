@@ -3,19 +3,17 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
 
+from scheduler.engine.clock import from_rfc3339, to_rfc3339
 from scheduler.engine.controllers.look import owned_pods
 from scheduler.engine.controllers.making import add_checked, digest, owner_reference
 from scheduler.engine.controllers.writing import write_status
 from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload
-from scheduler.engine.simulation.clock import from_rfc3339, to_rfc3339
-from scheduler.engine.simulation.objects import patch, remove
+from scheduler.engine.state.objects import patch, remove
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.deployment import Generation, limits, scaled
 from scheduler.engine.workloads.owned import OwnedPods
-
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
 
 HASH = "pod-template-hash"
 DESIRED, MOST = "deployment.kubernetes.io/desired-replicas", "deployment.kubernetes.io/max-replicas"
@@ -25,7 +23,7 @@ _COUNT = re.compile(r"[0-9]{1,10}")
 Map = dict[str, Any]
 
 
-def reconcile_deployment(state: Simulation, key: ObjectKey, workload: Workload) -> int:
+def reconcile_deployment(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
     """One pass over its ReplicaSets. Returns how long to wait before the next, µs, 0 if no time is known."""
     spec = workload.spec
     replicas, strategy = 1 if spec.replicas is None else spec.replicas, spec.strategy or {}
@@ -68,7 +66,7 @@ def _is_recreate_blocked(strategy: Map, pods: dict[str, OwnedPods], name: str) -
     return strategy.get("type") == "Recreate" and any(len(given) for one, given in pods.items() if one != name)
 
 
-def _replica_sets(state: Simulation, key: ObjectKey) -> dict[str, ReplicaSet]:
+def _replica_sets(state: SimulationState, key: ObjectKey) -> dict[str, ReplicaSet]:
     assert state.owners is not None
     found = (state.cluster.get(*one) for one in state.owners.of(key, "ReplicaSet"))
     return {one.name: cast(ReplicaSet, one) for one in found if one is not None}
@@ -90,7 +88,7 @@ def _number(text: str | None) -> int | None:
     return int(text) if text and _COUNT.fullmatch(text) else None
 
 
-def _scale(state: Simulation, sets: dict[str, ReplicaSet], sizes: dict[str, int], desired: int, most: int) -> None:
+def _scale(state: SimulationState, sets: dict[str, ReplicaSet], sizes: dict[str, int], desired: int, most: int) -> None:
     """Sizes and what they were decided for; a set that is as it should be is left alone."""
     annotations = {DESIRED: str(desired), MOST: str(most)}
     for name, size in sizes.items():
@@ -100,7 +98,9 @@ def _scale(state: Simulation, sets: dict[str, ReplicaSet], sizes: dict[str, int]
             patch(state, "ReplicaSet", one, {"spec": {"replicas": size}, "metadata": {"annotations": annotations}})
 
 
-def _clean(state: Simulation, sets: dict[str, ReplicaSet], pods: dict[str, OwnedPods], name: str, limit: int) -> None:
+def _clean(
+    state: SimulationState, sets: dict[str, ReplicaSet], pods: dict[str, OwnedPods], name: str, limit: int
+) -> None:
     unused = [one for one in sets if one != name and not len(pods[one]) and not sets[one].spec.replicas]
     for one in unused[: max(len(unused) - limit, 0)]:
         remove(state, "ReplicaSet", sets[one].namespace or "default", one, cause="history")
@@ -115,7 +115,7 @@ def _status(pods: dict[str, OwnedPods], new: str, seconds: int, now_us: int) -> 
     }
 
 
-def _manifest(state: Simulation, key: ObjectKey, workload: Workload, name: str) -> Map:
+def _manifest(state: SimulationState, key: ObjectKey, workload: Workload, name: str) -> Map:
     """The label with the template's hash keeps the pods of one generation apart."""
     template, selector = workload.spec.template or {}, workload.spec.selector
     label = {HASH: name.rpartition("-")[2]}

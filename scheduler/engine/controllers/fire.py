@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from scheduler.engine.clock import LATEST_US, to_rfc3339
 from scheduler.engine.controllers.daemons import reconcile_daemon_set
 from scheduler.engine.controllers.deployments import reconcile_deployment
 from scheduler.engine.controllers.making import PassFailed, say
-from scheduler.engine.controllers.owners import controller_of
 from scheduler.engine.controllers.sets import (
     reconcile_clone_set,
     reconcile_job,
@@ -20,16 +20,14 @@ from scheduler.engine.controllers.writing import counted, status_of
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.events import Reconciled, ReconcilePlanned
 from scheduler.engine.objects import ObjectKey, Pod
-from scheduler.engine.simulation.clock import LATEST_US, to_rfc3339
-from scheduler.engine.simulation.objects import patch
-
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import patch
+from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.state import SimulationState
 
 FIRST_RETRY_US, LONGEST_RETRY_US = 5_000, 1_000_000_000
 """The default rate limiter of controllers: 5 ms, doubled with each failure, up to 1,000 s."""
 
-_CONTROLLERS: dict[str, Callable[[Simulation, ObjectKey, Any], int]] = {
+_CONTROLLERS: dict[str, Callable[[SimulationState, ObjectKey, Any], int]] = {
     "UnitedDeployment": reconcile_united_deployment,
     "Deployment": reconcile_deployment,
     "ReplicaSet": reconcile_replica_set,
@@ -41,7 +39,7 @@ _CONTROLLERS: dict[str, Callable[[Simulation, ObjectKey, Any], int]] = {
 }
 
 
-def run_due(state: Simulation) -> None:
+def run_due(state: SimulationState) -> None:
     """Pods first: what their controllers see then is up to date."""
     while (pod := state.work.readying.first(state.now_us)) is not None:
         become_ready(state, state.pods[pod])
@@ -49,7 +47,7 @@ def run_due(state: Simulation) -> None:
         reconcile(state, key)
 
 
-def become_ready(state: Simulation, pod: Pod) -> None:
+def become_ready(state: SimulationState, pod: Pod) -> None:
     """No kubelet runs here: a pod is ready a settable while after it was bound."""
     now = to_rfc3339(state.now_us)
     conditions = [
@@ -59,7 +57,7 @@ def become_ready(state: Simulation, pod: Pod) -> None:
     patch(state, "Pod", pod, {"status": {"conditions": conditions}})
 
 
-def reconcile(state: Simulation, key: ObjectKey) -> None:
+def reconcile(state: SimulationState, key: ObjectKey) -> None:
     """One look at a workload. What goes wrong is told as an event of it, and tried again later.
 
     Whatever a controller trips over in what people wrote, its failure is its workload's alone: time goes on.
@@ -82,7 +80,7 @@ def reconcile(state: Simulation, key: ObjectKey) -> None:
         _plan(state, key, after_us + state.settings.controller_us)
 
 
-def _plan(state: Simulation, key: ObjectKey, after_us: int, failures: int = 0) -> None:
+def _plan(state: SimulationState, key: ObjectKey, after_us: int, failures: int = 0) -> None:
     """Beyond the end of the clock nothing is planned."""
     if state.now_us + after_us <= LATEST_US:
         state.emit(ReconcilePlanned(*key, state.now_us + after_us, failures))
@@ -94,7 +92,7 @@ def _told(error: Exception) -> str:
     return f"The controller cannot make sense of this object: {type(error).__name__}: {error}"
 
 
-def completed(state: Simulation, pod: Pod) -> None:
+def completed(state: SimulationState, pod: Pod) -> None:
     """A pod's lifetime was over: to its Job that is a success."""
     owner = controller_of(pod) if state.owners is not None else None
     job = state.cluster.get(*owner) if owner is not None and owner[0] == "Job" else None

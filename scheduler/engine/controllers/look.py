@@ -4,20 +4,18 @@ from __future__ import annotations
 
 import re
 from functools import lru_cache
-from typing import TYPE_CHECKING
 
 import msgspec
 
-from scheduler.engine.controllers.owners import Owners, owners_of
+from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL
 from scheduler.engine.queue.entry import UNSCHEDULABLE
-from scheduler.engine.simulation.clock import from_rfc3339
-from scheduler.engine.uniteddeployment.spec import RESERVED_LABEL
+from scheduler.engine.state.objects import owners_of
+from scheduler.engine.state.owners import Owners
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.daemon_template import node_of
 from scheduler.engine.workloads.owned import OwnedPod, OwnedPods
-
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
 
 REVISION_HASH = "controller-revision-hash"
 _INT32 = re.compile(r"-?[0-9]{1,10}")
@@ -25,7 +23,7 @@ DELETION_COST = "controller.kubernetes.io/pod-deletion-cost"
 
 
 def owned_pods(
-    state: Simulation, owner: ObjectKey, label: str = REVISION_HASH, owners: Owners | None = None
+    state: SimulationState, owner: ObjectKey, label: str = REVISION_HASH, owners: Owners | None = None
 ) -> OwnedPods:
     """`label`: the one that tells a pod's revision. What is returned goes on to change: use it up at once."""
     is_daemon, pods, namespace = owner[0] == "DaemonSet", state.pods, owner[1]
@@ -37,7 +35,7 @@ def owned_pods(
     return (owners or owners_of(state)).crew(owner, label).seen(read)
 
 
-def owned_pod(state: Simulation, pod: Pod, label: str, *, is_daemon: bool = False) -> OwnedPod:
+def owned_pod(state: SimulationState, pod: Pod, label: str, *, is_daemon: bool = False) -> OwnedPod:
     """A pod as controllers look at it. `is_daemon`: also for which node it is meant."""
     status = pod.status
     ready = next((one for one in (status and status.conditions) or () if one.type == "Ready"), None)
@@ -59,7 +57,7 @@ def owned_pod(state: Simulation, pod: Pod, label: str, *, is_daemon: bool = Fals
     )
 
 
-def _is_unschedulable(state: Simulation, pod: Pod) -> bool:
+def _is_unschedulable(state: SimulationState, pod: Pod) -> bool:
     """kube-scheduler has said so in the condition PodScheduled, and nobody has taken it back: it stays over retries."""
     if pod.node_name:
         return False

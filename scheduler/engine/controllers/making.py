@@ -5,23 +5,21 @@ from __future__ import annotations
 import copy
 import hashlib
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
 from scheduler.engine.admission.admission import LOOKED_UP, Context, admit
+from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import AddObject
-from scheduler.engine.cycle.draw import draw
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import EventRecorded
 from scheduler.engine.objects import KubernetesObject, ObjectKey, api_kind
-from scheduler.engine.simulation.clock import to_rfc3339
-from scheduler.engine.simulation.objects import add
+from scheduler.engine.state.objects import add
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation import validate
+from scheduler.engine.values.draw import draw
 from scheduler.engine.workloads.actions import NewPod
-
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
 
 MOST_PODS = 150_000
 """As many as Kubernetes says a cluster may hold; controllers make no more. Source: docs, cluster-large."""
@@ -58,7 +56,7 @@ def digest(*parts: Any) -> str:
     return _spelled(value, 10)
 
 
-def drawn_name(state: Simulation, prefix: str, kind: str, namespace: str) -> str:
+def drawn_name(state: SimulationState, prefix: str, kind: str, namespace: str) -> str:
     """`prefix` and five signs that are not in use. The event that is to come decides them."""
     for number in range(100):
         suffix = _spelled(draw(state.seed, state.seq + 1, number, len(_LETTERS) ** _SUFFIX), _SUFFIX)
@@ -88,7 +86,7 @@ def owner_reference(kind: str, owner: KubernetesObject) -> Map:
     }
 
 
-def make_pod(state: Simulation, owner: ObjectKey, template: Map, name: str, labels: dict[str, str]) -> None:
+def make_pod(state: SimulationState, owner: ObjectKey, template: Map, name: str, labels: dict[str, str]) -> None:
     """Add a pod of the owner's. Raises PassFailed for one that cannot be, which is told as an event of its owner."""
     manifest = _pod(state, owner, template, name, labels)
     try:
@@ -105,7 +103,7 @@ def make_pod(state: Simulation, owner: ObjectKey, template: Map, name: str, labe
         raise PassFailed(str(fault)) from fault
 
 
-def _pod(state: Simulation, owner: ObjectKey, template: Map, name: str, labels: dict[str, str]) -> Map:
+def _pod(state: SimulationState, owner: ObjectKey, template: Map, name: str, labels: dict[str, str]) -> Map:
     """The manifest of a new pod, not admitted yet. `labels`: beside those of the template."""
     kind, namespace, _ = owner
     controller = state.cluster.get(*owner)
@@ -137,19 +135,19 @@ def made_until_refused(make: Callable[[NewPod], None], wishes: Iterable[NewPod])
     return None
 
 
-def context_of(state: Simulation) -> Context:
+def context_of(state: SimulationState) -> Context:
     """What admission looks up."""
     return Context.made_of(one for kind in LOOKED_UP for one in state.cluster.objects.get(kind, {}).values())
 
 
-def add_checked(state: Simulation, kind: str, manifest: Map) -> None:
+def add_checked(state: SimulationState, kind: str, manifest: Map) -> None:
     """Add what a controller has made, if the API server would take it. Raises Invalid."""
     if faults := validate(kind, manifest):
         raise faults[0]
     add(state, AddObject(kind, manifest))
 
 
-def say(state: Simulation, about: ObjectKey, kind: str, reason: str, message: str) -> None:
+def say(state: SimulationState, about: ObjectKey, kind: str, reason: str, message: str) -> None:
     """An event in Kubernetes' sense. `kind`: Normal or Warning."""
     text = message if len(message) <= MESSAGE_LENGTH else f"{message[: MESSAGE_LENGTH - 1]}…"
     state.emit(EventRecorded(*about, kind, reason, text))

@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-from scheduler.engine.controllers.owners import MANAGED, Owners, controller_of
-from scheduler.engine.controllers.work import Work
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
+from scheduler.engine.state.owners import MANAGED, Owners, controller_of
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.work import Work
 
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
 
-
-def switch(state: Simulation) -> None:
+def switch(state: SimulationState) -> None:
     """Controllers begin or end their work, as the settings say; at the beginning everything is looked at."""
     if not state.settings.controllers:
         state.owners, state.work = None, Work()
@@ -23,19 +19,19 @@ def switch(state: Simulation) -> None:
                 _mark(state, (kind, value.namespace or "default", value.name))
 
 
-def added(state: Simulation, kind: str, new: KubernetesObject) -> None:
+def added(state: SimulationState, kind: str, new: KubernetesObject) -> None:
     if state.owners is not None:
         _touched(state, kind, new, state.owners.add(kind, new))
 
 
-def updated(state: Simulation, kind: str, old: KubernetesObject | None, new: KubernetesObject) -> None:
+def updated(state: SimulationState, kind: str, old: KubernetesObject | None, new: KubernetesObject) -> None:
     if state.owners is not None:
         if old is not None and controller_of(old) != controller_of(new):
             _mark(state, state.owners.remove(kind, old))
         _touched(state, kind, new, state.owners.add(kind, new))
 
 
-def patched(state: Simulation, kind: str, new: KubernetesObject, *, is_status: bool) -> None:
+def patched(state: SimulationState, kind: str, new: KubernetesObject, *, is_status: bool) -> None:
     """A status is news to the owner; a UnitedDeployment looks at its own as well, as kruise does."""
     if state.owners is None:
         return
@@ -48,7 +44,7 @@ def patched(state: Simulation, kind: str, new: KubernetesObject, *, is_status: b
         state.work.readying.remove(new.key)
 
 
-def deleted(state: Simulation, kind: str, old: KubernetesObject) -> None:
+def deleted(state: SimulationState, kind: str, old: KubernetesObject) -> None:
     """Its controller looks again; of what is managed nothing is due any more."""
     if state.owners is None:
         return
@@ -63,21 +59,21 @@ def deleted(state: Simulation, kind: str, old: KubernetesObject) -> None:
         state.work.readying.remove(old.key)
 
 
-def bound(state: Simulation, pod: Pod) -> None:
+def bound(state: SimulationState, pod: Pod) -> None:
     """An owned pod will become ready; nobody waits for others."""
     if state.owners is not None and controller_of(pod) is not None:
         state.owners.changed(pod)
         state.work.readying.mark(pod.key, state.now_us + state.settings.ready_us)
 
 
-def tried(state: Simulation, key: str) -> None:
+def tried(state: SimulationState, key: str) -> None:
     """A waiting pod was tried or moved: whether it counts as unschedulable may have changed."""
     pod = state.pods.get(key) if state.owners is not None else None
     if pod is not None and state.owners is not None:
         state.owners.changed(pod)
 
 
-def _touched(state: Simulation, kind: str, new: KubernetesObject, owner: ObjectKey | None) -> None:
+def _touched(state: SimulationState, kind: str, new: KubernetesObject, owner: ObjectKey | None) -> None:
     _mark(state, owner)
     if kind in MANAGED:
         _mark(state, (kind, new.namespace or "default", new.name))
@@ -85,13 +81,13 @@ def _touched(state: Simulation, kind: str, new: KubernetesObject, owner: ObjectK
         _mark_daemons(state)
 
 
-def _mark(state: Simulation, key: ObjectKey | None) -> None:
+def _mark(state: SimulationState, key: ObjectKey | None) -> None:
     """Only what is there: the owner of an imported pod may not have been imported."""
     if key is not None and state.cluster.get(*key) is not None:
         state.work.reconciles.mark(key, state.now_us + max(state.settings.controller_us, 1))
 
 
-def _mark_daemons(state: Simulation) -> None:
+def _mark_daemons(state: SimulationState) -> None:
     if state.owners is not None:
         state.owners.eligible.clear()
     for value in state.objects("DaemonSet"):

@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 from itertools import chain, count
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.controllers.making import add_checked, digest, owner_reference
 from scheduler.engine.objects import ControllerRevision, KubernetesObject, ObjectKey
-from scheduler.engine.simulation.clock import to_rfc3339
-from scheduler.engine.simulation.objects import patch, remove
-
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import patch, remove
+from scheduler.engine.state.state import SimulationState
 
 KIND = "ControllerRevision"
 LIMIT = 10
@@ -19,14 +17,16 @@ LONGEST = 223
 """Of a name, what goes into the names of its revisions. Source: v1.34.1 pkg/controller/history."""
 
 
-def histories(state: Simulation, owner: ObjectKey) -> list[ControllerRevision]:
+def histories(state: SimulationState, owner: ObjectKey) -> list[ControllerRevision]:
     """The oldest first."""
     assert state.owners is not None
     found = [state.cluster.get(*key) for key in state.owners.of(owner, KIND)]
     return sorted((one for one in found if isinstance(one, ControllerRevision)), key=lambda one: one.revision)
 
 
-def updated_revision(state: Simulation, owner: ObjectKey, workload: KubernetesObject, template: dict[str, Any]) -> str:
+def updated_revision(
+    state: SimulationState, owner: ObjectKey, workload: KubernetesObject, template: dict[str, Any]
+) -> str:
     """The name of the template's revision, which is made if it is not there, and made the newest if it is."""
     known = histories(state, owner)
     name = _name(state, owner, workload, template, {one.name for one in known})
@@ -40,7 +40,7 @@ def updated_revision(state: Simulation, owner: ObjectKey, workload: KubernetesOb
 
 
 def _name(
-    state: Simulation, owner: ObjectKey, workload: KubernetesObject, template: dict[str, Any], own: set[str]
+    state: SimulationState, owner: ObjectKey, workload: KubernetesObject, template: dict[str, Any], own: set[str]
 ) -> str:
     """What the template decides, and how many workloads of other kinds have one of that name already."""
     digests = chain((digest(template),), (digest(template, number) for number in count(1)))
@@ -48,13 +48,13 @@ def _name(
     return next(name for name in names if name in own or state.cluster.get(KIND, owner[1], name) is None)
 
 
-def template_of(state: Simulation, owner: ObjectKey, revision: str) -> dict[str, Any] | None:
+def template_of(state: SimulationState, owner: ObjectKey, revision: str) -> dict[str, Any] | None:
     """The template of a revision that is kept."""
     found = state.cluster.get(KIND, owner[1], revision)
     return (found.data or {}).get("spec") if isinstance(found, ControllerRevision) else None
 
 
-def clean(state: Simulation, owner: ObjectKey, used: set[str], limit: int | None) -> None:
+def clean(state: SimulationState, owner: ObjectKey, used: set[str], limit: int | None) -> None:
     """Of those that nobody uses only the newest stay."""
     unused = [one for one in histories(state, owner) if one.name not in used]
     keep = LIMIT if limit is None else limit
@@ -63,7 +63,7 @@ def clean(state: Simulation, owner: ObjectKey, used: set[str], limit: int | None
 
 
 def keep(
-    state: Simulation,
+    state: SimulationState,
     owner: ObjectKey,
     workload: KubernetesObject,
     name: str,

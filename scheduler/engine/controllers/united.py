@@ -3,35 +3,33 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
+from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import UpdateObject
 from scheduler.engine.controllers.claiming import claims_now, take_over, write_claims
 from scheduler.engine.controllers.look import owned_pods
 from scheduler.engine.controllers.making import PassFailed, add_checked, drawn_name, say
-from scheduler.engine.controllers.owners import Owners, owners_of
 from scheduler.engine.controllers.revisions import KIND as REVISION_KIND
 from scheduler.engine.controllers.revisions import keep
 from scheduler.engine.controllers.writing import write_status
 from scheduler.engine.objects import ControllerRevision, ObjectKey, UnitedDeployment, decode
-from scheduler.engine.simulation.clock import to_rfc3339
-from scheduler.engine.simulation.objects import patch, remove, update
-from scheduler.engine.uniteddeployment import spec as united
+from scheduler.engine.objects import uniteddeployment as united
+from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL, REVISION_LABEL, WorkloadKind
+from scheduler.engine.objects.uniteddeployment_status import to_manifest
+from scheduler.engine.state.objects import owners_of, patch, remove, update
+from scheduler.engine.state.owners import Owners
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.actions import Delete, Faults
 from scheduler.engine.uniteddeployment.claims import Candidate, Claims
 from scheduler.engine.uniteddeployment.finding import SubsetsUnreadable, find
 from scheduler.engine.uniteddeployment.read_back import read_back
 from scheduler.engine.uniteddeployment.reconcile import Found, Pass, reconcile
 from scheduler.engine.uniteddeployment.revisions import Revision
-from scheduler.engine.uniteddeployment.spec import RESERVED_LABEL, REVISION_LABEL, WorkloadKind
 from scheduler.engine.uniteddeployment.state import ExistingSubset
-from scheduler.engine.uniteddeployment.status import to_manifest
 from scheduler.engine.validation import validate
-
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
 
 FAIL = "podium.dev/fail-"
 """Annotations `podium.dev/fail-create`, `-delete`, `-update`: subsets whose calls are to fail, to see what follows."""
@@ -39,7 +37,7 @@ FAIL = "podium.dev/fail-"
 Map = dict[str, Any]
 
 
-def reconcile_united_deployment(state: Simulation, key: ObjectKey, workload: UnitedDeployment) -> int:
+def reconcile_united_deployment(state: SimulationState, key: ObjectKey, workload: UnitedDeployment) -> int:
     """One pass. Returns how long to wait before the next, µs, 0 if no time is known. Raises PassFailed."""
     if workload.metadata.deletion_timestamp is not None:
         return 0
@@ -58,7 +56,7 @@ def reconcile_united_deployment(state: Simulation, key: ObjectKey, workload: Uni
 
 
 def planned_pass(
-    state: Simulation, key: ObjectKey, workload: UnitedDeployment, at_us: int | None = None
+    state: SimulationState, key: ObjectKey, workload: UnitedDeployment, at_us: int | None = None
 ) -> tuple[united.UnitedDeployment, Pass]:
     """What a pass would do now, or at `at_us` if nothing else happens; also while controllers are off.
 
@@ -70,7 +68,7 @@ def planned_pass(
     return ud, reconcile(ud, found, faults_of(workload.annotations))
 
 
-def existing_subsets(state: Simulation, key: ObjectKey, owners: Owners) -> tuple[ExistingSubset, ...]:
+def existing_subsets(state: SimulationState, key: ObjectKey, owners: Owners) -> tuple[ExistingSubset, ...]:
     """What a pass would find; nothing where there is no such UnitedDeployment."""
     workload = state.cluster.get(*key)
     if workload is None:
@@ -80,7 +78,7 @@ def existing_subsets(state: Simulation, key: ObjectKey, owners: Owners) -> tuple
 
 
 def _found(
-    state: Simulation,
+    state: SimulationState,
     key: ObjectKey,
     ud: united.UnitedDeployment,
     claims: Mapping[WorkloadKind, Claims],
@@ -91,7 +89,7 @@ def _found(
     return find(ud, claims, lambda one: _subset(state, one, owners), stored, state.now_us if at_us is None else at_us)
 
 
-def _subset(state: Simulation, one: Candidate, owners: Owners) -> ExistingSubset:
+def _subset(state: SimulationState, one: Candidate, owners: Owners) -> ExistingSubset:
     """A workload read back, anew where it or its pods have changed. A Deployment has the pods of its ReplicaSets."""
     kind, child, value = one.kind, (one.kind.label, one.namespace, one.name), one.value
     seen = owners.subset(child)
@@ -113,7 +111,7 @@ def _sums(counts: Iterable[Mapping[str, tuple[int, int]]]) -> Mapping[str, tuple
     return sums
 
 
-def stored_revisions(state: Simulation, key: ObjectKey, owners: Owners) -> tuple[Revision, ...]:
+def stored_revisions(state: SimulationState, key: ObjectKey, owners: Owners) -> tuple[Revision, ...]:
     """Its ControllerRevisions, the earliest first: of two that have one number that one counts as the older."""
     found = [state.cluster.get(*one) for one in owners.of(key, REVISION_KIND)]
     histories = [one for one in found if isinstance(one, ControllerRevision)]
@@ -132,7 +130,7 @@ def faults_of(annotations: dict[str, str]) -> Faults:
 # --- events -----------------------------------------------------------------------------------------------------------
 
 
-def _carry_out(state: Simulation, key: ObjectKey, ud: united.UnitedDeployment, done: Pass) -> None:
+def _carry_out(state: SimulationState, key: ObjectKey, ud: united.UnitedDeployment, done: Pass) -> None:
     _keep_revisions(state, key, ud, done)
     for name, is_reserved in done.labels.items():
         pod = state.pods.get(f"{key[1]}/{name}")
@@ -157,7 +155,7 @@ def _carry_out(state: Simulation, key: ObjectKey, ud: united.UnitedDeployment, d
         write_status(state, key, to_manifest(done.status))
 
 
-def _create(state: Simulation, kind: WorkloadKind, namespace: str, manifest: Map) -> None:
+def _create(state: SimulationState, kind: WorkloadKind, namespace: str, manifest: Map) -> None:
     metadata = dict(manifest["metadata"])
     name = metadata["name"] = drawn_name(state, metadata["generateName"], kind.label, namespace)
     metadata["namespace"] = namespace
@@ -166,13 +164,13 @@ def _create(state: Simulation, kind: WorkloadKind, namespace: str, manifest: Map
     add_checked(state, kind.label, {**manifest, "metadata": metadata})
 
 
-def _delete(state: Simulation, key: ObjectKey, deletes: Iterable[Delete]) -> None:
+def _delete(state: SimulationState, key: ObjectKey, deletes: Iterable[Delete]) -> None:
     for old in deletes:
         if not old.failed:
             remove(state, old.kind.label, key[1], old.workload, cause=old.reason, by=f"{key[0]}/{key[2]}")
 
 
-def _update(state: Simulation, kind: WorkloadKind, manifest: Map) -> None:
+def _update(state: SimulationState, kind: WorkloadKind, manifest: Map) -> None:
     """A write that changes nothing is none, as in the API server."""
     metadata = manifest["metadata"]
     old = state.cluster.get(kind.label, metadata.get("namespace") or "default", metadata["name"])
@@ -182,7 +180,7 @@ def _update(state: Simulation, kind: WorkloadKind, manifest: Map) -> None:
         update(state, UpdateObject(kind.label, manifest))
 
 
-def _keep_revisions(state: Simulation, key: ObjectKey, ud: united.UnitedDeployment, done: Pass) -> None:
+def _keep_revisions(state: SimulationState, key: ObjectKey, ud: united.UnitedDeployment, done: Pass) -> None:
     if done.revisions is None:
         return
     known = {one.name: one for one in stored_revisions(state, key, owners_of(state))}

@@ -3,19 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from scheduler.engine.controllers.making import made_until_refused
 from scheduler.engine.objects import KubernetesObject, ObjectKey
-from scheduler.engine.simulation.objects import patch, remove
+from scheduler.engine.state.objects import patch, remove
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.rules import MAX_INT32
 from scheduler.engine.workloads.actions import NewPod, OldPod, Wanted
 
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
 
-
-def carry_out(state: Simulation, key: ObjectKey, wanted: Wanted, make: Callable[[NewPod], None]) -> int:
+def carry_out(state: SimulationState, key: ObjectKey, wanted: Wanted, make: Callable[[NewPod], None]) -> int:
     """Returns how long to wait before the next look, µs. The status is written also where a pod could not be made.
 
     Raises PassFailed for that pod.
@@ -28,13 +26,13 @@ def carry_out(state: Simulation, key: ObjectKey, wanted: Wanted, make: Callable[
     return wanted.again_us
 
 
-def delete_pods(state: Simulation, owner: ObjectKey, pods: Iterable[OldPod]) -> None:
+def delete_pods(state: SimulationState, owner: ObjectKey, pods: Iterable[OldPod]) -> None:
     """`cause` of the deletion is the controller's reason, `by` its workload."""
     for pod in pods:
         remove(state, "Pod", owner[1], pod.name, cause=pod.why, by=f"{owner[0]}/{owner[2]}")
 
 
-def write_status(state: Simulation, key: ObjectKey, status: dict[str, Any]) -> None:
+def write_status(state: SimulationState, key: ObjectKey, status: dict[str, Any]) -> None:
     """Fields that are gone are taken away; without any difference nothing is written."""
     workload = state.cluster.get(*key)
     if workload is None:

@@ -2,31 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import Any, Literal
 
 import msgspec
 
+from scheduler.engine.framework.results import ClaimBinding
+from scheduler.engine.runtime.diagnosis import Refusal
+
 Outcome = Literal["bound", "unschedulable", "error"]
 LISTED_TIES = 20
-LISTED_NODES = 5
-
-
-class Refusal(msgspec.Struct, frozen=True):
-    """Nodes refused by one plugin for one reason. `nodes`: the first five in visiting order."""
-
-    plugin: str
-    reason: str
-    code: str
-    count: int
-    nodes: tuple[str, ...] = ()
-
-
-class ClaimBinding(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What a claim (`namespace/name`) is to get: an existing PersistentVolume, or "" for one to be provisioned."""
-
-    claim: str
-    volume: str = ""
 
 
 class Decision(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -65,17 +49,3 @@ class Decision(msgspec.Struct, frozen=True, omit_defaults=True):
     def from_data(cls, data: dict[str, Any]) -> Decision:
         """The inverse of `to_data`. Raises `msgspec.ValidationError`."""
         return msgspec.convert(data, cls)
-
-
-def merged(refusals: Iterable[Refusal]) -> list[Refusal]:
-    """By plugin and reason, most frequent first; where codes differ, the one of most nodes."""
-    by_reason: dict[tuple[str, str], Refusal] = {}
-    for one in refusals:
-        known = by_reason.get((one.plugin, one.reason))
-        by_reason[one.plugin, one.reason] = one if known is None else _joined(known, one)
-    return sorted(by_reason.values(), key=lambda one: -one.count)
-
-
-def _joined(known: Refusal, other: Refusal) -> Refusal:
-    nodes = (*known.nodes, *other.nodes)[:LISTED_NODES]
-    return Refusal(known.plugin, known.reason, known.code, known.count + other.count, nodes)

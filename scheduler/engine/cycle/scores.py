@@ -5,18 +5,30 @@ Source: kube-scheduler v1.34.1 framework/runtime/framework.go, RunScorePlugins.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 import numpy as np
 
-from scheduler.engine.cycle.draw import dice, draw
-from scheduler.engine.cycle.select import reservoir
+from scheduler.engine.errors import PluginError
 from scheduler.engine.framework import MAX_NODE_SCORE, Int64Array
+from scheduler.engine.runtime.cache import LocalScores, reduced
+from scheduler.engine.runtime.unprepared import raw as raw_of
+from scheduler.engine.values.draw import dice, draw
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cluster.memo import Memo
+    from scheduler.engine.cycle.map_reduce import Scoring
+    from scheduler.engine.cycle.schedule_one import Cycle
+    from scheduler.engine.framework.enabled_plugins import Group
+
+
+_WORTH_KEEPING = 64
+"""Where a smaller part of the nodes than this is feasible, keeping answers for all of them would cost more."""
+
+
+Intn = Callable[[int], int]
 
 
 class ScoreError(ValueError):
@@ -65,7 +77,7 @@ def choose(
     tied = (totals == totals.max()).nonzero()[0]
     drawn = 0
     if len(tied) > 1 and cycle.draws_at_each_tie:
-        place = reservoir(totals.tolist(), dice(cycle.seed, cycle.number))
+        place = sample_reservoir(totals.tolist(), dice(cycle.seed, cycle.number))
         drawn = int(tied.searchsorted(place))
     elif len(tied) > 1:
         drawn = draw(cycle.seed, cycle.number, 0, len(tied))
@@ -97,3 +109,96 @@ def _check(name: str, row: Int64Array) -> None:
             f'applying score defaultWeights on Score plugins: plugin "{name}" returns an invalid score '
             f"{row[int(wrong.argmax())]}, it should in the range of [0, 100] after normalizing"
         )
+
+
+def sample_reservoir(scores: Sequence[int], intn: Intn) -> int:
+    """The winner's place: one pass over the list, each further maximum replaces the choice with chance 1/ties.
+
+    Raises ValueError for an empty list.
+    """
+    if not scores:
+        raise ValueError("empty priority list")
+    winner, ties = 0, 1
+    for place in range(1, len(scores)):
+        if scores[place] > scores[winner]:
+            winner, ties = place, 1
+        elif scores[place] == scores[winner]:
+            ties += 1
+            if intn(ties) == 0:
+                winner = place
+    return winner
+
+
+def total_up(cycle: Cycle) -> Scores:
+    """Raises ScoreError for a score outside 0…100, ScoreError or PluginError for an algorithm that fails."""
+    scoring = cycle.scoring
+    memo = scoring.columns.memo if scoring is not None and not cycle.extra_scores else None
+    if scoring is None or memo is None or len(scoring.rows) * _WORTH_KEEPING < scoring.columns.size:
+        return add_up(cycle, *cycle.map_and_reduce())
+    try:
+        scores = _with_memo(cycle, scoring, memo)
+    except PluginError:  # perhaps on a node that is not feasible, which is asked only to be kept
+        scores = None
+    # Whoever fails or scores out of range is to be named as without anything kept.
+    return add_up(cycle, *cycle.map_and_reduce()) if scores is None else scores
+
+
+def _with_memo(cycle: Cycle, scoring: Scoring, memo: Memo) -> Scores | None:
+    """None if a score is out of range."""
+    group = cycle.line_up.scorers(cycle.pod, cycle.asked, tuple(cycle.skipped_scores))
+    local, nodes, weights = _local(scoring, group, memo), scoring.nodes, group.weights
+    if not local.is_valid:
+        return None
+    whole, raw, normalized = nodes.is_all, dict[str, Int64Array](), dict[str, Int64Array]()
+    totals = local.whole(scoring) if whole else local.total[nodes.rows]
+    if totals is None:
+        return None
+    for plugin, is_local in group.rest:
+        if whole and is_local and plugin.score_reads == "node":
+            continue
+        name = plugin.name
+        raw[name] = nodes.take(local.raw[name]) if is_local else raw_of(scoring, plugin, nodes)
+        row = reduced(scoring, plugin, raw[name])
+        if row is None:
+            return None
+        normalized[name] = row
+        totals = totals + (row if weights[name] == 1 else row * weights[name])
+
+    def make(name: str) -> Int64Array:
+        return nodes.take(local.raw[name])
+
+    def make_normalized(name: str) -> Int64Array:
+        return make(name) if name not in local.fixed else local.fixed[name]
+
+    return choose(cycle, _Layer(group, raw, make), _Layer(group, normalized, make_normalized), weights, totals)
+
+
+def _local(scoring: Scoring, group: Group, memo: Memo) -> LocalScores:
+    """What is kept of algorithms that score each node by itself, brought up to date."""
+    local: LocalScores | None = memo.take(group.key)
+    if local is None:
+        local = LocalScores(scoring, group)
+    else:
+        local.renew(scoring)
+    memo.put(group.key, local, local.arrays)
+    return local
+
+
+class _Layer(Mapping[str, Int64Array]):
+    """A row for each algorithm, in order; those that are not there yet are made when asked for."""
+
+    def __init__(self, group: Group, rows: dict[str, Int64Array], make: Callable[[str], Int64Array]) -> None:
+        self._names = group.plugins
+        self._rows = rows
+        self._make = make
+
+    def __getitem__(self, name: str) -> Int64Array:
+        if name not in self._rows and name in self._names:
+            self._rows[name] = self._make(name)
+        return self._rows[name]
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._names)
+
+    def __len__(self) -> int:
+        return len(self._names)

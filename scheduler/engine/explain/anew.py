@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.refused import refused
 from scheduler.engine.explain.reserved import missing
 from scheduler.engine.explain.sentence import ahead, evictions, failures
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 
 
 def told_anew(cycle: Cycle, here: str) -> str:

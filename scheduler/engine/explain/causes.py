@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from scheduler.engine.hints.event import (
+from scheduler.engine.framework.cluster_event import (
     ASSIGNED_POD,
     ATTEMPT_FAILURE,
     BACKOFF_COMPLETE,
@@ -20,7 +20,7 @@ from scheduler.engine.hints.event import (
     spelled,
 )
 from scheduler.engine.hints.table import is_implicit
-from scheduler.engine.simulation.moves import BIND, POP, POP_FROM_BACKOFF, REMOVE
+from scheduler.engine.state.moves import BIND, POP, POP_FROM_BACKOFF, REMOVE
 
 OWN = {
     POD_ADD: "a new pod",

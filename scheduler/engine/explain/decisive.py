@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from scheduler.engine.config.catalogue import DEFAULT_MULTI_POINT
-from scheduler.engine.cycle.decision import Refusal, merged
 from scheduler.engine.explain.refused import short
 from scheduler.engine.explain.why.hindrances import FIT
 from scheduler.engine.explain.why.selector import wanted_by
+from scheduler.engine.formatting import count
 from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Pod
+from scheduler.engine.runtime.diagnosis import Refusal, merged
 from scheduler.engine.values.quantity import format_compared
 from scheduler.engine.values.requests import pod_requests
-from scheduler.engine.words import count
 
 CLOSED = {"NodeUnschedulable": "cordoned", "TaintToleration": "tainted"}  # refuse most pods alike
 _INSUFFICIENT = "Insufficient "

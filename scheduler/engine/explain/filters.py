@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from scheduler.engine.cycle.filtering import waiting_for
-from scheduler.engine.cycle.unprepared import explained_filter, verdict
-from scheduler.engine.explain.checks import said
 from scheduler.engine.framework import SKIP, SUCCESS, Nodes, Plugin, Status, Step
+from scheduler.engine.framework.checks import said
+from scheduler.engine.runtime.filtering import waiting_for
+from scheduler.engine.runtime.unprepared import explained_filter, verdict
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,9 +6,9 @@ import math
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from scheduler.engine.arithmetic import golang
 from scheduler.engine.framework import MAX_NODE_SCORE
 from scheduler.engine.uniteddeployment.numbers import part_of
+from scheduler.engine.values import go_math as golang
 
 
 def _least_allocated(requested: int, capacity: int) -> int:

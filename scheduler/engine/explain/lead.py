@@ -5,8 +5,8 @@ from __future__ import annotations
 import numpy as np
 
 from scheduler.engine.cycle.scores import Scores
+from scheduler.engine.formatting import listed
 from scheduler.engine.framework import Int64Array
-from scheduler.engine.words import listed
 
 NAMED = 2
 

@@ -14,7 +14,7 @@ from scheduler.engine.framework import BoolArray, Int64Array
 from scheduler.engine.values.requests import PODS
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 Float64Array: TypeAlias = NDArray[np.float64]
 OPEN, CLOSED, UNWANTED = 0, 1, 2

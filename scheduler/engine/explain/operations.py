@@ -7,7 +7,7 @@ from typing import Any
 
 from scheduler.engine.explain.conditions import CONDITIONS
 from scheduler.engine.explain.formulas import FORMULAS
-from scheduler.engine.explain.scales import SCALES
+from scheduler.engine.framework.scale import SCALES
 
 OPERATIONS: dict[str, Callable[..., Any]] = {**FORMULAS, **CONDITIONS, **SCALES}
 

@@ -9,16 +9,16 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from scheduler.engine.cycle.fit_error import histogram
 from scheduler.engine.explain.closest import Closest, closest
 from scheduler.engine.explain.reserved import kept_for
 from scheduler.engine.explain.shortage import told
 from scheduler.engine.explain.why.words import some
+from scheduler.engine.formatting import count, listed
 from scheduler.engine.plugins.node_ports import conflicts
-from scheduler.engine.words import count, listed
+from scheduler.engine.runtime.diagnosis import histogram
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 NAMED_NODES = 3
 NAMED_REASONS = 4

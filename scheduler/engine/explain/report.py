@@ -11,12 +11,11 @@ from typing import Any
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.state import ClusterState
-from scheduler.engine.cycle.attempt import Cycle
 from scheduler.engine.cycle.decision import Decision
-from scheduler.engine.cycle.fit_error import event_note
-from scheduler.engine.cycle.outcome import NO_NODES, refusal_message
-from scheduler.engine.explain.trace import NOT_EVALUATED
+from scheduler.engine.cycle.schedule_one import NO_NODES, Cycle, format_fit_error
+from scheduler.engine.cycle.trace import NOT_EVALUATED
 from scheduler.engine.framework import Status
+from scheduler.engine.runtime.diagnosis import event_note
 from scheduler.engine.values.requests import CPU, EPHEMERAL_STORAGE, MEMORY, PODS, node_allocatable
 
 Data = dict[str, Any]
@@ -166,7 +165,7 @@ def _scores(cycle: Cycle, compact: bool) -> Data:
 def _refusal(cycle: Cycle, decision: Decision) -> Data:
     report = {
         "fit_error": decision.message,
-        "fit_error_without_postfilter": refusal_message(cycle, cycle.trace.diagnosis, post_filter=False),
+        "fit_error_without_postfilter": format_fit_error(cycle, cycle.trace.diagnosis, post_filter=False),
     }
     if event_note(decision.message) != decision.message:
         report["event_message"] = event_note(decision.message)

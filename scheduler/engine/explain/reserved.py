@@ -6,15 +6,15 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from scheduler.engine.cycle.filtering import waiting_for
 from scheduler.engine.explain.filters import with_nominated
 from scheduler.engine.explain.shortage import distances
 from scheduler.engine.explain.why.hindrances import NOMINATED, hindrances
 from scheduler.engine.explain.why.words import some
-from scheduler.engine.words import listed
+from scheduler.engine.formatting import listed
+from scheduler.engine.runtime.filtering import waiting_for
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 NAMED = 3
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from scheduler.engine.formatting import listed
 from scheduler.engine.values.quantity import format_compared
-from scheduler.engine.words import listed
 
 Texts = Sequence[str]
 NAMED = 6

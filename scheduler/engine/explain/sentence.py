@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from scheduler.engine.cycle.attempt import Cycle
 from scheduler.engine.cycle.decision import Decision
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.cycle.score_errors import ScoreErrors
 from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.explain.lead import cause, rival, runners_up
 from scheduler.engine.explain.refused import refused
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 
 
 def sentence(cycle: Cycle, went_to: str = "went to") -> str:

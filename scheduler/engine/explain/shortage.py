@@ -6,14 +6,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from scheduler.engine.cycle.unprepared import explained_filter
+from scheduler.engine.formatting import count, listed
 from scheduler.engine.framework import Step
+from scheduler.engine.runtime.unprepared import explained_filter
 from scheduler.engine.values.quantity import format_compared
 from scheduler.engine.values.requests import PODS
-from scheduler.engine.words import count, listed
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,12 +10,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from scheduler.engine.cycle.unprepared import explained
 from scheduler.engine.explain.operations import OPERATIONS, VERDICTS
 from scheduler.engine.framework import Step
+from scheduler.engine.runtime.unprepared import explained
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
     from scheduler.engine.cycle.scores import Scores
     from scheduler.engine.framework import Int64Array
 

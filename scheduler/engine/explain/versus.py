@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from scheduler.engine.cycle.scores import Scores
-from scheduler.engine.words import count, listed
+from scheduler.engine.formatting import count, listed
 
 
 @dataclass(frozen=True, slots=True)

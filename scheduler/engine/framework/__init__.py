@@ -5,14 +5,16 @@ node, a shard in a worker, or the whole cluster. Outcomes are values, never exce
 Source: kube-scheduler v1.34.1, framework/interface.go.
 """
 
-from scheduler.engine.framework.arrays import BoolArray, Int64Array, Reads
+from scheduler.engine.cluster.nodes import Nodes
+from scheduler.engine.framework.context import CycleContext, ScoreContext
 from scheduler.engine.framework.contract import faults_of
 from scheduler.engine.framework.in_tree import IN_TREE
-from scheduler.engine.framework.nodes import Nodes, Verdict
 from scheduler.engine.framework.plugin import Plugin
-from scheduler.engine.framework.results import PASSED, SKIPPED, PostFilterResult, PreFilterResult, Step
+from scheduler.engine.framework.results import PASSED, SKIPPED, PostFilterResult, PreFilterResult, Verdict
 from scheduler.engine.framework.scale import MAX_NODE_SCORE, default_normalize
 from scheduler.engine.framework.status import SKIP, SUCCESS, Code, Status, error, unresolvable, unschedulable
+from scheduler.engine.values.arrays import BoolArray, Int64Array, Reads
+from scheduler.engine.values.step import Step
 
 __all__ = [
     "IN_TREE",
@@ -23,12 +25,14 @@ __all__ = [
     "SUCCESS",
     "BoolArray",
     "Code",
+    "CycleContext",
     "Int64Array",
     "Nodes",
     "Plugin",
     "PostFilterResult",
     "PreFilterResult",
     "Reads",
+    "ScoreContext",
     "Status",
     "Step",
     "Verdict",

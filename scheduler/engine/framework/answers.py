@@ -11,10 +11,10 @@ from typing import Any, TypeAlias
 import numpy as np
 
 from scheduler.engine.errors import PluginError
-from scheduler.engine.framework.nodes import Verdict
-from scheduler.engine.framework.results import PostFilterResult, PreFilterResult, Step
+from scheduler.engine.formatting import count
+from scheduler.engine.framework.results import PostFilterResult, PreFilterResult, Verdict
 from scheduler.engine.framework.status import Status
-from scheduler.engine.words import count
+from scheduler.engine.values.step import Step
 
 Check: TypeAlias = Callable[[Any, tuple[Any, ...]], Any]
 _INTEGERS = "iu"

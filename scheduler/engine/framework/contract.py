@@ -12,11 +12,12 @@ from typing import Any, get_args
 import msgspec
 
 from scheduler.engine.framework.answers import CHECKS
-from scheduler.engine.framework.arrays import Reads
+from scheduler.engine.framework.hints import Registration
 from scheduler.engine.framework.plugin import Plugin
+from scheduler.engine.values.arrays import Reads
 
 _ATTRIBUTES = ("name", "short", "weight", "Args", "filter_reads", "score_reads", "lower_is_better", "whole_list")
-_KNOWN = (*_ATTRIBUTES, *CHECKS, "implements")
+_KNOWN = (*_ATTRIBUTES, *CHECKS, "implements", "events_to_register", "explain_hint")
 _ALIKE = 0.84
 _ABOUT = {
     "filter": ("explain_filter", "filter_reads"),
@@ -39,6 +40,21 @@ def faults_of(plugin: type[Plugin]) -> Iterator[str]:
         elif own not in _KNOWN and not own.startswith("_"):
             yield from _stranger(plugin, own, value)
     yield from _lonely(plugin)
+    yield from _check_hints(plugin)
+
+
+def _check_hints(plugin: type[Plugin]) -> Iterator[str]:
+    for hook in ("events_to_register", "explain_hint"):
+        if isinstance(vars(plugin).get(hook), FunctionType):
+            yield f"{hook} must be a static method"
+            return
+    try:
+        events: list[object] = list(plugin.events_to_register() or ())
+    except Exception as error:
+        yield f"events_to_register raised {type(error).__name__}: {error}"
+    else:
+        if not all(isinstance(event, Registration) for event in events):
+            yield "events_to_register must return a tuple of on_event(...) values"
 
 
 def _stranger(plugin: type[Plugin], name: str, value: Any) -> Iterator[str]:

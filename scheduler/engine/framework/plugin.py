@@ -5,18 +5,19 @@ from __future__ import annotations
 from collections.abc import Hashable
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from scheduler.engine.framework.arrays import Int64Array, Reads
-from scheduler.engine.framework.nodes import Nodes, Verdict
-from scheduler.engine.framework.results import PostFilterResult, PreFilterResult, Step
+from scheduler.engine.cluster.nodes import Nodes
+from scheduler.engine.framework.context import CycleContext, ScoreContext
+from scheduler.engine.framework.hints import HintResult, Registration
+from scheduler.engine.framework.results import PostFilterResult, PreFilterResult, Verdict
 from scheduler.engine.framework.status import SUCCESS, Status
 from scheduler.engine.framework.watch import watch
+from scheduler.engine.values.arrays import Int64Array, Reads
+from scheduler.engine.values.step import Step
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
-    from scheduler.engine.cycle.attempt import Cycle
-    from scheduler.engine.cycle.decision import ClaimBinding
-    from scheduler.engine.cycle.prepared import Scoring
-    from scheduler.engine.fixes.change import Fix
+    from scheduler.engine.framework.fixes.change import Fix
+    from scheduler.engine.framework.results import ClaimBinding
 
 
 class Plugin:
@@ -68,38 +69,48 @@ class Plugin:
         """
         return True
 
+    @staticmethod
+    def events_to_register() -> tuple[Registration, ...] | None:
+        """Return the events after which a pod that this plugin rejected is retried. None means every event."""
+        return None
+
+    @staticmethod
+    def explain_hint(asked: HintResult) -> str:
+        """Say why a queueing hint gave its answer, without a full stop. "" uses a generic sentence."""
+        return ""
+
     def pre_enqueue(self, pod: PodInfo) -> Status:
         raise NotImplementedError
 
-    def pre_filter(self, cycle: Cycle) -> PreFilterResult:
+    def pre_filter(self, cycle: CycleContext) -> PreFilterResult:
         """Compute what Filter needs once per pod into `cycle.state[self.name]`; `SKIP` leaves Filter out."""
         raise NotImplementedError
 
-    def filter(self, cycle: Cycle, nodes: Nodes) -> Verdict:
+    def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
         raise NotImplementedError
 
-    def without_pre_filter(self, cycle: Cycle) -> Status:
+    def without_pre_filter(self, cycle: CycleContext) -> Status:
         """Asked where a profile runs Filter but not PreFilter: success lets Filter run, `SKIP` passes every node, and
         anything else is the answer for each."""
         return SUCCESS
 
-    def pods_changed(self, cycle: Cycle, row: int, added: list[PodInfo], removed: list[PodInfo]) -> None:
+    def pods_changed(self, cycle: CycleContext, row: int, added: list[PodInfo], removed: list[PodInfo]) -> None:
         """AddPod and RemovePod: adjust `cycle.state` of a forked cycle in which these pods came to or left a node."""
 
-    def post_filter(self, cycle: Cycle) -> PostFilterResult:
+    def post_filter(self, cycle: CycleContext) -> PostFilterResult:
         """Help a pod that fits nowhere; runs after Filter, before the message is written."""
         raise NotImplementedError
 
-    def pre_score(self, cycle: Cycle) -> Status:
+    def pre_score(self, cycle: CycleContext) -> Status:
         """Compute what Score needs once per pod; `SKIP` leaves this algorithm's row out altogether."""
         raise NotImplementedError
 
-    def without_pre_score(self, cycle: Cycle) -> Status:
+    def without_pre_score(self, cycle: CycleContext) -> Status:
         """Asked where a profile runs Score but not PreScore: success lets Score run, `SKIP` scores every node 0, and
         an error is what Score fails with."""
         return SUCCESS
 
-    def score(self, cycle: Scoring, nodes: Nodes) -> Int64Array:
+    def score(self, cycle: ScoreContext, nodes: Nodes) -> Int64Array:
         """MAP: the raw score of each node of this range. int64 of shape (len(nodes),). All feasible ones in the order
         found, if `whole_list`.
 
@@ -108,19 +119,19 @@ class Plugin:
         """
         raise NotImplementedError
 
-    def reserve(self, cycle: Cycle, row: int) -> tuple[ClaimBinding, ...]:
+    def reserve(self, cycle: CycleContext, row: int) -> tuple[ClaimBinding, ...]:
         """What binding the pod to the node of this row will write; asked if PreFilter left a state for the pod."""
         raise NotImplementedError
 
-    def normalize(self, cycle: Scoring, scores: Int64Array) -> Int64Array:
+    def normalize(self, cycle: ScoreContext, scores: Int64Array) -> Int64Array:
         """REDUCE: this algorithm's whole row (all feasible nodes) brought to 0…100. Must not change `scores`."""
         raise NotImplementedError
 
-    def explain_pre_filter(self, cycle: Cycle) -> list[Step]:
+    def explain_pre_filter(self, cycle: CycleContext) -> list[Step]:
         """Why this algorithm's PreFilter refused the pod: the last step's result are the reasons. [] adds nothing."""
         return []
 
-    def explain_filter(self, cycle: Cycle, row: int) -> list[Step]:
+    def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         """How this algorithm's verdict on one node came about: the last step's result are its reasons, () if it passes.
 
         `explain.checks.with_verdict(conditions, reasons)` makes that of steps whose results are true or false.
@@ -128,18 +139,18 @@ class Plugin:
         """
         return []
 
-    def fixes(self, cycle: Cycle, rows: Int64Array) -> list[Fix]:
+    def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """Changes that would let the pod onto one of these nodes, all of which this filter refuses; the best first.
 
         Each is tried by a simulated run before anybody sees it. A few are enough; [] where nothing comes to mind.
         """
         return []
 
-    def explain(self, cycle: Scoring, row: int) -> list[Step]:
+    def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
         """The arithmetic of this algorithm's raw score on one node; the last step's result is the score."""
         raise NotImplementedError
 
-    def explain_normalize(self, cycle: Scoring, scores: Int64Array, place: int) -> list[Step]:
+    def explain_normalize(self, cycle: ScoreContext, scores: Int64Array, place: int) -> list[Step]:
         """The arithmetic of `normalize` for `scores[place]`; the last step's result is the normalised score.
 
         `explain.scales` has the steps of the usual scales. [] leaves it unexplained.

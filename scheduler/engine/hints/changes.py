@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from scheduler.engine.hints.event import (
+from scheduler.engine.framework.cluster_event import (
     ASSIGNED_POD,
     NODE,
     UNSCHEDULABLE_POD,

@@ -6,15 +6,14 @@ from collections.abc import Iterable, Mapping, Sequence
 from enum import IntEnum
 from functools import lru_cache
 
-from scheduler.engine.errors import Invalid
-from scheduler.engine.hints.context import Context
-from scheduler.engine.hints.event import ASSIGNED_POD, UNSCHEDULABLE_POD, Action, ClusterEvent, matches
-from scheduler.engine.hints.table import IMPLICIT, Registration, registrations
+from scheduler.engine.events import Entry
+from scheduler.engine.framework.cluster_event import ASSIGNED_POD, UNSCHEDULABLE_POD, Action, ClusterEvent, matches
+from scheduler.engine.framework.hints import HintContext, Registration
+from scheduler.engine.hints.table import IMPLICIT, registrations
 from scheduler.engine.objects import KubernetesObject, Pod
-from scheduler.engine.queue.entry import Entry
-from scheduler.engine.queue.nominator import uid_of
+from scheduler.engine.objects.pods import uid_of
 
-_NO_CONTEXT = Context()
+_NO_CONTEXT = HintContext()
 
 
 class Strategy(IntEnum):
@@ -33,7 +32,7 @@ class Hints:
     def __init__(
         self,
         plugins: Mapping[str, Sequence[str]],
-        contexts: Mapping[str, Context] | None = None,
+        contexts: Mapping[str, HintContext] | None = None,
         *,
         enabled: bool = True,
     ) -> None:
@@ -107,7 +106,7 @@ class Hints:
         registered = self._registered[_scheduler(pod)].get(plugin, ())
         return [one for one in registered if matches(one.event, event)] == [IMPLICIT]
 
-    def context_of(self, pod: Pod) -> Context:
+    def context_of(self, pod: Pod) -> HintContext:
         """What the profile that is responsible for the pod adds to it."""
         return self._contexts.get(_scheduler(pod), _NO_CONTEXT)
 
@@ -139,10 +138,10 @@ def _says_yes(
     pod: Pod,
     old: KubernetesObject | None,
     new: KubernetesObject | None,
-    about: Context,
+    about: HintContext,
 ) -> bool:
     """An error of a hint counts as yes: rather one attempt too many."""
     try:
         return registered.hint is None or registered.hint(pod, old, new, about)
-    except Invalid:
+    except Exception:
         return True

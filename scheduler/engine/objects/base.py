@@ -61,3 +61,7 @@ class KubernetesObject(Value, frozen=True):
     @property
     def annotations(self) -> dict[str, str]:
         return self.metadata.annotations or {}
+
+
+def namespace_of(one: KubernetesObject) -> str:
+    return one.namespace or "default"

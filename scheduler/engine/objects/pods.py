@@ -148,3 +148,8 @@ class Pod(KubernetesObject, frozen=True):
     def is_finished(self) -> bool:
         """Succeeded or Failed: the scheduler's informer never shows such a pod."""
         return self.status is not None and self.status.phase in ("Succeeded", "Failed")
+
+
+def uid_of(pod: Pod) -> str:
+    """What tells two pods of one name apart; pods without a uid are known by their key."""
+    return pod.metadata.uid or pod.key

@@ -10,6 +10,9 @@ from scheduler.engine.objects.base import KubernetesObject, Quantity, ResourceLi
 from scheduler.engine.objects.pods import ResourceRequirements
 from scheduler.engine.objects.selectors import LabelSelector, NodeSelector
 
+CLASS = "volume.beta.kubernetes.io/storage-class"
+IS_DEFAULT = ("storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class")
+
 
 class ObjectReference(Value, frozen=True):
     kind: str | None = None
@@ -125,3 +128,8 @@ class VolumeAttachmentSpec(Value, frozen=True):
 
 class VolumeAttachment(KubernetesObject, frozen=True):
     spec: VolumeAttachmentSpec = VolumeAttachmentSpec()
+
+
+def is_default(one: StorageClass) -> bool:
+    """Whether claims that name no class may get it. Source: v1.34.1 pkg/volume/util/storageclass.go."""
+    return any(one.annotations.get(mark) == "true" for mark in IS_DEFAULT)

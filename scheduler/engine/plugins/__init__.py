@@ -16,11 +16,11 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from scheduler.engine.cycle.line_up import LineUp
 from scheduler.engine.framework import Plugin, faults_of
+from scheduler.engine.framework.enabled_plugins import EnabledPlugins
 
 if TYPE_CHECKING:
-    from scheduler.engine.profile import Profile
+    from scheduler.engine.framework.profile import Profile
 
 
 ENTRY_POINT_GROUP = "podium.plugins"
@@ -99,11 +99,11 @@ def _is_own_plugin(value: object, module: ModuleType) -> bool:
     return is_plugin and f"{value.__module__}.".startswith(f"{module.__name__}.")
 
 
-_built: dict[int, tuple[Profile, LineUp]] = {}
+_built: dict[int, tuple[Profile, EnabledPlugins]] = {}
 _KEPT_PROFILES = 64
 
 
-def line_up(profile: Profile) -> LineUp:
+def line_up(profile: Profile) -> EnabledPlugins:
     """An instance of every algorithm that a profile names, with the profile's arguments.
 
     The same profile object gets the same instances. What cannot be had is told by the line-up's `fault`.
@@ -112,7 +112,7 @@ def line_up(profile: Profile) -> LineUp:
     if built is None or built[0] is not profile:
         while len(_built) >= _KEPT_PROFILES:
             del _built[next(iter(_built))]
-        built = _built[id(profile)] = (profile, LineUp(profile, *build(profile)))
+        built = _built[id(profile)] = (profile, EnabledPlugins(profile, *build(profile)))
     return built[1]
 
 

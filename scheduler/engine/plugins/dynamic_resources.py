@@ -5,13 +5,11 @@ Source: v1.34.1 plugins/dynamicresources.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 import numpy as np
 
-from scheduler.engine.explain.checks import with_verdict
 from scheduler.engine.framework import (
     SKIP,
+    CycleContext,
     Nodes,
     Plugin,
     PostFilterResult,
@@ -23,9 +21,9 @@ from scheduler.engine.framework import (
     unresolvable,
     unschedulable,
 )
-
-if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.framework.checks import with_verdict
+from scheduler.engine.framework.cluster_event import NODE, POD, Action
+from scheduler.engine.framework.hints import Registration, on_event
 
 NOT_MODELLED = unresolvable("resource claims are not modelled by this simulator")
 
@@ -33,29 +31,39 @@ NOT_MODELLED = unresolvable("resource claims are not modelled by this simulator"
 class DynamicResources(Plugin):
     name = "DynamicResources"
 
-    def pre_filter(self, cycle: Cycle) -> PreFilterResult:
+    def pre_filter(self, cycle: CycleContext) -> PreFilterResult:
         cycle.state[self.name] = True
         return PreFilterResult(NOT_MODELLED if cycle.pod.pod.spec.resource_claims else SKIP)
 
-    def without_pre_filter(self, cycle: Cycle) -> Status:
+    def without_pre_filter(self, cycle: CycleContext) -> Status:
         return error("not found")
 
-    def filter(self, cycle: Cycle, nodes: Nodes) -> Verdict:
+    def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
         """Never asked: PreFilter skips pods without claims, and refuses the others."""
         return Verdict.where(np.ones(len(nodes), np.bool_), NOT_MODELLED)
 
-    def explain_filter(self, cycle: Cycle, row: int) -> list[Step]:
+    def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         return self.explain_pre_filter(cycle)
 
-    def explain_pre_filter(self, cycle: Cycle) -> list[Step]:
+    def explain_pre_filter(self, cycle: CycleContext) -> list[Step]:
         claims = len(cycle.pod.pod.spec.resource_claims or ())
         modelled = Step("resource claims", "none", (claims,), not claims, "of the pod")
         return with_verdict([modelled], [("resource claims", NOT_MODELLED.message)])
 
-    def post_filter(self, cycle: Cycle) -> PostFilterResult:
+    def post_filter(self, cycle: CycleContext) -> PostFilterResult:
         """Without its PreFilter state this fails, as the original does when an earlier algorithm ended PreFilter."""
         if self.name not in cycle.state:
             return PostFilterResult(error("not found"))
         if cycle.pod.pod.spec.resource_claims:
             return PostFilterResult(NOT_MODELLED)
         return PostFilterResult(unschedulable("no new claims to deallocate"))
+
+    @staticmethod
+    def events_to_register() -> tuple[Registration, ...]:
+        return (
+            on_event(NODE, Action.ADD | Action.UPDATE_NODE_LABEL | Action.UPDATE_NODE_ALLOCATABLE),
+            on_event("ResourceClaim", Action.ADD | Action.UPDATE),
+            on_event(POD, Action.UPDATE_POD_GENERATED_RESOURCE_CLAIM),
+            on_event("DeviceClass", Action.ADD | Action.UPDATE),
+            on_event("ResourceSlice", Action.ADD | Action.UPDATE),
+        )

@@ -6,11 +6,12 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from scheduler.engine.framework import MAX_NODE_SCORE, Int64Array, Nodes, Plugin, Step
+from scheduler.engine.framework import MAX_NODE_SCORE, Int64Array, Nodes, Plugin, ScoreContext, Step
+from scheduler.engine.framework.hints import Registration
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
-    from scheduler.engine.cycle.prepared import Scoring
+
 
 MIB = 2**20
 MIN_THRESHOLD = 23 * MIB
@@ -25,7 +26,7 @@ class ImageLocality(Plugin):
     def shape_key(self, pod: PodInfo) -> tuple[str, ...]:
         return tuple(pod_images(pod))
 
-    def score(self, cycle: Scoring, nodes: Nodes) -> Int64Array:
+    def score(self, cycle: ScoreContext, nodes: Nodes) -> Int64Array:
         images, total = pod_images(cycle.pod), np.zeros(len(nodes), np.int64)
         if not any(name in cycle.images for name in images):
             return total
@@ -35,7 +36,7 @@ class ImageLocality(Plugin):
         clipped = np.maximum(np.minimum(total, highest), MIN_THRESHOLD)
         return MAX_NODE_SCORE * (clipped - MIN_THRESHOLD) // (highest - MIN_THRESHOLD)
 
-    def _share(self, cycle: Scoring, nodes: Nodes, name: str) -> Int64Array:
+    def _share(self, cycle: ScoreContext, nodes: Nodes, name: str) -> Int64Array:
         """The image's size, scaled by how widely it is spread; 0 where the node does not have it."""
         image = cycle.images.get(name)
         if image is None:
@@ -45,7 +46,7 @@ class ImageLocality(Plugin):
         where_present: Int64Array = share * nodes.take(nodes.columns[("image", name)])
         return where_present
 
-    def explain(self, cycle: Scoring, row: int) -> list[Step]:
+    def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
         nodes, images = Nodes(cycle.columns, np.array([row], np.int64)), pod_images(cycle.pod)
         steps = []
         for number, name in enumerate(images):
@@ -66,6 +67,10 @@ class ImageLocality(Plugin):
             ),
             Step("score", "share_of_range", ("clipped", MIN_THRESHOLD, highest), score),
         ]
+
+    @staticmethod
+    def events_to_register() -> tuple[Registration, ...]:
+        return ()
 
 
 def pod_images(pod: PodInfo) -> list[str]:

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from scheduler.engine.explain.checks import with_verdict
-from scheduler.engine.framework import Nodes, Plugin, Step, Verdict, unresolvable
+from scheduler.engine.framework import CycleContext, Nodes, Plugin, Step, Verdict, unresolvable
+from scheduler.engine.framework.checks import with_verdict
+from scheduler.engine.framework.cluster_event import NODE, Action
+from scheduler.engine.framework.hints import HintResult, Registration, on_event
 from scheduler.engine.labels import NAME_FIELD
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
-    from scheduler.engine.cycle.attempt import Cycle
+
 
 _OTHER_NODE = unresolvable("node(s) didn't match the requested node name")
 
@@ -22,16 +24,25 @@ class NodeName(Plugin):
     def shape_key(self, pod: PodInfo) -> str:
         return pod.node_name
 
-    def filter(self, cycle: Cycle, nodes: Nodes) -> Verdict:
+    def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
         if not cycle.pod.node_name:
             return Verdict.success(nodes)
         numbers, names = nodes.columns.label(NAME_FIELD)
         return Verdict.where(nodes.take(numbers) != names.find(cycle.pod.node_name), _OTHER_NODE)
 
-    def explain_filter(self, cycle: Cycle, row: int) -> list[Step]:
+    def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         wanted, name = cycle.pod.node_name, cycle.snapshot.names[row]
         if not wanted:
             return with_verdict([Step("node name", "value", (True,), True, "the pod names no node")], [])
         return with_verdict(
             [Step("node name", "equal", ((name, wanted),), name == wanted)], [("node name", _OTHER_NODE.message)]
         )
+
+    @staticmethod
+    def events_to_register() -> tuple[Registration, ...]:
+        return (on_event(NODE, Action.ADD),)
+
+    @staticmethod
+    def explain_hint(asked: HintResult) -> str:
+        wanted, node = asked.waiting.spec.node_name, asked.new
+        return f"the pod names its node{f' {wanted}' if wanted else ''}; node {node.name} may be it" if node else ""

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
 import numpy as np
 
 from scheduler.engine.cluster.pod_info import HostPort
-from scheduler.engine.explain.checks import with_verdict
-from scheduler.engine.fixes.change import Fix
-from scheduler.engine.fixes.ports import other_ports
+from scheduler.engine.formatting import listed
 from scheduler.engine.framework import (
     SKIP,
+    CycleContext,
     Int64Array,
     Nodes,
     Plugin,
@@ -23,10 +22,26 @@ from scheduler.engine.framework import (
     error,
     unschedulable,
 )
+from scheduler.engine.framework.checks import with_verdict
+from scheduler.engine.framework.cluster_event import NODE, POD, Action
+from scheduler.engine.framework.fixes.change import Effort, Fix, Path, Put, pod_patch
+from scheduler.engine.framework.hints import (
+    EventObject,
+    HintContext,
+    HintResult,
+    Registration,
+    as_pod,
+    is_placed,
+    on_event,
+)
+from scheduler.engine.objects import ContainerPort, Node, Pod
+from scheduler.engine.values.requests import host_ports
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
-    from scheduler.engine.cycle.attempt import Cycle
+
+
+LAST_PORT = 65535
 
 ANY_ADDRESS = "0.0.0.0"
 LOOKED_AT = 256
@@ -43,28 +58,28 @@ class NodePorts(Plugin):
     def concerns(self, pod: PodInfo) -> bool:
         return bool(pod.ports)
 
-    def pre_filter(self, cycle: Cycle) -> PreFilterResult:
+    def pre_filter(self, cycle: CycleContext) -> PreFilterResult:
         return PreFilterResult() if cycle.pod.ports else PreFilterResult(SKIP)
 
-    def without_pre_filter(self, cycle: Cycle) -> Status:
+    def without_pre_filter(self, cycle: CycleContext) -> Status:
         return error('reading "PreFilterNodePorts" from cycleState: not found')
 
-    def filter(self, cycle: Cycle, nodes: Nodes) -> Verdict:
+    def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
         refused = np.zeros(len(nodes), np.bool_)
         for place in np.flatnonzero(nodes.take(nodes.columns[("ports",)])).tolist():
             used = cycle.snapshot.infos[int(nodes.rows[place])].ports
             refused[place] = any(conflicts(wanted, used) for wanted in cycle.pod.ports)
         return Verdict.where(refused, _TAKEN)
 
-    def fixes(self, cycle: Cycle, rows: Int64Array) -> list[Fix]:
+    def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """Another number for each port that is taken on the node with the fewest of them, or no host port at all."""
         infos = [cycle.snapshot.infos[row] for row in rows[:LOOKED_AT].tolist()]
         taken = [[port for port in dict.fromkeys(cycle.pod.ports) if conflicts(port, info.ports)] for info in infos]
         best = min(range(len(infos)), key=lambda at: len(taken[at]))
         used = {port for _, _, port in infos[best].ports} | {port for _, _, port in cycle.pod.ports}
-        return other_ports(cycle.pod.pod, [port for _, _, port in taken[best]], used)
+        return suggest_other_ports(cycle.pod.pod, [port for _, _, port in taken[best]], used)
 
-    def explain_filter(self, cycle: Cycle, row: int) -> list[Step]:
+    def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         """Each port that the pod wants against those in use there with the same number."""
         used = sorted(cycle.snapshot.infos[row].ports)
         steps = [
@@ -73,6 +88,18 @@ class NodePorts(Plugin):
             for same in [tuple(one for one in used if one[2] == port[2])]
         ]
         return with_verdict(steps, [(step.name, _TAKEN.message) for step in steps])
+
+    @staticmethod
+    def events_to_register() -> tuple[Registration, ...]:
+        return (on_event(POD, Action.DELETE, _may_fit_after_pod_deletion), on_event(NODE, Action.ADD))
+
+    @staticmethod
+    def explain_hint(asked: HintResult) -> str:
+        gone = asked.old
+        if not isinstance(gone, Pod) or asked.new is not None:
+            return "a new node has all its ports free" if isinstance(asked.new, Node) and asked.old is None else ""
+        wanted = listed([str(port) for _, _, port in host_ports(asked.waiting)])
+        return f"{asked.name} {'held' if asked.helps else 'held none of'} the host ports that the pod wants ({wanted})"
 
 
 def conflicts(wanted: HostPort, used: Iterable[HostPort]) -> bool:
@@ -84,3 +111,61 @@ def conflicts(wanted: HostPort, used: Iterable[HostPort]) -> bool:
 
 def _text(port: HostPort) -> str:
     return "{0}:{2}/{1}".format(*port)
+
+
+def suggest_other_ports(pod: Pod, taken: list[int], used: set[int]) -> list[Fix]:
+    """`taken`: host ports of the pod that it cannot have; `used`: numbers that are no way out."""
+    numbers = dict[int, int]()
+    for port in dict.fromkeys(taken):
+        free = next((one for one in (*range(port + 1, LAST_PORT + 1), *range(1024, port)) if one not in used), None)
+        if free is None:
+            return []
+        numbers[port] = free
+        used = used | {free}
+    found = [(path, one) for path, one in _list_ports(pod) if one.host_port in numbers]
+    puts = [put for path, one in found for put in _renumbered(pod, path, one, numbers)]
+    wanted = listed([f"**{number}**" for number in numbers.values()])
+    given = listed([str(port) for port in numbers])
+    nouns = "port" if len(numbers) == 1 else "ports"
+    other = Fix(
+        "host-port",
+        f"Use host {nouns} {wanted} instead of {given}",
+        pod_patch(pod, *puts),
+        Effort.SETTING,
+        len(numbers),
+    )
+    return [other, *_without(pod, found, given, nouns)]
+
+
+def _renumbered(pod: Pod, path: Path, one: ContainerPort, numbers: dict[int, int]) -> list[Put]:
+    """On the network of the host, a container listens to its host port itself."""
+    number = numbers[one.host_port or 0]
+    fields = ["hostPort", "containerPort"] if pod.spec.host_network else ["hostPort"]
+    return [Put((*path, field), number) for field in fields]
+
+
+def _without(pod: Pod, found: list[tuple[Path, ContainerPort]], given: str, nouns: str) -> Iterator[Fix]:
+    if pod.spec.host_network:
+        return
+    puts = [Put((*path, "hostPort")) for path, _ in found]
+    note = "A Service reaches the pod without one."
+    yield Fix("no-host-port", f"Do without host {nouns} {given}", pod_patch(pod, *puts), Effort.SETTING, 2, note=note)
+
+
+def _may_fit_after_pod_deletion(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    gone = as_pod(old)
+    if gone is None or not is_placed(gone):
+        return False
+    used = host_ports(gone)
+    return any(_conflict(wanted, taken) for wanted in host_ports(waiting) for taken in used)
+
+
+def _conflict(a: tuple[str, str, int], b: tuple[str, str, int]) -> bool:
+    return a[1:] == b[1:] and (a[0] == b[0] or "0.0.0.0" in (a[0], b[0]))
+
+
+def _list_ports(pod: Pod) -> Iterator[tuple[Path, ContainerPort]]:
+    for group, containers in (("initContainers", pod.spec.init_containers), ("containers", pod.spec.containers)):
+        for place, container in enumerate(containers or ()):
+            for number, one in enumerate(container.ports or ()):
+                yield ("spec", group, place, "ports", number), one

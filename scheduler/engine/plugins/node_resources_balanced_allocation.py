@@ -8,13 +8,24 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from scheduler.engine.arithmetic.allocation import DEFAULT_RESOURCES, Allocation, ResourceSpec, allocations
-from scheduler.engine.framework import MAX_NODE_SCORE, SKIP, SUCCESS, Int64Array, Nodes, Plugin, Status, Step
+from scheduler.engine.framework import (
+    MAX_NODE_SCORE,
+    SKIP,
+    SUCCESS,
+    CycleContext,
+    Int64Array,
+    Nodes,
+    Plugin,
+    ScoreContext,
+    Status,
+    Step,
+)
+from scheduler.engine.framework.allocation import DEFAULT_RESOURCES, Allocation, ResourceSpec, allocations
+from scheduler.engine.framework.hints import Registration
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
-    from scheduler.engine.cycle.attempt import Cycle
-    from scheduler.engine.cycle.prepared import Scoring
+
 
 Float64Array = NDArray[np.float64]
 
@@ -36,17 +47,17 @@ class NodeResourcesBalancedAllocation(Plugin):
     def shape_key(self, pod: PodInfo) -> tuple[tuple[str, int], ...]:
         return tuple(pod.shape.requests.items())
 
-    def pre_score(self, cycle: Cycle) -> Status:
+    def pre_score(self, cycle: CycleContext) -> Status:
         return SUCCESS if any(cycle.pod.shape.requests.get(one.name, 0) for one in self.resources) else SKIP
 
-    def without_pre_score(self, cycle: Cycle) -> Status:
+    def without_pre_score(self, cycle: CycleContext) -> Status:
         return self.pre_score(cycle)
 
-    def score(self, cycle: Scoring, nodes: Nodes) -> Int64Array:
+    def score(self, cycle: ScoreContext, nodes: Nodes) -> Int64Array:
         found = allocations(nodes, self.resources, cycle.pod.shape.requests, nonzero=False)
         return ((1 - _deviation(found, len(nodes))) * float(MAX_NODE_SCORE)).astype(np.int64)
 
-    def explain(self, cycle: Scoring, row: int) -> list[Step]:
+    def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
         nodes = Nodes(cycle.columns, np.array([row], np.int64))
         found = allocations(nodes, self.resources, cycle.pod.shape.requests, nonzero=False)
         steps = [
@@ -60,6 +71,10 @@ class NodeResourcesBalancedAllocation(Plugin):
             Step("deviation", "deviation", tuple(step.name for step in steps), deviation, "standard deviation"),
             Step("score", "evenness", ("deviation",), int((1 - deviation) * float(MAX_NODE_SCORE))),
         ]
+
+    @staticmethod
+    def events_to_register() -> tuple[Registration, ...]:
+        return ()
 
 
 def _fraction(one: Allocation) -> Float64Array:

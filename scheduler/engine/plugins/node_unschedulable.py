@@ -6,15 +6,26 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from scheduler.engine.explain.checks import combined, with_verdict
-from scheduler.engine.fixes.change import Effort, Fix, Put, node_patch
-from scheduler.engine.framework import Int64Array, Nodes, Plugin, Step, Verdict, unresolvable
-from scheduler.engine.objects import Node, Taint
+from scheduler.engine.framework import CycleContext, Int64Array, Nodes, Plugin, Step, Verdict, unresolvable
+from scheduler.engine.framework.checks import combined, with_verdict
+from scheduler.engine.framework.cluster_event import NODE, POD, Action
+from scheduler.engine.framework.fixes.change import Effort, Fix, Put, node_patch
+from scheduler.engine.framework.hints import (
+    EventObject,
+    HintContext,
+    HintResult,
+    Registration,
+    as_node,
+    as_pod,
+    is_same_pod,
+    on_event,
+)
+from scheduler.engine.objects import Node, Pod, Taint
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT, first_untolerated, is_tolerated, plain
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
-    from scheduler.engine.cycle.attempt import Cycle
+
 
 LOOKED_AT = 64
 _CORDONED = unresolvable("node(s) were unschedulable")
@@ -27,12 +38,12 @@ class NodeUnschedulable(Plugin):
     def shape_key(self, pod: PodInfo) -> bool:
         return is_tolerated(UNSCHEDULABLE_TAINT, pod.pod.spec.tolerations or ())
 
-    def filter(self, cycle: Cycle, nodes: Nodes) -> Verdict:
+    def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
         if self.shape_key(cycle.pod):
             return Verdict.success(nodes)
         return Verdict.where(nodes.take(nodes.columns[("unschedulable",)]), _CORDONED)
 
-    def explain_filter(self, cycle: Cycle, row: int) -> list[Step]:
+    def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         cordoned = bool(cycle.snapshot.columns[("unschedulable",)][row])
         taint = (UNSCHEDULABLE_TAINT.key, "", UNSCHEDULABLE_TAINT.effect)
         steps = [
@@ -48,7 +59,7 @@ class NodeUnschedulable(Plugin):
         ]
         return with_verdict([*steps, combined("usable", "any", steps[1:])], [("usable", _CORDONED.message)])
 
-    def fixes(self, cycle: Cycle, rows: Int64Array) -> list[Fix]:
+    def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """Open one of the nodes again. Its taint goes as well, as the node controller sees to it."""
         nodes = [cycle.snapshot.columns.nodes[row] for row in rows[:LOOKED_AT].tolist()]
         tolerations = cycle.pod.pod.spec.tolerations or []
@@ -60,6 +71,41 @@ class NodeUnschedulable(Plugin):
         title, note = f"Uncordon `{node.name}`", "Ask first why it is cordoned."
         return [Fix("uncordon", title, node_patch(node.name, *puts), Effort.NODE, settles=settles, note=note)]
 
+    @staticmethod
+    def events_to_register() -> tuple[Registration, ...]:
+        return (
+            on_event(NODE, Action.ADD | Action.UPDATE_NODE_TAINT, _may_fit_after_node_change),
+            on_event(POD, Action.UPDATE_POD_TOLERATION, _may_fit_after_toleration_change),
+        )
+
+    @staticmethod
+    def explain_hint(asked: HintResult) -> str:
+        node = asked.new
+        if not isinstance(node, Node):
+            tolerated = is_tolerated(UNSCHEDULABLE_TAINT, asked.waiting.spec.tolerations or ())
+            return (
+                f"the pod itself {'tolerates cordoned nodes now' if tolerated else 'does not tolerate cordoned nodes'}"
+            )
+        if node.spec.unschedulable:
+            return f"node {node.name} is cordoned"
+        return f"node {node.name} is not cordoned" + ("" if asked.helps else ", and was not before")
+
 
 def _without_cordon(node: Node) -> list[Taint]:
     return [taint for taint in node.taints if taint.key != UNSCHEDULABLE_TAINT.key]
+
+
+def _may_fit_after_node_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    before, after = as_node(old), as_node(new)
+    if after is None or after.spec.unschedulable:
+        return False
+    return before is None or bool(before.spec.unschedulable)
+
+
+def _may_fit_after_toleration_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    changed = as_pod(new)
+    return (
+        changed is not None
+        and is_same_pod(waiting, changed)
+        and is_tolerated(UNSCHEDULABLE_TAINT, changed.spec.tolerations or ())
+    )

@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
+import msgspec
 import numpy as np
 
-from scheduler.engine.explain.checks import with_verdict
-from scheduler.engine.explain.scales import default_scale
-from scheduler.engine.fixes.change import Fix
-from scheduler.engine.fixes.near import is_open_by_nature
-from scheduler.engine.fixes.taints import tolerate_or_remove
+from scheduler.engine.formatting import count, listed
 from scheduler.engine.framework import (
     SUCCESS,
+    CycleContext,
     Int64Array,
     Nodes,
     Plugin,
+    ScoreContext,
     Status,
     Step,
     Verdict,
@@ -23,9 +23,25 @@ from scheduler.engine.framework import (
     error,
     unresolvable,
 )
-from scheduler.engine.objects import Taint, Toleration
+from scheduler.engine.framework.checks import with_verdict
+from scheduler.engine.framework.cluster_event import NODE, POD, Action
+from scheduler.engine.framework.fixes.change import Effort, Fix, Put, node_patch, pod_patch
+from scheduler.engine.framework.hints import (
+    EventObject,
+    HintContext,
+    HintResult,
+    Registration,
+    as_node,
+    is_own_update,
+    on_event,
+)
+from scheduler.engine.framework.scale import default_scale
+from scheduler.engine.objects import Node, Pod, Taint, Toleration
+from scheduler.engine.runtime.filtering import find_eligible_nodes
+from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.values.taints import (
     HARD_EFFECTS,
+    UNSCHEDULABLE_TAINT,
     first_untolerated,
     is_tolerated,
     plain,
@@ -34,8 +50,11 @@ from scheduler.engine.values.taints import (
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
-    from scheduler.engine.cycle.attempt import Cycle
-    from scheduler.engine.cycle.prepared import Scoring
+
+
+SORTS = 2
+_OF_A_CONDITION = ("node.kubernetes.io/", "node.cloudprovider.kubernetes.io/")
+_OF_THE_CONTROL_PLANE = ("node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master")
 
 
 class TaintToleration(Plugin):
@@ -48,7 +67,7 @@ class TaintToleration(Plugin):
     def shape_key(self, pod: PodInfo) -> bytes:
         return pod.shape.tolerations_key
 
-    def filter(self, cycle: Cycle, nodes: Nodes) -> Verdict:
+    def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
         sets = nodes.take(nodes.columns[("taints",)])
         statuses, table = [SUCCESS], np.zeros(len(nodes.columns.taint_sets), np.int16)
         for number in np.unique(sets).tolist():
@@ -58,7 +77,7 @@ class TaintToleration(Plugin):
                 statuses.append(_refusal(untolerated))
         return Verdict.of(table[sets], tuple(statuses))
 
-    def explain_filter(self, cycle: Cycle, row: int) -> list[Step]:
+    def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         """Taints of other effects keep nobody away."""
         columns, tolerations = cycle.snapshot.columns, _tolerations(cycle.pod)
         taints = columns.taint_sets.values[int(columns[("taints",)][row])]
@@ -74,25 +93,25 @@ class TaintToleration(Plugin):
         ]
         return with_verdict(steps, [(_text(taint), _refusal(taint).message) for taint in hard])
 
-    def fixes(self, cycle: Cycle, rows: Int64Array) -> list[Fix]:
+    def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """Tolerate the taints of the fewest and most common sort, or take them off a node."""
         columns, tolerations = cycle.snapshot.columns, _tolerations(cycle.pod)
         sets = columns[("taints",)][rows]
         numbers, firsts, counts = np.unique(sets, return_index=True, return_counts=True)
         found = []
-        for number, first, count in zip(numbers.tolist(), firsts.tolist(), counts.tolist(), strict=True):
+        for number, first, size in zip(numbers.tolist(), firsts.tolist(), counts.tolist(), strict=True):
             taints = [one for one in columns.taint_sets.values[number] if one.effect in HARD_EFFECTS]
             untolerated = [one for one in taints if not is_tolerated(one, tolerations)]
-            found.append((untolerated, count, columns.nodes[int(rows[first])]))
-        return tolerate_or_remove(cycle.pod.pod, found, has_others=bool(is_open_by_nature(cycle).any()))
+            found.append((untolerated, size, columns.nodes[int(rows[first])]))
+        return suggest_taint_fixes(cycle.pod.pod, found, has_others=bool(find_eligible_nodes(cycle).any()))
 
-    def pre_score(self, cycle: Cycle) -> Status:
+    def pre_score(self, cycle: CycleContext) -> Status:
         return SUCCESS
 
-    def without_pre_score(self, cycle: Cycle) -> Status:
+    def without_pre_score(self, cycle: CycleContext) -> Status:
         return error('failed to read "PreScoreTaintToleration" from cycleState: not found')
 
-    def score(self, cycle: Scoring, nodes: Nodes) -> Int64Array:
+    def score(self, cycle: ScoreContext, nodes: Nodes) -> Int64Array:
         sets = nodes.take(nodes.columns[("taints",)])
         table = np.zeros(len(nodes.columns.taint_sets), np.int64)
         for number in np.unique(sets).tolist():
@@ -101,13 +120,13 @@ class TaintToleration(Plugin):
         scores: Int64Array = table[sets]
         return scores
 
-    def normalize(self, cycle: Scoring, scores: Int64Array) -> Int64Array:
+    def normalize(self, cycle: ScoreContext, scores: Int64Array) -> Int64Array:
         return default_normalize(scores, reverse=True)
 
-    def explain_normalize(self, cycle: Scoring, scores: Int64Array, place: int) -> list[Step]:
+    def explain_normalize(self, cycle: ScoreContext, scores: Int64Array, place: int) -> list[Step]:
         return default_scale(scores, place, reverse=True)
 
-    def explain(self, cycle: Scoring, row: int) -> list[Step]:
+    def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
         taints = cycle.columns.taint_sets.values[int(cycle.columns[("taints",)][row])]
         steps = [
             Step(_text(taint), "value", (count,), count, "PreferNoSchedule, not tolerated" if count else "no matter")
@@ -116,6 +135,26 @@ class TaintToleration(Plugin):
         ]
         total = sum(step.result for step in steps)
         return [*steps, Step("score", "sum", tuple(step.result for step in steps), total)]
+
+    @staticmethod
+    def events_to_register() -> tuple[Registration, ...]:
+        return (
+            on_event(NODE, Action.ADD | Action.UPDATE_NODE_TAINT, _may_fit_after_node_change),
+            on_event(POD, Action.UPDATE_POD_TOLERATION, is_own_update),
+        )
+
+    @staticmethod
+    def explain_hint(asked: HintResult) -> str:
+        node, tolerations = asked.new, asked.waiting.spec.tolerations or ()
+        if not isinstance(node, Node):
+            return "the pod itself tolerates other taints than before"
+        taint = first_untolerated(node.taints, tolerations)
+        if taint is not None:
+            written = f"{taint.key}={taint.value}:{taint.effect}" if taint.value else f"{taint.key}:{taint.effect}"
+            return f"the pod does not tolerate the taint {written} of node {node.name}"
+        if not asked.helps:
+            return f"the pod tolerated all taints of node {node.name} before already"
+        return f"the pod tolerates every taint of node {node.name}" if node.taints else f"node {node.name} has no taint"
 
 
 def _tolerations(pod: PodInfo) -> list[Toleration]:
@@ -129,3 +168,72 @@ def _refusal(taint: Taint) -> Status:
 def _text(taint: Taint) -> str:
     """As kubectl prints it."""
     return f"{taint.key}={taint.value}:{taint.effect}" if taint.value else f"{taint.key}:{taint.effect}"
+
+
+def suggest_taint_fixes(pod: Pod, found: Sequence[tuple[list[Taint], int, Node]], *, has_others: bool) -> list[Fix]:
+    """`found`: sets of taints that the pod does not tolerate, on how many nodes each is, and one of these nodes.
+
+    `has_others`: whether there are nodes that are meant for such pods, though they may be full: then those with taints
+    are kept for others.
+    """
+    order = sorted(
+        found,
+        key=lambda one: (_is_condition(one[0]), _is_foreign(pod, one[0], one[2], has_others), len(one[0]), -one[1]),
+    )
+    return [fix for taints, nodes, node in order[:SORTS] for fix in _fixes(pod, taints, nodes, node, has_others)]
+
+
+def _fixes(pod: Pod, taints: list[Taint], nodes: int, node: Node, has_others: bool) -> Iterator[Fix]:
+    if any(taint.key == UNSCHEDULABLE_TAINT.key for taint in taints) and node.spec.unschedulable:
+        return
+    texts = listed([f"`{text(taint)}`" for taint in taints])
+    without = node_patch(node.name, _without(node, taints))
+    if _is_condition(taints):
+        note = "The node's condition sets this taint: it goes when the node is well."
+        yield Fix("recover", f"Bring `{node.name}` back, so that {texts} goes", without, Effort.NODE, 1, note=note)
+        return
+    many = count(nodes, "node has", "nodes have")
+    foreign = _is_foreign(pod, taints, node, has_others)
+    note = f"{many} {'it' if len(taints) == 1 else 'them'}{', to be kept for others' if foreign or has_others else ''}."
+    tolerations = [msgspec.to_builtins(one) for one in pod.spec.tolerations or ()]
+    tolerations += [_toleration(taint) for taint in dict.fromkeys(taints)]
+    patch = pod_patch(pod, Put(("spec", "tolerations"), tolerations))
+    effort = Effort.GIVE_UP if foreign else Effort.GROW if has_others else Effort.SETTING
+    yield Fix("tolerate", f"Tolerate {texts}", patch, effort, len(taints), note=note)
+    if not foreign and not has_others:
+        yield Fix("untaint", f"Take the taint {texts} off `{node.name}`", without, Effort.NODE, 1 + len(taints))
+
+
+def _toleration(taint: Taint) -> dict[str, str]:
+    if taint.value:
+        return {"key": taint.key, "operator": "Equal", "value": taint.value, "effect": taint.effect}
+    return {"key": taint.key, "operator": "Exists", "effect": taint.effect}
+
+
+def _without(node: Node, taints: list[Taint]) -> Put:
+    kept = [taint for taint in node.taints if taint not in taints]
+    return Put(("spec", "taints"), msgspec.to_builtins(kept) or None)
+
+
+def _is_condition(taints: list[Taint]) -> bool:
+    return any(taint.key.startswith(_OF_A_CONDITION) for taint in taints)
+
+
+def _is_foreign(pod: Pod, taints: list[Taint], node: Node, has_others: bool) -> bool:
+    """Nodes of the control plane, and those with a device that the pod does not ask for, unless it chose them."""
+    asked = pod_requests(pod)
+    has_device = has_others and any(one.key in node.allocatable and not asked.get(one.key) for one in taints)
+    return has_device or any(one.key in _OF_THE_CONTROL_PLANE for one in taints)
+
+
+def text(taint: Taint) -> str:
+    """As kubectl prints it."""
+    return f"{taint.key}={taint.value}:{taint.effect}" if taint.value else f"{taint.key}:{taint.effect}"
+
+
+def _may_fit_after_node_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    tolerations = waiting.spec.tolerations or ()
+    before, after = as_node(old), as_node(new)
+    if after is None or first_untolerated(after.taints, tolerations) is not None:
+        return False
+    return before is None or first_untolerated(before.taints, tolerations) is not None

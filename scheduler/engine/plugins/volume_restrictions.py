@@ -5,21 +5,19 @@ Source: v1.34.1 plugins/volumerestrictions.
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
 
 import numpy as np
 
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo
-from scheduler.engine.explain.checks import with_verdict
-from scheduler.engine.fixes.change import Fix
-from scheduler.engine.fixes.claims import provide
-from scheduler.engine.fixes.shared_claims import shared
+from scheduler.engine.formatting import listed
 from scheduler.engine.framework import (
     SKIP,
     SUCCESS,
     BoolArray,
+    CycleContext,
     Int64Array,
     Nodes,
     Plugin,
@@ -31,13 +29,21 @@ from scheduler.engine.framework import (
     unresolvable,
     unschedulable,
 )
+from scheduler.engine.framework.checks import with_verdict
+from scheduler.engine.framework.cluster_event import NODE, POD, Action
+from scheduler.engine.framework.fixes.change import Edit, Effort, Fix, Patch, Put
+from scheduler.engine.framework.hints import EventObject, HintContext, Registration, as_pod, on_event
 from scheduler.engine.objects import Pod, Volume
-from scheduler.engine.volumes.claims import claim_name, claim_not_found, claims_of, namespace_of
+from scheduler.engine.objects.base import namespace_of
+from scheduler.engine.volumes.claims import claim_name, claim_not_found, claims_of
 from scheduler.engine.volumes.disks import conflict, is_disk, plain
+from scheduler.engine.volumes.fixes.claims import provide
+from scheduler.engine.volumes.fixes.storage_edits import VOLUME, claim_key
+from scheduler.engine.volumes.hints import get_claim_names, is_own_persistent_claim
 from scheduler.engine.volumes.placed import on_nodes
 
-if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+MANY = "ReadWriteMany"
+_MODES = ("spec", "accessModes")
 
 ONE_POD = "ReadWriteOncePod"
 _DISK = unschedulable("node(s) had no available disk")
@@ -64,7 +70,7 @@ class VolumeRestrictions(Plugin):
     def concerns(self, pod: PodInfo) -> bool:
         return bool(pod.pod.spec.volumes)
 
-    def pre_filter(self, cycle: Cycle) -> PreFilterResult:
+    def pre_filter(self, cycle: CycleContext) -> PreFilterResult:
         pod, alone = cycle.pod.pod, set[str]()
         for claim in claims_of(pod, cycle.snapshot, ephemeral=False):
             if claim.found is None:
@@ -78,23 +84,23 @@ class VolumeRestrictions(Plugin):
         cycle.state[self.name] = _State(disks, frozenset(alone), users)
         return PreFilterResult()
 
-    def without_pre_filter(self, cycle: Cycle) -> Status:
+    def without_pre_filter(self, cycle: CycleContext) -> Status:
         return error('cannot read "PreFilterVolumeRestrictions" from cycleState')
 
-    def filter(self, cycle: Cycle, nodes: Nodes) -> Verdict:
+    def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
         state: _State = cycle.state[self.name]
         others = np.full(len(nodes), 2 if state.users > 0 else 0, np.int16)
         index = np.where(_disk_conflicts(cycle, state.disks, nodes), 1, others).astype(np.int16)
         return Verdict.of(index, (SUCCESS, _DISK, _IN_USE))
 
-    def fixes(self, cycle: Cycle, rows: Int64Array) -> list[Fix]:
+    def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """The claims that it needs; a claim for one pod that several may share, where one of them has it."""
         state: _State | None = cycle.state.get(self.name)
         if cycle.pre_filter_status.is_rejected:
             return provide(cycle)
-        return shared(cycle, state.alone) if state is not None and state.users > 0 else []
+        return suggest_claim_fixes(cycle, state.alone) if state is not None and state.users > 0 else []
 
-    def explain_filter(self, cycle: Cycle, row: int) -> list[Step]:
+    def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         """Each disk of the pod against those of the pods there; then whether anybody uses its claims for one pod."""
         state: _State = cycle.state[self.name]
         others = _disks(cycle.snapshot.infos[row])
@@ -112,11 +118,19 @@ class VolumeRestrictions(Plugin):
         reasons = [(step.name, _DISK.message) for step in steps]
         return with_verdict([*steps, users], [*reasons, (users.name, _IN_USE.message)])
 
-    def pods_changed(self, cycle: Cycle, row: int, added: list[PodInfo], removed: list[PodInfo]) -> None:
+    def pods_changed(self, cycle: CycleContext, row: int, added: list[PodInfo], removed: list[PodInfo]) -> None:
         """As the original does, claims are told by their names alone here, whatever their namespaces."""
         state: _State = cycle.state[self.name]
         for pods, sign in ((added, 1), (removed, -1)):
             state.users += sign * sum(name in state.alone for pod in pods for name in _claim_names(pod.pod))
+
+    @staticmethod
+    def events_to_register() -> tuple[Registration, ...]:
+        return (
+            on_event(POD, Action.DELETE, _may_fit_after_pod_deletion),
+            on_event(NODE, Action.ADD),
+            on_event("PersistentVolumeClaim", Action.ADD, is_own_persistent_claim),
+        )
 
 
 def _claim_names(pod: Pod) -> list[str]:
@@ -134,7 +148,7 @@ def _disks(info: NodeInfo) -> list[Volume]:
     return [volume for pod in info.pods if pod.has_volumes for volume in pod.pod.spec.volumes or () if is_disk(volume)]
 
 
-def _in_use(cycle: Cycle, claims: set[str]) -> int:
+def _in_use(cycle: CycleContext, claims: set[str]) -> int:
     """How many of these claims a pod on any node uses."""
     used = set[str]()
     for _, on_node in on_nodes(cycle.snapshot, cycle.snapshot.columns.all_nodes, "claims", _claims_in_use):
@@ -142,9 +156,37 @@ def _in_use(cycle: Cycle, claims: set[str]) -> int:
     return len(used)
 
 
-def _disk_conflicts(cycle: Cycle, disks: list[Volume], nodes: Nodes) -> BoolArray:
+def _disk_conflicts(cycle: CycleContext, disks: list[Volume], nodes: Nodes) -> BoolArray:
     refused = np.zeros(len(nodes), np.bool_)
     if disks:
         for place, others in on_nodes(cycle.snapshot, nodes, "disks", _disks):
             refused[place] = any(conflict(one, other) for one in disks for other in others)
     return refused
+
+
+def suggest_claim_fixes(cycle: CycleContext, names: Collection[str]) -> list[Fix]:
+    """`names`: of its ReadWriteOncePod claims. Claim and volume are to say ReadWriteMany."""
+    edits, told = list[Edit](), list[str]()
+    for claim in claims_of(cycle.pod.pod, cycle.snapshot):
+        if claim.found is None or claim.name not in names:
+            continue
+        told.append(f"`{claim.name}`")
+        edits.append(Patch(claim_key(claim.found), (Put(_MODES, [MANY]),)))
+        volume = claim.found.spec.volume_name or ""
+        if volume in cycle.snapshot.kind(VOLUME):
+            edits.append(Patch((VOLUME, "", volume), (Put(_MODES, [MANY]),)))
+    if not edits:
+        return []
+    noun = "claim" if len(told) == 1 else "claims"
+    title = f"Let several pods share its {noun} {listed(told)} ({MANY} instead of ReadWriteOncePod)"
+    note = "If its storage can do that. A claim keeps its access modes: make it anew."
+    return [Fix("claim-modes", title, tuple(edits), Effort.SETTING, 3, note=note)]
+
+
+def _may_fit_after_pod_deletion(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    gone = as_pod(old)
+    if gone is None or namespace_of(gone) != namespace_of(waiting):
+        return False
+    if any(conflict(a, b) for a in waiting.spec.volumes or () for b in gone.spec.volumes or ()):
+        return True
+    return bool(get_claim_names(waiting, ephemeral=False) & get_claim_names(gone, ephemeral=False))

@@ -11,14 +11,10 @@ import numpy as np
 
 from scheduler.engine.cluster.columns import Columns
 from scheduler.engine.cluster.snapshot import Snapshot
-from scheduler.engine.explain.checks import combined, with_verdict
-from scheduler.engine.fixes.change import Fix
-from scheduler.engine.fixes.claims import provide
-from scheduler.engine.fixes.storage import store
-from scheduler.engine.fixes.volumes import bring_together
 from scheduler.engine.framework import (
     SKIP,
     BoolArray,
+    CycleContext,
     Int64Array,
     Nodes,
     Plugin,
@@ -28,13 +24,22 @@ from scheduler.engine.framework import (
     Verdict,
     unresolvable,
 )
-from scheduler.engine.objects import PersistentVolumeClaim
+from scheduler.engine.framework.checks import combined, with_verdict
+from scheduler.engine.framework.cluster_event import NODE, Action
+from scheduler.engine.framework.fixes.change import Fix
+from scheduler.engine.framework.hints import EventObject, HintContext, Registration, on_event
+from scheduler.engine.objects import PersistentVolume, PersistentVolumeClaim, Pod, StorageClass
 from scheduler.engine.volumes import claims
-from scheduler.engine.volumes.zones import LABELS, RENAMED, topology
+from scheduler.engine.volumes.claims import WAIT_FOR_FIRST_CONSUMER
+from scheduler.engine.volumes.fixes.claims import provide
+from scheduler.engine.volumes.fixes.storage import store
+from scheduler.engine.volumes.fixes.volumes import bring_together
+from scheduler.engine.volumes.hints import is_own_persistent_claim
+from scheduler.engine.volumes.zones import LABELS, RENAMED, topology, zones
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
-    from scheduler.engine.cycle.attempt import Cycle
+
 
 Zones: TypeAlias = list[tuple[str, frozenset[str]]]
 """(label, values), of which a node must have one."""
@@ -63,7 +68,7 @@ class VolumeZone(Plugin):
     def concerns(self, pod: PodInfo) -> bool:
         return bool(pod.pod.spec.volumes)
 
-    def pre_filter(self, cycle: Cycle) -> PreFilterResult:
+    def pre_filter(self, cycle: CycleContext) -> PreFilterResult:
         snapshot, zones = cycle.snapshot, Zones()
         for claim in claims.claims_of(cycle.pod.pod, snapshot, ephemeral=False):
             if not claim.name:
@@ -79,20 +84,20 @@ class VolumeZone(Plugin):
         cycle.state[self.name] = _State(zones, snapshot.columns)
         return PreFilterResult()
 
-    def without_pre_filter(self, cycle: Cycle) -> Status:
+    def without_pre_filter(self, cycle: CycleContext) -> Status:
         return self.pre_filter(cycle).status
 
-    def filter(self, cycle: Cycle, nodes: Nodes) -> Verdict:
+    def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
         state: _State = cycle.state[self.name]
         return Verdict.where(state.refused[nodes.rows], _ELSEWHERE)
 
-    def fixes(self, cycle: Cycle, rows: Int64Array) -> list[Fix]:
+    def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """The claims a pod needs; then a node where the volumes are, or volumes where a node is."""
         if cycle.pre_filter_status.is_rejected:
             return provide(cycle)
         return [*bring_together(cycle, rows), *store(cycle, rows)]
 
-    def explain_filter(self, cycle: Cycle, row: int) -> list[Step]:
+    def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         """The node's zone and region among those of each volume; a node without any such label passes."""
         state, labels = cycle.state[self.name], cycle.snapshot.columns.nodes[row].labels
         tells = any(label in labels for label in LABELS)
@@ -107,6 +112,15 @@ class VolumeZone(Plugin):
         all_inside = combined("in all", "all", inside)
         reached = combined("reached", "any", [told[-1], all_inside])
         return with_verdict([*told, *inside, all_inside, reached], [("reached", _ELSEWHERE.message)])
+
+    @staticmethod
+    def events_to_register() -> tuple[Registration, ...]:
+        return (
+            on_event("StorageClass", Action.ADD, _may_fit_after_storage_class_change),
+            on_event(NODE, Action.ADD | Action.UPDATE_NODE_LABEL),
+            on_event("PersistentVolumeClaim", Action.ADD | Action.UPDATE, is_own_persistent_claim),
+            on_event("PersistentVolume", Action.ADD | Action.UPDATE, _may_fit_after_volume_change),
+        )
 
 
 def _of_claim(snapshot: Snapshot, claim: PersistentVolumeClaim) -> Zones | Status:
@@ -154,3 +168,14 @@ def _is_inside(name: str, label: str, values: frozenset[str], labels: Mapping[st
     if value is None and label in RENAMED:
         value = labels.get(RENAMED[label])
     return Step(name, "one_of", ((value,), tuple(sorted(values))), value in values, label)
+
+
+def _may_fit_after_storage_class_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    return isinstance(new, StorageClass) and new.volume_binding_mode == WAIT_FOR_FIRST_CONSUMER
+
+
+def _may_fit_after_volume_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    """A volume is new, or its zone or region changed."""
+    if not isinstance(old, PersistentVolume) or not isinstance(new, PersistentVolume):
+        return True
+    return any(zones(old, label) != zones(new, label) for label in LABELS)

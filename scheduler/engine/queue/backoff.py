@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import msgspec
 
-from scheduler.engine.simulation.settings import SECOND_US
+from scheduler.engine.clock import SECOND_US
 
 
 class Backoff(msgspec.Struct, frozen=True):

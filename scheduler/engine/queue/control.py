@@ -10,10 +10,10 @@ from typing import TypeAlias
 
 import msgspec
 
-from scheduler.engine.events import ClusterEventRecorded, Happening, PodMoved, PodUnqueued
+from scheduler.engine.clock import Clock
+from scheduler.engine.events import ClusterEventRecorded, Entry, Happening, PodMoved, PodUnqueued
 from scheduler.engine.framework import Status
-from scheduler.engine.hints.decide import Hints, Strategy
-from scheduler.engine.hints.event import (
+from scheduler.engine.framework.cluster_event import (
     ATTEMPT_FAILURE,
     BACKOFF_COMPLETE,
     FORCE_ACTIVATE,
@@ -21,7 +21,9 @@ from scheduler.engine.hints.event import (
     UNSCHEDULABLE_TIMEOUT,
     ClusterEvent,
 )
+from scheduler.engine.hints.decide import Hints, Strategy
 from scheduler.engine.objects import KubernetesObject, Pod
+from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.queue.entry import (
     ACTIVE,
     BACKOFF,
@@ -30,13 +32,10 @@ from scheduler.engine.queue.entry import (
     IN_FLIGHT,
     NOWHERE,
     UNSCHEDULABLE,
-    Entry,
     QueuedPod,
 )
 from scheduler.engine.queue.in_flight import Change
-from scheduler.engine.queue.nominator import uid_of
 from scheduler.engine.queue.state import SchedulingQueue
-from scheduler.engine.simulation.clock import Clock
 
 PreEnqueue: TypeAlias = Callable[[Pod], Status]
 Gates: TypeAlias = Mapping[str, Sequence[tuple[str, PreEnqueue]]]

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import msgspec
 
+from scheduler.engine.events import Entry
 from scheduler.engine.objects import Pod
 
 ACTIVE = "active"
@@ -30,38 +31,6 @@ NAMES = {
     IN_FLIGHT: "in flight",
 }
 """Of the places, for people."""
-
-
-class Entry(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """Times are virtual µs. `timestamp_us`: time of the last add or failure, the second sort key of activeQ.
-
-    `backoff_expiry_us`: 0 while the pod has never failed. Both plugin lists are sorted and without repetitions.
-    """
-
-    timestamp_us: int
-    attempts: int = 0
-    initial_attempt_us: int | None = None
-    unschedulable_count: int = 0
-    consecutive_errors: int = 0
-    backoff_expiry_us: int = 0
-    unschedulable_plugins: tuple[str, ...] = ()
-    pending_plugins: tuple[str, ...] = ()
-    gating_plugin: str = ""
-
-    @property
-    def failures(self) -> int:
-        """The count that decides how long the pod backs off."""
-        return self.consecutive_errors if self.consecutive_errors > 0 else self.unschedulable_count
-
-    def popped(self, attempt: int) -> Entry:
-        return Entry(
-            timestamp_us=self.timestamp_us,
-            attempts=attempt,
-            initial_attempt_us=self.initial_attempt_us,
-            unschedulable_count=self.unschedulable_count,
-            consecutive_errors=self.consecutive_errors,
-            backoff_expiry_us=self.backoff_expiry_us,
-        )
 
 
 class QueuedPod:

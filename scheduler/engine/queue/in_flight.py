@@ -6,7 +6,7 @@ from collections import OrderedDict
 
 import msgspec
 
-from scheduler.engine.hints.event import ClusterEvent
+from scheduler.engine.framework.cluster_event import ClusterEvent
 from scheduler.engine.objects import KubernetesObject
 from scheduler.engine.queue.entry import QueuedPod
 

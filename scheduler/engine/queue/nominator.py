@@ -5,11 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from scheduler.engine.objects import Pod
-
-
-def uid_of(pod: Pod) -> str:
-    """What tells two pods of one name apart; pods without a uid are known by their key."""
-    return pod.metadata.uid or pod.key
+from scheduler.engine.objects.pods import uid_of
 
 
 class Nominator:

@@ -8,7 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from itertools import islice
 
+from scheduler.engine.events import Entry
 from scheduler.engine.objects import Pod
+from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.queue.backoff import Backoff
 from scheduler.engine.queue.entry import (
     ACTIVE,
@@ -17,7 +19,6 @@ from scheduler.engine.queue.entry import (
     GATED,
     IN_FLIGHT,
     UNSCHEDULABLE,
-    Entry,
     QueuedPod,
     by_expiry,
     by_expiry_then_priority,
@@ -25,9 +26,9 @@ from scheduler.engine.queue.entry import (
 )
 from scheduler.engine.queue.heap import Heap
 from scheduler.engine.queue.in_flight import Change, InFlight
-from scheduler.engine.queue.nominator import Nominator, uid_of
+from scheduler.engine.queue.nominator import Nominator
 from scheduler.engine.queue.unschedulable import UnschedulablePods
-from scheduler.engine.simulation.settings import Settings
+from scheduler.engine.settings import Settings
 
 
 def _key(queued: QueuedPod) -> str:

@@ -3,44 +3,41 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
-from scheduler.engine import events
+from scheduler.engine import clock, events
 from scheduler.engine.controllers import marks
-from scheduler.engine.hints.event import POD_ADD, POD_UPDATE, ClusterEvent
+from scheduler.engine.framework.cluster_event import POD_ADD, POD_UPDATE, ClusterEvent
 from scheduler.engine.objects import KubernetesObject, Pod, PodStatus, decode, key_of, patched
+from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.queue.entry import ACTIVE, IN_FLIGHT
 from scheduler.engine.queue.in_flight import Change
-from scheduler.engine.queue.nominator import uid_of
-from scheduler.engine.simulation import clock
-from scheduler.engine.simulation.parts import OpenCycle
-
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.parts import OpenCycle
+from scheduler.engine.state.state import SimulationState
 
 DURATION_ANNOTATION = "podium.dev/duration"
 _replace = msgspec.structs.replace
 
 
-def apply(state: Simulation, happening: events.Happening) -> None:
+def apply(state: SimulationState, happening: events.Happening) -> None:
     _APPLY[type(happening)](state, happening)
 
 
 # --- the cluster ------------------------------------------------------------------------------------------------------
 
 
-def _cluster_created(state: Simulation, happening: events.ClusterCreated) -> None:
+def _cluster_created(state: SimulationState, happening: events.ClusterCreated) -> None:
     state.name, state.seed, state.start_us = happening.name, happening.seed, happening.start_us
     state.configure(happening.configuration, happening.settings)
 
 
-def _profile_changed(state: Simulation, happening: events.ProfileChanged) -> None:
+def _profile_changed(state: SimulationState, happening: events.ProfileChanged) -> None:
     state.configure(happening.configuration, happening.settings)
 
 
-def _object_added(state: Simulation, happening: events.ObjectAdded) -> None:
+def _object_added(state: SimulationState, happening: events.ObjectAdded) -> None:
     kind = happening.object_kind
     new = state.cluster.add(kind, decode(kind, happening.manifest))
     state.changes.objects.add(key_of(kind, happening.manifest))
@@ -49,7 +46,7 @@ def _object_added(state: Simulation, happening: events.ObjectAdded) -> None:
     marks.added(state, kind, new)
 
 
-def _object_updated(state: Simulation, happening: events.ObjectUpdated) -> None:
+def _object_updated(state: SimulationState, happening: events.ObjectUpdated) -> None:
     kind = happening.object_kind
     key = key_of(kind, happening.manifest)
     old = state.cluster.get(*key)
@@ -62,7 +59,7 @@ def _object_updated(state: Simulation, happening: events.ObjectUpdated) -> None:
     marks.updated(state, kind, old, new)
 
 
-def _object_patched(state: Simulation, happening: events.ObjectPatched) -> None:
+def _object_patched(state: SimulationState, happening: events.ObjectPatched) -> None:
     kind, namespace, name = happening.object_kind, happening.namespace, happening.name
     old = state.cluster.get(kind, namespace, name)
     if old is None:
@@ -74,7 +71,7 @@ def _object_patched(state: Simulation, happening: events.ObjectPatched) -> None:
     marks.patched(state, kind, new, is_status=set(happening.patch) == {"status"})
 
 
-def _object_deleted(state: Simulation, happening: events.ObjectDeleted) -> None:
+def _object_deleted(state: SimulationState, happening: events.ObjectDeleted) -> None:
     kind, namespace, name = happening.object_kind, happening.namespace, happening.name
     old = state.cluster.get(kind, namespace, name)
     state.cluster.delete(kind, namespace, name)
@@ -87,7 +84,7 @@ def _object_deleted(state: Simulation, happening: events.ObjectDeleted) -> None:
         marks.deleted(state, kind, old)
 
 
-def _arrive(state: Simulation, pod: Pod) -> None:
+def _arrive(state: SimulationState, pod: Pod) -> None:
     """A pod is on a node now: its usage counts, and its lifetime, if it has one, begins."""
     if not pod.node_name or pod.is_finished:
         return
@@ -97,13 +94,13 @@ def _arrive(state: Simulation, pod: Pod) -> None:
         state.departures.add(pod.key, state.now_us + duration)
 
 
-def _leave_node(state: Simulation, pod: Pod) -> None:
+def _leave_node(state: SimulationState, pod: Pod) -> None:
     if pod.node_name:
         state.changes.nodes.add(pod.node_name)
         state.departures.remove(pod.key)
 
 
-def _pod_replaced(state: Simulation, old: Pod, new: Pod) -> None:
+def _pod_replaced(state: SimulationState, old: Pod, new: Pod) -> None:
     queue = state.queue
     if new.node_name or new.is_finished:
         queue.nominator.remove(old)
@@ -116,7 +113,7 @@ def _pod_replaced(state: Simulation, old: Pod, new: Pod) -> None:
 # --- the queues -------------------------------------------------------------------------------------------------------
 
 
-def _pod_moved(state: Simulation, happening: events.PodMoved) -> None:
+def _pod_moved(state: SimulationState, happening: events.PodMoved) -> None:
     pod = state.pods[happening.pod]
     state.queue.put(pod, happening.entry, happening.target)
     state.changes.pods.add(happening.pod)
@@ -125,14 +122,14 @@ def _pod_moved(state: Simulation, happening: events.PodMoved) -> None:
         state.queue.nominator.add(pod)
 
 
-def _pod_unqueued(state: Simulation, happening: events.PodUnqueued) -> None:
+def _pod_unqueued(state: SimulationState, happening: events.PodUnqueued) -> None:
     if happening.source != IN_FLIGHT:
         state.queue.remove(happening.pod)
     state.changes.pods.add(happening.pod)
     marks.tried(state, happening.pod)
 
 
-def _cluster_event_recorded(state: Simulation, happening: events.ClusterEventRecorded) -> None:
+def _cluster_event_recorded(state: SimulationState, happening: events.ClusterEventRecorded) -> None:
     event = ClusterEvent(happening.resource, happening.action, happening.label)
     old, new = _object(happening.old_kind, happening.old), _object(happening.new_kind, happening.new)
     state.queue.record(Change(event, old, new) if happening.in_flight else None, is_move=happening.is_move)
@@ -142,7 +139,7 @@ def _object(kind: str, manifest: dict[str, Any] | None) -> KubernetesObject | No
     return None if manifest is None else decode(kind, manifest)
 
 
-def _pod_nominated(state: Simulation, happening: events.PodNominated) -> None:
+def _pod_nominated(state: SimulationState, happening: events.PodNominated) -> None:
     old = state.pods[happening.pod]
     status = _replace(old.status or PodStatus(), nominated_node_name=happening.node or None)
     new = state.cluster.update_pod(_replace(old, status=status))
@@ -156,7 +153,7 @@ def _pod_nominated(state: Simulation, happening: events.PodNominated) -> None:
 # --- cycles -----------------------------------------------------------------------------------------------------------
 
 
-def _cycle_started(state: Simulation, happening: events.CycleStarted) -> None:
+def _cycle_started(state: SimulationState, happening: events.CycleStarted) -> None:
     queued = state.queue.start(happening.pod, happening.attempt)
     pod = queued.pod
     state.last_cycle = happening.number
@@ -168,7 +165,7 @@ def _cycle_started(state: Simulation, happening: events.CycleStarted) -> None:
         source=happening.source,
         popped_seq=state.seq,
         popped_us=state.now_us,
-        profile=state.profiles.get(pod.spec.scheduler_name) or state.profiles.first,
+        profile=state.get_profile(pod),
         configuration=state.configuration,
         snapshot=state.cluster.snapshot(),
         nominated=state.nominated_pods(),
@@ -176,12 +173,12 @@ def _cycle_started(state: Simulation, happening: events.CycleStarted) -> None:
     )
 
 
-def _phase_reached(state: Simulation, happening: events.PhaseReached) -> None:
+def _phase_reached(state: SimulationState, happening: events.PhaseReached) -> None:
     if state.open_cycle is not None:
         state.open_cycle.phase = happening.phase
 
 
-def _cycle_finished(state: Simulation, happening: events.CycleFinished) -> None:
+def _cycle_finished(state: SimulationState, happening: events.CycleFinished) -> None:
     opened, decision = state.open_cycle, happening.decision
     state.open_cycle = None
     if opened is None:
@@ -199,7 +196,7 @@ def _cycle_finished(state: Simulation, happening: events.CycleFinished) -> None:
         state.queue.record(None)
 
 
-def _bind(state: Simulation, pod: Pod, node: str) -> None:
+def _bind(state: SimulationState, pod: Pod, node: str) -> None:
     """The pod runs on the node, started now."""
     status = _replace(pod.status or PodStatus(), phase="Running", start_time=clock.to_rfc3339(state.now_us))
     state.queue.nominator.remove(pod)
@@ -210,43 +207,43 @@ def _bind(state: Simulation, pod: Pod, node: str) -> None:
     marks.bound(state, bound)
 
 
-def _clock_advanced(state: Simulation, happening: events.ClockAdvanced) -> None:
+def _clock_advanced(state: SimulationState, happening: events.ClockAdvanced) -> None:
     """The clock was set with the event's own time already."""
 
 
-def _scenario_loaded(state: Simulation, happening: events.ScenarioLoaded) -> None:
+def _scenario_loaded(state: SimulationState, happening: events.ScenarioLoaded) -> None:
     for step in happening.steps:
         state.agenda.add(step)
 
 
-def _scenario_step_played(state: Simulation, happening: events.ScenarioStepPlayed) -> None:
+def _scenario_step_played(state: SimulationState, happening: events.ScenarioStepPlayed) -> None:
     state.agenda.played(happening.number)
 
 
-def _scenario_cancelled(state: Simulation, happening: events.ScenarioCancelled) -> None:
+def _scenario_cancelled(state: SimulationState, happening: events.ScenarioCancelled) -> None:
     state.agenda.clear()
 
 
-def _reconciled(state: Simulation, happening: events.Reconciled) -> None:
+def _reconciled(state: SimulationState, happening: events.Reconciled) -> None:
     state.work.forget((happening.object_kind, happening.namespace, happening.name))
 
 
-def _reconcile_planned(state: Simulation, happening: events.ReconcilePlanned) -> None:
+def _reconcile_planned(state: SimulationState, happening: events.ReconcilePlanned) -> None:
     key = (happening.object_kind, happening.namespace, happening.name)
     state.work.reconciles.mark(key, happening.due_us)
     if happening.failures:
         state.work.failures[key] = happening.failures
 
 
-def _event_recorded(state: Simulation, happening: events.EventRecorded) -> None:
+def _event_recorded(state: SimulationState, happening: events.EventRecorded) -> None:
     """Only told, never read."""
 
 
-def _reset(state: Simulation, happening: events.ResetDone) -> None:
+def _reset(state: SimulationState, happening: events.ResetDone) -> None:
     state.last_cycle = max(state.last_cycle, happening.cycle)
 
 
-_APPLY: dict[type, Callable[[Simulation, Any], None]] = {
+_APPLY: dict[type, Callable[[SimulationState, Any], None]] = {
     events.ClusterCreated: _cluster_created,
     events.ObjectAdded: _object_added,
     events.ObjectUpdated: _object_updated,

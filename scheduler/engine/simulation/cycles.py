@@ -2,56 +2,50 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 import msgspec
 
 from scheduler.engine.commands import FinishCycle, PopPod, ReachPhase, Schedule
-from scheduler.engine.cycle.attempt import Cycle
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.phases import PHASES, REFUSED_PHASES
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import CycleFinished, CycleStarted, PhaseReached, PodNominated, PodUnqueued
-from scheduler.engine.hints.event import ASSIGNED_POD_ADD
+from scheduler.engine.framework.cluster_event import ASSIGNED_POD_ADD
 from scheduler.engine.objects import Pod
+from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.plugins import line_up
 from scheduler.engine.queue.entry import IN_FLIGHT, QueuedPod
 from scheduler.engine.queue.in_flight import Change
-from scheduler.engine.queue.nominator import uid_of
 from scheduler.engine.simulation import volumes as simulation_volumes
-from scheduler.engine.simulation.objects import nomination_gone, pod_updated, remove
-from scheduler.engine.simulation.parts import OpenCycle
 from scheduler.engine.simulation.time import pass_time
+from scheduler.engine.state.objects import nomination_gone, pod_updated, remove
+from scheduler.engine.state.state import SimulationState
 
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
 
-
-def pop(state: Simulation, command: PopPod | Schedule) -> None:
+def pop(state: SimulationState, command: PopPod | Schedule) -> None:
     """Open a cycle for the next pod, if there is one and none is open. Pods on their way out are passed over.
 
     Raises Refused while the pod's profile asks for an algorithm that cannot be had.
     """
     while state.open_cycle is None and (head := state.queue.head()) is not None:
-        if fault := line_up(state.profiles.get(head.pod.spec.scheduler_name) or state.profiles.first).fault:
+        if fault := line_up(state.get_profile(head.pod)).fault:
             raise Refused(fault)
         state.emit(CycleStarted(state.last_cycle + 1, head.key, head.entry.attempts + 1, head.place))
         if reason := _reason_to_skip(state):
             _emit_finished(state, Decision("error", message=reason, next_start_index=state.start_index))
 
 
-def reach_phase(state: Simulation, command: ReachPhase) -> None:
+def reach_phase(state: SimulationState, command: ReachPhase) -> None:
     """Note how far the open cycle is shown. Raises Refused for an unknown phase, or where no cycle is open."""
-    opened = _opened(state)
+    opened = state.get_open_cycle()
     if command.phase not in PHASES and command.phase not in REFUSED_PHASES:
         raise Refused(f"There is no phase {command.phase!r}.")
     if opened.phase != command.phase:
         state.emit(PhaseReached(opened.number, command.phase))
 
 
-def finish(state: Simulation, command: FinishCycle) -> None:
+def finish(state: SimulationState, command: FinishCycle) -> None:
     """End the open cycle as somebody else decided it. Raises Refused where none is open, Invalid for bad data."""
-    _opened(state)
+    state.get_open_cycle()
     try:
         decision = Decision.from_data(command.decision)
     except msgspec.ValidationError as problem:
@@ -59,35 +53,18 @@ def finish(state: Simulation, command: FinishCycle) -> None:
     _finish(state, decision)
 
 
-def schedule(state: Simulation, command: Schedule) -> None:
+def schedule(state: SimulationState, command: Schedule) -> None:
     """One whole attempt; where a cycle is open, that one is finished."""
     pop(state, command)
     if state.open_cycle is not None:
-        _finish(state, cycle_for_open(state).run())
-
-
-def cycle_for_open(state: Simulation) -> Cycle:
-    """The open cycle's attempt, from its beginning. Raises Refused where none is open."""
-    opened = _opened(state)
-    return Cycle(
-        opened.snapshot,
-        opened.profile,
-        opened.pod,
-        number=opened.number,
-        seed=state.seed,
-        start_index=opened.start_index,
-        nominated=opened.nominated,
-        draws_nomination=state.settings.draw_nominations,
-        draws_at_each_tie=state.settings.draw_at_each_tie,
-        collects_errors=state.settings.collect_score_errors,
-    )
+        _finish(state, state.cycle_for_open().run())
 
 
 # --- the end of a cycle -----------------------------------------------------------------------------------------------
 
 
-def _finish(state: Simulation, decision: Decision) -> None:
-    opened = _opened(state)
+def _finish(state: SimulationState, decision: Decision) -> None:
+    opened = state.get_open_cycle()
     pass_time(state, max(state.now_us, opened.popped_us + state.settings.cycle_us))
     decision = _possible(state, opened.pod, decision)
     if not state.settings.async_preemption:
@@ -103,14 +80,14 @@ def _finish(state: Simulation, decision: Decision) -> None:
         _failed(state, queued, decision, since)
 
 
-def _bound(state: Simulation, before: Pod) -> None:
+def _bound(state: SimulationState, before: Pod) -> None:
     state.control.remove(before.key)
     state.control.move_all(ASSIGNED_POD_ADD, None, state.pods[before.key])
     if state.settings.fulfilled_nominations_wake:
         nomination_gone(state, before)
 
 
-def _failed(state: Simulation, queued: QueuedPod, decision: Decision, since: list[Change] | None) -> None:
+def _failed(state: SimulationState, queued: QueuedPod, decision: Decision, since: list[Change] | None) -> None:
     """The failure handler: back to the queue, then what preemption asked for."""
     pod = _still_pending(state, queued.pod)
     if pod is None:
@@ -127,19 +104,19 @@ def _failed(state: Simulation, queued: QueuedPod, decision: Decision, since: lis
         _nominate(state, pod.key, decision.nominated_node)
 
 
-def _make_room(state: Simulation, pod: Pod, decision: Decision) -> None:
+def _make_room(state: SimulationState, pod: Pod, decision: Decision) -> None:
     """Preemption as before v1.33: done before the attempt ends, so that the pod sees it while in flight."""
     for key in _still_running(state, decision):
         _evict_one(state, key, pod.key)
     _clear_lower_nominations(state, pod, decision)
 
 
-def _still_running(state: Simulation, decision: Decision) -> list[str]:
+def _still_running(state: SimulationState, decision: Decision) -> list[str]:
     """Victims to be deleted: one that is terminating already is left to its own end."""
     return [key for key in decision.victims if key not in state.pods or not state.pods[key].is_terminating]
 
 
-def _evict(state: Simulation, preemptor: Pod, victims: list[str]) -> None:
+def _evict(state: SimulationState, preemptor: Pod, victims: list[str]) -> None:
     """Delete the victims. Until the last one is to go, the preemptor is held by a gate.
 
     Where all have gone by themselves, no deletion will wake it: it is activated.
@@ -154,13 +131,13 @@ def _evict(state: Simulation, preemptor: Pod, victims: list[str]) -> None:
         state.control.activate([state.pods[preemptor.key]])
 
 
-def _evict_one(state: Simulation, key: str, preemptor: str) -> None:
+def _evict_one(state: SimulationState, key: str, preemptor: str) -> None:
     if key in state.pods:
         namespace, _, name = key.partition("/")
         remove(state, "Pod", namespace, name, cause="preempted", by=preemptor)
 
 
-def _clear_lower_nominations(state: Simulation, pod: Pod, decision: Decision) -> None:
+def _clear_lower_nominations(state: SimulationState, pod: Pod, decision: Decision) -> None:
     """Pods of lower priority that were to get this node must look anew."""
     if not decision.victims or not decision.nominated_node:
         return
@@ -170,7 +147,7 @@ def _clear_lower_nominations(state: Simulation, pod: Pod, decision: Decision) ->
             _nominate(state, key, "")
 
 
-def _nominate(state: Simulation, key: str, node: str | None) -> None:
+def _nominate(state: SimulationState, key: str, node: str | None) -> None:
     """Change the pod's nomination (None: leave it) and let its update be noticed."""
     old = state.pods.get(key)
     if old is None or node is None or old.nominated_node_name == state.queue.nominator.node_of(old) == node:
@@ -182,14 +159,14 @@ def _nominate(state: Simulation, key: str, node: str | None) -> None:
 # --- inner ------------------------------------------------------------------------------------------------------------
 
 
-def _emit_finished(state: Simulation, decision: Decision) -> None:
+def _emit_finished(state: SimulationState, decision: Decision) -> None:
     """Close the open cycle. Nobody may hold it, or a copy of the cluster is kept for its snapshot."""
-    number, key = _opened(state).number, _opened(state).pod.key
+    number, key = state.get_open_cycle().number, state.get_open_cycle().pod.key
     woke = decision.outcome == "bound" and state.control.hints.is_of_interest(ASSIGNED_POD_ADD)
     state.emit(CycleFinished(number, key, decision.to_data(), woke))
 
 
-def _possible(state: Simulation, pod: Pod, decision: Decision) -> Decision:
+def _possible(state: SimulationState, pod: Pod, decision: Decision) -> Decision:
     """The decision, or an error where the cluster has changed so much meanwhile that it cannot be carried out."""
     reason = ""
     if _still_pending(state, pod) is None:
@@ -197,7 +174,7 @@ def _possible(state: Simulation, pod: Pod, decision: Decision) -> Decision:
     elif decision.outcome == "bound" and state.cluster.get("Node", "", decision.node) is None:
         reason = f'node "{decision.node}" is gone'
     elif decision.volumes:
-        reason = simulation_volumes.fault(state, _opened(state).snapshot, decision)
+        reason = simulation_volumes.fault(state, state.get_open_cycle().snapshot, decision)
     if not reason:
         return decision
     return Decision(
@@ -211,7 +188,7 @@ def _possible(state: Simulation, pod: Pod, decision: Decision) -> Decision:
     )
 
 
-def _still_pending(state: Simulation, popped: Pod) -> Pod | None:
+def _still_pending(state: SimulationState, popped: Pod) -> Pod | None:
     """The popped pod as it is now, if it is still to be scheduled."""
     pod = state.pods.get(popped.key)
     if pod is None or uid_of(pod) != uid_of(popped) or pod.node_name or pod.is_finished:
@@ -219,12 +196,6 @@ def _still_pending(state: Simulation, popped: Pod) -> Pod | None:
     return pod
 
 
-def _reason_to_skip(state: Simulation) -> str:
-    opened = _opened(state)
+def _reason_to_skip(state: SimulationState) -> str:
+    opened = state.get_open_cycle()
     return f"skip schedule deleting pod: {opened.pod.key}" if opened.pod.is_terminating else ""
-
-
-def _opened(state: Simulation) -> OpenCycle:
-    if state.open_cycle is None:
-        raise Refused("No cycle is open.")
-    return state.open_cycle

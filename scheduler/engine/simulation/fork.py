@@ -6,11 +6,11 @@ from dataclasses import replace
 
 import msgspec
 
-from scheduler.engine.controllers.work import Work
 from scheduler.engine.scenario import Agenda
-from scheduler.engine.simulation.parts import Departures
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.simulation.tally import Tally
+from scheduler.engine.state.parts import Departures
+from scheduler.engine.state.tally import Tally
+from scheduler.engine.state.work import Work
 
 
 def fork(of: Simulation) -> Simulation:

@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
 
 from scheduler.engine.controllers.look import owned_pods
-from scheduler.engine.controllers.owners import Owners
+from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.queue.entry import IN_FLIGHT, PLACES, QueuedPod
-from scheduler.engine.queue.nominator import uid_of
-
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.owners import Owners
+from scheduler.engine.state.state import SimulationState
 
 
-def validate(state: Simulation) -> None:
+def validate(state: SimulationState) -> None:
     """Check all of them. O(nodes + pods): for tests and for finding bugs, not for the hot path."""
     _containers(state)
     _one_place_a_pod(state)
@@ -26,7 +23,7 @@ def validate(state: Simulation) -> None:
     _crews_are_up_to_date(state)
 
 
-def is_settled(state: Simulation) -> bool:
+def is_settled(state: SimulationState) -> bool:
     """Whether no command is half done: a pod that has been added and not queued yet, or unqueued and not yet gone."""
     try:
         _pending_pods_wait(state)
@@ -35,7 +32,7 @@ def is_settled(state: Simulation) -> bool:
     return True
 
 
-def _containers(state: Simulation) -> None:
+def _containers(state: SimulationState) -> None:
     queue = state.queue
     for heap in queue.heaps().values():
         heap.validate()
@@ -44,7 +41,7 @@ def _containers(state: Simulation) -> None:
     queue.nominator.validate()
 
 
-def _one_place_a_pod(state: Simulation) -> None:
+def _one_place_a_pod(state: SimulationState) -> None:
     seen: dict[str, str] = {}
     for place in PLACES[:-1]:
         for queued in _held(state, place):
@@ -54,12 +51,12 @@ def _one_place_a_pod(state: Simulation) -> None:
     assert seen.keys() == {queued.key for queued in state.queue}, "the index of waiting pods is out of step"
 
 
-def _held(state: Simulation, place: str) -> Iterable[QueuedPod]:
+def _held(state: SimulationState, place: str) -> Iterable[QueuedPod]:
     heap = state.queue.heaps().get(place)
     return heap if heap is not None else state.queue.unschedulable.in_place(place)
 
 
-def _pending_pods_wait(state: Simulation) -> None:
+def _pending_pods_wait(state: SimulationState) -> None:
     """Each pending pod of our schedulers waits or is in flight; nothing else waits."""
     for pod in state.pods.values():
         queued = state.queue.get(pod.key)
@@ -74,7 +71,7 @@ def _pending_pods_wait(state: Simulation) -> None:
         assert queued.key in state.pods, f"{queued.key} waits and does not exist"
 
 
-def _usage_is_the_sum_of_pods(state: Simulation) -> None:
+def _usage_is_the_sum_of_pods(state: SimulationState) -> None:
     cluster = state.cluster
     placed = {pod.key for pod in state.pods.values() if pod.node_name and not pod.is_finished}
     assert placed == set(cluster.pods), "pods on nodes and pods with a node differ"
@@ -92,25 +89,25 @@ def _usage_is_the_sum_of_pods(state: Simulation) -> None:
         assert int(cluster.columns[("requested", "pods")][row]) == len(info.pods), f"{name}: its pods are miscounted"
 
 
-def _open_cycle_is_in_flight(state: Simulation) -> None:
+def _open_cycle_is_in_flight(state: SimulationState) -> None:
     flying = list(state.queue.in_flight.pods)
     opened = state.open_cycle
     assert flying == ([uid_of(opened.pod)] if opened is not None else []), "in-flight pods and the open cycle differ"
 
 
-def _nominations(state: Simulation) -> None:
+def _nominations(state: SimulationState) -> None:
     for node, nominated in state.nominated_pods().items():
         for pod in nominated:
             assert state.pods.get(pod.key) == pod, f"{pod.key} is nominated to {node} and does not exist like this"
             assert not pod.node_name, f"{pod.key} is nominated to {node} and runs on {pod.node_name}"
 
 
-def _scenario_lies_ahead(state: Simulation) -> None:
+def _scenario_lies_ahead(state: SimulationState) -> None:
     at_us = state.agenda.next_us()
     assert at_us is None or at_us > state.now_us, f"a scenario's step of {at_us} was not played by {state.now_us}"
 
 
-def _crews_are_up_to_date(state: Simulation) -> None:
+def _crews_are_up_to_date(state: SimulationState) -> None:
     """What controllers keep of pods is what a look at every object finds."""
     kept = state.owners
     if kept is not None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
 
 if TYPE_CHECKING:
     from scheduler.engine.simulation.simulation import Simulation
@@ -20,7 +20,7 @@ def outlook(state: Simulation, key: str) -> Cycle | None:
         return None
     cycle = Cycle(
         state.cluster.glance(),
-        state.profiles.get(queued.pod.spec.scheduler_name) or state.profiles.first,
+        state.get_profile(queued.pod),
         queued.pod,
         nominated=state.nominated_pods(),
         percentage=100,

@@ -2,21 +2,19 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from scheduler.engine.clock import LATEST_US
 from scheduler.engine.commands import AddObject, CancelScenario, LoadScenario, UpdateObject
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import ScenarioCancelled, ScenarioLoaded, ScenarioStepPlayed
 from scheduler.engine.objects import KubernetesObject, Pod
 from scheduler.engine.scenario import ACTIONS, ScenarioStep
-from scheduler.engine.simulation import objects as simulation_objects
-from scheduler.engine.simulation.clock import LATEST_US
-
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state import objects as simulation_objects
+from scheduler.engine.state.state import SimulationState
 
 
-def load(state: Simulation, command: LoadScenario) -> None:
+def load(state: SimulationState, command: LoadScenario) -> None:
     """Plan the steps. Raises Invalid for one that cannot be read, Refused for one that would lie in the past."""
     for number, step in enumerate(command.steps):
         if step.action not in ACTIONS:
@@ -29,13 +27,13 @@ def load(state: Simulation, command: LoadScenario) -> None:
         state.emit(ScenarioLoaded(command.name, list(command.steps)))
 
 
-def cancel(state: Simulation, command: CancelScenario) -> None:
+def cancel(state: SimulationState, command: CancelScenario) -> None:
     if not len(state.agenda):
         raise Refused("No scenario is being played: there is no step to come.")
     state.emit(ScenarioCancelled(len(state.agenda)))
 
 
-def play_due(state: Simulation) -> None:
+def play_due(state: SimulationState) -> None:
     """Steps whose moment has come. One that cannot be done leaves a word why, and no other trace."""
     while (first := state.agenda.first()) is not None and first[1].at_us <= state.now_us:
         number, step = first
@@ -51,7 +49,7 @@ def play_due(state: Simulation) -> None:
             simulation_objects.remove(state, step.kind, step.namespace, step.name)
 
 
-def _resolved(state: Simulation, step: ScenarioStep) -> tuple[dict[str, Any], str]:
+def _resolved(state: SimulationState, step: ScenarioStep) -> tuple[dict[str, Any], str]:
     """The manifest as of now, and why the step cannot be done, "" if it can."""
     old = state.cluster.get(step.kind, step.namespace, step.name)
     manifest = step.manifest or {}

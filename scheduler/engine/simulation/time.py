@@ -5,25 +5,21 @@ Source: v1.34.1, scheduling_queue.go Run, for the periods of the two flush jobs.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
+from scheduler.engine.clock import LATEST_US, first_tick_from
 from scheduler.engine.commands import AdvanceClock, AdvanceToNextTimer
 from scheduler.engine.controllers.fire import completed, run_due
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import ClockAdvanced
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE, QueuedPod
-from scheduler.engine.simulation.clock import LATEST_US, first_tick_from
-from scheduler.engine.simulation.objects import remove
 from scheduler.engine.simulation.script import play_due
-
-if TYPE_CHECKING:
-    from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import remove
+from scheduler.engine.state.state import SimulationState
 
 MOST_MOMENTS, MOST_EVENTS = 10_000, 100_000
 """How often something may fall due, and how much may happen, within one command: memory holds all its events."""
 
 
-def advance(state: Simulation, command: AdvanceClock) -> None:
+def advance(state: SimulationState, command: AdvanceClock) -> None:
     """Let the clock run to a moment that has not passed yet. Raises Refused."""
     if command.to_us < state.now_us:
         raise Refused("The clock cannot go back; go back to an earlier event instead.")
@@ -34,13 +30,13 @@ def advance(state: Simulation, command: AdvanceClock) -> None:
         state.emit(ClockAdvanced())
 
 
-def advance_to_next_timer(state: Simulation, command: AdvanceToNextTimer) -> None:
+def advance_to_next_timer(state: SimulationState, command: AdvanceToNextTimer) -> None:
     at_us = next_timer_us(state)
     if at_us is not None:
         advance(state, AdvanceClock(at_us))
 
 
-def pass_time(state: Simulation, to_us: int) -> None:
+def pass_time(state: SimulationState, to_us: int) -> None:
     """Let the clock run to `to_us`, firing what is due on the way, that moment included. The next event records it.
 
     Controllers may find something to do for ever: after so much the clock stays where it is.
@@ -57,7 +53,7 @@ def pass_time(state: Simulation, to_us: int) -> None:
         fire(state)
 
 
-def next_timer_us(state: Simulation) -> int | None:
+def next_timer_us(state: SimulationState) -> int | None:
     """The next moment after now at which a job would change anything; None if there is none before the clock ends."""
     moments = (
         _backoff_us(state),
@@ -69,19 +65,19 @@ def next_timer_us(state: Simulation) -> int | None:
     return min((moment for moment in moments if moment is not None and moment <= LATEST_US), default=None)
 
 
-def flushed_us(state: Simulation, since_us: int) -> int | None:
+def flushed_us(state: SimulationState, since_us: int) -> int | None:
     """The tick at which a pod that is unschedulable since then has been so for too long; None: there are no ticks."""
     late, period = since_us + state.settings.max_unschedulable_us + 1, state.settings.leftover_flush_us
     return first_tick_from(late, period, state.start_us) if period else None
 
 
-def released_us(state: Simulation, queued: QueuedPod) -> int | None:
+def released_us(state: SimulationState, queued: QueuedPod) -> int | None:
     """The first tick after now at which a pod has backed off for long enough; None: there are no ticks."""
     period, over = state.settings.backoff_flush_us, state.queue.backoff.over_us(queued.entry.backoff_expiry_us)
     return first_tick_from(max(over, state.now_us + 1), period, _backoff_origin(state)) if period else None
 
 
-def fire(state: Simulation) -> None:
+def fire(state: SimulationState) -> None:
     """Everything that is due now, in a fixed order: backoff, leftovers, ends of lifetimes, scenario, controllers."""
     now, settings = state.now_us, state.settings
     if _is_tick(now, settings.backoff_flush_us, _backoff_origin(state)):
@@ -100,12 +96,12 @@ def _is_tick(at_us: int, period_us: int, origin_us: int) -> bool:
     return period_us > 0 and (at_us - origin_us) % period_us == 0
 
 
-def _backoff_origin(state: Simulation) -> int:
+def _backoff_origin(state: SimulationState) -> int:
     """The job ticks at whole seconds of the clock, or counted from the start where backoffs are not aligned."""
     return 0 if state.queue.backoff.aligned else state.start_us
 
 
-def _backoff_us(state: Simulation) -> int | None:
+def _backoff_us(state: SimulationState) -> int | None:
     """The first tick after now at which the head of a backoff heap has waited long enough."""
     queue, period = state.queue, state.settings.backoff_flush_us
     heads = [head for heap in (queue.backing_off, queue.error_backing_off) if (head := heap.peek()) is not None]
@@ -114,7 +110,7 @@ def _backoff_us(state: Simulation) -> int | None:
     return released_us(state, min(heads, key=lambda head: head.entry.backoff_expiry_us))
 
 
-def _leftover_us(state: Simulation) -> int | None:
+def _leftover_us(state: SimulationState) -> int | None:
     """The first tick after now at which a pod has been unschedulable for too long.
 
     Gated pods stay where they are; they count only while their flush would at least leave its mark.

@@ -8,22 +8,18 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, cast
 
 from scheduler.engine.commands import AddObject
-from scheduler.engine.cycle.decision import ClaimBinding, Decision
+from scheduler.engine.cycle.decision import Decision
+from scheduler.engine.framework.results import ClaimBinding
 from scheduler.engine.objects import CSINode, Node, PersistentVolume, PersistentVolumeClaim, StorageClass
-from scheduler.engine.simulation.objects import add, patch
-from scheduler.engine.volumes.claims import (
-    BIND_COMPLETED,
-    SELECTED_NODE,
-    class_name,
-    class_not_found,
-    is_bound,
-)
+from scheduler.engine.state.objects import add, patch
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.volumes.claims import BIND_COMPLETED, SELECTED_NODE, class_name, class_not_found, is_bound
 from scheduler.engine.volumes.matching import is_reserved
 from scheduler.engine.volumes.provisioned import claim_reference, volume_for, volume_name
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.snapshot import Snapshot
-    from scheduler.engine.simulation.simulation import Simulation
+
 
 BOUND_BY_CONTROLLER = "pv.kubernetes.io/bound-by-controller"
 PROVISIONER = "volume.kubernetes.io/storage-provisioner"
@@ -36,19 +32,19 @@ _PRE_BIND = 'running PreBind plugin "VolumeBinding": binding volumes: '
 # --- Reserve ----------------------------------------------------------------------------------------------------------
 
 
-def fault(state: Simulation, popped: Snapshot, decision: Decision) -> str:
+def fault(state: SimulationState, popped: Snapshot, decision: Decision) -> str:
     """Why the claims cannot get what they were promised on the state of the Pop; "" if they can."""
     return next((text for one in decision.volumes if (text := _fault(state, popped, one))), "")
 
 
-def _fault(state: Simulation, popped: Snapshot, promise: ClaimBinding) -> str:
+def _fault(state: SimulationState, popped: Snapshot, promise: ClaimBinding) -> str:
     claim = _claim(state, promise)
     if claim is None or claim != popped.kind(CLAIM).get(promise.claim) or is_bound(claim):
         return f'{_RESERVE}persistentvolumeclaim "{promise.claim}" has changed since the pod was popped'
     return _static_fault(state, popped, promise, claim) if promise.volume else _provision_fault(state, claim)
 
 
-def _static_fault(state: Simulation, popped: Snapshot, promise: ClaimBinding, claim: PersistentVolumeClaim) -> str:
+def _static_fault(state: SimulationState, popped: Snapshot, promise: ClaimBinding, claim: PersistentVolumeClaim) -> str:
     volume = _volume(state, promise.volume)
     is_as_popped = volume is not None and volume == popped.kind(VOLUME).get(promise.volume)
     if volume is None or not is_as_popped or (volume.spec.claim_ref is not None and not is_reserved(volume, claim)):
@@ -56,7 +52,7 @@ def _static_fault(state: Simulation, popped: Snapshot, promise: ClaimBinding, cl
     return ""
 
 
-def _provision_fault(state: Simulation, claim: PersistentVolumeClaim) -> str:
+def _provision_fault(state: SimulationState, claim: PersistentVolumeClaim) -> str:
     if state.cluster.get("StorageClass", "", class_name(claim)) is None:
         return _PRE_BIND + class_not_found(class_name(claim))
     if _volume(state, volume_name(claim)) is not None:
@@ -67,7 +63,7 @@ def _provision_fault(state: Simulation, claim: PersistentVolumeClaim) -> str:
 # --- PreBind ----------------------------------------------------------------------------------------------------------
 
 
-def bind(state: Simulation, decision: Decision) -> None:
+def bind(state: SimulationState, decision: Decision) -> None:
     """Each claim's volume is there and bound to it, then the claim to the volume; who may gain from that wakes."""
     for promise in decision.volumes:
         claim = _claim(state, promise)
@@ -80,7 +76,7 @@ def bind(state: Simulation, decision: Decision) -> None:
         patch(state, CLAIM, claim, _claim_patch(volume, annotations))
 
 
-def _provision(state: Simulation, claim: PersistentVolumeClaim, node_name: str) -> dict[str, str]:
+def _provision(state: SimulationState, claim: PersistentVolumeClaim, node_name: str) -> dict[str, str]:
     """Add the volume; returns the annotations by which a claim tells that it was asked for and of whom."""
     storage_class = cast(StorageClass, state.cluster.get("StorageClass", "", class_name(claim)))
     node = cast(Node, state.cluster.get("Node", "", node_name))
@@ -110,10 +106,10 @@ def _claim_patch(volume: PersistentVolume, annotations: dict[str, str]) -> dict[
 # --- inner ------------------------------------------------------------------------------------------------------------
 
 
-def _claim(state: Simulation, promise: ClaimBinding) -> PersistentVolumeClaim | None:
+def _claim(state: SimulationState, promise: ClaimBinding) -> PersistentVolumeClaim | None:
     namespace, _, name = promise.claim.partition("/")
     return cast(PersistentVolumeClaim | None, state.cluster.get(CLAIM, namespace, name))
 
 
-def _volume(state: Simulation, name: str) -> PersistentVolume | None:
+def _volume(state: SimulationState, name: str) -> PersistentVolume | None:
     return cast(PersistentVolume | None, state.cluster.get(VOLUME, "", name))

@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from scheduler.engine.uniteddeployment.spec import WorkloadKind
+from scheduler.engine.objects.uniteddeployment import WorkloadKind
 
 DELETE_FAULT = "injected delete error"
 

@@ -4,12 +4,9 @@ from __future__ import annotations
 
 import msgspec
 
-from scheduler.engine.simulation.clock import from_rfc3339, to_rfc3339
-from scheduler.engine.simulation.settings import SECOND_US
-from scheduler.engine.uniteddeployment.pending import reserved, timed_out
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment
-from scheduler.engine.uniteddeployment.state import ExistingSubset, Schedulability
-from scheduler.engine.uniteddeployment.status import (
+from scheduler.engine.clock import SECOND_US, from_rfc3339, to_rfc3339
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment
+from scheduler.engine.objects.uniteddeployment_status import (
     FALSE,
     SCHEDULABLE,
     TRUE,
@@ -17,6 +14,8 @@ from scheduler.engine.uniteddeployment.status import (
     condition,
     with_subset_condition,
 )
+from scheduler.engine.uniteddeployment.pending import reserved, timed_out
+from scheduler.engine.uniteddeployment.state import ExistingSubset, Schedulability
 from scheduler.engine.workloads.owned import OwnedPod
 
 

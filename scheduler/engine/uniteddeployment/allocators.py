@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment
 from scheduler.engine.uniteddeployment.allocation import Allocation, AllocationError, AllocationStep
 from scheduler.engine.uniteddeployment.bounds import Bounds, fill, raw_bounds
 from scheduler.engine.uniteddeployment.numbers import int32, parse_replicas
 from scheduler.engine.uniteddeployment.reservation import reservation
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment
 from scheduler.engine.uniteddeployment.state import ExistingSubset, Schedulability
 
 

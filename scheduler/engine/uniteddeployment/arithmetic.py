@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TypeAlias
 
-from scheduler.engine.framework import Step
+from scheduler.engine.objects.uniteddeployment import Subset, UnitedDeployment
 from scheduler.engine.uniteddeployment.allocation import UNLIMITED, Allocation, AllocationStep
 from scheduler.engine.uniteddeployment.numbers import parsed_or, percent_of
-from scheduler.engine.uniteddeployment.spec import Subset, UnitedDeployment
 from scheduler.engine.uniteddeployment.state import ExistingSubset, Schedulability
+from scheduler.engine.values.step import Step
 
 Own: TypeAlias = dict[str, tuple[AllocationStep, int]]
 """Of one subset: by rule its step, and what was left before it."""

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 
 import msgspec
 
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment
 from scheduler.engine.uniteddeployment.allocation import UNLIMITED, AllocationError, AllocationStep
 from scheduler.engine.uniteddeployment.numbers import parsed_or
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment
 
 
 class Bounds(msgspec.Struct, frozen=True):

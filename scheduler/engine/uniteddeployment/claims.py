@@ -11,9 +11,9 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.errors import aggregate
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment, WorkloadKind
 from scheduler.engine.uniteddeployment.rendering import is_same_owner, owner_reference
 from scheduler.engine.uniteddeployment.revisions import selector_of
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment, WorkloadKind
 
 Map = dict[str, Any]
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import copy
 from typing import Any
 
-from scheduler.engine.uniteddeployment.spec import REVISION_HISTORY_LIMIT
+from scheduler.engine.objects.uniteddeployment import REVISION_HISTORY_LIMIT
 
 
 def defaulted(manifest: dict[str, Any]) -> dict[str, Any]:

@@ -6,12 +6,12 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Any
 
+from scheduler.engine.formatting import count
+from scheduler.engine.objects.uniteddeployment import Subset, UnitedDeployment
 from scheduler.engine.uniteddeployment.allocation import UNLIMITED, Allocation, AllocationError, AllocationStep
 from scheduler.engine.uniteddeployment.allocators import allocate
 from scheduler.engine.uniteddeployment.numbers import parsed_or, written
-from scheduler.engine.uniteddeployment.spec import Subset, UnitedDeployment
 from scheduler.engine.uniteddeployment.state import ExistingSubset, Schedulability
-from scheduler.engine.words import count
 
 TOLD = 8  # subsets that a sentence has room for
 _NOTHING: Mapping[str, Any] = MappingProxyType({})

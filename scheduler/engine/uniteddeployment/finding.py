@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment, WorkloadKind
 from scheduler.engine.uniteddeployment.claims import Candidate, Claims
 from scheduler.engine.uniteddeployment.reconcile import Found
 from scheduler.engine.uniteddeployment.revisions import Revision
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment, WorkloadKind
 from scheduler.engine.uniteddeployment.state import ExistingSubset
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment
 
 
 def next_partitions(ud: UnitedDeployment, next_replicas: Mapping[str, int]) -> dict[str, int]:

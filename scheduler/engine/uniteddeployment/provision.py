@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from scheduler.engine.errors import Invalid, aggregate
+from scheduler.engine.objects.uniteddeployment import WorkloadKind
 from scheduler.engine.uniteddeployment.actions import DELETE_FAULT, Create, Delete, Event, normal
 from scheduler.engine.uniteddeployment.crash import ControllerCrash
 from scheduler.engine.uniteddeployment.rendering import rendered
 from scheduler.engine.uniteddeployment.slow_start import slow_start
-from scheduler.engine.uniteddeployment.spec import WorkloadKind
 from scheduler.engine.uniteddeployment.state import ExistingSubset
 from scheduler.engine.uniteddeployment.task import Task
 

@@ -9,10 +9,9 @@ import math
 from collections.abc import Iterable
 from typing import Any
 
+from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.errors import Invalid
-from scheduler.engine.simulation.clock import from_rfc3339
-from scheduler.engine.uniteddeployment.claims import Candidate, Claims, claim
-from scheduler.engine.uniteddeployment.spec import (
+from scheduler.engine.objects.uniteddeployment import (
     PATCH_ANNOTATION,
     RESERVED_LABEL,
     REVISION_LABEL,
@@ -20,6 +19,7 @@ from scheduler.engine.uniteddeployment.spec import (
     UnitedDeployment,
     WorkloadKind,
 )
+from scheduler.engine.uniteddeployment.claims import Candidate, Claims, claim
 from scheduler.engine.uniteddeployment.state import ExistingSubset
 from scheduler.engine.workloads.owned import OwnedPod
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from scheduler.engine.formatting import count
+from scheduler.engine.objects.uniteddeployment import Subset, UnitedDeployment
 from scheduler.engine.uniteddeployment.allocation import UNLIMITED, Allocation, AllocationError, AllocationStep
 from scheduler.engine.uniteddeployment.allocators import allocate
 from scheduler.engine.uniteddeployment.numbers import parsed_or, percent_of, written
-from scheduler.engine.uniteddeployment.spec import Subset, UnitedDeployment
 from scheduler.engine.uniteddeployment.state import ExistingSubset, Schedulability
-from scheduler.engine.words import count
 
 
 def reasons(

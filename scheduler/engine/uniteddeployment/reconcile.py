@@ -7,21 +7,10 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.clock import SECOND_US, from_rfc3339, to_rfc3339
 from scheduler.engine.errors import Invalid
-from scheduler.engine.simulation.clock import from_rfc3339, to_rfc3339
-from scheduler.engine.simulation.settings import SECOND_US
-from scheduler.engine.uniteddeployment.actions import DELETE_FAULT, Create, Delete, Event, Faults, Update, warning
-from scheduler.engine.uniteddeployment.adaptive import detect, schedulable
-from scheduler.engine.uniteddeployment.allocation import Allocation, AllocationError
-from scheduler.engine.uniteddeployment.allocators import allocate
-from scheduler.engine.uniteddeployment.claims import Candidate, Claims
-from scheduler.engine.uniteddeployment.crash import ControllerCrash
-from scheduler.engine.uniteddeployment.partitions import next_partitions
-from scheduler.engine.uniteddeployment.provision import Provision
-from scheduler.engine.uniteddeployment.revisions import Revision, Revisions, revisions, selector_of
-from scheduler.engine.uniteddeployment.spec import RESERVED_LABEL, UnitedDeployment, WorkloadKind
-from scheduler.engine.uniteddeployment.state import ExistingSubset, Schedulability
-from scheduler.engine.uniteddeployment.status import (
+from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL, UnitedDeployment, WorkloadKind
+from scheduler.engine.objects.uniteddeployment_status import (
     FALSE,
     PROVISIONED,
     SUBSET_FAILURE,
@@ -36,6 +25,16 @@ from scheduler.engine.uniteddeployment.status import (
     with_subset_condition,
     without_condition,
 )
+from scheduler.engine.uniteddeployment.actions import DELETE_FAULT, Create, Delete, Event, Faults, Update, warning
+from scheduler.engine.uniteddeployment.adaptive import detect, schedulable
+from scheduler.engine.uniteddeployment.allocation import Allocation, AllocationError
+from scheduler.engine.uniteddeployment.allocators import allocate
+from scheduler.engine.uniteddeployment.claims import Candidate, Claims
+from scheduler.engine.uniteddeployment.crash import ControllerCrash
+from scheduler.engine.uniteddeployment.partitions import next_partitions
+from scheduler.engine.uniteddeployment.provision import Provision
+from scheduler.engine.uniteddeployment.revisions import Revision, Revisions, revisions, selector_of
+from scheduler.engine.uniteddeployment.state import ExistingSubset, Schedulability
 from scheduler.engine.uniteddeployment.task import Task
 from scheduler.engine.uniteddeployment.updates import Updates, updated_replicas
 

@@ -10,9 +10,7 @@ import msgspec
 
 from scheduler.engine import objects
 from scheduler.engine.errors import Invalid
-from scheduler.engine.uniteddeployment.crash import ControllerCrash
-from scheduler.engine.uniteddeployment.pod_fields import known_fields
-from scheduler.engine.uniteddeployment.spec import (
+from scheduler.engine.objects.uniteddeployment import (
     PATCH_ANNOTATION,
     REVISION_LABEL,
     SUBSET_LABEL,
@@ -20,6 +18,8 @@ from scheduler.engine.uniteddeployment.spec import (
     UnitedDeployment,
     WorkloadKind,
 )
+from scheduler.engine.uniteddeployment.crash import ControllerCrash
+from scheduler.engine.uniteddeployment.pod_fields import known_fields
 from scheduler.engine.uniteddeployment.strategic_merge import strategic_merge
 from scheduler.engine.uniteddeployment.typed import pod_template, workload_spec
 from scheduler.engine.values import syntax

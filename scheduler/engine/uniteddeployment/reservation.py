@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment
 from scheduler.engine.uniteddeployment.allocation import UNLIMITED, Allocation, AllocationStep
 from scheduler.engine.uniteddeployment.bounds import raw_bounds
 from scheduler.engine.uniteddeployment.numbers import int32
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment
 from scheduler.engine.uniteddeployment.state import ExistingSubset, Schedulability
 
 NAME = "reservationAllocator"

@@ -11,8 +11,8 @@ import msgspec
 
 from scheduler.engine import labels
 from scheduler.engine.objects import LabelSelector
+from scheduler.engine.objects.uniteddeployment import REVISION_LABEL, UnitedDeployment, WorkloadKind
 from scheduler.engine.uniteddeployment.crash import ControllerCrash
-from scheduler.engine.uniteddeployment.spec import REVISION_LABEL, UnitedDeployment, WorkloadKind
 
 _SAFE = "bcdfghjklmnpqrstvwxz2456789"
 _OFFSET, _PRIME = 2166136261, 16777619

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 
 import msgspec
 
+from scheduler.engine.objects.uniteddeployment import Subset, UnitedDeployment, WorkloadKind
 from scheduler.engine.uniteddeployment.actions import Faults
-from scheduler.engine.uniteddeployment.spec import Subset, UnitedDeployment, WorkloadKind
 from scheduler.engine.uniteddeployment.state import ExistingSubset, Schedulability
 
 

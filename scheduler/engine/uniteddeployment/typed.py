@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from scheduler.engine.errors import Invalid
-from scheduler.engine.uniteddeployment.spec import WorkloadKind
+from scheduler.engine.objects.uniteddeployment import WorkloadKind
 
 Map = dict[str, Any]
 _COMMON = frozenset({"replicas", "selector", "template", "updateStrategy", "revisionHistoryLimit"})

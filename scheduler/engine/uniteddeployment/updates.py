@@ -7,11 +7,11 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.objects.uniteddeployment import WorkloadKind
 from scheduler.engine.uniteddeployment.actions import Event, Update, warning
 from scheduler.engine.uniteddeployment.crash import ControllerCrash
 from scheduler.engine.uniteddeployment.rendering import patch_text, rendered
 from scheduler.engine.uniteddeployment.slow_start import slow_start
-from scheduler.engine.uniteddeployment.spec import WorkloadKind
 from scheduler.engine.uniteddeployment.state import ExistingSubset
 from scheduler.engine.uniteddeployment.task import Task
 from scheduler.engine.workloads.owned import OwnedPod

@@ -18,8 +18,8 @@ from scheduler.engine.objects import (
     UnitedDeployment,
     WorkloadSpec,
 )
+from scheduler.engine.objects import uniteddeployment as united
 from scheduler.engine.objects.base import Value
-from scheduler.engine.uniteddeployment import spec as united
 from scheduler.engine.validation.pod_makers import Shape
 from scheduler.engine.validation.rules import wrong_type
 

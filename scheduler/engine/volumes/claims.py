@@ -9,22 +9,22 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple, cast
 
 from scheduler.engine.objects import (
-    KubernetesObject,
     PersistentVolume,
     PersistentVolumeClaim,
     Pod,
     StorageClass,
     Volume,
 )
+from scheduler.engine.objects.base import namespace_of
+from scheduler.engine.objects.storage import CLASS
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.snapshot import Snapshot
 
+
 BIND_COMPLETED = "pv.kubernetes.io/bind-completed"
 SELECTED_NODE = "volume.kubernetes.io/selected-node"
-CLASS = "volume.beta.kubernetes.io/storage-class"
 WAIT_FOR_FIRST_CONSUMER = "WaitForFirstConsumer"
-IS_DEFAULT = ("storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class")
 
 
 class Claim(NamedTuple):
@@ -34,10 +34,6 @@ class Claim(NamedTuple):
     name: str
     is_ephemeral: bool
     found: PersistentVolumeClaim | None
-
-
-def namespace_of(one: KubernetesObject) -> str:
-    return one.namespace or "default"
 
 
 def claim_name(pod: Pod, volume: Volume) -> str | None:
@@ -77,11 +73,6 @@ def class_name(one: PersistentVolumeClaim | PersistentVolume) -> str:
     """The storage class; the old annotation goes before the field, even if it is empty."""
     annotated = one.annotations.get(CLASS)
     return (one.spec.storage_class_name or "") if annotated is None else annotated
-
-
-def is_default(one: StorageClass) -> bool:
-    """Whether claims that name no class may get it. Source: v1.34.1 pkg/volume/util/storageclass.go."""
-    return any(one.annotations.get(mark) == "true" for mark in IS_DEFAULT)
 
 
 def storage_class(snapshot: Snapshot, claim: PersistentVolumeClaim) -> StorageClass | None:

@@ -15,9 +15,10 @@ from scheduler.engine import labels
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.framework import BoolArray, Nodes
 from scheduler.engine.objects import PersistentVolume, PersistentVolumeClaim
+from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.values import quantity
 from scheduler.engine.volumes.affinity import Reach
-from scheduler.engine.volumes.claims import class_name, namespace_of
+from scheduler.engine.volumes.claims import class_name
 
 STORAGE = "storage"
 

@@ -9,7 +9,8 @@ from __future__ import annotations
 from typing import Any
 
 from scheduler.engine.objects import CSINode, Node, PersistentVolumeClaim, StorageClass, TopologySelectorTerm
-from scheduler.engine.volumes.claims import class_name, namespace_of
+from scheduler.engine.objects.base import namespace_of
+from scheduler.engine.volumes.claims import class_name
 from scheduler.engine.volumes.csi import BY_PLUGIN
 from scheduler.engine.volumes.matching import STORAGE
 

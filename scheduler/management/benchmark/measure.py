@@ -8,8 +8,8 @@ import numpy as np
 
 from scheduler.engine.commands import AddObject, AdvanceToNextTimer, Schedule
 from scheduler.engine.events import CycleFinished, Event, ObjectDeleted
+from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.words import count
 from scheduler.management.benchmark.workloads import Manifest, Size, Workload
 from scheduler.management.benchmark.yardstick import yardstick_us
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
 
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 from scheduler.management.conformance.run import Report, run
 
 PROGRESS_EVERY = 100

@@ -9,7 +9,7 @@ from django.conf import settings
 from django.core.management.base import BaseCommand
 
 from scheduler.engine.errors import PodiumError, Refused
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 from scheduler.management.migrated import initialize_empty_database
 from scheduler.management.progress import told_on
 from scheduler.manifests.faults import FileError

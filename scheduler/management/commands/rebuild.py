@@ -6,7 +6,7 @@ from typing import Any
 from django.core.management.base import BaseCommand, CommandError
 
 from config.installation import PROGRAM
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 from scheduler.models import Cluster
 from scheduler.services.projection import differences, rebuild
 

@@ -6,9 +6,9 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
 
-from scheduler.engine import until
+from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.errors import PodiumError
-from scheduler.engine.simulation.clock import to_rfc3339
+from scheduler.engine.simulation import until
 from scheduler.management.running import cluster_named, wait_until_paused
 from scheduler.services import run_pause, run_start
 

@@ -8,7 +8,7 @@ from typing import Any
 from django.core.management.base import BaseCommand, CommandError
 
 from scheduler.engine.errors import PodiumError
-from scheduler.engine.words import count
+from scheduler.engine.formatting import count
 from scheduler.management.running import cluster_named
 from scheduler.manifests.scenario import ScenarioError, ScenarioFile, read_scenario
 from scheduler.services import scenario_cancel, scenario_load

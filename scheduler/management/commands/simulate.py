@@ -9,8 +9,8 @@ import msgspec
 
 from scheduler.engine.conformance.sequence import decision_report
 from scheduler.engine.conformance.until_idle import step_report
-from scheduler.engine.cycle.attempt import Cycle
-from scheduler.engine.simulation.parts import OpenCycle
+from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.commands.scenario import scenario_of
 from scheduler.management.offline import Input, Unreadable
 from scheduler.management.offline_command import OfflineCommand

@@ -6,13 +6,13 @@ from typing import Any
 import msgspec
 
 from scheduler.engine import config, labels, objects, plugins
-from scheduler.engine.arithmetic import golang
 from scheduler.engine.conformance.select_host import heap_pop_order
-from scheduler.engine.cycle.search import feasible_nodes_to_find
 from scheduler.engine.errors import Invalid
-from scheduler.engine.hints.event import Action, ClusterEvent, action_name
+from scheduler.engine.framework.cluster_event import Action, ClusterEvent, action_name
+from scheduler.engine.framework.sampling import feasible_nodes_to_find
 from scheduler.engine.hints.table import registrations
 from scheduler.engine.profile import Profiles
+from scheduler.engine.values import go_math as golang
 from scheduler.engine.values import taints
 
 Row = dict[str, Any]

@@ -5,7 +5,8 @@ from scheduler.engine.controllers.deployments import DESIRED, HASH, MOST, REVISI
 from scheduler.engine.controllers.look import DELETION_COST, REVISION_HASH
 from scheduler.engine.controllers.sets import POD_INDEX, POD_NAME
 from scheduler.engine.objects.pods import MIRROR
-from scheduler.engine.uniteddeployment.spec import RESERVED_LABEL, REVISION_LABEL, SUBSET_LABEL
+from scheduler.engine.objects.storage import CLASS, IS_DEFAULT
+from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL, REVISION_LABEL, SUBSET_LABEL
 from scheduler.engine.volumes import claims, zones
 from scheduler.engine.volumes.csi import IN_TREE
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
@@ -127,7 +128,7 @@ WELL_KNOWN_KEYS = frozenset().union(
 
 NUMBER_ANNOTATIONS = frozenset({DESIRED, MOST, REVISION, DELETION_COST})
 NAME_ANNOTATIONS = {
-    **dict.fromkeys((MIRROR, claims.BIND_COMPLETED, *claims.IS_DEFAULT), "value"),
+    **dict.fromkeys((MIRROR, claims.BIND_COMPLETED, *IS_DEFAULT), "value"),
     claims.SELECTED_NODE: "node",
-    claims.CLASS: "storageclass",
+    CLASS: "storageclass",
 }

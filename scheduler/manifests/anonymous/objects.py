@@ -3,9 +3,9 @@
 from typing import Any
 
 from scheduler.engine.admission.admission import Context, admit
+from scheduler.engine.clock import duration_us
 from scheduler.engine.objects import kind_of
 from scheduler.engine.simulation.apply import DURATION_ANNOTATION
-from scheduler.engine.simulation.clock import duration_us
 from scheduler.engine.volumes.csi import BY_PLUGIN, MIGRATED_PLUGINS
 from scheduler.manifests.anonymous import kept
 from scheduler.manifests.anonymous.names import INTEGER, Names, sort_of

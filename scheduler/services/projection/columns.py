@@ -3,7 +3,7 @@
 from typing import Any
 
 from scheduler.engine import objects
-from scheduler.engine.simulation.clock import from_rfc3339
+from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.values import quantity
 from scheduler.engine.values.requests import pod_requests
 

@@ -4,9 +4,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 
 from scheduler import store
-from scheduler.engine.codec import codec
 from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Event as EventRow
 from scheduler.models import Node

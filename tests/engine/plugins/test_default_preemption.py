@@ -5,11 +5,11 @@ from typing import Any
 import pytest
 
 from scheduler.engine.conformance import nominated_pods
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework import Plugin, PostFilterResult, Verdict, error
 from scheduler.engine.plugins.default_preemption import DefaultPreemption
-from scheduler.engine.preemption.dry_run import candidates_wanted
-from scheduler.engine.preemption.record import DRAWN, ONLY_CANDIDATE, SMALLEST_NAME
+from scheduler.engine.plugins.default_preemption.dry_run import candidates_wanted
+from scheduler.engine.plugins.default_preemption.record import DRAWN, ONLY_CANDIDATE, SMALLEST_NAME
 from scheduler.engine.profile import Profiles
 from tests.engine.builders import a_cluster, a_cycle, a_node, a_pod
 

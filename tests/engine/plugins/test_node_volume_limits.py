@@ -2,13 +2,13 @@
 
 import pytest
 
-from scheduler.engine.cycle.attempt import Cycle
-from scheduler.engine.cycle.filtering import first_failure_with
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Invalid
 from scheduler.engine.explain.steps import evaluate
 from scheduler.engine.framework import Step
 from scheduler.engine.objects import decode
 from scheduler.engine.profile import Profiles
+from scheduler.engine.runtime.filtering import first_failure_with
 from scheduler.engine.volumes.csi import IN_TREE
 from tests.engine.builders import a_cluster, a_cycle, a_node, a_pod, only, verdicts
 from tests.engine.storage_builders import (

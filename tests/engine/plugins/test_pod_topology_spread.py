@@ -4,8 +4,8 @@ import struct
 
 import pytest
 
-from scheduler.engine.arithmetic import golang
 from scheduler.engine.framework import Code
+from scheduler.engine.values import go_math as golang
 from tests.engine.builders import a_cycle, a_node, a_pod, normalized_scores, only, raw_scores, verdicts
 from tests.engine.vectors import ROOT, read
 

@@ -6,9 +6,9 @@ import msgspec
 import pytest
 
 from scheduler.engine.cluster.state import ClusterState
-from scheduler.engine.cycle.attempt import Cycle
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.objects import Pod, decode
-from scheduler.engine.preemption.record import Preemption
+from scheduler.engine.plugins.default_preemption.record import Preemption
 from scheduler.engine.profile import Profiles
 from tests.engine.builders import a_cluster, a_node, a_pod
 
@@ -44,7 +44,7 @@ def tried(cluster: ClusterState, waiting: tuple[Pod, ...] = ()) -> Preemption:
 def test_a_node_that_has_not_changed_is_not_tried_again(monkeypatch):
     cluster = a_full_node()
     first = tried(cluster)
-    monkeypatch.setattr("scheduler.engine.preemption.dry_run.select_victims", None)
+    monkeypatch.setattr("scheduler.engine.plugins.default_preemption.dry_run.select_victims", None)
     assert tried(cluster) == first
 
 

@@ -11,7 +11,7 @@ from scheduler.engine.explain.why.full import full
 from scheduler.engine.explain.why.hindrances import hindrances, union
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 
 @dataclass(frozen=True, slots=True)

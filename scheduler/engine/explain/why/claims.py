@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
+from scheduler.engine.formatting import listed
 from scheduler.engine.objects import PersistentVolumeClaim
 from scheduler.engine.values.quantity import format_amount
 from scheduler.engine.volumes.claims import (
@@ -17,10 +18,9 @@ from scheduler.engine.volumes.claims import (
     storage_class,
 )
 from scheduler.engine.volumes.matching import requested
-from scheduler.engine.words import listed
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 PLUGINS = ("VolumeRestrictions", "VolumeBinding", "VolumeZone")
 

@@ -10,11 +10,11 @@ from scheduler.engine.explain.why.counted import otherwise
 from scheduler.engine.explain.why.hindrances import Hindrance, alone, cover, union
 from scheduler.engine.explain.why.selector import nowhere, wanted
 from scheduler.engine.explain.why.words import LISTED, predicate, some
+from scheduler.engine.formatting import listed
 from scheduler.engine.framework import BoolArray
-from scheduler.engine.words import listed
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 AFFINITY = "NodeAffinity"
 

@@ -11,7 +11,7 @@ from scheduler.engine.explain.why.hindrances import Hindrance
 from scheduler.engine.framework import BoolArray
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 
 def otherwise(cycle: Cycle, parts: Sequence[tuple[Hindrance, BoolArray]]) -> str:

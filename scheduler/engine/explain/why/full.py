@@ -12,13 +12,13 @@ from scheduler.engine.explain.why.hindrances import Hindrance, alone, cover, uni
 from scheduler.engine.explain.why.neighbours import told_alone
 from scheduler.engine.explain.why.room import Room, rooms, short_name
 from scheduler.engine.explain.why.words import predicate
+from scheduler.engine.formatting import count, listed
 from scheduler.engine.framework import BoolArray
 from scheduler.engine.values.quantity import format_compared
 from scheduler.engine.values.requests import PODS
-from scheduler.engine.words import count, listed
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 
 def full(cycle: Cycle, found: list[Hindrance], usable: BoolArray) -> tuple[str, str, str, str]:

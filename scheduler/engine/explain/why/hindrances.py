@@ -9,14 +9,14 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from scheduler.engine.cycle.filtering import Filtered
 from scheduler.engine.framework import BoolArray, Verdict
+from scheduler.engine.framework.results import Filtered
 from scheduler.engine.objects import Taint
 from scheduler.engine.values.requests import PODS
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT, first_untolerated
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 FIT = "NodeResourcesFit"
 NOMINATED = "nominated"

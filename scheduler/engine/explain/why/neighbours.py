@@ -6,13 +6,13 @@ from typing import TYPE_CHECKING
 
 from scheduler.engine.explain.why.hindrances import Hindrance
 from scheduler.engine.explain.why.words import predicate, some, taken_ports
+from scheduler.engine.formatting import count, listed
 from scheduler.engine.framework import BoolArray
-from scheduler.engine.topology.affinity import filtering_terms
-from scheduler.engine.topology.spread import HardSpread, hard_spread
-from scheduler.engine.words import count, listed
+from scheduler.engine.plugins.inter_pod_affinity.topology import filtering_terms
+from scheduler.engine.plugins.pod_topology_spread.topology import HardSpread, hard_spread
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 
 def told_alone(cycle: Cycle, one: Hindrance, usable: BoolArray) -> tuple[str, str]:

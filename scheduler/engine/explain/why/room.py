@@ -13,7 +13,7 @@ from scheduler.engine.values.quantity import format_compared
 from scheduler.engine.values.requests import PODS
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 
 @dataclass(frozen=True, slots=True)

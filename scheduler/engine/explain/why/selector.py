@@ -9,12 +9,12 @@ import numpy as np
 
 from scheduler.engine.cluster.selection import requirement_matches
 from scheduler.engine.explain.why.words import some
+from scheduler.engine.formatting import count, listed
 from scheduler.engine.framework import BoolArray
 from scheduler.engine.labels import NAME_FIELD, RequiredNodeAffinity, Requirement
-from scheduler.engine.words import count, listed
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 _IN = ("=", "==", "in")
 _LONG = 90

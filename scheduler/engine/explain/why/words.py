@@ -7,21 +7,21 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from scheduler.engine.cycle.filtering import waiting_for
 from scheduler.engine.explain.why.claims import volumes, waiting
 from scheduler.engine.explain.why.hindrances import FIT, NO_LABEL, NOMINATED, Hindrance, besides_cordon
 from scheduler.engine.explain.why.room import rooms, short_name
+from scheduler.engine.formatting import listed
 from scheduler.engine.framework import BoolArray
+from scheduler.engine.plugins.inter_pod_affinity.topology import filtering_terms
 from scheduler.engine.plugins.node_ports import conflicts
-from scheduler.engine.topology.affinity import filtering_terms
-from scheduler.engine.topology.spread import hard_spread
+from scheduler.engine.plugins.pod_topology_spread.topology import hard_spread
+from scheduler.engine.runtime.filtering import waiting_for
 from scheduler.engine.values.quantity import format_compared
 from scheduler.engine.values.requests import PODS
 from scheduler.engine.values.taints import first_untolerated
-from scheduler.engine.words import listed
 
 if TYPE_CHECKING:
-    from scheduler.engine.cycle.attempt import Cycle
+    from scheduler.engine.cycle.schedule_one import Cycle
 
 LISTED = 3
 _PLAIN = {

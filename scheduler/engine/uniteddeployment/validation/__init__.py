@@ -8,7 +8,7 @@ import msgspec
 
 from scheduler.engine import objects
 from scheduler.engine.errors import Invalid
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment, decode
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment, decode
 from scheduler.engine.uniteddeployment.validation import numbers, subsets, template, update
 from scheduler.engine.validation import metadata, wrong_type
 from scheduler.engine.validation.rules import fault

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment
 from scheduler.engine.uniteddeployment.numbers import parse_replicas
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment
 from scheduler.engine.uniteddeployment.validation.subsets import SUBSETS
 from scheduler.engine.validation.rules import fault
 

@@ -8,7 +8,7 @@ import msgspec
 
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import NodeSelectorTerm, Toleration
-from scheduler.engine.uniteddeployment.spec import Subset, UnitedDeployment
+from scheduler.engine.objects.uniteddeployment import Subset, UnitedDeployment
 from scheduler.engine.validation import affinity, pods, wrong_type
 from scheduler.engine.validation.rules import fault, forbidden, required
 from scheduler.engine.values import syntax

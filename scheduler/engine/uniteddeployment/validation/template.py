@@ -10,7 +10,7 @@ import msgspec
 from scheduler.engine import labels, objects
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import LabelSelector
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment, WorkloadKind
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment, WorkloadKind
 from scheduler.engine.validation import affinity, metadata, pods, wrong_type
 from scheduler.engine.validation.rules import fault, required
 from scheduler.engine.values import syntax

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from scheduler.engine.errors import Invalid
-from scheduler.engine.uniteddeployment.spec import UnitedDeployment, WorkloadKind
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment, WorkloadKind
 from scheduler.engine.uniteddeployment.typed import workload_spec
 from scheduler.engine.uniteddeployment.validation.subsets import SUBSETS
 from scheduler.engine.uniteddeployment.validation.template import stateful_spec

@@ -1,0 +1,62 @@
+"""Keeps the import paths of earlier releases working after code has moved. The table is `aliases.toml`."""
+
+import sys
+import tomllib
+from collections.abc import Sequence
+from functools import cache, partial
+from importlib import import_module
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from pathlib import Path
+from types import ModuleType
+from typing import Any
+
+
+@cache
+def load_aliases() -> dict[str, dict[str, Any]]:
+    return tomllib.loads(Path(__file__).with_suffix(".toml").read_text("utf-8"))
+
+
+def _resolve_name(module: str, name: str) -> Any:
+    """Serve as the `__getattr__` of a module that names have moved out of."""
+    if not name.startswith("__"):
+        aliases = load_aliases()
+        if target := aliases["names"].get(module, {}).get(name):
+            new_module, _, new_name = target.partition(":")
+            return getattr(import_module(new_module), new_name or name)
+        if target := aliases["modules"].get(module):
+            value = getattr(import_module(target), name)
+            # A submodule has an entry of its own, which the import system tries next.
+            if not (isinstance(value, ModuleType) and f"{module}.{name}" in aliases["modules"]):
+                return value
+    raise AttributeError(f"module {module!r} has no attribute {name!r}")
+
+
+class _SourceLoader(SourceFileLoader):
+    """Loads a module that still exists."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        super().exec_module(module)
+        vars(module).setdefault("__getattr__", partial(_resolve_name, module.__name__))
+
+
+class _AliasLoader(SourceFileLoader):
+    """Loads an empty stand-in for a module that is gone."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        vars(module)["__getattr__"] = partial(_resolve_name, module.__name__)
+
+
+class _AliasFinder:
+    def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
+        aliases = load_aliases()
+        if name in aliases["modules"]:
+            return ModuleSpec(name, _AliasLoader(name, __file__), is_package=True)
+        if name in aliases["names"] and (spec := PathFinder.find_spec(name, path, target)) and spec.origin:
+            spec.loader = _SourceLoader(name, spec.origin)
+            return spec
+        return None
+
+
+def install_aliases() -> None:
+    load_aliases()  # before the finder is active, in case reading the table imports something
+    sys.meta_path.insert(0, _AliasFinder())

@@ -1,0 +1,479 @@
+"""One attempt to schedule one pod: prefilter → filter → prescore → map → reduce → sum → select.
+
+The steps can be called one by one, so that workers can do some of them; `run()` does them all in process.
+Source: kube-scheduler v1.34.1 schedule_one.go.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import cached_property
+
+import numpy as np
+
+from scheduler.engine import plugins as algorithms
+from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.cluster.snapshot import Snapshot
+from scheduler.engine.cycle.decision import LISTED_TIES, Decision
+from scheduler.engine.cycle.map_reduce import ExtraScore, Scoring
+from scheduler.engine.cycle.phases import phase_of
+from scheduler.engine.cycle.score_errors import CellErrors, ScoreErrors
+from scheduler.engine.cycle.scores import ScoreError, Scores, add_up, total_up
+from scheduler.engine.cycle.trace import Trace
+from scheduler.engine.errors import PluginError
+from scheduler.engine.framework import Code, CycleContext, Int64Array, Plugin, PostFilterResult, Status, unresolvable
+from scheduler.engine.framework.profile import Profile
+from scheduler.engine.framework.results import ClaimBinding, Filtered
+from scheduler.engine.framework.sampling import feasible_nodes_to_find, search
+from scheduler.engine.objects import Pod
+from scheduler.engine.runtime.diagnosis import Diagnosis, diagnose, fit_error
+from scheduler.engine.runtime.filtering import error_among, run_filters
+from scheduler.engine.runtime.unprepared import filters_without, scores_without
+
+NO_NODES = "no nodes available to schedule pods"
+
+
+class Cycle(CycleContext):
+    """One attempt. `nominated`: pods that wait for a node, by its name; `percentage` overrides the profile's.
+
+    `draws_nomination`: of nodes that preemption cannot tell apart one is drawn, else the first by name is taken.
+    `draws_at_each_tie`: the choice among the best is a reservoir over the list, as in v1.14 to v1.17, else one draw.
+    `collects_errors`: scoring goes on after an error, and all are reported together, as in v1.14 to v1.17; else the
+    first one ends it. `score_errors` are those so far, None where none are collected.
+
+    After `filter()`: `feasible` are the rows that passed, in the order found, and `needs_scoring` says whether map and
+    reduce will be asked for. `state` is free space for the algorithms, by their name.
+    """
+
+    def __init__(
+        self,
+        snapshot: Snapshot,
+        profile: Profile,
+        pod: Pod | PodInfo,
+        *,
+        number: int = 0,
+        seed: int = 0,
+        start_index: int = 0,
+        nominated: Mapping[str, Sequence[Pod]] | None = None,
+        percentage: int | None = None,
+        extra_scores: Iterable[ExtraScore] = (),
+        draws_nomination: bool = False,
+        draws_at_each_tie: bool = False,
+        collects_errors: bool = False,
+    ) -> None:
+        super().__init__(
+            snapshot,
+            profile,
+            pod if isinstance(pod, PodInfo) else PodInfo(pod),
+            algorithms.line_up(profile),
+            number,
+            seed,
+            start_index,
+            nominated or {},
+            draws_nomination,
+        )
+        self.percentage = profile.percentage_of_nodes_to_score if percentage is None else percentage
+        self.extra_scores = tuple(extra_scores)
+        self.draws_at_each_tie = draws_at_each_tie
+        self.skipped_scores: list[str] = []
+        self.next_start_index = start_index
+        self.post_filter_result: PostFilterResult | None = None
+        self.scoring: Scoring | None = None
+        self.scores: Scores | None = None
+        self.score_errors = ScoreErrors() if collects_errors else None
+
+        self.decision: Decision | None = None
+
+    def run(self) -> Decision:
+        """The whole attempt in process."""
+        self.pre_filter()
+        self.filter()
+        self.pre_score()
+        return self._end(lambda: total_up(self))
+
+    def run_filters(self) -> Cycle:
+        """Run PreFilter and Filter only, and return this cycle."""
+        self.pre_filter()
+        self.filter()
+        return self
+
+    def with_profile(self, profile: Profile) -> Cycle:
+        """Return a new, unstarted cycle that differs from this one only in its profile."""
+        return Cycle(
+            self.snapshot,
+            profile,
+            self.pod,
+            number=self.number,
+            seed=self.seed,
+            start_index=self.start_index,
+            nominated=self.nominated,
+            percentage=self.percentage,
+            extra_scores=self.extra_scores,
+            draws_nomination=self.draws_nomination,
+            draws_at_each_tie=self.draws_at_each_tie,
+            collects_errors=self.score_errors is not None,
+        )
+
+    def map_and_reduce(self) -> tuple[dict[str, Int64Array], dict[str, Int64Array]]:
+        """Raw and normalised rows of all algorithms; empty where nothing is to be scored."""
+        if self.scoring is None or self.error:
+            return {}, {}
+        raw = self.map_all()
+        return raw, {name: self.reduce(name, row) for name, row in raw.items()}
+
+    # --- PreFilter ----------------------------------------------------------------------------------------------------
+
+    def pre_filter(self) -> None:
+        """Ask every algorithm once about the pod; some leave Filter out, some narrow the nodes, some refuse it."""
+        if fault := self.line_up.fault or self.asked.fault:
+            self.fail("PreFilter", fault)
+            return
+        try:
+            run_pre_filters(self)
+        except PluginError as problem:
+            self.fail("PreFilter", str(problem))
+
+    # --- Filter -------------------------------------------------------------------------------------------------------
+
+    def filter(self) -> None:
+        """Find the feasible nodes."""
+        if self.error or not self.pre_filter_status.is_success or not len(self.snapshot):
+            return
+        try:
+            find_feasible(self)
+        except PluginError as problem:
+            self.fail("Filter", str(problem))
+
+    def nodes_to_find(self, candidates: int) -> int:
+        """How many feasible nodes are enough."""
+        return feasible_nodes_to_find(self.percentage, candidates) if self.scores_at_all else min(1, candidates)
+
+    @property
+    def scores_at_all(self) -> bool:
+        return bool(self.profile.enabled("score") or self.extra_scores)
+
+    # --- PostFilter ---------------------------------------------------------------------------------------------------
+
+    def post_filter(self) -> PostFilterResult:
+        """What PostFilter algorithms can do for a pod that fits nowhere."""
+        return run_post_filters(self)
+
+    # --- scoring ------------------------------------------------------------------------------------------------------
+
+    @property
+    def needs_scoring(self) -> bool:
+        """Whether there is anything to choose between."""
+        return not self.error and len(self.found.feasible) > 1 and self.scores_at_all
+
+    def pre_score(self) -> None:
+        """Ask every algorithm once more, now that the feasible nodes are known; some leave their row out."""
+        if self.needs_scoring:
+            self.score_feasible()
+
+    def score_feasible(self) -> None:
+        """Prepare map and reduce, also where a single feasible node makes them needless (for screens)."""
+        try:
+            self.scoring = prepare_scoring(self)
+        except PluginError as problem:
+            self.fail("PreScore", str(problem))
+
+    @property
+    def algorithms(self) -> list[str]:
+        """The rows of the matrix: algorithms that score this pod, in order."""
+        return self.scoring.algorithms if self.scoring is not None else []
+
+    def prepared(self) -> Scoring:
+        """What map and reduce need, picklable without the cluster. Raises ValueError before `pre_score`."""
+        if self.scoring is None:
+            raise ValueError("nothing to score: the cycle has no prepared algorithms")
+        return self.scoring.slim()
+
+    @property
+    def whole_lists(self) -> list[str]:
+        """Those of the algorithms that score all feasible nodes at once."""
+        return self.scoring.whole_lists if self.scoring is not None else []
+
+    def map(self, first: int, last: int) -> dict[str, Int64Array]:
+        """Raw scores of the feasible nodes first…last-1, by algorithm but for whole lists. int64 of (last - first,)."""
+        return self.scoring.map(first, last, self._cells) if self.scoring is not None else {}
+
+    def map_whole(self, algorithm: str) -> dict[str, Int64Array]:
+        """The raw row of one that scores all feasible nodes at once, under its name. int64 of (len(feasible),)."""
+        assert self.scoring is not None, "map before pre_score"
+        return self.scoring.map_whole(algorithm, self._cells)
+
+    def map_all(self) -> dict[str, Int64Array]:
+        """The raw rows of all algorithms, in order."""
+        return self.scoring.map_all(self._cells) if self.scoring is not None else {}
+
+    @property
+    def _cells(self) -> CellErrors | None:
+        return None if self.score_errors is None else self.score_errors.cells
+
+    def reduce(self, algorithm: str, raw: Int64Array) -> Int64Array:
+        """The normalised row of an algorithm. int64 of shape (len(feasible),).
+
+        Where errors are collected, a row whose reduce fails stays as it is.
+        """
+        assert self.scoring is not None, "reduce before pre_score"
+        try:
+            return self.scoring.reduce(algorithm, raw)
+        except PluginError as problem:
+            if self.score_errors is None:
+                raise
+            self.score_errors.rows[algorithm] = str(problem)
+            return raw
+
+    # --- the end ------------------------------------------------------------------------------------------------------
+
+    def finish(self, raw: Mapping[str, Int64Array], normalized: Mapping[str, Int64Array]) -> Decision:
+        """Weights, sum, draw among ties; or, where nothing fits, PostFilter and the message."""
+        return self._end(lambda: add_up(self, raw, normalized))
+
+    def _end(self, score: Callable[[], Scores]) -> Decision:
+        self.decision = self._decide(score)
+        return self.decision
+
+    def _decide(self, score: Callable[[], Scores]) -> Decision:
+        if not len(self.snapshot):
+            return _build_no_nodes_decision(self)
+        if self.error:
+            return _build_error_decision(self)
+        try:
+            if len(self.found.feasible):
+                self.scores = score()
+                return build_bound_decision(self)
+            if self.profile.enabled("postFilter"):
+                self.post_filter_result = self.post_filter()
+            return _build_unschedulable_decision(self)
+        except (ScoreError, PluginError) as problem:
+            self.fail(phase_of(problem) if len(self.found.feasible) else "PostFilter", str(problem))
+            return _build_error_decision(self)
+
+    def finish_here(self) -> Decision:
+        """`finish` with map and reduce in this process, nothing kept from other pods."""
+        return self._end(lambda: add_up(self, *self.map_and_reduce()))
+
+    def sum_up(self) -> Scores:
+        """Map, reduce and sum once more without deciding, for screens. Raises ScoreError or PluginError."""
+        return add_up(self, *self.map_and_reduce())
+
+    def fail(self, phase: str, message: str) -> None:
+        """An internal error: nothing more is decided."""
+        self.error, self.failed_phase = message, phase
+
+    @cached_property
+    def trace(self) -> Trace:
+        """Everything that a screen shows of this attempt. Ask for it when the attempt has ended."""
+        return Trace(self)
+
+
+def run_pre_filters(cycle: Cycle) -> None:
+    """Ask in order, until one ends it."""
+    ended_by = next((one.name for one in cycle.asked.pre_filters if not _run_pre_filter(cycle, one)), "")
+    not_reached = _list_later_pre_filters(cycle, ended_by) if ended_by else ()
+    cycle.skipped_filters += [name for name in cycle.asked.no_filter if name not in not_reached]
+
+
+def _list_later_pre_filters(cycle: Cycle, name: str) -> list[str]:
+    names = [one.name for one in cycle.at("preFilter")]
+    return names[names.index(name) + 1 :]
+
+
+def _run_pre_filter(cycle: Cycle, plugin: Plugin) -> bool:
+    """Whether the next algorithm is to be asked."""
+    result = plugin.pre_filter(cycle)
+    code = result.status.code
+    if code is Code.SKIP:
+        cycle.skipped_filters.append(plugin.name)
+    elif code is not Code.SUCCESS and not _record_pre_filter_status(cycle, plugin.name, result.status):
+        return False
+    return result.node_names is None or _narrow_nodes(cycle, plugin.name, result.node_names)
+
+
+def _narrow_nodes(cycle: Cycle, name: str, names: frozenset[str]) -> bool:
+    """Whether any node is left."""
+    cycle.narrowed_by.append(name)
+    cycle.node_names = names if cycle.node_names is None else cycle.node_names & names
+    if not cycle.node_names:
+        cycle.pre_filter_status = unresolvable(_format_empty_intersection(cycle.narrowed_by))
+    return bool(cycle.node_names)
+
+
+def _record_pre_filter_status(cycle: Cycle, name: str, status: Status) -> bool:
+    """Take down a refusal or an error; whether the next algorithm is to be asked."""
+    cycle.pre_filter_status = Status(status.code, status.reasons, name)
+    if not status.is_rejected:
+        cycle.fail("PreFilter", f'running PreFilter plugin "{name}": {status.message}')
+    return status.code is not Code.UNSCHEDULABLE_AND_UNRESOLVABLE and not cycle.error
+
+
+def _format_empty_intersection(narrowed_by: list[str]) -> str:
+    if len(narrowed_by) == 1:
+        return f"node(s) didn't satisfy plugin {narrowed_by[0]}"
+    return f"node(s) didn't satisfy plugin(s) [{' '.join(sorted(narrowed_by))}] simultaneously"
+
+
+def find_feasible(cycle: Cycle) -> None:
+    """Run the filters over the candidates and take down who passed; an error of a filter fails the attempt."""
+    cycle.instead_of_filter = filters_without(cycle)
+    if _fits_nominated_node(cycle):
+        return
+    rows = _list_candidate_rows(cycle)
+    filtered = cycle.filtered = run_filters(cycle, rows)
+    places = rows if rows is cycle.snapshot.columns.all_rows else None
+    cycle.found = search(filtered.passed, cycle.start_index, cycle.nodes_to_find(len(rows)), places)
+    cycle.next_start_index = _compute_next_start_index(cycle)
+    all_passed = len(cycle.found.feasible) == len(rows)
+    failure = error_among(filtered, cycle.found.visited) if not all_passed and _has_error(filtered) else None
+    if failure is not None:
+        cycle.fail("Filter", f'running "{failure.plugin}" filter plugin: {failure.message}')
+
+
+def _list_candidate_rows(cycle: Cycle) -> Int64Array:
+    snapshot = cycle.snapshot
+    if cycle.node_names is None:
+        return snapshot.columns.all_rows
+    return np.array(sorted(snapshot.row_of[name] for name in cycle.node_names if name in snapshot.row_of), np.int64)
+
+
+def _has_error(filtered: Filtered) -> bool:
+    return any(status.code is Code.ERROR for verdict in filtered.verdicts.values() for status in verdict.statuses)
+
+
+def _fits_nominated_node(cycle: Cycle) -> bool:
+    """If the pod fits its nominated node, no other node is looked at. An error there is not recorded."""
+    row = cycle.snapshot.row_of.get(cycle.pod.pod.nominated_node_name, -1)
+    if row < 0:
+        return False
+    alone = run_filters(cycle, np.array([row], np.int64))
+    if alone.passed[0]:
+        cycle.filtered = alone
+        cycle.found = search(alone.passed, 0, 1)
+        return True
+    failure = alone.failure_of(0)
+    if failure.code is not Code.ERROR:
+        cycle.own_nomination = (row, failure)
+    return False
+
+
+def _compute_next_start_index(cycle: Cycle) -> int:
+    """Where the next attempt begins to search: after the nodes that this one looked at."""
+    assert cycle.filtered is not None
+    processed = len(cycle.found.visited)
+    if cycle.own_nomination is not None:
+        processed += cycle.own_nomination[0] not in cycle.filtered.rows[cycle.found.visited]
+    return (cycle.start_index + processed) % len(cycle.snapshot)
+
+
+def run_post_filters(cycle: Cycle) -> PostFilterResult:
+    """The first that helps, or that says nothing can be done, ends it."""
+    reasons: list[str] = []
+    result, details = PostFilterResult(), None
+    for plugin in cycle.at("postFilter"):
+        one = plugin.post_filter(cycle)
+        if one.status.is_success or one.status.code is Code.UNSCHEDULABLE_AND_UNRESOLVABLE:
+            return one
+        if not one.status.is_rejected:
+            return PostFilterResult(one.status)
+        reasons.extend(one.status.reasons)
+        result = one if one.nominated_node is not None else result
+        details = one.details if one.details is not None else details
+    status = Status(Code.UNSCHEDULABLE, tuple(reasons))
+    return PostFilterResult(status, result.nominated_node, result.victims, details)
+
+
+def prepare_scoring(cycle: Cycle) -> Scoring | None:
+    """What map and reduce need; None where an algorithm failed. Raises PluginError."""
+    cycle.skipped_scores += cycle.asked.no_score
+    if not _run_pre_scores(cycle):
+        return None
+    scorers = cycle.line_up.scorers(cycle.pod, cycle.asked, tuple(cycle.skipped_scores)).plugins
+    snapshot, instead = cycle.snapshot, scores_without(cycle, scorers)
+    images = snapshot.images.by_name
+    return Scoring(cycle.pod, snapshot.columns, cycle.feasible, scorers, cycle.state, len(snapshot), images, instead)
+
+
+def _run_pre_scores(cycle: Cycle) -> bool:
+    for plugin in cycle.asked.pre_scores:
+        status = plugin.pre_score(cycle)
+        if status.code is Code.SKIP:
+            cycle.skipped_scores.append(plugin.name)
+        elif not status.is_success:
+            cycle.fail("PreScore", f'running PreScore plugin "{plugin.name}": {status.message}')
+            return False
+    return True
+
+
+def build_bound_decision(cycle: Cycle) -> Decision:
+    """The pod goes to the drawn node. Refusals are left out: most pods are bound, and a trace recomputes them."""
+    scores = cycle.scores
+    assert scores is not None
+    rows, names = cycle.feasible, cycle.snapshot.names
+    refused = (
+        len(cycle.found.visited) - len(rows) if cycle.own_nomination is None else diagnose(cycle).evaluated - len(rows)
+    )
+    return Decision(
+        outcome="bound",
+        node=names[int(rows[scores.winner])],
+        total=int(scores.totals[scores.winner]),
+        tied=tuple(names[row] for row in rows[scores.tied[:LISTED_TIES]].tolist()),
+        tied_count=len(scores.tied),
+        drawn=scores.drawn,
+        feasible=len(rows),
+        evaluated=len(rows) + refused,
+        node_count=len(cycle.snapshot),
+        next_start_index=cycle.next_start_index,
+        volumes=_run_reserve(cycle, int(rows[scores.winner])),
+    )
+
+
+def _run_reserve(cycle: Cycle, row: int) -> tuple[ClaimBinding, ...]:
+    """What Reserve promises the pod on the node of a row; only algorithms that looked at the pod are asked."""
+    return tuple(
+        one for plugin in cycle.at("reserve") if plugin.name in cycle.state for one in plugin.reserve(cycle, row)
+    )
+
+
+def _build_unschedulable_decision(cycle: Cycle) -> Decision:
+    """No node fits. PostFilter has had its say."""
+    diagnosis, post_filter = diagnose(cycle), cycle.post_filter_result
+    return Decision(
+        outcome="unschedulable",
+        evaluated=diagnosis.evaluated,
+        node_count=len(cycle.snapshot),
+        message=format_fit_error(cycle, diagnosis),
+        refusals=diagnosis.refusals(cycle.snapshot.names),
+        unschedulable_plugins=diagnosis.unschedulable_plugins,
+        pending_plugins=diagnosis.pending_plugins,
+        next_start_index=cycle.next_start_index,
+        nominated_node=post_filter.nominated_node if post_filter else None,
+        victims=tuple(victim.key for victim in post_filter.victims) if post_filter else (),
+    )
+
+
+def format_fit_error(cycle: Cycle, diagnosis: Diagnosis, *, post_filter: bool = True) -> str:
+    """The FitError's text; `post_filter` appends what PostFilter said."""
+    result = cycle.post_filter_result
+    said = result.status.message if post_filter and result else ""
+    return fit_error(len(cycle.snapshot), diagnosis.reasons(), diagnosis.pre_filter_message, said)
+
+
+def _build_error_decision(cycle: Cycle) -> Decision:
+    """An internal error: the pod is retried after its error backoff; a nomination of it is cleared."""
+    return Decision(
+        outcome="error",
+        feasible=len(cycle.found.feasible),
+        evaluated=diagnose(cycle).evaluated,
+        node_count=len(cycle.snapshot),
+        message=cycle.error,
+        next_start_index=cycle.next_start_index,
+        nominated_node="",
+    )
+
+
+def _build_no_nodes_decision(cycle: Cycle) -> Decision:
+    """An empty cluster: refused without a plugin to blame, so the queue treats it as an error."""
+    return Decision(
+        outcome="unschedulable", message=NO_NODES, next_start_index=cycle.next_start_index, nominated_node=""
+    )

@@ -1,0 +1,124 @@
+"""What a plugin's hooks receive: the state of one scheduling cycle, and the part of it that workers score with."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, Self
+
+import numpy as np
+
+from scheduler.engine.cluster.columns import Columns
+from scheduler.engine.cluster.images import ImageState
+from scheduler.engine.cluster.nodes import Nodes
+from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.cluster.snapshot import Snapshot
+from scheduler.engine.framework.profile import Profile
+from scheduler.engine.framework.results import Filtered
+from scheduler.engine.framework.sampling import Search
+from scheduler.engine.framework.status import SUCCESS, Status
+from scheduler.engine.objects import Pod
+from scheduler.engine.values.arrays import Int64Array
+
+if TYPE_CHECKING:
+    from scheduler.engine.framework.enabled_plugins import EnabledPlugins
+    from scheduler.engine.framework.plugin import Plugin
+
+_NOWHERE = Search(np.zeros(0, np.int64), np.zeros(0, np.int64), -1)
+
+
+class CycleContext:
+    """The inputs of a scheduling cycle and its results up to Filter. Each plugin owns `state[its name]`."""
+
+    def __init__(
+        self,
+        snapshot: Snapshot,
+        profile: Profile,
+        pod: PodInfo,
+        line_up: EnabledPlugins,
+        number: int,
+        seed: int,
+        start_index: int,
+        nominated: Mapping[str, Sequence[Pod]],
+        draws_nomination: bool,
+    ) -> None:
+        self.snapshot, self.profile, self.pod = snapshot, profile, pod
+        self.line_up, self.asked = line_up, line_up.of(pod)
+        self.number, self.seed, self.start_index = number, seed, start_index
+        self.nominated, self.draws_nomination = nominated, draws_nomination
+        self.state: dict[str, Any] = {}
+        self.instead_of_filter: dict[str, Status] = {}
+        self.skipped_filters: list[str] = []
+        self.narrowed_by: list[str] = []
+        self.node_names: frozenset[str] | None = None
+        self.pre_filter_status = SUCCESS
+        self.filtered: Filtered | None = None
+        self.filtered_everywhere: Filtered | None = None
+        self.found = _NOWHERE
+        self.own_nomination: tuple[int, Status] | None = None
+        self.error, self.failed_phase = "", ""
+
+    def at(self, point: str) -> tuple[Plugin, ...]:
+        """Return the plugins that run at an extension point, in order."""
+        return self.line_up.points[point]
+
+    @property
+    def active_filters(self) -> list[Plugin]:
+        """The filters that run for this pod, in order."""
+        return [one for one in self.asked.filters if one.name not in self.skipped_filters]
+
+    @property
+    def feasible(self) -> Int64Array:
+        """Rows of the nodes that passed, in the order found."""
+        if self.filtered is None:
+            return _NOWHERE.feasible
+        rows, found = self.filtered.rows, self.found.feasible
+        in_order = 0 < len(found) == len(rows) and self.start_index % len(rows) == 0
+        return rows if in_order else rows[found]
+
+    def fork(self, added: Mapping[int, list[PodInfo]], removed: Mapping[int, list[PodInfo]]) -> Self:
+        """This attempt on a cluster in which pods came to some rows or left them. The plugins' state is copied."""
+        other = self._copy()
+        other.snapshot = self.snapshot.patched(added, removed)
+        other.state = {name: part.clone() if hasattr(part, "clone") else part for name, part in self.state.items()}
+        for plugin in other.active_filters:
+            if plugin.name in self.line_up.unprepared["filter"]:
+                continue
+            for row in {**added, **removed}:
+                plugin.pods_changed(other, row, list(added.get(row, ())), list(removed.get(row, ())))
+        return other
+
+    def without_filters(self, names: Iterable[str]) -> Self:
+        """This attempt as if these filters were left out for the pod."""
+        other = self._copy()
+        other.skipped_filters = [*self.skipped_filters, *names]
+        return other
+
+    def _copy(self) -> Self:
+        """Return a shallow copy without cached results."""
+        other = object.__new__(type(self))
+        other.__dict__.update(self.__dict__, filtered_everywhere=None)
+        other.__dict__.pop("trace", None)
+        return other
+
+
+@dataclass(slots=True)
+class ScoreContext:
+    """One pod and its feasible nodes.
+
+    `rows`: the feasible nodes in the order found. `state`: what PreScore computed, by plugin. `node_count`: all nodes
+    of the snapshot, feasible or not. `instead_of_score`: see `runtime.unprepared.scores_without`.
+    """
+
+    pod: PodInfo
+    columns: Columns
+    rows: Int64Array
+    plugins: dict[str, Plugin]
+    state: dict[str, Any]
+    node_count: int
+    images: Mapping[str, ImageState] = field(default_factory=dict)
+    instead_of_score: Mapping[str, str] = field(default_factory=dict)
+
+    @property
+    def nodes(self) -> Nodes:
+        return Nodes(self.columns, self.rows)

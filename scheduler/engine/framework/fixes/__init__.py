@@ -1,0 +1,1 @@
+"""Suggested fixes as data, and the helpers that plugins use to build them."""

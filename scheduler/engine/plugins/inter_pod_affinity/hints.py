@@ -1,0 +1,84 @@
+"""Queueing hints of InterPodAffinity. Source: v1.34.1 plugins/interpodaffinity."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from scheduler.engine.framework.hints import EventObject, HintContext, HintResult, as_node, as_pod
+from scheduler.engine.labels import label_selector
+from scheduler.engine.objects import Node, Pod, PodAffinityTerm
+from scheduler.engine.objects.base import namespace_of
+
+_NOT_BETTER = "does not match the pod's required terms better than before"
+_NEEDS_ALL = "a deleted pod helps only if it matched every required anti-affinity term of the waiting pod"
+
+
+def may_fit_after_pod_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    before, after = as_pod(old), as_pod(new)
+    if any(one is not None and not one.node_name for one in (before, after)):
+        return False
+    attracted, repelled = _affinity(waiting), _anti_affinity(waiting)
+    if before is None:
+        return after is not None and _matches_all(attracted, waiting, after)
+    if after is None:
+        return _matches_all(repelled, waiting, before)
+    came = not _matches_all(attracted, waiting, before) and _matches_all(attracted, waiting, after)
+    return came or (_matches_all(repelled, waiting, before) and not _matches_all(repelled, waiting, after))
+
+
+def may_fit_after_node_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    before, after = as_node(old), as_node(new)
+    if after is None:
+        return False
+    attracted = any(_appeared(one.topology_key, before, after) for one in _affinity(waiting))
+    return attracted or any(_vanished(one.topology_key, before, after) for one in _anti_affinity(waiting))
+
+
+def _appeared(key: str, before: Node | None, after: Node) -> bool:
+    """The topology value is there and was not before."""
+    value = after.labels.get(key)
+    return value is not None and (before is None or before.labels.get(key) != value)
+
+
+def _vanished(key: str, before: Node | None, after: Node) -> bool:
+    """A new node, or one that left the topology domain that it was in."""
+    if before is None:
+        return True
+    value = before.labels.get(key)
+    return value is not None and after.labels.get(key) != value
+
+
+def _matches_all(terms: Sequence[PodAffinityTerm], waiting: Pod, other: Pod) -> bool:
+    """Whether the other pod matches every term; without terms it does not. Namespaces are not looked up here."""
+    return bool(terms) and all(_matches(term, waiting, other) for term in terms)
+
+
+def _matches(term: PodAffinityTerm, waiting: Pod, other: Pod) -> bool:
+    namespaces = term.namespaces or ([] if term.namespace_selector is not None else [namespace_of(waiting)])
+    no_labels: Mapping[str, str] = {}
+    in_namespace = namespace_of(other) in namespaces or label_selector(term.namespace_selector).matches(no_labels)
+    return in_namespace and label_selector(term.label_selector).matches(other.labels)
+
+
+def _affinity(one: Pod) -> Sequence[PodAffinityTerm]:
+    affinity = one.spec.affinity and one.spec.affinity.pod_affinity
+    return (affinity.required if affinity else None) or ()
+
+
+def _anti_affinity(one: Pod) -> Sequence[PodAffinityTerm]:
+    affinity = one.spec.affinity and one.spec.affinity.pod_anti_affinity
+    return (affinity.required if affinity else None) or ()
+
+
+def explain_hint(asked: HintResult) -> str:
+    if isinstance(asked.new, Node):
+        verb = "brings" if asked.helps else "brings no"
+        return f"node {asked.new.name} {verb} new topology domain for a term of the pod's affinity or anti-affinity"
+    if asked.new is None:
+        terms = "matched every required anti-affinity term of the pod"
+        return f"{asked.name} {terms}" if asked.helps else f"{asked.name} did not match: {_NEEDS_ALL}"
+    if asked.old is not None:
+        verb = "matches the pod's required terms otherwise than before, in its favour" if asked.helps else _NOT_BETTER
+        return f"{asked.name} {verb}"
+    verb = "matches" if asked.helps else "does not match"
+    return f"{asked.name} {verb} every required affinity term of the pod"

@@ -1,0 +1,84 @@
+"""Queueing hints of NodeResourcesFit. Source: v1.34.1 plugins/noderesources."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TypeAlias
+
+from scheduler.engine.formatting import listed
+from scheduler.engine.framework.hints import (
+    EventObject,
+    HintContext,
+    HintResult,
+    as_node,
+    as_pod,
+    is_placed,
+    is_same_pod,
+)
+from scheduler.engine.objects import Node, Pod
+from scheduler.engine.values.quantity import format_compared
+from scheduler.engine.values.requests import PODS, node_allocatable, pod_requests
+
+Amounts: TypeAlias = Mapping[str, int]
+
+
+def may_fit_after_pod_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    """A pod went away (of any size), or one asks for less of something that the waiting pod wants."""
+    before, after = as_pod(old), as_pod(new)
+    if after is None or before is None:
+        return before is not None and is_placed(before)
+    if is_same_pod(waiting, after):
+        return True
+    if not after.node_name:
+        return False
+    had, has = pod_requests(before, status_resources=True), pod_requests(after, status_resources=True)
+    return any(amount > 0 and had.get(name, 0) > has.get(name, 0) for name, amount in pod_requests(waiting).items())
+
+
+def may_fit_after_node_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    """The pod would fit on the node if it were empty, and the node is new or offers more than before."""
+    before, after = as_node(old), as_node(new)
+    if after is None:
+        return False
+    wanted, offered = pod_requests(waiting), node_allocatable(after)
+    if not _fits_empty(wanted, offered):
+        return False
+    return before is None or _grew(wanted, node_allocatable(before), offered)
+
+
+def _fits_empty(wanted: Amounts, offered: Amounts) -> bool:
+    return offered.get(PODS, 0) >= 1 and all(
+        amount <= offered.get(name, 0) for name, amount in wanted.items() if amount > 0
+    )
+
+
+def _grew(wanted: Amounts, before: Amounts, after: Amounts) -> bool:
+    names = (PODS, *(name for name, amount in wanted.items() if amount > 0))
+    return any(after.get(name, 0) > before.get(name, 0) for name in names)
+
+
+def explain_hint(asked: HintResult) -> str:
+    if isinstance(asked.new, Node):
+        return _room(asked, asked.new)
+    if asked.new is None and isinstance(asked.old, Pod):
+        freed = f"{asked.name} gave back what it had requested"
+        return f"{freed} on node {asked.old.node_name}" if is_placed(asked.old) else f"{asked.name} was on no node"
+    if is_same_pod(asked.waiting, asked.new):
+        return "the pod itself asks for less than before"
+    return f"{asked.name} asks for {'less' if asked.helps else 'no less'} of what the pod wants"
+
+
+def _room(asked: HintResult, node: Node) -> str:
+    wanted, offered = pod_requests(asked.waiting), node_allocatable(node)
+    amounts = [(name, amount) for name, amount in wanted.items() if amount > 0]
+    have = [(name, offered.get(name, 0), amount) for name, amount in amounts]
+    if short := [(name, *format_compared(name, free, asked)) for name, free, asked in have if free < asked]:
+        has = listed([f"{free} {name}" for name, free, _ in short])
+        wants = listed([f"{asked} {name}" for name, _, asked in short])
+        return f"even empty, node {node.name} is too small: it has {has}, the pod asks for {wants}"
+    if offered.get(PODS, 0) < 1:
+        return f"node {node.name} takes no pods at all"
+    if isinstance(asked.old, Node) and not asked.helps:
+        return f"node {node.name} offers no more of what the pod asks for than before"
+    grew = "is new" if asked.old is None else "offers more than before"
+    return f"node {node.name} {grew}, and large enough when empty (what runs there is not looked at)"

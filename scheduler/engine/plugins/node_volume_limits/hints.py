@@ -1,0 +1,37 @@
+"""Queueing hints of NodeVolumeLimits. Source: v1.34.1 plugins/nodevolumelimits."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from scheduler.engine.framework.hints import EventObject, HintContext, as_pod, is_placed
+from scheduler.engine.objects import CSINode, Pod, Volume, VolumeAttachment
+from scheduler.engine.plugins.node_volume_limits.counting import is_counted
+from scheduler.engine.plugins.node_volume_limits.csi_nodes import limits
+from scheduler.engine.volumes.csi import in_tree_source
+
+
+def may_fit_after_csi_node_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    if not isinstance(old, CSINode) or not isinstance(new, CSINode):
+        return True
+    before = limits(old)
+    return any(count > before.get(driver, 0) for driver, count in limits(new).items())
+
+
+def may_fit_after_pod_deletion(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    """A pod with volumes that count went away."""
+    gone = as_pod(old)
+    return gone is not None and is_placed(gone) and any(is_counted(volume) for volume in gone.spec.volumes or ())
+
+
+def may_fit_after_attachment_deletion(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
+    if not isinstance(old, VolumeAttachment):
+        return False
+    volumes: Iterable[Volume] = waiting.spec.volumes or ()
+    return any(volume.persistent_volume_claim is not None or old.spec.attacher == _driver(volume) for volume in volumes)
+
+
+def _driver(volume: Volume) -> str:
+    """The driver that serves a volume which the pod names itself, "" if none does."""
+    source = in_tree_source(volume)
+    return source[0].driver if source is not None else ""

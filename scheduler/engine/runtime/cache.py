@@ -1,0 +1,237 @@
+"""Filter verdicts and scores, cached for all pods of one shape. Only rows that changed are computed again."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+from numpy.typing import NDArray
+
+from scheduler.engine.framework import (
+    MAX_NODE_SCORE,
+    CycleContext,
+    Int64Array,
+    Nodes,
+    Plugin,
+    Reads,
+    ScoreContext,
+    Status,
+    Verdict,
+)
+
+if TYPE_CHECKING:
+    from scheduler.engine.cluster.columns import Columns
+    from scheduler.engine.cluster.keys import Key
+    from scheduler.engine.framework.enabled_plugins import Group
+
+
+Answer = Callable[[Plugin, Nodes], NDArray[Any]]
+"""What an algorithm says of a range of nodes, as numbers."""
+
+_FEW_ROWS = 8
+_MANY_STATES = 4096
+
+
+class LocalRows:
+    """`values[i]` is what `plugins[i]` says of each row. `reads[i]`: what that follows from."""
+
+    def __init__(self, columns: Columns, plugins: Sequence[Plugin], reads: Sequence[Reads], ask: Answer) -> None:
+        self.plugins = plugins
+        self._by_node = [place for place, one in enumerate(reads) if one == "node"]
+        self._by_columns = [place for place, one in enumerate(reads) if one == "columns"]
+        self._by_pods = [place for place, one in enumerate(reads) if one == "pods"]
+        self._states: dict[tuple[Any, ...], list[Any]] = {}
+        self._position = self._node_position = 0
+        self._ask_all(columns, ask)
+
+    def renew(self, columns: Columns, ask: Answer) -> list[int] | None:
+        """Bring all rows up to date; the rows that were asked again, None if it was all of them."""
+        if self._position == columns.pod_log.position:
+            return []
+        rows, nodes = columns.pod_log.since(self._position), columns.node_log.since(self._node_position)
+        if rows is None or nodes is None or len(rows) * 4 > columns.size:
+            self._ask_all(columns, ask)
+            return None
+        rows = list(dict.fromkeys(rows)) if len(rows) > 1 else rows
+        self._ask_again(columns, rows, nodes, ask)
+        self._position, self._node_position = columns.pod_log.position, columns.node_log.position
+        return rows
+
+    def _ask_all(self, columns: Columns, ask: Answer) -> None:
+        self._position, self._node_position = columns.pod_log.position, columns.node_log.position
+        recorder, by_columns = columns.recorder(), set(self._by_columns)
+        recorded = Nodes(recorder, columns.all_rows)
+        self.values = [
+            ask(plugin, recorded if place in by_columns else columns.all_nodes)
+            for place, plugin in enumerate(self.plugins)
+        ]
+        self._read: list[Key] = list(recorder.keys)
+        self._states.clear()
+
+    def _ask_again(self, columns: Columns, rows: list[int], nodes: list[int], ask: Answer) -> None:
+        if nodes:
+            self._ask_some(self._by_node, columns, list(dict.fromkeys(nodes)), ask)
+        if self._by_pods:
+            self._ask_some(self._by_pods, columns, rows, ask)
+        if len(rows) > _FEW_ROWS:
+            self._ask_some(self._by_columns, columns, rows, ask)
+            return
+        if not self._by_columns:
+            return
+        vectors = [columns[key] for key in self._read]
+        for row in rows:
+            state = tuple([vector.item(row) for vector in vectors])
+            known = self._states.get(state) or self._learn(state, columns, row, ask)
+            for place, answer in zip(self._by_columns, known, strict=True):
+                self.values[place][row] = answer
+
+    def _ask_some(self, places: list[int], columns: Columns, rows: list[int], ask: Answer) -> None:
+        asked = np.array(rows, np.int64)
+        for place in places:
+            self.values[place][asked] = ask(self.plugins[place], Nodes(columns, asked))
+
+    def _learn(self, state: tuple[Any, ...], columns: Columns, row: int, ask: Answer) -> list[Any]:
+        if len(self._states) >= _MANY_STATES:
+            self._states.clear()
+        nodes = Nodes(columns, np.array([row], np.int64))
+        known = self._states[state] = [ask(self.plugins[place], nodes).item(0) for place in self._by_columns]
+        return known
+
+
+class LocalFilters:
+    """`verdicts`: by filter, in order; `passed`: bool per row. Both are valid until the columns change."""
+
+    def __init__(self, cycle: CycleContext, plugins: Sequence[Plugin]) -> None:
+        self._numbers: dict[Plugin, dict[Status, int]] = {plugin: {} for plugin in plugins}
+        reads = [plugin.filter_reads for plugin in plugins]
+        self._rows = LocalRows(cycle.snapshot.columns, plugins, reads, self._asker(cycle))
+        self.arrays = 1 + len(plugins)
+        self._refused = False
+        self._count(cycle.snapshot.columns)
+
+    def renew(self, cycle: CycleContext) -> None:
+        """Bring everything up to date for a pod that gets the same answers."""
+        columns = cycle.snapshot.columns
+        changed = self._rows.renew(columns, self._asker(cycle))
+        if changed is None or (changed and (self._refused or self._refuses(changed))):
+            self._count(columns)
+
+    def _refuses(self, rows: list[int]) -> bool:
+        return any(values.item(row) for values in self._rows.values for row in rows)
+
+    def _count(self, columns: Columns) -> None:
+        passed = np.ones(columns.size, np.bool_)
+        self.verdicts: dict[str, Verdict] = {}
+        for plugin, index in zip(self._rows.plugins, self._rows.values, strict=True):
+            verdict = self.verdicts[plugin.name] = Verdict.of(index, tuple(self._numbers[plugin]))
+            if verdict.refused:
+                passed &= index == 0
+        self.passed = passed
+        self._refused = any(verdict.refused for verdict in self.verdicts.values())
+
+    def _asker(self, cycle: CycleContext) -> _Asker:
+        return _Asker(cycle, self._numbers)
+
+
+class _Asker:
+    """A filter's verdicts in numbers of its own: its list of statuses grows as more of them are met."""
+
+    __slots__ = ("_cycle", "_numbers")
+
+    def __init__(self, cycle: CycleContext, numbers: dict[Plugin, dict[Status, int]]) -> None:
+        self._cycle = cycle
+        self._numbers = numbers
+
+    def __call__(self, plugin: Plugin, nodes: Nodes) -> NDArray[Any]:
+        verdict, known = plugin.filter(self._cycle, nodes), self._numbers[plugin]
+        numbers = [known.setdefault(status, len(known)) for status in verdict.statuses]
+        return np.array(numbers, np.int16)[verdict.index]
+
+
+class LocalScores:
+    """`raw`: by algorithm, int64 per row. `total`: the weighted sum of those that do not normalise.
+
+    `fixed`: where all nodes are feasible, the normalised rows of those that read nothing but nodes.
+    `is_valid`: whether all that is summed is in 0…100. Everything is valid until the columns change.
+    """
+
+    def __init__(self, scoring: ScoreContext, group: Group) -> None:
+        columns, plugins = scoring.columns, group.local
+        self._rows = LocalRows(columns, plugins, [plugin.score_reads for plugin in plugins], _asker(scoring))
+        self._summed = {one.name: group.weights[one.name] for one in plugins if not one.implements("normalize")}
+        self._weights = {one: group.weights[one.name] for one in plugins if _is_fixed(one)}
+        self.fixed: dict[str, Int64Array] = {}
+        self._whole: Int64Array | None = None
+        self._node_position = -1
+        self.arrays = 2 + len(plugins) + len(self._weights)
+        self._add_up(columns)
+
+    def renew(self, scoring: ScoreContext) -> None:
+        """Bring everything up to date for a pod that gets the same answers."""
+        changed = self._rows.renew(scoring.columns, _asker(scoring))
+        if changed is None:
+            self._add_up(scoring.columns)
+        elif changed:
+            self._add_up_rows(changed)
+
+    @property
+    def raw(self) -> dict[str, Int64Array]:
+        return {plugin.name: values for plugin, values in zip(self._rows.plugins, self._rows.values, strict=True)}
+
+    def whole(self, scoring: ScoreContext) -> Int64Array | None:
+        """`total` with what is fixed, where all nodes are feasible; None if any of it is out of range.
+
+        The fixed part is kept until a node changes.
+        """
+        position = scoring.columns.node_log.position
+        if self._whole is None or self._node_position != position:
+            self._whole, self._node_position = self._add_fixed(scoring), position
+        return self._whole
+
+    def _add_fixed(self, scoring: ScoreContext) -> Int64Array | None:
+        whole, raw = self.total.copy(), self.raw
+        for plugin, weight in self._weights.items():
+            row = reduced(scoring, plugin, raw[plugin.name])
+            if row is None:
+                return None
+            self.fixed[plugin.name] = row
+            whole += row * weight
+        return whole
+
+    def _add_up(self, columns: Columns) -> None:
+        self.total = np.zeros(columns.size, np.int64)
+        self.is_valid, self._whole, raw = True, None, self.raw
+        for name, weight in self._summed.items():
+            self.total += raw[name] * weight
+            self.is_valid &= is_in_range(raw[name])
+
+    def _add_up_rows(self, rows: list[int]) -> None:
+        raw = self.raw
+        parts = [(raw[name], weight) for name, weight in self._summed.items()]
+        for row in rows:
+            scores = [values.item(row) for values, _ in parts]
+            total = sum([score * weight for score, (_, weight) in zip(scores, parts, strict=True)])
+            if self._whole is not None:
+                self._whole[row] += total - self.total[row]
+            self.total[row] = total
+            self.is_valid &= all(0 <= score <= MAX_NODE_SCORE for score in scores)
+
+
+def _is_fixed(plugin: Plugin) -> bool:
+    return plugin.score_reads == "node" and plugin.implements("normalize")
+
+
+def is_in_range(row: Int64Array) -> bool:
+    """Whether all are in 0…100. In one pass: negative numbers are huge when read as unsigned."""
+    return not len(row) or bool(row.view(np.uint64).max() <= MAX_NODE_SCORE)
+
+
+def reduced(scoring: ScoreContext, plugin: Plugin, raw: Int64Array) -> Int64Array | None:
+    """The normalised row; None if it is out of range."""
+    row = plugin.normalize(scoring, raw) if plugin.implements("normalize") else raw
+    return row if is_in_range(row) else None
+
+
+def _asker(scoring: ScoreContext) -> Callable[[Plugin, Nodes], NDArray[Any]]:
+    return lambda plugin, nodes: plugin.score(scoring, nodes)

@@ -1,0 +1,157 @@
+"""Why nodes were rejected: kube-scheduler's Diagnosis, grouped by status, and its FitError message.
+
+Source: kube-scheduler v1.34.1 framework/types.go.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
+
+import msgspec
+import numpy as np
+
+from scheduler.engine.framework import Code, CycleContext, Int64Array, Status
+
+LISTED_NODES = 5
+
+EVENT_NOTE_LIMIT = 1024
+_ELLIPSIS = " ..."
+
+
+@dataclass(frozen=True, slots=True)
+class Diagnosis:
+    """`groups`: the recorded statuses with the rows that have them. `absent`: the status of all other refused nodes.
+
+    `absent_rows`: those other nodes. `evaluated`: feasible and recorded nodes, as kube-scheduler counts them.
+    """
+
+    groups: list[tuple[Status, Int64Array]]
+    absent: Status | None
+    absent_rows: Int64Array
+    pre_filter_message: str
+    unschedulable_plugins: tuple[str, ...]
+    pending_plugins: tuple[str, ...]
+    evaluated: int
+
+    def all_groups(self) -> Iterator[tuple[Status, Int64Array]]:
+        yield from self.groups
+        if self.absent is not None and len(self.absent_rows):
+            yield self.absent, self.absent_rows
+
+    def reasons(self) -> dict[str, int]:
+        """Nodes by reason."""
+        return histogram((status.reasons, len(rows)) for status, rows in self.all_groups())
+
+    def refusals(self, names: list[str]) -> tuple[Refusal, ...]:
+        """Nodes by plugin, reason and code, most frequent first. `names`: of all rows."""
+        merged: dict[tuple[str, str, str], list[int]] = {}
+        for status, rows in self.all_groups():
+            for reason in status.reasons or ("",):
+                merged.setdefault((status.plugin, reason, status.code.label), []).extend(rows.tolist())
+        return tuple(
+            Refusal(*key, count=len(rows), nodes=tuple(names[row] for row in rows[:LISTED_NODES]))
+            for key, rows in sorted(merged.items(), key=lambda item: (-len(item[1]), item[0]))
+        )
+
+
+def diagnose(cycle: CycleContext) -> Diagnosis:
+    """What is known after Filter."""
+    pre_filter = cycle.pre_filter_status
+    groups = _recorded(cycle)
+    plugins = {status.plugin for status, _ in groups} | set(cycle.narrowed_by) | {pre_filter.plugin}
+    pending = {status.plugin for status, _ in groups if status.code is Code.PENDING}
+    absent = _absent(cycle)
+    recorded = sum(len(rows) for _, rows in groups)
+    return Diagnosis(
+        groups,
+        absent,
+        _others(cycle, groups) if absent is not None else np.zeros(0, np.int64),
+        pre_filter.message if pre_filter.is_rejected else "",
+        tuple(sorted(plugins - {""})),
+        tuple(sorted(pending)),
+        len(cycle.found.feasible) + recorded,
+    )
+
+
+def _recorded(cycle: CycleContext) -> list[tuple[Status, Int64Array]]:
+    groups: list[tuple[Status, Int64Array]] = []
+    filtered, own = cycle.filtered, cycle.own_nomination
+    if filtered is not None:
+        refused = cycle.found.visited[~filtered.passed[cycle.found.visited]]
+        groups = [(status, filtered.rows[places]) for status, places in filtered.first_failures(refused)]
+    if own is not None and not any(own[0] in rows for _, rows in groups):
+        groups.append((own[1], np.array([own[0]], np.int64)))
+    return groups
+
+
+def _absent(cycle: CycleContext) -> Status | None:
+    """The status of every node that no filter looked at; None if all were."""
+    if cycle.pre_filter_status.is_rejected:
+        return cycle.pre_filter_status
+    if cycle.node_names is None:
+        return None
+    reason = f"node(s) didn't satisfy plugin(s) [{' '.join(sorted(cycle.narrowed_by))}]"
+    return Status(Code.UNSCHEDULABLE_AND_UNRESOLVABLE, (reason,))
+
+
+def _others(cycle: CycleContext, groups: list[tuple[Status, Int64Array]]) -> Int64Array:
+    """Rows that are neither recorded nor candidates."""
+    looked_at = [rows for _, rows in groups] + ([cycle.filtered.rows] if cycle.filtered is not None else [])
+    all_rows = cycle.snapshot.columns.all_rows
+    return np.setdiff1d(all_rows, np.concatenate(looked_at)) if looked_at else all_rows
+
+
+def fit_error(node_count: int, reasons: Mapping[str, int], pre_filter_message: str = "", post_filter: str = "") -> str:
+    """The full text of the PodScheduled condition.
+
+    `reasons`: number of nodes by reason; a PreFilter message takes their place. The parts are sorted as strings, so
+    "10 x" comes before "2 y". `post_filter`: what PostFilter said, appended without a dot.
+    """
+    message = f"0/{node_count} nodes are available:"
+    if pre_filter_message:
+        message += f" {pre_filter_message}."
+    elif parts := sorted((f"{count} {reason}" for reason, count in reasons.items()), key=str.encode):
+        message += f" {', '.join(parts)}."
+    return f"{message} {post_filter}" if post_filter else message
+
+
+def event_note(message: str) -> str:
+    """The message as the FailedScheduling event carries it: at most 1024 bytes."""
+    encoded = message.encode()
+    if len(encoded) <= EVENT_NOTE_LIMIT:
+        return message
+    return encoded[: EVENT_NOTE_LIMIT - len(_ELLIPSIS)].decode(errors="ignore") + _ELLIPSIS
+
+
+def histogram(counted: Iterable[tuple[tuple[str, ...], int]]) -> dict[str, int]:
+    """Nodes by reason from (reasons of a status, nodes with it); a node with two reasons counts in both."""
+    counts: dict[str, int] = {}
+    for reasons, nodes in counted:
+        for reason in reasons:
+            counts[reason] = counts.get(reason, 0) + nodes
+    return counts
+
+
+class Refusal(msgspec.Struct, frozen=True):
+    """Nodes refused by one plugin for one reason. `nodes`: the first five in visiting order."""
+
+    plugin: str
+    reason: str
+    code: str
+    count: int
+    nodes: tuple[str, ...] = ()
+
+
+def merged(refusals: Iterable[Refusal]) -> list[Refusal]:
+    """By plugin and reason, most frequent first; where codes differ, the one of most nodes."""
+    by_reason: dict[tuple[str, str], Refusal] = {}
+    for one in refusals:
+        known = by_reason.get((one.plugin, one.reason))
+        by_reason[one.plugin, one.reason] = one if known is None else _joined(known, one)
+    return sorted(by_reason.values(), key=lambda one: -one.count)
+
+
+def _joined(known: Refusal, other: Refusal) -> Refusal:
+    nodes = (*known.nodes, *other.nodes)[:LISTED_NODES]
+    return Refusal(known.plugin, known.reason, known.code, known.count + other.count, nodes)

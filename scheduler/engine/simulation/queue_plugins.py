@@ -1,0 +1,86 @@
+"""Connects the profiles' plugins to the queue: PreEnqueue gates and queueing hints."""
+
+from __future__ import annotations
+
+from collections.abc import Container, Mapping
+from typing import cast
+from weakref import proxy
+
+from scheduler.engine import plugins as algorithms
+from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.cluster.snapshot import Snapshot
+from scheduler.engine.errors import PluginError
+from scheduler.engine.framework import SUCCESS, Plugin, Status, unresolvable
+from scheduler.engine.framework.hints import HintContext
+from scheduler.engine.framework.profile import Profile
+from scheduler.engine.hints.decide import Hints
+from scheduler.engine.objects import KubernetesObject, Pod
+from scheduler.engine.objects.pods import uid_of
+from scheduler.engine.profile import Profiles
+from scheduler.engine.queue.control import Gates, PreEnqueue
+from scheduler.engine.state.state import SimulationState
+
+PREEMPTION = "DefaultPreemption"
+
+
+def build_gates(profiles: Profiles, preempting: Container[str]) -> Gates:
+    """The gates of each scheduler, in order. `preempting`: uids of pods whose victims are being deleted."""
+    return {profile.scheduler_name: _build_profile_gates(profile, preempting) for profile in profiles}
+
+
+def _build_profile_gates(profile: Profile, preempting: Container[str]) -> list[tuple[str, PreEnqueue]]:
+    known = algorithms.of_profile(profile)
+    gates: list[tuple[str, PreEnqueue]] = []
+    for name in profile.enabled("preEnqueue"):
+        plugin = known.get(name)
+        if name == PREEMPTION:
+            gates.append((name, _build_preemption_gate(preempting)))
+        elif plugin is not None and plugin.implements("pre_enqueue"):
+            gates.append((name, _build_plugin_gate(plugin)))
+    return gates
+
+
+def _build_plugin_gate(plugin: Plugin) -> PreEnqueue:
+    """One that fails holds the pod, and says why."""
+
+    def gate(pod: Pod) -> Status:
+        try:
+            return plugin.pre_enqueue(PodInfo(pod))
+        except PluginError as problem:
+            return unresolvable(str(problem))
+
+    return gate
+
+
+def _build_preemption_gate(preempting: Container[str]) -> PreEnqueue:
+    waiting = unresolvable("waiting for the preemption for this pod to be finished")
+
+    def gate(pod: Pod) -> Status:
+        return waiting if uid_of(pod) in preempting else SUCCESS
+
+    return gate
+
+
+def build_hints(state: SimulationState) -> Hints:
+    plugins = {profile.scheduler_name: _list_enabled_plugins(profile) for profile in state.profiles}
+    objects = cast("Snapshot", _CurrentObjects(state))
+    contexts = {profile.scheduler_name: HintContext(profile.arguments, objects) for profile in state.profiles}
+    return Hints(plugins, contexts, enabled=state.settings.queueing_hints)
+
+
+def _list_enabled_plugins(profile: Profile) -> list[str]:
+    """Every enabled plugin once, in the order of the extension points."""
+    return list(dict.fromkeys(name for names in profile.plugins.values() for name in names))
+
+
+class _CurrentObjects:
+    """The cluster's objects as they are now, looked up as in a snapshot.
+
+    Does not keep the state alive, whose part it is: a dropped state is gone at once, without the garbage collector.
+    """
+
+    def __init__(self, state: SimulationState) -> None:
+        self._state: SimulationState = proxy(state)
+
+    def kind(self, kind: str) -> Mapping[str, KubernetesObject]:
+        return self._state.cluster.objects.get(kind, {})

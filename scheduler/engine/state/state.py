@@ -1,0 +1,180 @@
+"""The data of a simulation. Handlers and controllers read it, and change it only by emitting events."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, cast
+
+from scheduler.engine.clock import Clock
+from scheduler.engine.cluster.snapshot import Snapshot
+from scheduler.engine.cluster.state import ClusterState
+from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.errors import Refused
+from scheduler.engine.events import Event, Happening
+from scheduler.engine.framework.profile import Profile
+from scheduler.engine.objects import KubernetesObject, Pod
+from scheduler.engine.profile import Profiles
+from scheduler.engine.queue.backoff import Backoff
+from scheduler.engine.queue.control import QueueControl
+from scheduler.engine.queue.entry import QueuedPod
+from scheduler.engine.queue.state import SchedulingQueue
+from scheduler.engine.scenario import Agenda
+from scheduler.engine.settings import Settings
+from scheduler.engine.state.owners import Owners
+from scheduler.engine.state.parts import Changes, Departures, OpenCycle
+from scheduler.engine.state.tally import Tally
+from scheduler.engine.state.work import Work
+
+
+class SimulationState(ABC):
+    """`seq` is the number of the last event; times are virtual µs."""
+
+    configuration: dict[str, Any]
+    profiles: Profiles
+    control: QueueControl
+
+    def __init__(self) -> None:
+        self.seq = 0
+        self.clock = Clock()
+        self.name, self.seed, self.start_us = "", 0, 0
+        self.cluster = ClusterState()
+        self.messages: dict[str, str] = {}
+        self.departures = Departures()
+        self.agenda = Agenda()
+        self.open_cycle: OpenCycle | None = None
+        self.last_cycle = 0
+        self.start_index = 0
+        self.changes = Changes()
+        self.tally = Tally()
+        self.recorded_us = 0
+        self.preempting: set[str] = set()
+        self._emitted: list[Event] = []
+        self.owners: Owners | None = None
+        self.work = Work()
+        self.settings = Settings()
+        self.queue = SchedulingQueue(self.settings, Backoff())
+
+    @abstractmethod
+    def apply(self, event: Event) -> None:
+        """Apply one event to this state."""
+
+    @abstractmethod
+    def configure(self, configuration: dict[str, Any], settings: dict[str, Any] | None) -> None:
+        """Set the scheduler configuration and, unless None, the settings."""
+
+    @property
+    def now_us(self) -> int:
+        return self.clock.now_us
+
+    @property
+    def pods(self) -> Mapping[str, Pod]:
+        """All pods by `namespace/name`, in the order in which they came."""
+        return cast("Mapping[str, Pod]", self.cluster.objects.get("Pod", {}))
+
+    def pod(self, key: str) -> Pod | None:
+        return self.pods.get(key)
+
+    def objects(self, kind: str) -> Iterable[KubernetesObject]:
+        """All objects of a kind, in the order in which they came."""
+        return self.cluster.objects.get(kind, {}).values()
+
+    def queued(self, key: str) -> QueuedPod | None:
+        """The queue entry of a waiting or in-flight pod."""
+        return self.queue.get(key)
+
+    def last_message(self, key: str) -> str:
+        """The scheduler's last word on a pending pod: the FitError or error of its last attempt."""
+        return self.messages.get(key, "")
+
+    def nominated_pods(self) -> Mapping[str, Sequence[Pod]]:
+        """Waiting pods by the node on which they count as reserved, in the order of their nomination."""
+        return self.queue.nominator.pods()
+
+    def take_changes(self) -> Changes:
+        """Whose rows have changed since the last call."""
+        taken, self.changes = self.changes, Changes()
+        return taken
+
+    @property
+    def is_torn(self) -> bool:
+        """Whether the application of an event broke off: then this state is of no use any more."""
+        return bool(self._emitted) and self._emitted[-1].seq != self.seq
+
+    def emit(self, happening: Happening) -> None:
+        """Append to the log and apply at once, at the clock's present moment."""
+        event = Event(self.seq + 1, self.clock.now_us, happening)
+        self.apply(event)
+        self._emitted.append(event)
+
+    @property
+    def can_schedule(self) -> bool:
+        """Whether a cycle is open or a pod can be popped."""
+        return self.open_cycle is not None or self.queue.head() is not None
+
+    def get_profile(self, pod: Pod) -> Profile:
+        """Return the profile that the pod names, or else the first one."""
+        return self.profiles.get(pod.spec.scheduler_name) or self.profiles.first
+
+    def new_cycle(
+        self,
+        pod: Pod,
+        *,
+        snapshot: Snapshot | None = None,
+        number: int | None = None,
+        start_index: int | None = None,
+        all_nodes: bool = False,
+    ) -> Cycle:
+        """Return the cycle that the pod would get if it were popped next. Running it does not change this state.
+
+        `all_nodes` switches sampling off and starts at the first node. Drop the cycle before the next write: its
+        snapshot shares arrays with the cluster.
+        """
+        if start_index is None:
+            start_index = 0 if all_nodes else self.start_index
+        return self._build_cycle(
+            self.cluster.glance() if snapshot is None else snapshot,
+            self.get_profile(pod),
+            pod,
+            self.last_cycle + 1 if number is None else number,
+            start_index,
+            self.nominated_pods(),
+            100 if all_nodes else None,
+        )
+
+    def cycle_for_open(self) -> Cycle:
+        """Return the open cycle, unstarted, on the state of its Pop. Raises Refused if no cycle is open."""
+        opened = self.get_open_cycle()
+        return self._build_cycle(
+            opened.snapshot, opened.profile, opened.pod, opened.number, opened.start_index, opened.nominated
+        )
+
+    def get_open_cycle(self) -> OpenCycle:
+        """Raises Refused if no cycle is open."""
+        if self.open_cycle is None:
+            raise Refused("No cycle is open.")
+        return self.open_cycle
+
+    def _build_cycle(
+        self,
+        snapshot: Snapshot,
+        profile: Profile,
+        pod: Pod,
+        number: int,
+        start_index: int,
+        nominated: Mapping[str, Sequence[Pod]],
+        percentage: int | None = None,
+    ) -> Cycle:
+        return Cycle(
+            snapshot,
+            profile,
+            pod,
+            number=number,
+            seed=self.seed,
+            start_index=start_index,
+            nominated=nominated,
+            percentage=percentage,
+            draws_nomination=self.settings.draw_nominations,
+            draws_at_each_tie=self.settings.draw_at_each_tie,
+            collects_errors=self.settings.collect_score_errors,
+        )

@@ -1,0 +1,1 @@
+"""Suggested fixes for claims and volumes, shared by the volume plugins."""
