@@ -1,10 +1,10 @@
 """What `up` prints once the web answers."""
 
 from collections.abc import Iterator
-from ipaddress import ip_address
 
 from django.conf import settings
 
+from config.hosts import is_loopback
 from config.installation import PROGRAM
 from scheduler.services.login_links import LIFETIME_MINUTES
 
@@ -20,19 +20,11 @@ def welcome(address: str, password: str | None, seconds: float, token: str = "")
         yield ""
         yield f"  User name and password:  admin  {password}"
         yield f"  This password is shown only now. To set another: {PROGRAM} changepassword admin"
-    if not stays_here(settings.HOST):
+    if not is_loopback(settings.HOST):
         yield ""
         yield from exposed()
     yield ""
     yield "Ctrl-C stops everything."
-
-
-def stays_here(host: str) -> bool:
-    """Whether only this machine reaches what listens on `host`."""
-    try:
-        return ip_address(host).is_loopback
-    except ValueError:
-        return host == "localhost"
 
 
 def exposed() -> Iterator[str]:
@@ -41,7 +33,7 @@ def exposed() -> Iterator[str]:
         yield f"HOST={settings.HOST}: other machines can reach this. Anyone may read; changing anything needs a login."
     else:
         yield f"HOST={settings.HOST}: other machines can reach this. Everything needs a login, reading too."
-    names = [name for name in settings.ALLOWED_HOSTS if not stays_here(name.strip("[]"))]
+    names = [name for name in settings.ALLOWED_HOSTS if not is_loopback(name.strip("[]"))]
     if names:
         yield f"It answers under {', '.join(names)}. Without TLS in front of it, passwords travel readable."
     else:
