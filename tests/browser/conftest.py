@@ -38,8 +38,6 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
         if Path(__file__).parent in item.path.parents:
             item.add_marker(pytest.mark.browser)
-            # A browser on a loaded machine may miss a deadline; a real fault fails every time.
-            item.add_marker(pytest.mark.flaky(reruns=2))
     items.sort(key=_place)
 
 
