@@ -15,6 +15,7 @@ from scheduler.admin.amounts import amount_told
 
 Row = dict[str, str]
 WAS = "was"  # hidden in every row: its place in the list that the form was drawn from
+PRESENT = "present"  # hidden once in every editor
 
 
 class Rows(list[Row]):
@@ -55,7 +56,8 @@ class RowsWidget(forms.Widget):
         return Rows({key: _lines(text) for key, text in row.items()} for row in rows if _is_written(row))
 
     def value_omitted_from_data(self, data: Mapping[str, Any], files: Any, name: str) -> bool:
-        return all(f"{name}-{column.name}" not in data for column in self.columns)
+        """An editor whose rows were all removed sends only its marker."""
+        return f"{name}-{PRESENT}" not in data and all(f"{name}-{column.name}" not in data for column in self.columns)
 
     def write(self, data: QueryDict, name: str, rows: Sequence[Row]) -> None:
         """The rows as a browser would send them."""
@@ -66,6 +68,7 @@ class RowsWidget(forms.Widget):
         rows = list(value or ())
         return {
             "id": (attrs or {}).get("id", ""),
+            "marker": f"{name}-{PRESENT}",
             "noun": self.noun,
             "columns": self.columns,
             "rows": [self._drawn(name, place, row) for place, row in enumerate([*rows, {}])],
