@@ -3,8 +3,9 @@
 from dataclasses import dataclass
 from itertools import takewhile
 
+from scheduler import store
 from scheduler.engine.errors import Refused
-from scheduler.models import Cluster, Event
+from scheduler.models import Cluster
 from scheduler.services.clusters import cluster_reset, grown
 from scheduler.services.commit import Committed
 from scheduler.services.undo import last_action, must_rest
@@ -25,12 +26,13 @@ class Redoable:
 def redoable(cluster_id: int) -> Redoable | None:
     """What the last undo took back, None where something has happened since."""
     head = Cluster.objects.values_list("seq", flat=True).get(pk=cluster_id)
-    undone = _undone(cluster_id, head)
+    resets = store.read_resets(cluster_id, head)
+    undone = _undone(resets, head)
     if not undone:
         return None
     seq, to_seq = undone[-1]
     last = last_action(cluster_id, seq)
-    several = last is not None and _state(cluster_id, last.to_seq) != _state(cluster_id, to_seq)
+    several = last is not None and _state(resets, last.to_seq) != _state(resets, to_seq)
     return Redoable(f"{'all up to ' if several else ''}{last.text if last else f'event {seq}'}", seq, head)
 
 
@@ -45,22 +47,20 @@ def redo(cluster_id: int, actor: str = "", head: int | None = None) -> tuple[Red
     return found, cluster_reset(cluster_id, found.to_seq, actor, head=found.head)
 
 
-def _undone(cluster_id: int, head: int) -> list[tuple[int, int]]:
+def _undone(resets: dict[int, int], head: int) -> list[tuple[int, int]]:
     """The undos at the log's end that no redo has answered: from which event to which, the newest last."""
-    rows = Event.objects.filter(cluster_id=cluster_id, seq__lte=head).order_by("-seq").only("seq", "kind", "payload")
     undone: list[tuple[int, int]] = []
-    for row in reversed(list(takewhile(lambda row: row.kind == "Reset", rows[:LOOKED_BACK].iterator(20)))):
-        to_seq = row.payload["to_seq"]
-        if undone and _state(cluster_id, undone[-1][0]) == _state(cluster_id, to_seq):
+    for seq in reversed(list(takewhile(lambda seq: seq in resets, range(head, head - LOOKED_BACK, -1)))):
+        to_seq = resets[seq]
+        if undone and _state(resets, undone[-1][0]) == _state(resets, to_seq):
             undone.pop()
         else:
-            undone.append((row.seq - 1, to_seq))
+            undone.append((seq - 1, to_seq))
     return undone
 
 
-def _state(cluster_id: int, seq: int) -> int:
+def _state(resets: dict[int, int], seq: int) -> int:
     """The event whose state the one of `seq` is: an undo leaves that of where it went back to."""
-    resets = Event.objects.filter(cluster_id=cluster_id, kind="Reset")
-    while reset := resets.filter(seq=seq).first():
-        seq = reset.payload["to_seq"]
+    while seq in resets:
+        seq = resets[seq]
     return seq

@@ -7,12 +7,20 @@ from contextlib import contextmanager
 
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.store import fold
-from scheduler.store.fold import CHECKPOINT_EVERY, checkpoint_due, checkpoint_save, checkpoint_write
+from scheduler.store.fold import (
+    CHECKPOINT_EVERY,
+    checkpoint_due,
+    checkpoint_save,
+    checkpoint_write,
+    find_damaged_checkpoints,
+    repair_checkpoint,
+)
 from scheduler.store.log import (
     Logged,
     Stretch,
     born_seq,
     events_between,
+    events_in,
     events_of_cycle,
     identity_of,
     kinds_between,
@@ -20,6 +28,7 @@ from scheduler.store.log import (
     lineage,
     newest_about,
     newest_of_kind,
+    read_resets,
 )
 from scheduler.store.places import Places
 from scheduler.store.pool import Identity, Pool
@@ -36,7 +45,9 @@ __all__ = [
     "checkpoint_save",
     "checkpoint_write",
     "events_between",
+    "events_in",
     "events_of_cycle",
+    "find_damaged_checkpoints",
     "forget",
     "identity_of",
     "kinds_between",
@@ -44,7 +55,9 @@ __all__ = [
     "lineage",
     "newest_about",
     "newest_of_kind",
+    "read_resets",
     "reading",
+    "repair_checkpoint",
     "restore",
     "state_at",
 ]

@@ -1,33 +1,62 @@
 """Folding the log: from the nearest checkpoint to any seq, across resets, and writing checkpoints."""
 
+import logging
+
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Checkpoint
-from scheduler.store.log import checkpoint_seq, events_between, last_reset
+from scheduler.store.log import Stretch, checkpoint_seq, events_between, events_in, find_replay_path, last_reset
 
 CHECKPOINT_EVERY = 2_000
+logger = logging.getLogger(__name__)
 
 
 def load(cluster_id: int, seq: int) -> Simulation:
-    """The state at `seq`, made from the nearest checkpoint at or before it."""
-    checkpoint = (
-        Checkpoint.objects.filter(cluster_id=cluster_id, seq__lte=seq, format=codec.CHECKPOINT_FORMAT)
-        .order_by("-seq")
-        .first()
-    )
-    start = codec.decode_checkpoint(bytes(checkpoint.blob)) if checkpoint else Simulation()
-    return catch_up(start, cluster_id, seq)
+    """The state at `seq`, made from the nearest intact checkpoint that no reset has undone."""
+    path = find_replay_path(cluster_id, seq)
+    usable = (at for at in _list_checkpoints(cluster_id) if any(after < at <= last for after, last in path))
+    simulation = next(filter(None, (_read_checkpoint(cluster_id, at) for at in usable)), None) or Simulation()
+    remaining = [Stretch(max(after, simulation.seq), last) for after, last in path if last > simulation.seq]
+    for event in events_in(cluster_id, remaining):
+        simulation.apply(event)
+    return simulation
+
+
+def _list_checkpoints(cluster_id: int) -> list[int]:
+    rows = Checkpoint.objects.filter(cluster_id=cluster_id, format=codec.CHECKPOINT_FORMAT)
+    return list(rows.order_by("-seq").values_list("seq", flat=True))
+
+
+def _read_checkpoint(cluster_id: int, seq: int) -> Simulation | None:
+    """Return None if the checkpoint is damaged. zlib's checksum detects changed bytes."""
+    blob = Checkpoint.objects.filter(cluster_id=cluster_id, seq=seq).values_list("blob", flat=True).first()
+    try:
+        simulation = codec.decode_checkpoint(bytes(blob or b""))
+        if simulation.seq != seq:
+            raise ValueError(f"it holds event {simulation.seq}")
+    except (ValueError, TypeError) as error:
+        logger.warning("Cluster %s: checkpoint %s is damaged (%s). `rebuild` repairs it.", cluster_id, seq, error)
+        return None
+    return simulation
+
+
+def find_damaged_checkpoints(cluster_id: int) -> list[int]:
+    """Return their event numbers, oldest first."""
+    return [seq for seq in reversed(_list_checkpoints(cluster_id)) if _read_checkpoint(cluster_id, seq) is None]
+
+
+def repair_checkpoint(cluster_id: int, seq: int) -> None:
+    """Rewrite a checkpoint from the log. It is not deleted, because the first one marks how far undo can go."""
+    blob = codec.encode_checkpoint(load(cluster_id, seq))
+    Checkpoint.objects.filter(cluster_id=cluster_id, seq=seq).update(blob=blob)
 
 
 def catch_up(simulation: Simulation, cluster_id: int, seq: int) -> Simulation:
     """`simulation` moved on to `seq`. After a reset in between it is another object: use what is returned."""
     if simulation.seq >= seq:
         return simulation
-    if reset := last_reset(cluster_id, simulation.seq, seq):
-        reset_seq, to_seq = reset
-        event = next(events_between(cluster_id, reset_seq - 1, reset_seq))
-        simulation = load(cluster_id, to_seq)
-        simulation.apply(event)
+    if last_reset(cluster_id, simulation.seq, seq):
+        return load(cluster_id, seq)
     for event in events_between(cluster_id, simulation.seq, seq):
         simulation.apply(event)
     return simulation

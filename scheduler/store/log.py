@@ -51,11 +51,18 @@ def identity_of(cluster_id: int) -> tuple[Identity, int]:
 
 def events_between(cluster_id: int, after: int, last: int) -> Iterator[Happened]:
     """The events with after < seq ≤ last, in order. Raises `LookupError` where the log has a hole."""
+    return events_in(cluster_id, [Stretch(after, last)])
+
+
+def events_in(cluster_id: int, stretches: Sequence[Stretch]) -> Iterator[Happened]:
+    """Yield the events of ascending stretches. Neighbouring stretches share a query."""
     statement = f"SELECT seq, at_us, version, kind, payload {_LOG} AND {_WITHIN} ORDER BY seq"
-    for first in range(after, last, CHUNK):
-        end = min(first + CHUNK, last)
-        rows = {row[0]: row for row in _rows(statement, cluster_id, first, end)}
-        for seq in range(first + 1, end + 1):
+    rows: dict[int, tuple[Any, ...]] = {}
+    for stretch in stretches:
+        for seq in range(stretch.after + 1, stretch.last + 1):
+            if seq not in rows:
+                end = min(seq - 1 + CHUNK, stretches[-1].last)
+                rows = {row[0]: row for row in _rows(statement, cluster_id, seq - 1, end)}
             if seq not in rows:
                 raise LookupError(f"The log of cluster {cluster_id} has no event {seq}.")
             _, at_us, version, kind, payload = rows[seq]
@@ -95,14 +102,28 @@ def last_reset(cluster_id: int, after: int, last: int) -> tuple[int, int] | None
     return (found[0].seq, int(found[0].payload["to_seq"])) if found else None
 
 
-def lineage(cluster_id: int, seq: int) -> list[Stretch]:
-    """The stretches of the log, oldest first, whose events alone make up the state at `seq`."""
+def read_resets(cluster_id: int, last: int) -> dict[int, int]:
+    """Map each reset up to `last` to the event that it went back to, newest first."""
+    return {row.seq: int(row.payload["to_seq"]) for row in newest_of_kind(cluster_id, "Reset", 0, last, _MOST)}
+
+
+def find_replay_path(cluster_id: int, seq: int) -> list[Stretch]:
+    """Return the stretches to apply to reach `seq`, oldest first. Each but the first begins with a reset."""
     stretches: list[Stretch] = []
-    while reset := last_reset(cluster_id, 0, seq):
-        stretches.append(Stretch(reset[0], seq))
-        seq = reset[1]
-    stretches.append(Stretch(0, seq))
-    return stretches[::-1]
+    for reset_seq, to_seq in read_resets(cluster_id, seq).items():
+        if reset_seq <= seq:
+            stretches.append(Stretch(reset_seq - 1, seq))
+            seq = to_seq
+    return [Stretch(0, seq), *reversed(stretches)]
+
+
+def lineage(cluster_id: int, seq: int) -> list[Stretch]:
+    """The stretches of the log, oldest first, whose events alone make up the state at `seq`.
+
+    The last one ends at `seq`, and only it can be empty.
+    """
+    first, *later = find_replay_path(cluster_id, seq)
+    return [first, *(Stretch(after + 1, last) for after, last in later if after + 1 < last or last == seq)]
 
 
 def born_seq(cluster_id: int) -> int:

@@ -3,9 +3,11 @@
 import threading
 
 import pytest
+from django.core.management import CommandError, call_command
 from django.db import connection
+from django.test.utils import CaptureQueriesContext
 
-from scheduler import store
+from scheduler import services, store
 from scheduler.engine.commands import AdvanceClock, Schedule
 from scheduler.engine.simulation.codec import codec
 from scheduler.models import Checkpoint, Cluster, Event
@@ -231,3 +233,49 @@ def test_the_newest_event_about_an_object_is_one_that_was_not_undone(cluster, mo
 
 def test_a_number_beyond_the_database_finds_nothing(cluster):
     assert store.events_of_cycle(cluster.pk, 10**30, 10**30) == []
+
+
+@pytest.mark.parametrize("damage", ["bit", "truncated", "empty", "other event"])
+def test_damaged_checkpoints_are_skipped_and_rebuild_repairs_them(cluster, damage, plain_static, admin_client):
+    store.checkpoint(cluster.pk, every=1)
+    other = codec.encode_checkpoint(store.state_at(cluster.pk, cluster.seq + 2))
+    for row in Checkpoint.objects.all():
+        blob = bytes(row.blob)
+        flipped = blob[:200] + bytes([blob[200] ^ 1]) + blob[201:]
+        row.blob = {"bit": flipped, "truncated": blob[:-9], "empty": b"", "other event": other}[damage]
+        row.save()
+    store.forget()
+    assert admin_client.get(cluster.get_absolute_url()).status_code == 200
+    assert len(bound(store.state_at(cluster.pk))) == 4
+    with pytest.raises(CommandError, match="2 rows differ"):
+        call_command("rebuild", cluster.name, "--check")
+    call_command("rebuild", cluster.name)
+    assert store.find_damaged_checkpoints(cluster.pk) == []
+    assert store.born_seq(cluster.pk) == cluster.seq
+
+
+@pytest.mark.parametrize("redo", [False, True])
+def test_earlier_undos_add_no_queries(cluster, redo):
+    counts = []
+    for number in range(15):
+        with CaptureQueriesContext(connection) as queries:
+            if redo and number:
+                services.redo(cluster.pk)
+            else:
+                services.nodes_cordon(cluster.pk, ["node-0"], "")
+            services.undo(cluster.pk)
+        counts.append(len(queries))
+    assert counts[-1] <= counts[4]
+
+
+def test_the_board_opens_after_more_undos_than_the_recursion_limit(cluster, plain_static, admin_client):
+    head = cluster_reset(cluster.pk, cluster.seq + 2).last_seq
+    reset = Event.objects.values("cluster_id", "kind", "version", "at_us", "payload").get(seq=head)
+    Event.objects.bulk_create(
+        Event(**reset | {"seq": seq + 1, "payload": reset["payload"] | {"to_seq": seq}})
+        for seq in range(head, head + 1200)
+    )
+    Cluster.objects.update(seq=head + 1200)
+    store.forget()
+    assert bound(store.state_at(cluster.pk)) == ["default/web-0"]
+    assert admin_client.get(cluster.get_absolute_url()).status_code == 200

@@ -6,6 +6,7 @@ from typing import Any
 from django.core.management.base import BaseCommand, CommandError
 
 from config.installation import PROGRAM
+from scheduler import store
 from scheduler.engine.formatting import count
 from scheduler.models import Cluster
 from scheduler.services.projection import differences, rebuild
@@ -15,7 +16,7 @@ SHOWN = 20
 
 class Command(BaseCommand):
     requires_system_checks = []
-    help = "Rebuild a cluster's tables (nodes, pods, queue entries, …) from its log of events."
+    help = "Rebuild a cluster's tables (nodes, pods, queue entries, …) and damaged checkpoints from its log of events."
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("cluster", help="the cluster's name")
@@ -31,10 +32,14 @@ class Command(BaseCommand):
         if options["check"]:
             self._check(cluster)
         else:
+            for seq in store.find_damaged_checkpoints(cluster.pk):
+                store.repair_checkpoint(cluster.pk, seq)
+                self.stdout.write(f"Repaired the checkpoint at event {seq}.")
             self.stdout.write(f"Rebuilt the tables of {cluster} at event {rebuild(cluster.pk)}.")
 
     def _check(self, cluster: Cluster) -> None:
-        found = differences(cluster.pk)
+        found = [f"Checkpoint {seq}: is damaged" for seq in store.find_damaged_checkpoints(cluster.pk)]
+        found += differences(cluster.pk)
         for line in found[:SHOWN]:
             self.stdout.write(line)
         if found:

@@ -17,8 +17,7 @@ from scheduler.services.projection.tables import PROJECTED, Rows
 
 def history(cluster_id: int, seq: int) -> Iterator[Event]:
     """The events that make up the state at `seq`, without what resets undid."""
-    for stretch in store.lineage(cluster_id, seq):
-        yield from store.events_between(cluster_id, stretch.after, stretch.last)
+    return store.events_in(cluster_id, store.lineage(cluster_id, seq))
 
 
 def whole(cluster_id: int, simulation: Simulation, seq: int, later: Sequence[Event] = ()) -> Rows:
