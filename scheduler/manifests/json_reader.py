@@ -13,7 +13,7 @@ import msgspec
 
 from scheduler.manifests.faults import Fault, FileError
 from scheduler.manifests.items import Item
-from scheduler.manifests.json_scan import BYTE, TRUNCATED, Found, UnexpectedError, Value, value_at
+from scheduler.manifests.json_scan import BYTE, TRUNCATED, Found, LimitError, UnexpectedError, Value, value_at
 from scheduler.manifests.limits import MIB, Limits
 from scheduler.manifests.locate import field_line, repeated_key
 from scheduler.manifests.sources import Data, release
@@ -83,7 +83,9 @@ def _skip(data: Data, start: int) -> int:
 
 def _document(name: str, data: Data, start: int, limits: Limits, found: Found) -> _Document:
     try:
-        document = _Document(data, value_at(data, start, found))
+        document = _Document(data, value_at(data, start, found, limits))
+    except LimitError as error:
+        raise FileError(Fault(name, line_at(data, error.start), str(error))) from None
     except RecursionError:
         raise FileError(Fault(name, line_at(data, start), TOO_DEEP.format(limits.nesting))) from None
     except (msgspec.DecodeError, UnexpectedError):
@@ -109,6 +111,9 @@ def _unreadable(name: str, data: Data, start: int) -> FileError:
 
 def _item(name: str, document: _Document, index: int, limits: Limits) -> Item:
     raw = document.raw(index)
+    if len(raw) > limits.value_collections and raw.count(b"{") + raw.count(b"[") > limits.value_collections:
+        message = f"one value is too large, expected at most {limits.value_collections} objects and arrays in it"
+        raise FileError(Fault(name, document.line(index, ""), message))
     try:
         value = msgspec.json.decode(raw)
     except msgspec.DecodeError as error:

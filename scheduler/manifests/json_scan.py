@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 
 import msgspec
 
+from scheduler.manifests.limits import DEFAULT, MIB, Limits
 from scheduler.manifests.sources import Data, release
 
 Found = Callable[[int], None]
@@ -26,6 +27,14 @@ class UnexpectedError(Exception):
     """The text is not the JSON object that it seemed to be."""
 
 
+class LimitError(Exception):
+    """The value that begins at byte `start` exceeds a limit."""
+
+    def __init__(self, start: int, message: str) -> None:
+        super().__init__(message)
+        self.start = start
+
+
 @dataclass(slots=True)
 class Value:
     """A value from byte `start` to `end`. `starts`/`ends`: of its items, if it is an object that has any."""
@@ -38,11 +47,14 @@ class Value:
     words: dict[str, object] = field(default_factory=dict)  # its `kind` and `apiVersion`
 
 
-def value_at(data: Data, start: int, found: Found) -> Value:
-    """Raises msgspec.DecodeError or UnexpectedError where the text is not JSON, RecursionError where it is too deep."""
+def value_at(data: Data, start: int, found: Found, limits: Limits = DEFAULT) -> Value:
+    """Raises msgspec.DecodeError or UnexpectedError where the text is not JSON, RecursionError where it is too deep.
+
+    Raises LimitError as soon as a limit is exceeded, without reading the rest.
+    """
     value = Value(start)
     with memoryview(data) as view:
-        scan = _Scan(data, view, found)
+        scan = _Scan(data, view, found, limits)
         if data[start : start + 1] == b"{":
             value.end = scan.members(value)
             found(len(value.ends))
@@ -52,8 +64,8 @@ def value_at(data: Data, start: int, found: Found) -> Value:
 
 
 class _Scan:
-    def __init__(self, data: Data, view: memoryview, found: Found) -> None:
-        self.data, self.view, self.found = data, view, found
+    def __init__(self, data: Data, view: memoryview, found: Found, limits: Limits) -> None:
+        self.data, self.view, self.found, self.limits = data, view, found, limits
         self.released = 0
 
     def end_of(self, start: int) -> int:
@@ -71,7 +83,13 @@ class _Scan:
                     return start + int(at[1]) - 1  # it counts the byte that it has read already
                 if whole or TRUNCATED not in str(error):
                     raise
-            size *= 4
+            self.check_size(start, size)
+            size = min(size * 4, self.limits.value_bytes + 1)
+
+    def check_size(self, start: int, size: int) -> None:
+        if size > self.limits.value_bytes:
+            most = self.limits.value_bytes // MIB
+            raise LimitError(start, f"one value is too large, expected at most {most} MiB that is not a list")
 
     def members(self, value: Value) -> int:
         at = self.space(value.start + 1)
@@ -82,6 +100,8 @@ class _Scan:
             key = msgspec.json.decode(self.data[at:end])
             at = self.space(self.sign(self.space(end), b":"))
             at = self.space(self.member(value, key, at))
+            listed = value.ends[-1] - value.starts[0] if value.ends else 0
+            self.check_size(value.start, at - value.start - listed)
             if self.data[at : at + 1] == b"}":
                 return at + 1
             at = self.space(self.sign(at, b","))
@@ -102,6 +122,8 @@ class _Scan:
         if self.data[at : at + 1] == b"]":
             return at + 1
         while True:
+            if len(value.starts) >= self.limits.objects:
+                raise LimitError(at, f"expected at most {self.limits.objects} objects")
             value.starts.append(at)
             end = self.end_of(at)
             value.ends.append(end)

@@ -22,6 +22,10 @@ class Limits:
     faults: int = 100
     pages: int = 4_000  # of one list of a live cluster
     answer_seconds: float = 60  # for one page
+    alias_bytes: int = 20 * MIB  # text that the aliases of one file may expand to
+    value_collections: int = 5_000_000  # objects and arrays in one JSON value: each costs far more than its text
+    gzip_ratio: int = 300  # how many times its own size a gzip file may expand to
+    gzip_free_bytes: int = 32 * MIB  # up to this size, any ratio is accepted
 
 
 DEFAULT = Limits()

@@ -118,7 +118,7 @@ def _read(source: Source, stream: IO[bytes], budget: Budget, look: Look, stack: 
     size = stream.seek(0, 2)
     stream.seek(0)
     if head.startswith(GZIP):
-        stream = _spooled(source, _inflated(source, stream), budget, look, stack)
+        stream = _spooled(source, _inflated(source, stream, size, budget.limits), budget, look, stack)
         size = stream.seek(0, 2)
     else:
         budget.spend(source.name, size)
@@ -142,10 +142,14 @@ def _spooled(source: Source, blocks: Iterable[bytes], budget: Budget, look: Look
     return target
 
 
-def _inflated(source: Source, stream: IO[bytes]) -> Iterator[bytes]:
+def _inflated(source: Source, stream: IO[bytes], compressed_size: int, limits: Limits) -> Iterator[bytes]:
+    allowed = max(limits.gzip_free_bytes, compressed_size * limits.gzip_ratio)
     try:
         with gzip.GzipFile(fileobj=stream) as inflated:
             while block := inflated.read(MIB):
+                if inflated.tell() > allowed:
+                    message = f"expands to more than {limits.gzip_ratio} times its size; if you trust it, gunzip it"
+                    raise FileError(Fault(source.name, 0, message))
                 yield block
     except EOFError:
         raise FileError(Fault(source.name, 0, "the gzip data ends too early, expected a complete file")) from None

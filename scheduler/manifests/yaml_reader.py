@@ -20,7 +20,8 @@ from yaml.events import (
 
 from scheduler.manifests.faults import Fault, FileError
 from scheduler.manifests.items import Item
-from scheduler.manifests.limits import Limits
+from scheduler.manifests.json_reader import TOO_DEEP, depth
+from scheduler.manifests.limits import MIB, Limits
 from scheduler.manifests.locate import field_line
 from scheduler.manifests.scalars import resolve
 
@@ -60,7 +61,8 @@ class _Builder:
         self.events: Iterator[Any] = yaml.parse(text, Loader=yaml.CSafeLoader)
         self.limits = limits
         self.aliases = self.values = self.alias_values = 0
-        self.anchors: dict[str, tuple[Any, int] | None] = {}
+        self.text_bytes = self.alias_bytes = 0
+        self.anchors: dict[str, tuple[Any, int, int] | None] = {}  # the value, its count of values, its bytes
         self.repeated: list[tuple[int, str]] = []
         self.starts: list[Mark] = []  # of the elements of the document's `items`
         self.end = 0
@@ -78,16 +80,16 @@ class _Builder:
     def value(self, event: Any, level: int) -> Any:
         self.end = last_line(event)
         if isinstance(event, AliasEvent):
-            return self.alias(event)
+            return self.alias(event, level)
         if level > self.limits.nesting:
-            raise _BrokenError(event.start_mark, f"nested too deeply, expected at most {self.limits.nesting} levels")
-        before, anchor = self.values, event.anchor
+            raise _BrokenError(event.start_mark, TOO_DEEP.format(self.limits.nesting))
+        before, bytes_before, anchor = self.values, self.text_bytes, event.anchor
         self.values += 1
         if anchor is not None:
             self.anchors[anchor] = None
         built = self.scalar(event) if isinstance(event, ScalarEvent) else self.collection(event, level)
         if anchor is not None:
-            self.anchors[anchor] = built, self.values - before
+            self.anchors[anchor] = built, self.values - before, self.text_bytes - bytes_before
         return built
 
     def collection(self, event: Any, level: int) -> Any:
@@ -126,7 +128,7 @@ class _Builder:
         if not isinstance(event, ScalarEvent):
             raise _BrokenError(event.start_mark, "a key is not a plain word, expected text")
         if event.anchor is not None:
-            self.anchors[event.anchor] = event.value, 1
+            self.anchors[event.anchor] = event.value, 1, len(event.value.encode())
         return self.checked(event)
 
     def merge(self, built: dict[str, Any], event: Any, value: Any) -> None:
@@ -170,9 +172,10 @@ class _Builder:
                 event.start_mark, "a text holds the character U+0000, which no Kubernetes object may hold"
             )
         text: str = event.value
+        self.text_bytes += len(text.encode())
         return text
 
-    def alias(self, event: Any) -> Any:
+    def alias(self, event: Any, level: int) -> Any:
         """A copy, so that a change of one object never changes another."""
         self.aliases += 1
         known = self.anchors.get(event.anchor, ...)
@@ -182,12 +185,19 @@ class _Builder:
             )
         if known is None:
             raise _BrokenError(event.start_mark, f"the alias *{event.anchor} stands inside what it names")
-        value, size = known
+        value, size, text_bytes = known
         self.values += size
         self.alias_values += size
         if self.aliases > self.limits.aliases or self.alias_values > self.limits.alias_values:
             raise _BrokenError(event.start_mark, f"too many aliases, expected at most {self.limits.aliases} with "
                           f"{self.limits.alias_values} values")  # fmt: skip
+        self.text_bytes += text_bytes
+        self.alias_bytes += text_bytes
+        if self.alias_bytes > self.limits.alias_bytes:
+            most = self.limits.alias_bytes // MIB
+            raise _BrokenError(event.start_mark, f"aliases expand to too much text, expected at most {most} MiB")
+        if level + depth(value) - 1 > self.limits.nesting:
+            raise _BrokenError(event.start_mark, TOO_DEEP.format(self.limits.nesting))
         return copy.deepcopy(value)
 
 

@@ -107,9 +107,40 @@ def test_utf16_of_a_windows_shell_may_be_large_json():
     assert not reader.report.faults
 
 
-def test_one_value_that_is_no_list_is_bounded():
-    faults = read(json.dumps({"kind": "Pod", "x": "y" * 2 * MIB}), Limits(value_bytes=MIB)).report.faults
-    assert [fault.message for fault in faults] == ["one value of 2 MiB, expected at most 1 MiB that is not a list"]
+@pytest.mark.parametrize(
+    ("start", "filler"),
+    [('{"x": "', "y"), ('{"', "y"), ('["', "y"), ('{"items": [{"x": "', "y"), ("{", f'"a": "{"y" * 9999}",')],
+    ids=["value", "key", "array", "item", "many members"],
+)
+def test_a_large_value_is_refused_before_its_missing_end_is_reached(start, filler):
+    (fault,) = read(start + filler * (2 * MIB // len(filler)), Limits(value_bytes=MIB)).report.faults
+    assert fault.message == "one value is too large, expected at most 1 MiB that is not a list"
+
+
+def test_a_value_of_many_tiny_collections_is_refused():
+    (fault,) = read(json.dumps(POD | {"x": [[]] * 100}), Limits(value_collections=100)).report.faults
+    assert "at most 100 objects and arrays" in fault.message
+
+
+def test_a_gzip_bomb_is_refused_before_it_is_fully_unpacked():
+    limits = Limits(gzip_free_bytes=MIB)
+    reader = read(gzip.compress(b'{"x": "' + b"y" * 16 * MIB), limits)
+    (fault,) = reader.report.faults
+    assert "more than 300 times its size" in fault.message
+    assert limits.total_bytes - reader.budget.left < 6 * MIB
+
+
+@pytest.mark.parametrize("anchor", ["a: &a TEXT", "? &a TEXT\n: 1", "a: &a {? TEXT : 1}"])
+def test_aliases_are_limited_by_the_bytes_they_expand_to(anchor):
+    text = f"{anchor.replace('TEXT', 'x' * 200_000)}\nb: &b [{'*a, ' * 100}]\nc: [{'*b, ' * 400}]"
+    (fault,) = read(text, Limits()).report.faults
+    assert fault.message == "aliases expand to too much text, expected at most 20 MiB"
+
+
+def test_aliases_count_towards_the_nesting_limit():
+    text = "a0: &a0 x\n" + "".join(f"a{n + 1}: &a{n + 1} {'[' * 90}*a{n} {']' * 90}\n" for n in range(20))
+    (fault,) = read(text).report.faults
+    assert str(fault) == "error: bad:3: nested too deeply, expected at most 100 levels"
 
 
 VALUES = [None, True, -1, 10**400, 1e308, "", "x", "\ud7ff", [], {}, [None], {"": None}, [[[]]], {"a": {"b": []}}]
