@@ -86,9 +86,7 @@ def _what_follows(row: Cluster) -> str:
     with store.reading(row.pk) as simulation:
         if not simulation.settings.controllers:
             return "Controllers are off, so nothing follows from it."
-    if row.wanted == Cluster.Wanted.RUNNING:
-        return "Its controller looks at it a moment later."
-    return "Time stands still: run the cluster, or step to the next controller moment."
+    return "Plans take effect when the cluster runs or steps to the next controller moment."
 
 
 def _reconcile(request: HttpRequest, row: Cluster, namespace: str, name: str) -> HttpResponseBase:
