@@ -25,7 +25,7 @@ class PodRow(NamedTuple):
     name: str
     ready: str
     status: str
-    restarts: int
+    restarts: int | None
     created: str
     priority: int
     ip: str

@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from typing import Any, cast
 
+import msgspec
 from django.db.models import QuerySet
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 
@@ -111,27 +112,40 @@ def table_row(pod: Pod, now_us: int) -> dict[str, Any]:
     """The columns of `-o wide`."""
     status = pod.manifest.get("status") or {}
     spec = pod.manifest.get("spec") or {}
-    started = status.get("containerStatuses") or []
+    started = _keep_mappings(status.get("containerStatuses"))
     return {
         "pod": pod,
         "ready": ready(pod, spec.get("containers") or [], started),
-        "restarts": sum(one.get("restartCount") or 0 for one in started),
+        "restarts": _count_restarts(started),
         "age": aged(now_us, pod.created_us) if pod.created_us else "<unknown>",
         "created": timestamp(pod.created_us) if pod.created_us else "",
-        "ip": status.get("podIP") or "<none>",
+        "ip": str(status.get("podIP") or "<none>"),
         "gates": readiness(spec, status),
     }
+
+
+def _keep_mappings(value: object) -> list[dict[str, Any]]:
+    """Read a list of objects. Import does not check the types of fields that scheduling ignores."""
+    return [item for item in value if isinstance(item, dict)] if isinstance(value, list) else []
+
+
+def _count_restarts(statuses: list[dict[str, Any]]) -> int | None:
+    """Return None if a count is not a number."""
+    try:
+        return sum(msgspec.convert(status.get("restartCount") or 0, int, strict=False) for status in statuses)
+    except msgspec.ValidationError:
+        return None
 
 
 def ready(pod: Pod, containers: list[Any], reported: list[dict[str, Any]]) -> str:
     """READY. No kubelet reports here: a running pod without statuses counts as ready, as workloads count it."""
     if not reported and pod.status == "Running":
         return f"{len(containers)}/{len(containers)}"
-    return f"{sum(1 for one in reported if one.get('ready'))}/{len(containers)}"
+    return f"{sum(1 for one in reported if one.get('ready') is True)}/{len(containers)}"
 
 
 def readiness(spec: dict[str, Any], status: dict[str, Any]) -> str:
     """READINESS GATES: how many of the conditions that the pod waits for are true."""
-    wanted = [gate.get("conditionType") for gate in spec.get("readinessGates") or []]
-    true = {one.get("type") for one in status.get("conditions") or [] if one.get("status") == "True"}
+    wanted = [str(gate.get("conditionType")) for gate in _keep_mappings(spec.get("readinessGates"))]
+    true = {one.get("type") for one in _keep_mappings(status.get("conditions")) if one.get("status") == "True"}
     return f"{sum(1 for gate in wanted if gate in true)}/{len(wanted)}" if wanted else "<none>"
