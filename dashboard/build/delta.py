@@ -11,6 +11,7 @@ from dashboard.build.marks import marks
 from dashboard.payloads.map import ClusterView, Tile
 from dashboard.payloads.news import GroupNews, MapNews, StateNews
 from scheduler.models import Cluster
+from scheduler.services.write_failures import correct_run_state
 
 KEPT = 16
 
@@ -21,7 +22,7 @@ _mutex = Lock()
 
 def news_text(cluster_id: int, from_seq: int, seq: int) -> str:
     """A `News` message as JSON text. Raises Cluster.DoesNotExist."""
-    cluster = Cluster.objects.get(pk=cluster_id)
+    cluster = correct_run_state(Cluster.objects.get(pk=cluster_id))
     key = (
         cluster_id,
         cluster.created,

@@ -15,6 +15,7 @@ from dashboard.metrics.families import Numbers, family_of
 from dashboard.metrics.gauges import gauges
 from scheduler.engine.state.tally import TallyData
 from scheduler.models import Cluster
+from scheduler.services.write_failures import correct_run_state
 
 
 def exposition() -> bytes:
@@ -48,5 +49,5 @@ def _own(clusters: list[Cluster]) -> Iterator[Metric]:
     )
     for one in clusters:
         clocks.add_metric((one.name,), (one.now_us - one.start_us) / 1_000_000)
-        running.add_metric((one.name,), one.wanted == Cluster.Wanted.RUNNING)
+        running.add_metric((one.name,), correct_run_state(one).wanted == Cluster.Wanted.RUNNING)
     yield from (clocks, running)

@@ -3,7 +3,8 @@
 Commands: step, step-phase, event (the next thing that happens by itself), run (with `speed`, `until`), pause, speed
 (with `speed`), advance (`to_us`, else next timer), undo and redo (`seq`: the head that was seen), reset and branch
 (`seq`), cordon and uncordon (`node`).
-The answer is `{"ok": true, "seq": n, …}` or `{"ok": false, "error": sentence}` with a status of 400…415.
+The answer is `{"ok": true, "seq": n, …}` or `{"ok": false, "error": sentence}` with a status of 400…415,
+503 if the database fails, or 500.
 """
 
 from collections.abc import Callable

@@ -23,6 +23,7 @@ from dashboard.build.present import at_present
 from dashboard.text import clock
 from scheduler.models import Cluster, Event, Profile
 from scheduler.services.access import may_create, may_write
+from scheduler.services.write_failures import correct_run_state
 
 ROWS_PER_PAGE = 100
 
@@ -62,7 +63,7 @@ def cluster_or_404(name: str) -> Cluster:
     row = Cluster.objects.filter(name=name).first()
     if row is None:
         raise NotThere(f"There is no cluster `{name}`. It was deleted, or the link is mistyped.")
-    return row
+    return correct_run_state(row)
 
 
 def was_there(cluster: Cluster, object_key: str) -> str:

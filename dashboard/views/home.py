@@ -11,6 +11,7 @@ from dashboard.views.common import show
 from scheduler.manifests.kinds import KUBECTL
 from scheduler.models import Cluster, Job, Node, Pod, QueueEntry
 from scheduler.services.access import may_delete, may_write
+from scheduler.services.write_failures import correct_run_state
 
 FEW = 12  # clusters that are told as cards; more are a table
 
@@ -27,7 +28,7 @@ def home(request: HttpRequest) -> HttpResponse:
             "waiting": counts[QueueEntry].get(cluster.pk, 0),
             "cycles": tally_of(cluster).cycles,
         }
-        for cluster in Cluster.objects.all()
+        for cluster in map(correct_run_state, Cluster.objects.all())
     ]
     may_edit = may_write(request.user) or may_delete(request.user)
     few = len(rows) <= FEW

@@ -1,13 +1,16 @@
 """What Django itself refuses, said as everything else here: JSON addresses in JSON, pages as a page in plain words."""
 
+import sys
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 from urllib.parse import urlencode, urlsplit
 
+from django.db import Error
 from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import render
 from django.urls import Resolver404, reverse
+from django.views import defaults
 
 from dashboard.access import may_read, wants_json
 from dashboard.build.past import as_of
@@ -56,6 +59,15 @@ def not_found(request: HttpRequest, exception: Exception) -> HttpResponse:
     sentence = _sentence(exception)
     links = [way_on(request.path)] if isinstance(exception, Resolver404) else getattr(exception, "links", ())
     return _in_json(request, sentence, 404) or _page(request, 404, sentence, *links)
+
+
+def server_error(request: HttpRequest) -> HttpResponse:
+    """Answer an unhandled exception, in JSON if the client expects it. Django logs the exception."""
+    if not wants_json(request):
+        return defaults.server_error(request)
+    if isinstance(sys.exception(), Error):
+        return refuse("The database could not complete this request. See the server log, then try again.", 503)
+    return refuse("Internal error. See the server log.", 500)
 
 
 def csrf_failure(request: HttpRequest, reason: str = "") -> HttpResponse:

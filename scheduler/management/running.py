@@ -12,6 +12,7 @@ from scheduler.models import Cluster
 from scheduler.runner import lease
 from scheduler.runner.run import Run
 from scheduler.services import Busy
+from scheduler.services.write_failures import correct_run_state
 
 SHOWN = 20
 LOOK_SECONDS = 0.2
@@ -36,7 +37,7 @@ def wait_until_paused(cluster_id: int, look: Callable[[Cluster], None] = lambda 
             if run is not None and not (run.keep_lease() and _advanced(run)):
                 run.end()
                 run = None
-            cluster = Cluster.objects.get(pk=cluster_id)
+            cluster = correct_run_state(Cluster.objects.get(pk=cluster_id))
             if cluster.wanted == Cluster.Wanted.PAUSED:
                 return cluster
             look(cluster)

@@ -5,19 +5,24 @@ import os
 import secrets
 import socket
 import threading
+from collections import Counter
+from contextlib import suppress
 
 from django.db import DatabaseError, InterfaceError, close_old_connections, connection
 
 from scheduler.engine.errors import Refused
+from scheduler.execution import pacemaker
 from scheduler.execution.doorbell import Doorbell
 from scheduler.execution.presence import Presence
 from scheduler.models import Cluster
 from scheduler.runner import lease
 from scheduler.runner.run import LONGEST_SLEEP_SECONDS, Run
-from scheduler.services import Busy, run_pause
+from scheduler.services import Busy, run_pause, write_failures
+from scheduler.services.news import publish
 
 log = logging.getLogger(__name__)
 DATABASE_PAUSE_SECONDS = 1.0
+DATABASE_ATTEMPTS = 3  # consecutive failures that stop a run
 
 
 class Runner:
@@ -27,6 +32,7 @@ class Runner:
         self.holder = f"{socket.gethostname()[:32]}:{os.getpid()}:{secrets.token_hex(4)}"
         self.stop = stop or threading.Event()
         self._runs: dict[int, Run] = {}
+        self._failures: Counter[int] = Counter()
         self._doorbell = Doorbell()
 
     def run(self) -> None:
@@ -45,27 +51,52 @@ class Runner:
     def turn(self) -> None:
         """One round. A database that is busy or away costs a pause, never the process."""
         try:
-            self._take_new()
-            for run in list(self._runs.values()):
+            cluster_ids = sorted({*lease.wanting(self.holder), *self._runs, *self._failures})
+        except (DatabaseError, InterfaceError) as error:
+            self._back_off(error)
+            return
+        for cluster_id in cluster_ids:
+            try:
                 if not self.stop.is_set():
-                    self._advance(run)
-        except (DatabaseError, InterfaceError) as fault:
-            log.warning("The database did not take it (%s); trying again.", str(fault).strip() or type(fault).__name__)
-            close_old_connections()
-            self.stop.wait(DATABASE_PAUSE_SECONDS)
+                    self._drive_cluster(cluster_id)
+            except (DatabaseError, InterfaceError) as error:
+                self._failures[cluster_id] += 1
+                self._back_off(error)
+
+    def _back_off(self, error: Exception) -> None:
+        log.warning("Database error (%s); trying again.", str(error).strip() or type(error).__name__)
+        close_old_connections()
+        self.stop.wait(DATABASE_PAUSE_SECONDS)
 
     def seconds_to_sleep(self) -> float:
         """Until the next run has something due. A second at most, since a ring may be missed."""
         return min((run.seconds_to_sleep() for run in self._runs.values()), default=LONGEST_SLEEP_SECONDS)
 
-    def _take_new(self) -> None:
-        for cluster_id in lease.wanting(self.holder):
+    def _drive_cluster(self, cluster_id: int) -> None:
+        if self._failures[cluster_id] >= DATABASE_ATTEMPTS:
+            self._stop_failed_run(cluster_id)
+        else:
             if cluster_id not in self._runs and lease.take(cluster_id, self.holder):
                 self._runs[cluster_id] = Run(cluster_id, self.holder)
+            if run := self._runs.get(cluster_id):
+                if run.seconds_to_sleep() > 0:
+                    return
+                self._advance(run)
+        del self._failures[cluster_id]
+
+    def _stop_failed_run(self, cluster_id: int) -> None:
+        """Announce the stop through Redis, then save it. Repeated every turn until the database accepts it."""
+        self._runs.pop(cluster_id, None)
+        pacemaker.stop(cluster_id)
+        if cluster := Cluster.objects.filter(pk=cluster_id).only("seq").first():
+            write_failures.record_failure(cluster_id, cluster.seq)
+            write_failures.mark_stopped(cluster_id)
+            publish(cluster_id, cluster.seq)
+            with suppress(Cluster.DoesNotExist):
+                run_pause(cluster_id, write_failures.STOP_REASON)
+            lease.release(cluster_id, self.holder)
 
     def _advance(self, run: Run) -> None:
-        if run.seconds_to_sleep() > 0:
-            return
         try:
             going_on = run.keep_lease() and run.advance()
         except Busy:

@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 from itertools import count
 
-from django.db import connection, transaction
+from django.db import DatabaseError, DataError, connection, transaction
 
 from scheduler import store
 from scheduler.engine.commands import AdvanceClock, Command
@@ -19,7 +19,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.execution import pacemaker
 from scheduler.execution.precedence import Precedence
 from scheduler.models import Cluster
-from scheduler.services import log
+from scheduler.services import log, write_failures
 from scheduler.services.news import publish
 from scheduler.services.projection import Changes, Rows, prepare, undone
 
@@ -115,7 +115,12 @@ def _write_once(cluster_id: int, decide: Decide, actor: str, by_run: bool, tell:
     if not events:
         store.restore(identity, simulation)
         return Committed(expected + 1, expected)
-    _append(cluster_id, simulation, expected, events, actor, by_run)
+    try:
+        _append(cluster_id, simulation, expected, events, actor, by_run)
+    except DatabaseError as error:
+        if not isinstance(error, DataError):  # a bad value says nothing about the database's health
+            write_failures.record_failure(cluster_id, expected)
+        raise
     transaction.on_commit(lambda: _after(identity, simulation, tell))
     return Committed(events[0].seq, events[-1].seq, events)
 

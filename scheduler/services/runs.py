@@ -5,6 +5,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.simulation import until as stopping
 from scheduler.models import Cluster
 from scheduler.services.news import publish
+from scheduler.services.write_failures import clear_stopped
 
 FASTEST = 1_000_000.0
 PAUSE_CHECKPOINT = 200  # events: a run that ends is a good moment to spare later readers the way
@@ -47,4 +48,6 @@ def _wish(cluster_id: int, **columns: object) -> None:
     """Raises `Cluster.DoesNotExist`."""
     if not Cluster.objects.filter(pk=cluster_id).update(**columns):
         raise Cluster.DoesNotExist(f"There is no cluster {cluster_id}.")
+    if "wanted" in columns:
+        clear_stopped(cluster_id)
     publish(cluster_id, Cluster.objects.values_list("seq", flat=True).get(pk=cluster_id))

@@ -11,6 +11,7 @@ from scheduler.engine.errors import PodiumError
 from scheduler.engine.simulation import until
 from scheduler.management.running import cluster_named, wait_until_paused
 from scheduler.services import run_pause, run_start
+from scheduler.services.write_failures import STOP_REASON
 
 INTERRUPTED = 130
 
@@ -51,5 +52,7 @@ class Command(BaseCommand):
             run_pause(cluster.pk)
             self.stderr.write("Paused.")
             sys.exit(INTERRUPTED)
+        if cluster.wanted_reason == STOP_REASON:
+            raise CommandError(STOP_REASON)
         self.stdout.write(cluster.wanted_reason or "Paused by somebody.")
         self.stdout.write(f"{cluster.name}: event {cluster.seq}, cycle {cluster.cycle}, {to_rfc3339(cluster.now_us)}.")
