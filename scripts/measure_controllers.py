@@ -12,11 +12,13 @@ import time
 from pathlib import Path
 from typing import Any
 
+from scheduler.engine.simulation.driver import Driver
+
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
 from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.commands import AddObject, AdvanceClock, AdvanceToNextTimer, Schedule, UpdateObject
+from scheduler.engine.commands import AddObject, UpdateObject
 from scheduler.engine.controllers import fire
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
@@ -56,10 +58,8 @@ def a_workload(kind: str, size: int, image: str = "app:1") -> dict[str, Any]:
 def run(simulation: Simulation, seconds: float) -> None:
     """Every pod is tried as soon as it can be, and every timer fires."""
     end = simulation.now_us + round(seconds * SECOND_US)
-    while simulation.now_us < end:
-        if not simulation.handle(Schedule()):
-            due = simulation.next_timer_us
-            simulation.handle(AdvanceToNextTimer() if due is not None and due <= end else AdvanceClock(end))
+    driver = Driver(simulation, wait=lambda state: min(state.next_timer_us or end, end))
+    driver.run_until(lambda: simulation.now_us >= end)
 
 
 def main(kind: str, size: int) -> None:

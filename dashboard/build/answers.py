@@ -2,9 +2,9 @@
 
 from dashboard.build.filters import first_word
 from dashboard.payloads.answers import AnswerGroup, Answers
+from scheduler.engine.analysis.preview import preview_filters
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.why import cause
-from scheduler.engine.simulation.outlook import outlook
 from scheduler.engine.simulation.simulation import Simulation
 
 COUNTED_UP_TO = 600  # nodes: of more, a map shows no words, and further reasons need not be counted
@@ -12,7 +12,7 @@ COUNTED_UP_TO = 600  # nodes: of more, a map shows no words, and further reasons
 
 def answers(simulation: Simulation, key: str) -> Answers | None:
     """To be called while the state is lent. None for a pod that does not wait. No sampling: all nodes are asked."""
-    cycle = outlook(simulation, key)
+    cycle = preview_filters(simulation, key)
     if cycle is None:
         return None
     return {

@@ -19,8 +19,7 @@ from dashboard.payloads.queue import Lane
 from scheduler import execution, store
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
-from scheduler.runner.pace import waiting_rate
-from scheduler.runner.slices import can_schedule
+from scheduler.runner.pace import is_watchable, waiting_rate
 
 KEPT = 6
 
@@ -32,6 +31,7 @@ class Picture(NamedTuple):
     now_us: int
     next_timer_us: int | None
     waits: bool
+    cycle_us: int
     profiles: list[str]
     pod_count: int
     foreign: list[Foreign]
@@ -63,7 +63,8 @@ def _draw(simulation: Simulation, cluster_id: int, cycle: CycleView | None, on_t
         simulation.seq,
         simulation.now_us,
         simulation.next_timer_us,
-        not can_schedule(simulation),
+        not simulation.can_schedule,
+        simulation.settings.cycle_us,
         [profile.scheduler_name for profile in simulation.profiles],
         len(simulation.pods),
         foreign_pods(simulation),
@@ -106,7 +107,7 @@ def cluster_state(cluster: Cluster, seen: Picture, *, can_write: bool = False) -
         "pods_foreign": sum(one["count"] for one in seen.foreign),
         "foreign": seen.foreign[:SCHEDULERS],
         "can_write": can_write,
-        "executor": _executor(cluster.pk, seen),
+        "executor": _executor(cluster, seen),
     }
 
 
@@ -117,7 +118,11 @@ def _rate(speed: float, seen: Picture, until: list[Until]) -> float:
     return waiting_rate(speed, seen.now_us, due_us) if seen.waits else speed
 
 
-def _executor(cluster_id: int, seen: Picture) -> Literal["celery", "in_process"]:
-    """Who ran the last map and reduce; where no cycle ran yet, who would."""
-    report = execution.report_of(cluster_id, seen.cycle["number"]) if seen.cycle else None
-    return report["executor"] if report else execution.executor_now()
+def _executor(cluster: Cluster, seen: Picture) -> Literal["celery", "in_process"]:
+    """Return where the last map and reduce ran or, if that is not known, where the next would."""
+    if seen.cycle and (report := execution.report_of(cluster.pk, seen.cycle["number"])):
+        return report["executor"]
+    is_finished = seen.cycle is not None and seen.cycle["finished_seq"] is not None
+    if is_finished and not is_watchable(cluster.speed, seen.cycle_us):  # fast runs keep no reports
+        return "in_process"
+    return execution.executor_now()

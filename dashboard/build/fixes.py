@@ -11,7 +11,7 @@ from scheduler.engine.analysis.fixes.making import Lookup
 from scheduler.engine.analysis.fixes.report import fix_report
 from scheduler.engine.analysis.fixes.search import Search, Tried
 from scheduler.engine.analysis.fixes.told import landed
-from scheduler.engine.analysis.fixes.trial import look_up_in
+from scheduler.engine.analysis.fixes.trial import build_lookup
 from scheduler.engine.errors import Refused
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
@@ -70,7 +70,7 @@ def _payload(one: Tried, search: Search, look_up: Lookup, masked: bool) -> Tried
 
 def _look_up(cluster_id: int, simulation: Simulation, is_now: bool) -> Lookup:
     """Manifests as they are stored; of the past, and of what others have deleted meanwhile, what scheduling reads."""
-    typed = look_up_in(simulation)
+    typed = build_lookup(simulation)
 
     def look_up(key: ObjectKey) -> dict[str, Any]:
         if is_now:

@@ -6,13 +6,13 @@ from itertools import chain, zip_longest
 
 import numpy as np
 
-from scheduler.engine.simulation.outlook import outlook
+from scheduler.engine.analysis.preview import preview_filters
 from scheduler.engine.simulation.simulation import Simulation
 
 
 def nearest(simulation: Simulation, pod: str) -> list[str]:
     """Of all nodes; in their own order for a pod that is not queued, or cannot be tried."""
-    cycle = outlook(simulation, pod) if pod else None
+    cycle = preview_filters(simulation, pod) if pod else None
     if cycle is None or cycle.error:
         return [info.name for info in simulation.cluster]
     cycle.pre_score()

@@ -9,9 +9,9 @@ from dashboard.build.constraints import constraints
 from dashboard.build.requests import arithmetic
 from dashboard.learn.lesson import Lesson, Manifest
 from dashboard.text import quantity
+from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.cluster.state import ClusterState
-from scheduler.engine.conformance.cycles import admitted
 from scheduler.engine.objects import Node, Pod, decode
 from scheduler.engine.values.requests import PODS, host_ports, node_allocatable, pod_requests
 
@@ -63,7 +63,7 @@ class _Matters(NamedTuple):
 def picture(lesson: Lesson) -> tuple[list[Tile], list[Waiting], list[Manifest]]:
     """Nodes, waiting pods, and what else there is, before anything happens."""
     cluster, waiting, others = ClusterState(), [], []
-    for kind, manifest in admitted(lesson.objects):
+    for kind, manifest in admit_all(lesson.objects):
         one = decode(kind, manifest)
         cluster.add(kind, one)
         if isinstance(one, Pod):

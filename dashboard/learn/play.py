@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 import msgspec
@@ -12,12 +11,15 @@ from dashboard.build.marks import QUEUES
 from dashboard.build.records import CycleRecord
 from dashboard.build.united.rehearsal import pods_of
 from dashboard.learn.lesson import LANES, PENDING, Head, Lesson, Manifest, Task
+from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.commands import AddObject, AdvanceClock, AdvanceToNextTimer, FinishCycle, LoadScenario, PopPod
-from scheduler.engine.conformance.cycles import admitted
+from scheduler.engine.commands import AddObject, AdvanceClock, LoadScenario
+from scheduler.engine.cycle.decision import Decision
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Refused
 from scheduler.engine.objects import key_of
 from scheduler.engine.settings import Settings
+from scheduler.engine.simulation.driver import Budget, Driver, RunOutcome, is_controller_due
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.scenario import read_scenario
 from scheduler.services.scenarios import planned
@@ -57,12 +59,25 @@ def play(lesson: Lesson, task: Task | None = None) -> Played:
     """`task`: with its change."""
     head = lesson.head
     played = Played(_begun(lesson, lesson.objects if task is None else lesson.changed(task)))
-    for made in _attempts(played.simulation):
-        played.popped.append(made.record.pod)
-        decision = made.record.decision
-        played.evicted += decision.victims if decision else ()
-        if made.record.pod == head.pod or not head.pod:
-            played.attempts.append(made)
+    simulation = played.simulation
+
+    def decide(cycle: Cycle) -> Decision:
+        decision, key = cycle.run(), cycle.pod.key
+        played.popped.append(key)
+        played.evicted += decision.victims
+        if key == head.pod or not head.pod:
+            attempts = simulation.get_open_cycle().attempt
+            record = CycleRecord(len(played.popped), key, attempts, simulation.seq, simulation.now_us, "Bind")
+            played.attempts.append(attempt(cycle, record, None))
+            record.decision, record.finished_us = decision, simulation.now_us
+        return decision
+
+    def is_too_large() -> bool:
+        return len(played.popped) > MOST_ATTEMPTS or len(simulation.pods) > MOST_PODS
+
+    driver = Driver(simulation, wait=_wait_for_changes, decide=decide)
+    if driver.run_until(is_too_large, Budget(steps=MOST_TIMERS)) is not RunOutcome.IDLE:
+        raise Refused("it goes on for too long, or makes too many pods: a case is over soon")
     return played
 
 
@@ -72,7 +87,7 @@ def _begun(lesson: Lesson, objects: list[Manifest]) -> Simulation:
     settings = msgspec.convert(head.settings, Settings)
     simulation, _ = Simulation.create(lesson.slug, head.seed, START_US, head.configuration, settings)
     manifests = {}
-    for kind, manifest in admitted(objects):
+    for kind, manifest in admit_all(objects):
         manifests[key_of(kind, manifest)] = manifest
         if kind == "Pod" and not manifest["spec"].get("nodeName"):
             simulation.handle(AdvanceClock(simulation.now_us + 1))
@@ -83,33 +98,6 @@ def _begun(lesson: Lesson, objects: list[Manifest]) -> Simulation:
     return simulation
 
 
-def _attempts(simulation: Simulation) -> Iterator[Attempt]:
-    """Attempt after attempt until nothing is to come that a lesson would wait for. Raises `Refused` beyond bounds."""
-    timers = 0
-    for number in range(1, MOST_ATTEMPTS):
-        simulation.handle(PopPod())
-        while simulation.open_cycle is None:
-            timers += 1
-            if timers > MOST_TIMERS or len(simulation.pods) > MOST_PODS:
-                raise Refused("it goes on for too long, or makes too many pods: a case is over soon")
-            if not _waits_for_more(simulation) or not simulation.handle(AdvanceToNextTimer()):
-                return
-            simulation.handle(PopPod())
-        yield _finished(simulation, number)
-
-
-def _waits_for_more(simulation: Simulation) -> bool:
-    due_us = simulation.work.next_us()
-    return simulation.agenda.next_us() is not None or (due_us is not None and due_us <= simulation.now_us + QUIET_US)
-
-
-def _finished(simulation: Simulation, number: int) -> Attempt:
-    opened, popped_us = simulation.open_cycle, simulation.now_us
-    assert opened is not None
-    cycle = simulation.cycle_for_open()
-    decision = cycle.run()
-    record = CycleRecord(number, cycle.pod.key, opened.attempt, simulation.seq, popped_us, "Bind")
-    made = attempt(cycle, record, None)
-    record.decision, record.finished_us = decision, simulation.now_us
-    simulation.handle(FinishCycle(decision.to_data()))
-    return made
+def _wait_for_changes(simulation: Simulation) -> int | None:
+    """Wait for the scenario and for controllers, but leave pods in the queue that they ended up in."""
+    return simulation.next_timer_us if len(simulation.agenda) or is_controller_due(simulation, QUIET_US) else None

@@ -15,13 +15,12 @@ from scheduler.admin.action_page import SENTENCE, ActionPage, Preview
 from scheduler.admin.base import ObjectAdmin
 from scheduler.admin.undoing import note
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.events import Event as Happened
 from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.evictions import Fate, PodEviction, plan_drain, plan_node_deletion
 from scheduler.models import Node
-from scheduler.services import nodes, nodes_cordon, nodes_drain, objects_change, write
+from scheduler.services import nodes_cordon, nodes_drain, objects_change
 from scheduler.services.commit import Committed
-from scheduler.services.evictions import Fate, Leaving, abandoned, drained
 from scheduler.services.node_changes import node_clone
 
 FATES: dict[Fate, tuple[str, str]] = {
@@ -107,15 +106,6 @@ def taint(cluster_id: int, names: list[str], actor: str, taints: list[dict[str, 
     return objects_change(cluster_id, [("Node", "", name) for name in names], edit, actor)
 
 
-def nodes_delete(cluster_id: int, names: list[str], actor: str) -> Committed:
-    """Delete nodes and their pods in one commit."""
-
-    def decide(simulation: Simulation) -> list[Happened]:
-        return [event for name in names for event in nodes.remove(cluster_id, name, simulation)]
-
-    return write(cluster_id, decide, actor=actor)
-
-
 def chosen(rows: list[Node], *says: str) -> Preview:
     listed = [(node.name, node.cluster.name, node.taints or "–", str(node.pod_count)) for node in rows]
     return Preview(says, ("Node", "Cluster", "Taints", "Pods"), listed)
@@ -123,14 +113,14 @@ def chosen(rows: list[Node], *says: str) -> Preview:
 
 def drain_preview(rows: list[Node]) -> Preview:
     """What becomes of every pod on these nodes."""
-    leaving = _leaving(rows, drained)
+    leaving = _leaving(rows, plan_drain)
     says = [f"{count(len(rows), 'node')} will be cordoned. {fates(leaving) or no_pods(rows)}"]
     return Preview(says, ("Pod", "Node", SENTENCE), [told(one) for one in leaving])
 
 
 def delete_told(rows: list[Node]) -> list[str]:
     """What the deletion of these nodes does to the pods on them."""
-    leaving = _leaving(rows, abandoned)
+    leaving = _leaving(rows, plan_node_deletion)
     return [fates(leaving) or no_pods(rows)]
 
 
@@ -138,20 +128,20 @@ def no_pods(rows: list[Node]) -> str:
     return f"No pods are on {'it' if len(rows) == 1 else 'them'}."
 
 
-def fates(leaving: list[Leaving]) -> str:
+def fates(leaving: list[PodEviction]) -> str:
     """`12 pods return to the queue. 1 pod stays: it belongs to its node.`"""
     numbers = Counter(one.fate for one in leaving)
     told = ((numbers[fate], words) for fate, words in FATES.items() if numbers[fate])
     return " ".join(f"{count(number, 'pod')} {words[number != 1]}." for number, words in told)
 
 
-def told(one: Leaving) -> tuple[str, str, str]:
+def told(one: PodEviction) -> tuple[str, str, str]:
     what = fates([one]).removeprefix("1 pod ").partition(":")[0].partition(",")[0].rstrip(".")
     return one.pod.key, one.pod.node_name, f"{what}: {one.why}" if one.why else what
 
 
-def _leaving(rows: list[Node], look: Callable[[Simulation, str], list[Leaving]]) -> list[Leaving]:
-    found: list[Leaving] = []
+def _leaving(rows: list[Node], look: Callable[[Simulation, str], list[PodEviction]]) -> list[PodEviction]:
+    found: list[PodEviction] = []
     for cluster_id in sorted({node.cluster_id for node in rows}):
         with store.reading(cluster_id) as simulation:
             for node in rows:

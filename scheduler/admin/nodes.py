@@ -11,18 +11,17 @@ from django.http import HttpRequest
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import mark_safe
 
-from scheduler.admin.base import YAML, actor_of
+from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, PairRows, QuantityRows, TaintRows
 from scheduler.admin.faults import is_below
 from scheduler.admin.filters import NamedValues
 from scheduler.admin.forms import ManifestForm
-from scheduler.admin.node_actions import NodeActions, delete_told, nodes_delete
-from scheduler.admin.undoing import note
+from scheduler.admin.node_actions import NodeActions, delete_told
 from scheduler.engine.errors import Invalid
+from scheduler.engine.state.nodes import with_cordon
 from scheduler.engine.values.quantity import format_bytes, format_cpu
 from scheduler.models import Cluster, Node
 from scheduler.services.node_changes import over_capacity
-from scheduler.services.nodes import with_cordon
 
 
 class NodeForm(ManifestForm):
@@ -134,9 +133,6 @@ class NodeAdmin(NodeActions):
 
     def consequences(self, rows: list[Node]) -> list[str]:
         return delete_told(rows)
-
-    def delete_rows(self, request: HttpRequest, cluster_id: int, rows: list[Node]) -> None:
-        note(request, cluster_id, nodes_delete(cluster_id, [node.name for node in rows], actor_of(request)))
 
     def page_of(self, obj: Node) -> str:
         return f"/c/{obj.cluster.name}/nodes/{obj.name}/"

@@ -41,6 +41,19 @@ class DeleteObject(_Command, tag="delete", frozen=True):
     by: str = ""
 
 
+class DrainNodes(_Command, tag="drain-nodes", frozen=True):
+    """Cordon nodes and evict their pods, as `kubectl drain` does."""
+
+    names: tuple[str, ...]
+    ignore_budgets: bool = False
+
+
+class DeleteNodes(_Command, tag="delete-nodes", frozen=True):
+    """Delete nodes and their pods. `DeleteObject` removes only the Node object."""
+
+    names: tuple[str, ...]
+
+
 class PopPod(_Command, tag="pop", frozen=True):
     """Take the next pod and open a cycle. No event where no pod can be popped or a cycle is open already."""
 
@@ -105,6 +118,8 @@ Command: TypeAlias = (
     AddObject
     | UpdateObject
     | DeleteObject
+    | DrainNodes
+    | DeleteNodes
     | PopPod
     | ReachPhase
     | FinishCycle

@@ -5,17 +5,12 @@ from typing import Any
 
 from scheduler.engine.analysis.fixes.report import fix_report
 from scheduler.engine.analysis.fixes.search import Search, Tried, ranked
-from scheduler.engine.clock import from_rfc3339
-from scheduler.engine.commands import AddObject
-from scheduler.engine.conformance.cycles import admitted
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.formatting import count, listed
-from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.simulation.batch import START_US, load_simulation
 from scheduler.management.offline import Input
 from scheduler.management.text import aligned, plain, section
 from scheduler.manifests.order import newest_us
-
-START_US = from_rfc3339("2025-01-01T00:00:00Z")
 
 
 class Fixes:
@@ -23,9 +18,7 @@ class Fixes:
 
     def __init__(self, given: Input) -> None:
         start_us = newest_us(given.manifests) or START_US
-        self.simulation, _ = Simulation.create("explain", 0, start_us, given.configuration)
-        for kind, manifest in admitted(given.manifests):
-            self.simulation.handle(AddObject(kind, manifest))
+        self.simulation = load_simulation(given.manifests, given.configuration, start_us=start_us)
 
     def of(self, key: str) -> tuple[Search, list[Tried]]:
         """Raises Refused, PluginError."""

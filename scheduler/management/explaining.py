@@ -7,12 +7,12 @@ from typing import Any
 
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.state import ClusterState
-from scheduler.engine.conformance.cycles import cluster_of, gate, nominated_pods
-from scheduler.engine.conformance.sequence import profile_of
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import cycle_report, gated_report
 from scheduler.engine.framework import Status
 from scheduler.engine.objects import Pod
+from scheduler.engine.simulation.batch import load_simulation
+from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
 from scheduler.management.offline import Input, Unreadable
 from scheduler.manifests.reading import Progress
 
@@ -45,15 +45,15 @@ def explain(
 
     All nodes are looked at from the first; with `sample` as many as the profile says. `node`: one that must be there.
     """
-    cluster = cluster_of(given.manifests)
+    simulation = load_simulation(given.manifests, given.configuration)
+    cluster = simulation.cluster
     _check_node(cluster, node)
-    pods, nominated = [_pod(cluster, key)] if key else _pending(cluster), nominated_pods(cluster)
+    pods = [_pod(cluster, key)] if key else _pending(cluster)
     for number, pod in enumerate(pods):
-        profile, is_ours = profile_of(given.profiles, pod), given.profiles.get(pod.spec.scheduler_name) is not None
-        held, cycle = gate(profile, PodInfo(pod)), None
+        profile, is_ours = simulation.get_profile(pod), given.profiles.get(pod.spec.scheduler_name) is not None
+        held, cycle = run_pre_enqueue(profile, PodInfo(pod)), None
         if held is None:
-            percentage = None if sample else 100
-            cycle = Cycle(cluster.snapshot(), profile, pod, number=number, nominated=nominated, percentage=percentage)
+            cycle = simulation.new_cycle(pod, snapshot=cluster.snapshot(), number=number, all_nodes=not sample)
             cycle.run()
         yield Explained(pod, cluster, held, cycle, is_ours)
         progress("Explaining", number + 1, len(pods))
@@ -92,4 +92,6 @@ def _did_you_mean(key: str, known: Collection[str]) -> str:
 
 
 def _pods(cluster: ClusterState) -> dict[str, Pod]:
-    return {pod.key: pod for pod in cluster.objects.get("Pod", {}).values() if isinstance(pod, Pod)}
+    return {
+        pod.key: pod for pod in cluster.objects.get("Pod", {}).values() if isinstance(pod, Pod) and not pod.is_finished
+    }

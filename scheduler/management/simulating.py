@@ -4,14 +4,14 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
+from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AddObject, AdvanceClock, LoadScenario
-from scheduler.engine.conformance.cycles import admitted
-from scheduler.engine.conformance.until_idle import SETTINGS, START_US, left, until_idle
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import node_sums
 from scheduler.engine.objects import key_of
 from scheduler.engine.queue.entry import GATED
+from scheduler.engine.simulation.batch import SETTINGS, START_US, iterate_attempts, list_queued_pods
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.offline import Input, Unreadable
@@ -65,7 +65,7 @@ class Run:
             "pop_order": self.popped,
             "bindings": self.bindings,
             "evicted": self.evicted,
-            "left": left(self.simulation),
+            "left": list_queued_pods(self.simulation),
             "final_node_info": {info.name: node_sums(info) for info in self.simulation.cluster},
         }
 
@@ -79,7 +79,7 @@ def prepare(given: Input, seed: int, scenario: ScenarioFile | None = None) -> Ru
     start_us += -start_us % SECOND_US
     simulation, _ = Simulation.create("simulate", seed, start_us, given.configuration, SETTINGS)
     run = Run(simulation, {})
-    for kind, manifest in admitted(given.manifests):
+    for kind, manifest in admit_all(given.manifests):
         if kind == "Pod" and _is_pending(manifest):
             run.arriving["/".join(key_of(kind, manifest)[1:])] = manifest
         else:
@@ -123,7 +123,7 @@ def attempts(
 
 def _tried(run: Run, look: Callable[[Cycle, OpenCycle], Told], smallest_name: bool, most: int) -> Iterator[Told]:
     """All attempts that can be made now."""
-    for attempt in until_idle(run.simulation, look, smallest_name=smallest_name):
+    for attempt in iterate_attempts(run.simulation, look, smallest_name=smallest_name):
         run.popped.append(attempt.pod)
         run.evicted += attempt.decision.victims
         yield attempt.told
@@ -133,7 +133,7 @@ def _tried(run: Run, look: Callable[[Cycle, OpenCycle], Told], smallest_name: bo
 
 def _plan(run: Run, scenario: ScenarioFile, given: Input) -> None:
     """Steps, and their pods among those whose way is told."""
-    manifests = {key_of(kind, manifest): manifest for kind, manifest in admitted(given.manifests)}
+    manifests = {key_of(kind, manifest): manifest for kind, manifest in admit_all(given.manifests)}
     try:
         steps = planned(scenario, run.simulation, manifests.get)
     except ScenarioError as error:

@@ -7,6 +7,14 @@ LONGEST_WAIT_SECONDS = 3.0
 """In slow motion: the next moment of the clock comes within this real time, however far it is."""
 
 
+MAX_WATCHABLE_CYCLES_PER_SECOND = 10
+
+
+def is_watchable(speed: float, cycle_us: int) -> bool:
+    """Whether a run is slow enough to send each cycle's map and reduce to the workers."""
+    return 0 < speed * 1_000_000 <= MAX_WATCHABLE_CYCLES_PER_SECOND * cycle_us
+
+
 def is_slow_motion(speed: float) -> bool:
     return 0 < speed < 1
 

@@ -3,8 +3,10 @@
 import time
 from collections.abc import Sequence
 
-from scheduler import store
+from scheduler import execution, store
 from scheduler.engine.commands import AdvanceClock
+from scheduler.engine.cycle.decision import Decision
+from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.events import Event
 from scheduler.engine.simulation import until
 from scheduler.engine.simulation.simulation import Simulation
@@ -12,9 +14,8 @@ from scheduler.execution import pacemaker, precedence
 from scheduler.models import Cluster
 from scheduler.runner import lease
 from scheduler.runner.idle import Failures, is_idle, reason
-from scheduler.runner.pace import Pace
-from scheduler.runner.slices import SLICE_SECONDS, can_schedule, next_due_us, work
-from scheduler.runner.stop import Stop
+from scheduler.runner.pace import Pace, is_watchable
+from scheduler.runner.slices import SLICE_SECONDS, Stop, next_due_us, run_slice
 from scheduler.services import run_pause, write
 
 # Browsers are told of every commit, so this bounds how often they are: ten times a second.
@@ -104,7 +105,8 @@ class Run:
         )
         pace = self._paced(simulation, cluster.speed)
         stop = self._stop(simulation, cluster)
-        events = work(simulation, pace, self._failures, self._seconds, stop)
+        decide = self._decide_on_workers if is_watchable(pace.speed, simulation.settings.cycle_us) else None
+        events = run_slice(simulation, pace, self._failures, self._seconds, stop, decide)
         done = is_idle(simulation, self._failures, pace.flat_out or stop.on_idle)
         idle = done and not events
         self._over = idle or stop.met is not None
@@ -114,6 +116,10 @@ class Run:
         else:
             self._plan(simulation, pace, stop.at_us)
         return events
+
+    def _decide_on_workers(self, cycle: Cycle) -> Decision:
+        decision, _ = execution.decide(cycle, cluster_id=self.cluster_id)
+        return decision
 
     def _stop(self, simulation: Simulation, cluster: Cluster) -> Stop:
         """Where to stop, after a look at what happened since the last slice: by others, or by a runner that died."""
@@ -142,7 +148,7 @@ class Run:
     def _plan(self, simulation: Simulation, pace: Pace, stop_us: int | None) -> None:
         """Sleep until the next thing is due. Never for long: leases expire, and a ring may be missed."""
         due = simulation.now_us if pace.flat_out else next_due_us(simulation, stop_us)
-        pace = pace.going_on(can_schedule(simulation), due)
+        pace = pace.going_on(simulation.can_schedule, due)
         self._keep(pace)
         seconds = LONGEST_SLEEP_SECONDS if due is None else pace.seconds_until(due)
         earliest = self._began + COMMIT_SECONDS

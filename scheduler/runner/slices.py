@@ -1,45 +1,56 @@
-"""What a run does with a cluster in one bounded slice of time."""
+"""One bounded slice of a run, and the conditions that stop it."""
+
+from __future__ import annotations
 
 import time
+from collections.abc import Sequence
 
-from scheduler.engine.commands import AdvanceClock, AdvanceToNextTimer, Command, Schedule
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event
+from scheduler.engine.simulation import until
+from scheduler.engine.simulation.driver import Decide, Driver
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.simulation.until import Condition
 from scheduler.runner.idle import Failures, is_idle
 from scheduler.runner.pace import Pace
-from scheduler.runner.stop import Stop
 
 SLICE_SECONDS = 0.2
 
 
-def work(
-    simulation: Simulation, pace: Pace, failures: Failures, seconds: float = SLICE_SECONDS, stop: Stop | None = None
+def run_slice(
+    simulation: Simulation,
+    pace: Pace,
+    failures: Failures,
+    seconds: float = SLICE_SECONDS,
+    stop: Stop | None = None,
+    decide: Decide | None = None,
 ) -> list[Event]:
-    """Schedule pods and let timers fire until nothing is due or the time is over. Returns the events of both.
+    """Drive the simulation until nothing is due or `seconds` of real time have passed, and return the events.
 
-    Raises Refused where the very first command is refused; after that, what was done before counts.
+    Raises Refused only if the first step is refused; otherwise the steps before it count.
     """
     stop = stop or Stop()
     deadline = time.monotonic() + seconds
+
+    def should_yield() -> bool:
+        if stop.met is not None or time.monotonic() >= deadline:
+            return True
+        return not pace.flat_out and (next_due_us(simulation, stop.at_us) or 0) > pace.target_us()
+
+    def wait(simulation: Simulation) -> int | None:
+        if pace.flat_out and stop.at_us is None and is_idle(simulation, failures, flat_out=True):
+            return None
+        return next_due_us(simulation, stop.at_us)
+
     events: list[Event] = []
-    while time.monotonic() < deadline and stop.met is None:
-        command = (
-            _flat_out(simulation, failures, stop.at_us)
-            if pace.flat_out
-            else _paced(simulation, pace.target_us(), stop.at_us)
-        )
-        try:
-            made = simulation.handle(command) if command else []
-        except Refused:
-            if not events:
-                raise
-            break
-        if not made:
-            break
-        failures.observe(made)
-        events += made
-        stop.look(simulation, made)
+    try:
+        for step in Driver(simulation, wait=wait, decide=decide).iterate_steps(should_yield):
+            failures.observe(step)
+            events += step
+            stop.look(simulation, step)
+    except Refused:
+        if not events:
+            raise
     return events
 
 
@@ -48,26 +59,25 @@ def next_due_us(simulation: Simulation, stop_us: int | None = None) -> int | Non
 
     `stop_us`: the moment at which the run is to stop, which nothing goes beyond.
     """
-    if can_schedule(simulation):
+    if simulation.can_schedule:
         return simulation.now_us
     return min((at_us for at_us in (simulation.next_timer_us, stop_us) if at_us is not None), default=None)
 
 
-def can_schedule(simulation: Simulation) -> bool:
-    return simulation.open_cycle is not None or simulation.queue.head() is not None
+class Stop:
+    """`met`: the condition that has come true, None while the run goes on."""
 
+    def __init__(self, conditions: Sequence[Condition] = ()) -> None:
+        self.conditions = conditions
+        self.at_us = until.stop_us(conditions)
+        self.on_idle = any(one.what == "idle" for one in conditions)
+        self.reads_log = any(one.is_momentary for one in conditions)
+        self.met: Condition | None = None
 
-def _flat_out(simulation: Simulation, failures: Failures, stop_us: int | None) -> Command | None:
-    if can_schedule(simulation):
-        return Schedule()
-    if stop_us is not None:
-        due = simulation.next_timer_us
-        return AdvanceClock(stop_us if due is None else min(due, stop_us))
-    return None if is_idle(simulation, failures, flat_out=True) else AdvanceToNextTimer()
+    def look(self, simulation: Simulation, events: Sequence[Event]) -> bool:
+        """Whether to stop here: `events` have just happened."""
+        self.met = until.first_true(self.conditions, simulation, events)
+        return self.met is not None
 
-
-def _paced(simulation: Simulation, target_us: int, stop_us: int | None) -> Command | None:
-    due = next_due_us(simulation, stop_us)
-    if due is None or due > target_us:
-        return None
-    return Schedule() if can_schedule(simulation) else AdvanceClock(due)
+    def reason(self) -> str:
+        return f"Stopped: {self.met.says()}." if self.met else ""

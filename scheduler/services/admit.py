@@ -6,7 +6,7 @@ from typing import Any
 import msgspec
 
 from scheduler.engine import objects
-from scheduler.engine.admission.admission import LOOKED_UP, Context, admit, fill_in
+from scheduler.engine.admission.admission import LOOKED_UP, Context, admit, assign_identity, fill_in
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.errors import Invalid, aggregate
 from scheduler.engine.objects import KubernetesObject, Pod, UnitedDeployment
@@ -43,7 +43,7 @@ class Admission:
         kind, admitted = self._admit(manifest)
         if self._existing(kind, admitted):
             raise Invalid(f"{kind} {admitted['metadata']['name']} exists already", "metadata.name")
-        return kind, self._stamped(kind, admitted)
+        return kind, assign_identity(kind, admitted, self._stamp)
 
     def apply(self, manifest: Manifest) -> tuple[str, Manifest, bool]:
         """Kind, complete manifest, and whether the object exists and is to be replaced. Raises `Invalid`."""
@@ -52,13 +52,13 @@ class Admission:
         if existing is not None:
             _check_update(admitted, existing)
             _keep_identity(admitted, existing)
-        return kind, self._stamped(kind, admitted), existing is not None
+        return kind, assign_identity(kind, admitted, self._stamp), existing is not None
 
     def admitted(self, manifest: Manifest, at_us: int) -> tuple[str, Manifest]:
         """Kind and complete manifest of what is to come at virtual `at_us`, whatever is there now. Raises `Invalid`."""
         kind, admitted = self._admit(manifest)
         self._stamp = to_rfc3339(at_us // 1_000_000 * 1_000_000)
-        return kind, self._stamped(kind, admitted)
+        return kind, assign_identity(kind, admitted, self._stamp)
 
     def _admit(self, manifest: Manifest) -> tuple[str, Manifest]:
         kind = kind_of(manifest)
@@ -77,14 +77,6 @@ class Admission:
 
     def _existing(self, kind: str, admitted: Manifest) -> KubernetesObject | None:
         return self._simulation.cluster.get(*objects.key_of(kind, admitted))
-
-    def _stamped(self, kind: str, admitted: Manifest) -> Manifest:
-        metadata = admitted["metadata"]
-        if not metadata.get("creationTimestamp"):
-            metadata["creationTimestamp"] = self._stamp
-        if not metadata.get("uid"):
-            metadata["uid"] = "-".join(filter(None, ("uid", kind.lower(), metadata.get("namespace"), metadata["name"])))
-        return admitted
 
 
 def kind_of(manifest: Manifest) -> str:

@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
+from functools import partial
 from itertools import count
 
 from django.db import DatabaseError, DataError, connection, transaction
@@ -22,6 +23,7 @@ from scheduler.models import Cluster
 from scheduler.services import log, write_failures
 from scheduler.services.news import publish
 from scheduler.services.projection import Changes, Rows, prepare, undone
+from scheduler.services.projection.tables import load_manifest
 
 ATTEMPTS = 12
 PATIENCE_SECONDS = 10.0  # a person's command is tried that long at least: under load every attempt is slow
@@ -107,7 +109,8 @@ def _write_once(cluster_id: int, decide: Decide, actor: str, by_run: bool, tell:
     expected = simulation.seq
     simulation.take_changes()
     try:
-        events = tuple(decide(simulation))
+        with simulation.use_manifests(partial(load_manifest, cluster_id)):
+            events = tuple(decide(simulation))
     except Exception:
         if simulation.seq == expected:
             store.restore(identity, simulation)

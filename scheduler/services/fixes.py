@@ -1,7 +1,7 @@
 """A fix of a pending pod, carried out on a branch: what was tried in memory becomes a cluster to go on with."""
 
 from scheduler import store
-from scheduler.engine.analysis.fixes.edits import commands
+from scheduler.engine.analysis.fixes.edits import build_commands
 from scheduler.engine.analysis.fixes.search import Search
 from scheduler.engine.commands import ActivatePods, AddObject, Command, UpdateObject
 from scheduler.engine.errors import PodiumError, Refused
@@ -46,7 +46,7 @@ def found(simulation: Simulation, pod: str, fix_id: str) -> Fix:
 
 
 def _carried_out(branch_id: int, state: Simulation, pod: str, fix: Fix) -> list[Happened]:
-    first, then = commands(state, fix.edits, lambda key: manifest_of(branch_id, key))
+    first, then = build_commands(state, fix.edits, lambda key: manifest_of(branch_id, key))
     events = [event for command in first for event in state.handle(_admitted(state, command))]
     if state.queued(pod) is not None:
         events += state.handle(ActivatePods((pod,)))

@@ -7,10 +7,10 @@ from scheduler.engine.commands import AddObject
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.nodes import with_cordon
 from scheduler.engine.values.quantity import compare
 from scheduler.services.admit import Admission
 from scheduler.services.commit import Committed, write
-from scheduler.services.nodes import with_cordon
 from scheduler.services.objects import manifest_of, objects_change
 
 MOST_CLONES = 500

@@ -3,15 +3,14 @@
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from scheduler.engine.commands import AddObject, DeleteObject, UpdateObject
+from scheduler.engine.commands import AddObject, DeleteNodes, DeleteObject, UpdateObject
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.models import KubeObject
 from scheduler.services.admit import Admission, kind_of
-from scheduler.services.commit import Committed, execute, write
-from scheduler.services.projection.tables import table_of
+from scheduler.services.commit import Committed, write
+from scheduler.services.projection.tables import load_manifest
 
 
 class Overtaken(Refused):
@@ -85,20 +84,15 @@ def objects_change(cluster_id: int, keys: Iterable[ObjectKey], edit: Edit, actor
 
 def manifest_of(cluster_id: int, key: ObjectKey) -> dict[str, Any]:
     """An object's stored manifest. Raises `Refused` if there is no such object."""
-    kind, namespace, name = key
-    where = {} if kind == "Node" else {"namespace": namespace}
-    if table_of(kind) is KubeObject:
-        where["kind"] = kind
-    row = table_of(kind)._default_manager.filter(cluster_id=cluster_id, name=name, **where).values("manifest").first()
-    if row is None:
-        raise Refused(f"There is no {kind} {f'{namespace}/{name}' if namespace else name}.")
-    manifest: dict[str, Any] = row["manifest"]
+    manifest = load_manifest(cluster_id, key)
+    if manifest is None:
+        raise Refused(f"There is no {key[0]} {'/'.join(filter(None, key[1:]))}.")
     return manifest
 
 
 def object_delete(cluster_id: int, kind: str, namespace: str, name: str, actor: str = "") -> Committed:
     """Raises `Refused` if there is no such object."""
-    return execute(cluster_id, DeleteObject(kind, namespace, name), actor=actor)
+    return objects_delete(cluster_id, [(kind, namespace, name)], actor)
 
 
 def objects_delete(cluster_id: int, keys: Iterable[ObjectKey], actor: str = "") -> Committed:
@@ -110,7 +104,7 @@ def objects_delete(cluster_id: int, keys: Iterable[ObjectKey], actor: str = "") 
         missing = {key for key in wanted if simulation.cluster.get(*key) is None}
         for key in wanted:
             if key in missing or simulation.cluster.get(*key) is not None:
-                events += simulation.handle(DeleteObject(*key))
+                events += simulation.handle(DeleteNodes((key[2],)) if key[0] == "Node" else DeleteObject(*key))
         return events
 
     return write(cluster_id, decide, actor=actor)

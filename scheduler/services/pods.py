@@ -1,18 +1,17 @@
 """Pods in the queues: brought forward, sent back, and more of their kind."""
 
 from collections.abc import Iterable
-from typing import Any
 
 from scheduler.engine.commands import ActivatePods, AddObject, DeleteObject
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
+from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.services.admit import Admission
 from scheduler.services.commit import Committed, execute, write
 from scheduler.services.objects import manifest_of
 
 MOST_CLONES = 500
-_OF_ONE_LIFE = ("uid", "creationTimestamp", "resourceVersion", "deletionTimestamp", "generation", "managedFields")
 
 
 def pods_activate(cluster_id: int, keys: Iterable[str], actor: str = "") -> Committed:
@@ -51,7 +50,7 @@ def pods_clone(cluster_id: int, keys: Iterable[str], copies: int, actor: str = "
     def decide(simulation: Simulation) -> list[Happened]:
         admission, events = Admission(simulation), []
         for key in wanted:
-            manifest = unplaced(manifest_of(cluster_id, _object_key(key)))
+            manifest = reset_pod(manifest_of(cluster_id, _object_key(key)))
             manifest["metadata"].pop("ownerReferences", None)
             for name in _free_names(simulation, key, copies):
                 kind, admitted = admission.create({**manifest, "metadata": {**manifest["metadata"], "name": name}})
@@ -61,16 +60,8 @@ def pods_clone(cluster_id: int, keys: Iterable[str], copies: int, actor: str = "
     return write(cluster_id, decide, actor=actor)
 
 
-def unplaced(manifest: dict[str, Any]) -> dict[str, Any]:
-    """A pod as its manifest was before it had a life and a node."""
-    metadata = {name: value for name, value in manifest["metadata"].items() if name not in _OF_ONE_LIFE}
-    spec = {name: value for name, value in (manifest.get("spec") or {}).items() if name != "nodeName"}
-    rest = {name: value for name, value in manifest.items() if name not in ("metadata", "spec", "status")}
-    return {**rest, "metadata": metadata, "spec": spec}
-
-
 def _made_anew(cluster_id: int, simulation: Simulation, key: str) -> list[Happened]:
-    manifest = unplaced(manifest_of(cluster_id, _object_key(key)))
+    manifest = reset_pod(manifest_of(cluster_id, _object_key(key)))
     events = simulation.handle(DeleteObject(*_object_key(key)))
     kind, admitted = Admission(simulation).create(manifest)
     return events + simulation.handle(AddObject(kind, admitted))

@@ -1,37 +1,30 @@
 """Scenarios: a file of steps becomes part of a cluster's log, from where the virtual clock plays it."""
 
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Any
 
 from scheduler.engine.commands import CancelScenario, LoadScenario
-from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.errors import Invalid
 from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey, key_of, kind_of, merge_patch
 from scheduler.engine.scenario import ScenarioStep
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.nodes import with_cordon
 from scheduler.manifests.scenario import ScenarioError, ScenarioFile, Step
 from scheduler.services.admit import Admission, InvalidObject
 from scheduler.services.commit import Committed, execute, write
-from scheduler.services.objects import manifest_of
+from scheduler.services.projection.tables import load_manifest
 
 Manifest = dict[str, Any]
 Stored = Callable[[ObjectKey], Manifest | None]
 """The manifest of an object that the cluster has now, None if there is none."""
 
-PATCHES: dict[str, Manifest] = {
-    "cordon": {"spec": {"unschedulable": True}},
-    "uncordon": {"spec": {"unschedulable": None}},
-}
-
 
 def scenario_load(cluster_id: int, file: ScenarioFile, actor: str = "") -> Committed:
     """Plan all steps from now on, or none. Raises `ScenarioError` by file and line, `Refused` for steps in the past."""
 
-    def stored(key: ObjectKey) -> Manifest | None:
-        try:
-            return manifest_of(cluster_id, key)
-        except Refused:
-            return None
+    stored = partial(load_manifest, cluster_id)
 
     def decide(simulation: Simulation) -> Sequence[Event]:
         return simulation.handle(LoadScenario(file.name, planned(file, simulation, stored)))
@@ -90,7 +83,9 @@ class _Plan:
         if before is None:
             self._file.fault(f"{step.path}.object", f"there is no {' '.join(filter(None, key))} to {step.action}")
             return None
-        merged: Manifest = merge_patch(before, PATCHES.get(step.action, step.manifest))
+        if step.action in ("cordon", "uncordon"):
+            return with_cordon(before, step.action == "cordon")
+        merged: Manifest = merge_patch(before, step.manifest)
         return merged
 
     def _admit(self, at_us: int, step: Step, whole: Manifest) -> None:

@@ -7,12 +7,12 @@ from django.contrib.auth.models import Permission, User
 from django.test import Client
 
 from dashboard.build.nodes.leaving import BLOCKED, delete_preview, drain_preview
-from dashboard.build.nodes.rehearsal import COMMANDS
-from dashboard.build.rehearsal import come_to_rest
 from scheduler import services, store
-from scheduler.engine.commands import AdvanceToNextTimer, Schedule
+from scheduler.engine.analysis.dry_run import wait_until_settled
+from scheduler.engine.commands import AdvanceClock, Schedule
 from scheduler.engine.errors import Refused
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
+from scheduler.engine.simulation.driver import Driver
 from scheduler.models import Cluster, Event, Node, Pod
 from scheduler.services.imports import rollout_create
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -81,9 +81,9 @@ def settle(cluster):
     commands = []
     handle = copy.handle
     copy.handle = lambda command: commands.append(command) or handle(command)
-    come_to_rest(copy, COMMANDS)
+    Driver(copy, wait=wait_until_settled).run_until()
     for command in commands:
-        assert isinstance(command, Schedule | AdvanceToNextTimer)
+        assert isinstance(command, Schedule | AdvanceClock)
         services.execute(cluster.pk, command)
 
 

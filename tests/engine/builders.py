@@ -5,9 +5,9 @@ from typing import Any
 
 from msgspec.structs import fields
 
+from scheduler.conformance import cluster_of
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.config import DEFAULT_DOCUMENT
-from scheduler.engine.conformance import cluster_of
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework.profile import Profile
 from scheduler.engine.objects import PodSpec

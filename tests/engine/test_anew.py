@@ -2,7 +2,7 @@
 
 import pytest
 
-from scheduler.engine.analysis.reschedule import anew
+from scheduler.engine.analysis.preview import preview_reschedule
 from scheduler.engine.errors import Refused
 from scheduler.engine.explain.anew import told_anew
 from scheduler.engine.simulation.codec import codec
@@ -20,7 +20,7 @@ def world(*more, nodes=("1", "4", "8")):
 def told(scenario, name="mine"):
     simulation = scenario.simulation
     here = simulation.pod(f"default/{name}").node_name
-    return told_anew(anew(simulation, f"default/{name}"), here)
+    return told_anew(preview_reschedule(simulation, f"default/{name}"), here)
 
 
 @pytest.mark.parametrize(
@@ -55,7 +55,7 @@ def test_of_equal_nodes_the_next_draw_decides():
 def test_its_own_room_counts_as_free_and_nothing_is_changed():
     scenario = world(a_pod("mine", cpu="4", nodeName="n1"), nodes=("1", "4"))
     before = codec.encode_checkpoint(scenario.simulation)
-    cycle = anew(scenario.simulation, "default/mine")
+    cycle = preview_reschedule(scenario.simulation, "default/mine")
     assert (cycle.decision.node, len(cycle.feasible)) == ("n1", 1)
     del cycle
     assert codec.encode_checkpoint(scenario.simulation) == before
@@ -66,7 +66,7 @@ def test_its_own_room_counts_as_free_and_nothing_is_changed():
 def test_deleting_it_and_adding_it_again_comes_to_the_same():
     held = [a_pod(f"held-{at}", cpu="1", nodeName=f"n{at % 5}") for at in range(7)]
     scenario = world(*held, a_pod("mine", nodeName="n0"), nodes=("4", "8", "8", "6", "8"))
-    foretold = anew(scenario.simulation, "default/mine").decision
+    foretold = preview_reschedule(scenario.simulation, "default/mine").decision
     copy = fork(scenario.simulation)
     scenario.simulation = copy
     scenario.delete("Pod", "mine")
@@ -99,4 +99,4 @@ def test_preemption_is_told():
 )
 def test_where_nobody_would_schedule_it_that_is_said(pod, why):
     with pytest.raises(Refused, match=why):
-        anew(world(pod).simulation, "default/mine")
+        preview_reschedule(world(pod).simulation, "default/mine")

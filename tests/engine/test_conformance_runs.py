@@ -2,8 +2,8 @@
 
 import pytest
 
+from scheduler.conformance import run_adaptive_vector, run_retry_vector, run_sequence_vector
 from scheduler.engine import plugins
-from scheduler.engine.conformance import run_adaptive_vector, run_retry_vector, run_sequence_vector
 from tests.engine.vectors import load, params
 
 HERE = set(plugins.registry())

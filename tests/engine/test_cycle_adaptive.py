@@ -5,13 +5,14 @@ from typing import Any
 import msgspec
 import pytest
 
+from scheduler.conformance import cluster_of, nominated_pods, run_adaptive_vector
 from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.cluster.state import ClusterState
-from scheduler.engine.conformance import cluster_of, nominated_pods
 from scheduler.engine.cycle.schedule_one import Cycle, format_fit_error
 from scheduler.engine.framework.sampling import feasible_nodes_to_find
 from scheduler.engine.objects import decode
 from scheduler.engine.profile import Profiles
+from tests.engine.builders import a_node, a_pod
 from tests.engine.vectors import Vector, params, rows
 
 
@@ -103,3 +104,12 @@ def _comparable(step: dict[str, Any], key: str) -> Any:
 @pytest.mark.parametrize("row", rows("tables", "num_feasible_nodes"))
 def test_how_many_nodes_are_enough(row: dict[str, int]):
     assert feasible_nodes_to_find(row["percentage"], row["nodes"]) == row["find"]
+
+
+def test_the_step_format_after_a_pre_filter_rejection_and_a_pod_deletion():
+    claim = [{"name": "data", "persistentVolumeClaim": {"claimName": "absent"}}]
+    ops = [{"op": "schedule", "pod": a_pod(volumes=claim)}, {"op": "delete_pod", "key": "default/old"}]
+    vector = {"config": {}, "objects": [a_node("n"), a_pod("old", node="n")], "ops": ops}
+    rejected, deleted = run_adaptive_vector(vector)["steps"]
+    assert (rejected["processed"], rejected["rejected"], rejected["rejected_by"]) == (0, [], {})
+    assert deleted == {"op": "delete_pod", "key": "default/old"}

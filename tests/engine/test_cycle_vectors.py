@@ -2,7 +2,7 @@
 
 import pytest
 
-from scheduler.engine.conformance import run_cycle_vector
+from scheduler.conformance import run_cycle_vector
 from tests.engine.vectors import Vector, load
 
 KINDS = ("cycle", "large", "preemption", "volume")

@@ -3,7 +3,7 @@
 import numpy as np
 import pytest
 
-from scheduler.engine.conformance import vector_cycle
+from scheduler.conformance import vector_cycle
 from scheduler.engine.explain.steps import evaluate, explain_cell, explain_score
 from scheduler.engine.framework import Step, default_normalize
 from scheduler.engine.framework.checks import with_verdict

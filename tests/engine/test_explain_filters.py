@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from scheduler.engine.conformance import gate, vector_cycle
+from scheduler.conformance import gate, vector_cycle
 from scheduler.engine.cycle.trace import NOT_EVALUATED
 from scheduler.engine.explain.filters import explain_filters
 from scheduler.engine.explain.steps import evaluate

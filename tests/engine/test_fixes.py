@@ -5,10 +5,10 @@ from typing import Any
 import pytest
 
 from scheduler.engine.analysis.fixes.changes import changes
-from scheduler.engine.analysis.fixes.edits import commands
+from scheduler.engine.analysis.fixes.edits import build_commands
 from scheduler.engine.analysis.fixes.search import Search, Tried, ranked
 from scheduler.engine.analysis.fixes.told import told
-from scheduler.engine.analysis.fixes.trial import look_up_in, try_out
+from scheduler.engine.analysis.fixes.trial import build_lookup, simulate_fix
 from scheduler.engine.commands import ActivatePods, AddObject, AdvanceToNextTimer, Schedule
 from scheduler.engine.errors import Refused
 from scheduler.engine.framework.fixes.change import Clone, Patch, Put, Restart
@@ -205,7 +205,7 @@ def tried(simulation: Simulation) -> list[Tried]:
 def lands_on(simulation: Simulation, one: Tried) -> str:
     """Where the pod goes with the fix, by the plain engine on a state of its own."""
     copy = codec.decode_checkpoint(codec.encode_checkpoint(simulation))
-    first, _ = commands(simulation, one.fix.edits, look_up_in(simulation))
+    first, _ = build_commands(simulation, one.fix.edits, build_lookup(simulation))
     for command in first:
         copy.handle(command)
     copy.handle(ActivatePods(("default/x",)))
@@ -295,7 +295,7 @@ def test_where_another_pod_takes_the_new_node_a_larger_one_is_offered_that_has_r
     search = Search(simulation, "default/x")
     (place,) = [at for at, one in enumerate(search.candidates) if one[0].kind == "larger-node"]
     (alone,) = search.candidates[place]
-    refused = try_out(simulation, "default/x", alone.edits)
+    refused = simulate_fix(simulation, "default/x", alone.edits)
     assert (refused.outcome, refused.rivals) == ("no help", (("default/first", "n1-copy"),))
     found = search.try_candidate(place)
     assert found.result.fits
@@ -323,7 +323,7 @@ def test_an_edit_finds_what_those_before_it_have_made():
     edits = merged([Clone(node, copy[2], (label,)), Patch(copy, (taint,)), Patch(node, (cordon,))])
     assert edits == (Patch(node, (cordon,)), Clone(node, copy[2], (label, taint)))
     look_up = {node: a_node("n1")}.__getitem__
-    orders, _ = commands(Scenario().simulation, edits, look_up)
+    orders, _ = build_commands(Scenario().simulation, edits, look_up)
     made = orders[-1].manifest
     assert (made["metadata"]["name"], made["metadata"]["labels"]) == ("n1-copy", {"a": "b"})
     assert (made["spec"]["taints"], made["spec"]["unschedulable"]) == ([{"key": "k"}], True)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from scheduler.engine.conformance import run_queue_vector
+from scheduler.conformance import run_queue_vector
 from tests.engine.builders import a_pod
 from tests.engine.vectors import Vector, params
 

@@ -8,11 +8,11 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from scheduler.conformance import vector_cycle
 from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.cluster import columns as columns_module
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.state import ClusterState
-from scheduler.engine.conformance import vector_cycle
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.objects import decode
 from scheduler.engine.profile import Profiles

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from scheduler.engine.conformance.united_state import found, schedulability
+from scheduler.conformance.united_state import found, schedulability
 from scheduler.engine.explain.operations import OPERATIONS
 from scheduler.engine.explain.steps import evaluate
 from scheduler.engine.explain.wording import SUMS, lines

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from scheduler.engine.conformance import comparable, run_united_deployment_vector
-from scheduler.management.conformance.compare import first_difference
+from scheduler.conformance import comparable, run_united_deployment_vector
+from scheduler.conformance.compare import first_difference
 
 CORNERS = json.loads((Path(__file__).parents[1] / "data" / "united_deployment_corners.json").read_text())
 

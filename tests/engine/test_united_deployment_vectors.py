@@ -5,8 +5,8 @@ import json
 
 import pytest
 
-from scheduler.engine.conformance import comparable, run_united_deployment_vector
-from scheduler.management.conformance.compare import first_difference
+from scheduler.conformance import comparable, run_united_deployment_vector
+from scheduler.conformance.compare import first_difference
 from tests.engine.vectors import ROOT
 
 FILES = sorted((ROOT / "united-deployment").glob("*/*.json"))

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from scheduler.engine.conformance.cycles import vector_cycle
+from scheduler.conformance.cycles import vector_cycle
 from scheduler.manifests.anonymous import anonymise_objects
 from scheduler.manifests.demo import demo_manifests, rollout_manifests
 from scheduler.manifests.reading import Reader

@@ -7,7 +7,7 @@ from typing import Any
 
 import yaml
 
-from scheduler.engine.conformance.until_idle import until_idle
+from scheduler.engine.simulation.batch import iterate_attempts
 from scheduler.management.offline import read
 from scheduler.management.simulating import Run, attempts, prepare
 
@@ -70,5 +70,5 @@ class Replay:
         self.seen: dict[str, Seen] = dict(zip(self.run.popped, seen, strict=True))
 
     def go_on(self) -> None:
-        for one in until_idle(self.run.simulation, look, smallest_name=True):
+        for one in iterate_attempts(self.run.simulation, look, smallest_name=True):
             self.seen[one.pod] = one.told

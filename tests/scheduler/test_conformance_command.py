@@ -6,7 +6,7 @@ import json
 import pytest
 from django.core.management import CommandError, call_command
 
-from scheduler.management.conformance.compare import first_difference
+from scheduler.conformance.compare import first_difference
 from tests.engine.vectors import ROOT
 
 VECTORS = ROOT / "kube-scheduler"

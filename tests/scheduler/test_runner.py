@@ -7,11 +7,12 @@ import pytest
 from django.db import OperationalError
 from django.utils import timezone
 
+from dashboard.build.board import cluster_state, picture
 from scheduler import store
 from scheduler.engine.commands import Schedule
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.execution import alive
+from scheduler.execution import alive, report_of
 from scheduler.execution.redis import client
 from scheduler.models import Cluster, Event, Pod, UnitedDeployment
 from scheduler.runner import lease, loop, run, slices
@@ -53,6 +54,21 @@ def test_a_run_decides_as_single_steps_do(runner):
     nodes = [dict(Pod.objects.filter(cluster=one).values_list("name", "node_name")) for one in (stepped, ran)]
     assert nodes[0] == nodes[1]
     assert set(nodes[0].values()) == {"node-0", "node-1", "node-2"}
+
+
+@pytest.mark.services
+def test_a_watchable_run_scores_on_workers_and_a_fast_one_in_process_with_the_same_log(runner, start_worker):
+    start_worker()
+    logs, executors = [], []
+    for speed in (0.1, 0.2):
+        cluster = a_cluster(pods=2)
+        run_start(cluster.pk, speed=speed, until="cycle=2")
+        turns(runner, cluster, limit=10_000)
+        logs.append(list(store.events_between(cluster.pk, 1, cluster.seq)))
+        executors.append(cluster_state(cluster, picture(cluster, cluster.seq))["executor"])
+        assert bool(report_of(cluster.pk, 2)) == (speed == 0.1)
+    assert executors == ["celery", "in_process"]
+    assert logs[0] == logs[1]
 
 
 def test_flat_out_a_run_lives_through_what_controllers_do(runner):
@@ -146,8 +162,8 @@ def test_a_slice_is_bounded(monkeypatch):
     ticks = iter(range(1000))
     monkeypatch.setattr(slices.time, "monotonic", lambda: next(ticks) * 0.05)
     monkeypatch.setattr(Simulation, "handle", lambda self, command: [object()])
-    monkeypatch.setattr(slices, "can_schedule", lambda simulation: True)
-    made = slices.work(simulation, Pace(0, 0), NoFailures(), seconds=0.2)
+    monkeypatch.setattr(Simulation, "can_schedule", True)
+    made = slices.run_slice(simulation, Pace(0, 0), NoFailures(), seconds=0.2)
     assert len(made) == 3
 
 
@@ -285,14 +301,14 @@ def test_a_new_node_during_a_run_is_used(runner):
 
 def test_an_error_of_one_cluster_stops_that_run_alone(runner, monkeypatch):
     broken, sound = a_cluster(name="broken"), a_cluster(name="sound")
-    honest = run.work
+    honest = run.run_slice
 
     def work(simulation, *arguments):
         if simulation.name == "broken":
             raise ZeroDivisionError("integer division")
         return honest(simulation, *arguments)
 
-    monkeypatch.setattr(run, "work", work)
+    monkeypatch.setattr(run, "run_slice", work)
     run_start(broken.pk, speed=0)
     run_start(sound.pk, speed=0)
     turns(runner, sound)

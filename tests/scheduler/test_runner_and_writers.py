@@ -74,7 +74,7 @@ def test_while_others_write_often_a_run_finds_its_way_in_shorter_slices(runner, 
             execute(cluster.pk, Schedule())
         return simulation.handle(Schedule())
 
-    monkeypatch.setattr(run, "work", work)
+    monkeypatch.setattr(run, "run_slice", work)
     run_start(cluster.pk, speed=0)
     execute(cluster.pk, PopPod())
     runner.turn()

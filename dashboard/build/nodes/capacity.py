@@ -3,19 +3,15 @@
 from dataclasses import dataclass
 from typing import Literal
 
-import msgspec
 import numpy as np
 
 from dashboard.build.nodes.fleet import Fleet, Ints
-from dashboard.build.nodes.trial import MOST, tried
-from scheduler.engine.cluster.pod_info import PodInfo
-from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.analysis.capacity import count_schedulable_replicas
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import Pod, decode
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values import quantity
-from scheduler.engine.values.requests import PODS
 
 LONGEST = 300
 
@@ -45,33 +41,9 @@ class Room:
 
 def room(simulation: Simulation, fleet: Fleet, text: str) -> Room:
     """`text`: a pod (`shop/web-7`) or a size (`cpu=500m,memory=1Gi`). Raises `Invalid`."""
-    pod = _pod(simulation, text.strip())
-    profile = simulation.get_profile(pod)
-    cycle = Cycle(
-        simulation.cluster.glance(),
-        profile,
-        pod,
-        seed=simulation.seed,
-        nominated=simulation.nominated_pods(),
-        percentage=100,
-    )
-    cycle.pre_filter()
-    cycle.filter()
-    if cycle.error:
-        raise Invalid(cycle.error)
-    passed = {cycle.snapshot.names[row] for row in cycle.feasible.tolist()}
-    takes = np.array([name in passed for name in fleet.names], np.bool_)
-    message = "" if passed else cycle.pre_filter_status.message or "no node passes its filters"
-    if passed and _looks_further(cycle.pod):
-        return _tried(simulation, fleet, text, pod)
-    return Room(text, np.where(takes, _by_resources(fleet, cycle.pod), 0), message=message)
-
-
-def _tried(simulation: Simulation, fleet: Fleet, text: str, pod: Pod) -> Room:
-    """What the pod asks of other pods changes with every copy, so copies are scheduled one after the other."""
-    found = tried(simulation, pod)
-    copies = np.array([found[name] for name in fleet.names], np.int64)
-    return Room(text, copies, "at least" if found.total() == MOST else "tried")
+    capacity = count_schedulable_replicas(simulation, _pod(simulation, text.strip()))
+    copies = np.array([capacity.replicas[name] for name in fleet.names], np.int64)
+    return Room(text, copies, capacity.method, capacity.message)
 
 
 def _pod(simulation: Simulation, text: str) -> Pod:
@@ -82,9 +54,7 @@ def _pod(simulation: Simulation, text: str) -> Pod:
     pod = simulation.pod(text if "/" in text else f"default/{text}")
     if pod is None:
         raise Invalid(f"There is no pod {text}; a size is written as cpu=500m,memory=1Gi")
-    spec = msgspec.structs.replace(pod.spec, node_name=None)
-    metadata = msgspec.structs.replace(pod.metadata, name=f"{pod.name}-copy", uid="")
-    return msgspec.structs.replace(pod, spec=spec, metadata=metadata, status=None)
+    return pod
 
 
 def _of_size(text: str) -> Pod:
@@ -100,21 +70,6 @@ def _of_size(text: str) -> Pod:
     pod = decode("Pod", manifest)
     assert isinstance(pod, Pod)
     return pod
-
-
-def _by_resources(fleet: Fleet, pod: PodInfo) -> Ints:
-    """Copies on each node as far as its free resources go, and its free places for pods."""
-    copies = np.maximum(0, fleet.free(PODS))
-    for name, amount in pod.shape.requests.items():
-        if amount > 0:
-            free = fleet.free(name) if name in fleet.used.allocatable else np.zeros(len(fleet), np.int64)
-            copies = np.minimum(copies, np.maximum(0, free) // amount)
-    return np.minimum(copies, 1) if pod.ports else copies
-
-
-def _looks_further(pod: PodInfo) -> bool:
-    """Whether a rule of the pod looks at other pods, or at volumes."""
-    return bool(pod.pod.spec.topology_spread_constraints) or pod.shape.has_pod_affinity or pod.has_volumes
 
 
 def told(found: Room, fleet: Fleet) -> str:

@@ -5,13 +5,12 @@ until then and the draws of later cycles may decide otherwise, so a pod that is 
 """
 
 from dataclasses import dataclass, field
-from functools import partial
 
-from dashboard.build.nodes.rehearsal import Rehearsal, rehearse
+from dashboard.build.nodes.rehearsal import EvictionPreview, preview_evictions
 from dashboard.text import count
+from scheduler.engine.commands import DeleteNodes, DrainNodes
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.services.evictions import Leaving, abandoned, drained
-from scheduler.services.nodes import drain, remove
+from scheduler.engine.state.evictions import PodEviction, plan_drain, plan_node_deletion
 
 SHOWN = 200
 BLOCKED = ("is blocked by a PodDisruptionBudget", "are blocked by PodDisruptionBudgets")
@@ -63,27 +62,27 @@ class Preview:
     seq: int
     sentence: str
     parts: list[Part]
-    rehearsed: Rehearsal
+    rehearsed: EvictionPreview
     blocked: int
     others: list[str] = field(default_factory=list)
 
 
 def drain_preview(simulation: Simulation, cluster_id: int, node: str, *, ignore_budgets: bool) -> Preview:
     """What a drain of the node would do to the newest state, which is lent for reading."""
-    leaving = drained(simulation, node, ignore_budgets=ignore_budgets)
-    act = partial(drain, cluster_id, [node], ignore_budgets)
-    made = rehearse(simulation, act, leaving, (cluster_id, simulation.seq, node, ignore_budgets))
+    leaving = plan_drain(simulation, node, ignore_budgets=ignore_budgets)
+    act = DrainNodes((node,), ignore_budgets)
+    made = preview_evictions(simulation, act, leaving, (cluster_id, simulation.seq, node, ignore_budgets))
     return _preview(simulation.seq, leaving, made, f"Draining `{node}` would evict")
 
 
 def delete_preview(simulation: Simulation, cluster_id: int, node: str) -> Preview:
     """What a deletion of the node would do to the newest state, which is lent for reading."""
-    leaving = abandoned(simulation, node)
-    made = rehearse(simulation, partial(remove, cluster_id, node), leaving, (cluster_id, simulation.seq, node, "gone"))
+    leaving = plan_node_deletion(simulation, node)
+    made = preview_evictions(simulation, DeleteNodes((node,)), leaving, (cluster_id, simulation.seq, node, "gone"))
     return _preview(simulation.seq, leaving, made, f"Deleting `{node}` would take away")
 
 
-def _preview(seq: int, leaving: list[Leaving], made: Rehearsal, beginning: str) -> Preview:
+def _preview(seq: int, leaving: list[PodEviction], made: EvictionPreview, beginning: str) -> Preview:
     back = [one for one in leaving if one.fate in ("replaced", "requeued")]
     lost, blocked, stay = (_of(leaving, fate) for fate in ("lost", "blocked", "stays"))
     landed = [_landing(one, made) for one in back]
@@ -117,11 +116,11 @@ def _none_for(waiting: int, back: int) -> str:
     return "it would find no node" if back == 1 else "none of them would find a node"
 
 
-def _of(leaving: list[Leaving], fate: str) -> list[Leaving]:
+def _of(leaving: list[PodEviction], fate: str) -> list[PodEviction]:
     return [one for one in leaving if one.fate == fate]
 
 
-def _landing(one: Leaving, made: Rehearsal) -> Line:
+def _landing(one: PodEviction, made: EvictionPreview) -> Line:
     found = made.landings.get(one.pod.key)
     if found is None:
         note = "made anew by its controller" if one.fate == "replaced" else "made anew under its name"

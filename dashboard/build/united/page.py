@@ -7,7 +7,7 @@ from dashboard.build.ages import ahead as ahead_of
 from dashboard.build.united import coming, curve, facts, flow, history, notes, part, phases, plan, subsets
 from dashboard.build.united.chart import charts
 from dashboard.build.united.passes import Passes
-from dashboard.build.united.rehearsal import Rehearsal
+from dashboard.build.united.rehearsal import RolloutPreview
 from dashboard.build.united.seen import Seen
 from dashboard.build.united.split import Reading, split
 from dashboard.build.united.wish import FAULTS
@@ -132,7 +132,7 @@ def _held(done: Pass, shown: part.Part) -> list[ExistingSubset]:
     return [one for one in done.existing.values() if one.name in shown.shown]
 
 
-def _flow(simulation: Simulation, done: Pass, shown: part.Part, rehearsed: Rehearsal) -> dict[str, Any]:
+def _flow(simulation: Simulation, done: Pass, shown: part.Part, rehearsed: RolloutPreview) -> dict[str, Any]:
     """Where its pods are; while there is none, where they would go."""
     nodes = {one.name: [pod.node_name for pod in one.pods] for one in _held(done, shown)}
     if is_forecast := not any(nodes.values()):

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from dashboard.build.united import alike, partitioned
-from dashboard.build.united.rehearsal import LostPod, NewPod, Rehearsal
+from dashboard.build.united.rehearsal import LostPod, NewPod, RolloutPreview
 from scheduler.engine.formatting import count
 from scheduler.engine.uniteddeployment.actions import Create, Update
 from scheduler.engine.uniteddeployment.reconcile import Pass
@@ -48,7 +48,7 @@ class Group:
     lines: Sequence[Line]
 
 
-def groups(done: Pass, rehearsed: Rehearsal) -> list[Group]:
+def groups(done: Pass, rehearsed: RolloutPreview) -> list[Group]:
     return [
         group
         for group in (
@@ -69,7 +69,7 @@ def acts(done: Pass) -> bool:
     return bool(done.adopted or done.released or done.creates or updates or done.deletes)
 
 
-def summary(done: Pass, rehearsed: Rehearsal) -> str:
+def summary(done: Pass, rehearsed: RolloutPreview) -> str:
     """`1 adoption, 2 creates, 1 update; 3 pods would be made, 1 would wait`."""
     held = partitioned.held_back(done)
     acts = [
@@ -106,7 +106,7 @@ def _claims(done: Pass) -> Group:
     return Group("owner references", lines)
 
 
-def _creates(done: Pass, rehearsed: Rehearsal) -> Iterator[Group]:
+def _creates(done: Pass, rehearsed: RolloutPreview) -> Iterator[Group]:
     batches = sorted({one.batch for one in done.creates})
     planned = done.allocation.replicas if done.allocation else {}
     is_cut = len(planned.keys() - done.existing.keys()) > len(done.creates)
@@ -116,7 +116,7 @@ def _creates(done: Pass, rehearsed: Rehearsal) -> Iterator[Group]:
         yield Group(f"create, batch {batch} of {len(batches)}", lines)
 
 
-def _create(one: Create, rehearsed: Rehearsal, *, is_cut: bool) -> Of:
+def _create(one: Create, rehearsed: RolloutPreview, *, is_cut: bool) -> Of:
     note = f"fails{', so later batches are not begun' if is_cut else ''}" if one.failed else ""
     note = note or f"replicas {one.replicas}, partition {one.partition}"
     return Of("fail" if one.failed else "add", one.subset, note, one.replicas, rehearsed.of(one.subset))
@@ -141,7 +141,7 @@ def _told(found: Sequence[Of]) -> list[Line]:
     return lines
 
 
-def _deletes(done: Pass, rehearsed: Rehearsal) -> Iterator[Group]:
+def _deletes(done: Pass, rehearsed: RolloutPreview) -> Iterator[Group]:
     lines, told = [], set()
     for one in done.deletes:
         note = f"{one.reason}{', fails' if one.failed else ''}"
@@ -152,7 +152,7 @@ def _deletes(done: Pass, rehearsed: Rehearsal) -> Iterator[Group]:
     yield Group("delete, after the creates, one by one", lines)
 
 
-def _updates(done: Pass, rehearsed: Rehearsal) -> Iterator[Group]:
+def _updates(done: Pass, rehearsed: RolloutPreview) -> Iterator[Group]:
     """All batches, so that their numbers read: of those that partitions hold back a line says so."""
     settled = partitioned.held_back(done)
     if len(settled) == len(done.updates):
@@ -175,7 +175,7 @@ def differences(one: Update, held: ExistingSubset) -> str:
     return ", ".join(parts)
 
 
-def _update(one: Update, done: Pass, rehearsed: Rehearsal) -> Of:
+def _update(one: Update, done: Pass, rehearsed: RolloutPreview) -> Of:
     held = done.existing[one.subset]
     note = f"{'fails: ' if one.failed else ''}{differences(one, held)}"
     change = one.replicas - held.spec_replicas

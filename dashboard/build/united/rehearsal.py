@@ -5,22 +5,24 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from dashboard.build.kept import Kept
-from dashboard.build.rehearsal import cannot_rehearse, come_to_rest
+from dashboard.build.previews import check_preview_limits, describe_pending_reason
+from scheduler.engine.analysis.dry_run import dry_run
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import UpdateObject
 from scheduler.engine.controllers.united import existing_subsets
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.driver import Budget
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import owners_of
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.uniteddeployment.reconcile import Pass
 
-OBJECTS, REPLICAS, COMMANDS = 6_000, 1_000, 1_500
+OBJECTS, REPLICAS = 6_000, 1_000
+BUDGET = Budget(steps=1_500, virtual_us=120 * SECOND_US)
 NEW = 300  # each is scheduled, and passes of its controllers follow: 3 ms of one, 6 ms where there are 500 subsets
 KEPT = 16
-_kept: Kept[Any, "Rehearsal"] = Kept(KEPT)
+_kept: Kept[Any, "RolloutPreview"] = Kept(KEPT)
 
 
 @dataclass(frozen=True)
@@ -42,7 +44,7 @@ class LostPod:
 
 
 @dataclass
-class Rehearsal:
+class RolloutPreview:
     """`why_not`: why nothing was rehearsed. `gone`: pods of now that would not be there any more.
 
     `waiting`: by subset, how many of all its pods would wait then; None where nothing was rehearsed.
@@ -62,18 +64,20 @@ class Rehearsal:
         return [one for one in self.gone if one.subset == subset]
 
 
-def rehearse(simulation: Simulation, key: ObjectKey, manifest: dict[str, Any], done: Pass, kept_as: Any) -> Rehearsal:
+def preview_rollout(
+    simulation: Simulation, key: ObjectKey, manifest: dict[str, Any], done: Pass, kept_as: Any
+) -> RolloutPreview:
     """`done`: the pass that `manifest` leads to. `kept_as`: what tells this rehearsal from others. Changes nothing."""
     if not simulation.settings.controllers:
-        return Rehearsal(why_not="Controllers are off, so no pod would be made.")
-    if why_not := cannot_rehearse(simulation, OBJECTS):
-        return Rehearsal(why_not=why_not)
+        return RolloutPreview(why_not="Controllers are off, so no pod would be made.")
+    if why_not := check_preview_limits(simulation, OBJECTS):
+        return RolloutPreview(why_not=why_not)
     planned = done.allocation.replicas if done.allocation else {}
     if sum(planned.values()) > REPLICAS:
-        return Rehearsal(why_not=f"Where pods would go is told of up to {REPLICAS:,} replicas.")
+        return RolloutPreview(why_not=f"Where pods would go is told of up to {REPLICAS:,} replicas.")
     if _new_pods(done, planned) > NEW:
-        return Rehearsal(why_not=f"Where pods would go is told of up to {NEW:,} new pods at once.")
-    return _kept.of(kept_as, lambda: _carried_out(fork(simulation), key, manifest))
+        return RolloutPreview(why_not=f"Where pods would go is told of up to {NEW:,} new pods at once.")
+    return _kept.of(kept_as, lambda: _simulate_rollout(simulation, key, manifest))
 
 
 def _new_pods(done: Pass, planned: dict[str, int]) -> int:
@@ -88,24 +92,23 @@ def _new_pods(done: Pass, planned: dict[str, int]) -> int:
     return sum(max(0, replicas - kept.get(name, 0)) for name, replicas in planned.items())
 
 
-def _carried_out(copy: Simulation, key: ObjectKey, manifest: dict[str, Any]) -> Rehearsal:
-    before, start_us = pods_of(copy, key), copy.now_us
-    nodes = {name: copy.pods[name].node_name for name in before}
+def _simulate_rollout(simulation: Simulation, key: ObjectKey, manifest: dict[str, Any]) -> RolloutPreview:
+    before = pods_of(simulation, key)
+    nodes = {name: simulation.pods[name].node_name for name in before}
     try:
-        copy.handle(UpdateObject(key[0], manifest))
-        rest = come_to_rest(copy, COMMANDS)
+        run = dry_run(simulation, [UpdateObject(key[0], manifest)], BUDGET)
     except PodiumError as fault:
-        return Rehearsal(why_not=str(fault))
-    after = pods_of(copy, key)
-    found = Rehearsal(seconds=(copy.now_us - start_us) / SECOND_US, is_over=rest.is_over)
+        return RolloutPreview(why_not=str(fault))
+    after = pods_of(run.after, key)
+    found = RolloutPreview(seconds=run.seconds, is_over=not run.is_exhausted)
     found.gone = [
         LostPod(name.partition("/")[2], subset, nodes[name]) for name, subset in before.items() if name not in after
     ]
-    found.waiting = Counter(subset for name, subset in after.items() if not copy.pods[name].node_name)
+    found.waiting = Counter(subset for name, subset in after.items() if not run.after.pods[name].node_name)
     for name, subset in after.items():
         if name not in before:
-            pod = copy.pods[name]
-            found.made.append(NewPod(subset, pod.node_name, rest.why_waits(pod)))
+            pod = run.after.pods[name]
+            found.made.append(NewPod(subset, pod.node_name, describe_pending_reason(run, pod)))
     return found
 
 

@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 
 from dashboard.build.united import notes, plan
-from dashboard.build.united.rehearsal import Rehearsal, rehearse
+from dashboard.build.united.rehearsal import RolloutPreview, preview_rollout
 from dashboard.build.united.wish import Wish, tell, wish
 from scheduler.engine.controllers.united import planned_pass
 from scheduler.engine.errors import Invalid
@@ -32,7 +32,7 @@ class Seen:
     wish: Wish
     ud: united.UnitedDeployment
     planned: tuple[united.UnitedDeployment, Pass] | None
-    rehearsed: Rehearsal
+    rehearsed: RolloutPreview
     warnings: list[str] = field(default_factory=list)
 
 
@@ -67,13 +67,13 @@ def seen(
     except (Invalid, msgspec.ValidationError) as fault:
         wished.faults.append(str(fault))
         planned = None
-    rehearsed = Rehearsal()
+    rehearsed = RolloutPreview()
     if is_past_pass and not wished.is_changed:
         rehearsed.why_not = "What followed is below, under What happened."
     elif planned is not None and not planned[1].error and (wished.is_changed or plan.acts(planned[1])):
         changes = tuple(sorted((one.name, one.value) for one in wished.fields.values() if one.is_changed))
         kept_as = (cluster.pk, cluster.created, simulation.seq, key, changes if not wished.is_wrong else ())
-        rehearsed = rehearse(simulation, key, manifest, planned[1], kept_as)
+        rehearsed = preview_rollout(simulation, key, manifest, planned[1], kept_as)
     return Seen(wished, united.decode(stored), planned, rehearsed, _warnings(simulation, key, wished))
 
 

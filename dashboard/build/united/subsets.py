@@ -6,7 +6,7 @@ from typing import Any
 from dashboard.build.united.colours import subset_colour
 from dashboard.build.united.names import numbered
 from dashboard.build.united.partitioned import held_back
-from dashboard.build.united.rehearsal import Rehearsal
+from dashboard.build.united.rehearsal import RolloutPreview
 from dashboard.build.united.sums import planned_steps, sums
 from dashboard.build.united.told import short
 from dashboard.build.united.wish import Wish
@@ -31,7 +31,7 @@ def rows(
     done: Pass,
     status: Status,
     wish: Wish,
-    rehearsed: Rehearsal,
+    rehearsed: RolloutPreview,
     why: Mapping[str, str],
     opened: Container[str],
 ) -> list[dict[str, Any]]:
@@ -85,7 +85,7 @@ def counted(held: ExistingSubset | None, revision: str) -> dict[str, Any]:
     }
 
 
-def _plan(name: str, row: Mapping[str, Any], done: Pass, rehearsed: Rehearsal) -> dict[str, int]:
+def _plan(name: str, row: Mapping[str, Any], done: Pass, rehearsed: RolloutPreview) -> dict[str, int]:
     """`row`: what there is of it. Without a rehearsal those that wait now go on waiting, unless they go first."""
     planned = done.allocation.replicas.get(name, 0) if done.allocation else 0
     still = min(row["pending"], max(planned - row["ready"], 0))

@@ -6,7 +6,7 @@ from dashboard.build.attempt import Attempt
 from dashboard.build.records import CycleRecord
 from dashboard.build.why.versus import versus
 from dashboard.payloads.why import Part, Versus
-from scheduler.engine.analysis.reschedule import anew
+from scheduler.engine.analysis.preview import preview_reschedule
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.anew import told_anew
@@ -51,7 +51,7 @@ def _turned(versus: Versus) -> Versus:
 
 def again(simulation: Simulation, key: str) -> Again:
     """Of a pod with a node, while the state is lent. Raises Refused, whose text says why it cannot be told."""
-    cycle = anew(simulation, key)
+    cycle = preview_reschedule(simulation, key)
     decision, pod = cycle.decision, simulation.pod(key)
     assert decision is not None, "an attempt that has not ended"
     assert pod is not None, "an attempt of no pod"

@@ -4,9 +4,9 @@ from typing import NamedTuple
 
 from dashboard.build.records import CycleRecord
 from dashboard.text import count, listed
+from scheduler.engine.analysis.preview import preview_filters
 from scheduler.engine.explain.why import cause
 from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT, UNSCHEDULABLE
-from scheduler.engine.simulation.outlook import outlook
 from scheduler.engine.simulation.simulation import Simulation
 
 NAMED = 3
@@ -30,7 +30,7 @@ def now(simulation: Simulation, key: str, last: CycleRecord | None) -> Outlook:
     queued = simulation.queued(key)
     if queued is None or queued.place == IN_FLIGHT or (last is not None and not _is_over(simulation, last)):
         return NOTHING
-    cycle = outlook(simulation, key)
+    cycle = preview_filters(simulation, key)
     if cycle is None or cycle.error:
         return NOTHING
     fitting = cycle.trace.feasible

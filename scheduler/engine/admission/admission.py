@@ -15,7 +15,7 @@ from scheduler.engine import objects
 from scheduler.engine.admission import new_pods, pod_resources
 from scheduler.engine.admission.default_class import name_class
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import KubernetesObject, LimitRange, PriorityClass, RuntimeClass, StorageClass
+from scheduler.engine.objects import KubernetesObject, LimitRange, PriorityClass, RuntimeClass, StorageClass, kind_of
 from scheduler.engine.uniteddeployment import defaulting as united_deployment
 from scheduler.engine.validation import validate
 
@@ -246,3 +246,24 @@ _DEFAULTS: dict[str, Callable[[Manifest], None]] = {
     "ResourceClaim": lambda claim: _set_uid(claim["metadata"], "uid-claim"),
     "StorageClass": _default_storage_class,
 }
+
+
+def assign_identity(kind: str, admitted: Manifest, timestamp: str) -> Manifest:
+    """Fill in a missing creation time and uid, in place."""
+    metadata = admitted["metadata"]
+    if not metadata.get("creationTimestamp"):
+        metadata["creationTimestamp"] = timestamp
+    if not metadata.get("uid"):
+        metadata["uid"] = "-".join(filter(None, ("uid", kind.lower(), metadata.get("namespace"), metadata["name"])))
+    return admitted
+
+
+def admit_all(manifests: list[Manifest]) -> list[tuple[str, Manifest]]:
+    """(kind, manifest) after API defaulting, with a Namespace for every namespace in use, in the given order."""
+    context = Context.of(manifests)
+    kinds = [kind_of(one.get("apiVersion") or "", one["kind"]) for one in manifests]
+    objects = [(kind, admit(kind, one, context)) for kind, one in zip(kinds, manifests, strict=True)]
+    used = dict.fromkeys(one["metadata"].get("namespace", "") for _, one in objects)
+    there = {one["metadata"]["name"] for kind, one in objects if kind == "Namespace"}
+    missing = [{"kind": "Namespace", "metadata": {"name": name}} for name in used if name and name not in there]
+    return [("Namespace", admit("Namespace", one, context)) for one in missing] + objects

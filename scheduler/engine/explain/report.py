@@ -16,7 +16,12 @@ from scheduler.engine.cycle.schedule_one import NO_NODES, Cycle, format_fit_erro
 from scheduler.engine.cycle.trace import NOT_EVALUATED
 from scheduler.engine.framework import Status
 from scheduler.engine.runtime.diagnosis import event_note
+from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.values.requests import CPU, EPHEMERAL_STORAGE, MEMORY, PODS, node_allocatable
+
+_SLIM = ("scores", "prefilter", "prescore_skipped")
+_OF_POST_FILTER = ("fit_error_without_postfilter", "event_message")
+
 
 Data = dict[str, Any]
 
@@ -183,3 +188,53 @@ def preemption_report(cycle: Cycle) -> Data:
         "nominated_node": result.nominated_node,
         **details,
     }
+
+
+def step_report(cycle: Cycle, opened: OpenCycle) -> Data:
+    """An attempt in the shape of a step of a recording with retries; `now_ms` comes when it has taken effect."""
+    decision = cycle.decision
+    assert decision is not None
+    step = {
+        "pod": opened.pod.key,
+        "attempts": opened.attempt,
+        "feasible": sorted(cycle.trace.feasible),
+        "best": list_best_nodes(cycle),
+        "bound_to": decision.node or None,
+    }
+    return step | (
+        _report_totals(cycle) if decision.node else _report_failure(decision, bool(opened.pod.nominated_node_name))
+    )
+
+
+def list_best_nodes(cycle: Cycle) -> list[str]:
+    """Names of the nodes with the highest total, sorted."""
+    scores, names = cycle.trace.scores, cycle.trace.feasible
+    return sorted(names[place] for place in scores.tied.tolist()) if scores else []
+
+
+def _report_totals(cycle: Cycle) -> Data:
+    """Also of a single feasible node, whose scoring was bypassed."""
+    scores = cycle.trace.scores
+    totals = scores.totals.tolist() if scores else []
+    return {"totals": dict(zip(cycle.trace.feasible, totals, strict=True))}
+
+
+def _report_failure(decision: Decision, was_nominated: bool) -> Data:
+    refusal: Data = {
+        "fit_error": decision.message,
+        "unschedulable_plugins": list(decision.unschedulable_plugins),
+    }
+    if decision.victims:
+        refusal |= {"nominated_node": decision.nominated_node, "victims": list(decision.victims)}
+    elif was_nominated and decision.nominated_node == "":
+        refusal["nomination_cleared"] = True
+    return refusal
+
+
+def decision_report(cycle: Cycle, cluster: ClusterState, *, slim: bool = False) -> Data:
+    """A finished attempt in the shape of a sequence's `decisions`."""
+    assert cycle.decision is not None
+    report = cycle_report(cycle, cluster, compact=True)
+    left_out = _OF_POST_FILTER + (_SLIM if slim else ())
+    kept = {key: value for key, value in report.items() if key not in left_out}
+    return kept | {"bound_to": cycle.decision.node or None}

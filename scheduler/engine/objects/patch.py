@@ -9,6 +9,8 @@ import msgspec
 from scheduler.engine.objects.base import KubernetesObject
 from scheduler.engine.objects.kinds import decode
 
+_IDENTITY_FIELDS = ("uid", "creationTimestamp", "resourceVersion", "deletionTimestamp", "generation", "managedFields")
+
 
 def patched(kind: str, value: KubernetesObject, patch: dict[str, Any]) -> KubernetesObject:
     """The typed object of the manifest of `value` with a patch applied."""
@@ -27,3 +29,14 @@ def merge_patch(target: dict[str, Any], patch: dict[str, Any]) -> dict[str, Any]
         else:
             patched[key] = value
     return patched
+
+
+def reset_pod(manifest: dict[str, Any]) -> dict[str, Any]:
+    """A pod as its controller would make it again: without node, status, and what belongs to one life."""
+    spec = {name: value for name, value in (manifest.get("spec") or {}).items() if name != "nodeName"}
+    rest = {name: value for name, value in manifest.items() if name != "status"}
+    return {**rest, "metadata": strip_identity(manifest["metadata"]), "spec": spec}
+
+
+def strip_identity(metadata: dict[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in metadata.items() if name not in _IDENTITY_FIELDS}

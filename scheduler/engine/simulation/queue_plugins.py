@@ -84,3 +84,11 @@ class _CurrentObjects:
 
     def kind(self, kind: str) -> Mapping[str, KubernetesObject]:
         return self._state.cluster.objects.get(kind, {})
+
+
+def run_pre_enqueue(profile: Profile, pod: PodInfo) -> Status | None:
+    """The first PreEnqueue algorithm that holds the pod back, None if it may enter the queue."""
+    for name, gate in _build_profile_gates(profile, ()):
+        if not (status := gate(pod.pod)).is_success:
+            return Status(status.code, status.reasons, name)
+    return None

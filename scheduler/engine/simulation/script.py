@@ -5,12 +5,13 @@ from __future__ import annotations
 from typing import Any
 
 from scheduler.engine.clock import LATEST_US
-from scheduler.engine.commands import AddObject, CancelScenario, LoadScenario, UpdateObject
+from scheduler.engine.commands import AddObject, CancelScenario, DeleteNodes, LoadScenario, UpdateObject
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import ScenarioCancelled, ScenarioLoaded, ScenarioStepPlayed
 from scheduler.engine.objects import KubernetesObject, Pod
 from scheduler.engine.scenario import ACTIONS, ScenarioStep
 from scheduler.engine.state import objects as simulation_objects
+from scheduler.engine.state.nodes import delete_nodes
 from scheduler.engine.state.state import SimulationState
 
 
@@ -41,10 +42,14 @@ def play_due(state: SimulationState) -> None:
         state.emit(ScenarioStepPlayed(number, step.action, step.kind, step.namespace, step.name, refused))
         if refused:
             continue
+        if step.kind == "Pod" and step.action != "delete":
+            state.changes.manifests[step.kind, step.namespace, step.name] = manifest
         if step.action == "add":
             simulation_objects.add(state, AddObject(step.kind, manifest))
         elif step.action == "update":
             simulation_objects.update(state, UpdateObject(step.kind, manifest))
+        elif step.kind == "Node":
+            delete_nodes(state, DeleteNodes((step.name,)))
         else:
             simulation_objects.remove(state, step.kind, step.namespace, step.name)
 

@@ -20,7 +20,9 @@ from scheduler.engine.commands import (
     CancelScenario,
     ChangeProfile,
     Command,
+    DeleteNodes,
     DeleteObject,
+    DrainNodes,
     FinishCycle,
     LoadScenario,
     PopPod,
@@ -42,6 +44,7 @@ from scheduler.engine.simulation import invariants, script
 from scheduler.engine.simulation import time as simulation_time
 from scheduler.engine.simulation.queue_plugins import build_gates, build_hints
 from scheduler.engine.state import objects as simulation_objects
+from scheduler.engine.state.nodes import delete_nodes, drain_nodes
 from scheduler.engine.state.state import SimulationState
 
 
@@ -159,6 +162,8 @@ _HANDLERS: dict[type, Callable[[Simulation, Any], None]] = {
     UpdateObject: simulation_objects.update,
     DeleteObject: simulation_objects.delete,
     ActivatePods: simulation_objects.activate,
+    DrainNodes: drain_nodes,
+    DeleteNodes: delete_nodes,
     PopPod: simulation_cycles.pop,
     ReachPhase: simulation_cycles.reach_phase,
     FinishCycle: simulation_cycles.finish,

@@ -34,7 +34,7 @@ from scheduler.engine.objects import (
 )
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
-from scheduler.engine.state.owners import Owners
+from scheduler.engine.state.owners import Owners, controller_of
 from scheduler.engine.state.state import SimulationState
 
 _IMMORTAL = ("default", "kube-system", "kube-public")
@@ -275,3 +275,9 @@ def _name(kind: str, value: KubernetesObject) -> str:
 def owners_of(state: SimulationState) -> Owners:
     """Those that controllers keep up; where none is at work, found by a look at every object."""
     return Owners(state.cluster.objects) if state.owners is None else state.owners
+
+
+def has_active_controller(simulation: SimulationState, pod: Pod) -> bool:
+    """Whether a simulated controller would replace this pod."""
+    owner = controller_of(pod)
+    return simulation.settings.controllers and owner is not None and simulation.cluster.get(*owner) is not None

@@ -76,13 +76,14 @@ class Departures:
 class Changes:
     """Whose rows must be written anew: objects, queue entries of pods (`namespace/name`), usage of nodes (names)."""
 
-    __slots__ = ("nodes", "objects", "pods", "profiles")
+    __slots__ = ("manifests", "nodes", "objects", "pods", "profiles")
 
     def __init__(self) -> None:
         self.objects: set[ObjectKey] = set()
         self.pods: set[str] = set()
         self.nodes: set[str] = set()
         self.profiles = False
+        self.manifests: dict[ObjectKey, dict[str, Any]] = {}  # of pods that a scenario wrote, not stored yet
 
     def __bool__(self) -> bool:
         return bool(self.objects or self.pods or self.nodes or self.profiles)

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from typing import Any, cast
+
+import msgspec
 
 from scheduler.engine.clock import Clock
 from scheduler.engine.cluster.snapshot import Snapshot
@@ -13,7 +16,7 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event, Happening
 from scheduler.engine.framework.profile import Profile
-from scheduler.engine.objects import KubernetesObject, Pod
+from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
 from scheduler.engine.profile import Profiles
 from scheduler.engine.queue.backoff import Backoff
 from scheduler.engine.queue.control import QueueControl
@@ -25,6 +28,8 @@ from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.parts import Changes, Departures, OpenCycle
 from scheduler.engine.state.tally import Tally
 from scheduler.engine.state.work import Work
+
+ManifestLoader = Callable[[ObjectKey], dict[str, Any] | None]
 
 
 class SimulationState(ABC):
@@ -52,6 +57,7 @@ class SimulationState(ABC):
         self._emitted: list[Event] = []
         self.owners: Owners | None = None
         self.work = Work()
+        self._load_manifest: ManifestLoader | None = None
         self.settings = Settings()
         self.queue = SchedulingQueue(self.settings, Backoff())
 
@@ -111,6 +117,24 @@ class SimulationState(ABC):
     def can_schedule(self) -> bool:
         """Whether a cycle is open or a pod can be popped."""
         return self.open_cycle is not None or self.queue.head() is not None
+
+    @contextmanager
+    def use_manifests(self, load: ManifestLoader) -> Iterator[None]:
+        """Give commands the stored manifests, so that objects they write back keep all their fields."""
+        self._load_manifest = load
+        try:
+            yield
+        finally:
+            self._load_manifest = None
+
+    def get_manifest(self, key: ObjectKey) -> dict[str, Any]:
+        """Return an object's manifest. Outside `use_manifests` it has only the fields that the engine reads."""
+        found = self.cluster.get(*key)
+        if found is None:
+            raise LookupError(f"{key[0]} {key[2]}")
+        if self._load_manifest is not None and (stored := self.changes.manifests.get(key) or self._load_manifest(key)):
+            return stored
+        return {"kind": key[0], **msgspec.to_builtins(found)}
 
     def get_profile(self, pod: Pod) -> Profile:
         """Return the profile that the pod names, or else the first one."""

@@ -6,9 +6,10 @@ from time import perf_counter_ns
 
 import numpy as np
 
-from scheduler.engine.commands import AddObject, AdvanceToNextTimer, Schedule
+from scheduler.engine.commands import AddObject
 from scheduler.engine.events import CycleFinished, Event, ObjectDeleted
 from scheduler.engine.formatting import count
+from scheduler.engine.simulation.driver import Driver, wait_for_any_timer
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.management.benchmark.workloads import Manifest, Size, Workload
 from scheduler.management.benchmark.yardstick import yardstick_us
@@ -70,17 +71,18 @@ def set_up(workload: Workload, size: Size, percentage: int) -> Simulation:
 def run(simulation: Simulation, pods: int) -> list[int]:
     """Nanoseconds of each attempt until so many pods have been bound. Raises StuckError."""
     attempts: list[int] = []
-    schedule, bound, fruitless = Schedule(), 0, 0
-    while bound < pods:
-        begun = perf_counter_ns()
-        events = simulation.handle(schedule)
+    bound = fruitless = 0
+    driver, begun = Driver(simulation, wait=wait_for_any_timer), perf_counter_ns()
+    for events in driver.iterate_steps():
         attempts.append(perf_counter_ns() - begun)
         more = _bound(events)
         bound += more
         fruitless = 0 if more or _makes_room(events) else fruitless + 1
-        waits = bool(events) or bool(simulation.handle(AdvanceToNextTimer()))
-        if not waits or fruitless > FRUITLESS * pods:
-            raise StuckError(f"{pods - bound} of {count(pods, 'pod')} found no node")
+        if bound >= pods or fruitless > FRUITLESS * pods:
+            break
+        begun = perf_counter_ns()
+    if bound < pods:
+        raise StuckError(f"{pods - bound} of {count(pods, 'pod')} found no node")
     return attempts
 
 

@@ -7,8 +7,8 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
 
+from scheduler.conformance.run import Report, run
 from scheduler.engine.formatting import count
-from scheduler.management.conformance.run import Report, run
 
 PROGRESS_EVERY = 100
 

@@ -7,9 +7,8 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from scheduler.engine.conformance.sequence import decision_report
-from scheduler.engine.conformance.until_idle import step_report
 from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.explain.report import decision_report, step_report
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.commands.scenario import scenario_of
 from scheduler.management.offline import Input, Unreadable

@@ -122,3 +122,13 @@ def by_namespace(keys: Iterable[tuple[str, ...]]) -> Iterator[tuple[str, list[st
 def chunks(items: Sequence[Any]) -> Iterator[list[Any]]:
     for start in range(0, len(items), BATCH):
         yield list(items[start : start + BATCH])
+
+
+def load_manifest(cluster_id: int, key: ObjectKey) -> dict[str, Any] | None:
+    """Return an object's stored manifest, or None."""
+    kind, namespace, name = key
+    where = {} if kind == "Node" else {"namespace": namespace}
+    if table_of(kind) is KubeObject:
+        where["kind"] = kind
+    row = table_of(kind)._default_manager.filter(cluster_id=cluster_id, name=name, **where).values("manifest").first()
+    return None if row is None else row["manifest"]

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 from hypothesis import example, given, settings
 
+from scheduler.conformance import admitted
 from scheduler.engine import plugins
 from scheduler.engine.cluster.state import ClusterState
-from scheduler.engine.conformance import admitted
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework import Code
 from scheduler.engine.objects import Node, Pod, decode

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import assume, event, given, settings
 from hypothesis import strategies as st
 
-from scheduler.engine.conformance import cluster_of, nominated_pods
+from scheduler.conformance import cluster_of, nominated_pods
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework import Code
 from scheduler.engine.objects import Node, Pod, PodDisruptionBudget

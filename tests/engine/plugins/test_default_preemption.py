@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from scheduler.engine.conformance import nominated_pods
+from scheduler.conformance import nominated_pods
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework import Plugin, PostFilterResult, Verdict, error
 from scheduler.engine.plugins.default_preemption import DefaultPreemption

@@ -1,6 +1,6 @@
 """NodeName by examples."""
 
-from scheduler.engine.conformance import cluster_of
+from scheduler.conformance import cluster_of
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.objects import Pod, PodSpec
 from scheduler.engine.profile import Profiles

@@ -9,7 +9,6 @@ from collections.abc import Container
 from typing import TypeAlias
 
 from scheduler.engine.cluster.pod_info import Kind, PodInfo, PodShape
-from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.objects import Pod
 from scheduler.engine.queue.entry import QueuedPod
 from scheduler.engine.simulation.simulation import Simulation
@@ -56,8 +55,5 @@ def poppable(copy: Simulation) -> list[QueuedPod]:
 
 def fits_anywhere(copy: Simulation, pod: Pod) -> bool:
     """Whether its filters find a node; where one fails, its attempt is to tell."""
-    profile = copy.get_profile(pod)
-    cycle = Cycle(copy.cluster.snapshot(), profile, pod, nominated=copy.nominated_pods(), percentage=100)
-    cycle.pre_filter()
-    cycle.filter()
+    cycle = copy.new_cycle(pod, snapshot=copy.cluster.snapshot(), all_nodes=True).run_filters()
     return bool(cycle.error) or len(cycle.feasible) > 0

@@ -7,13 +7,15 @@ from collections.abc import Iterable
 from scheduler.engine.analysis.fixes.making import Lookup, Making
 from scheduler.engine.commands import AddObject, ChangeProfile, Command, DeleteObject, UpdateObject
 from scheduler.engine.framework.fixes.change import Arguments, Clone, Create, Edit, Patch, Restart
-from scheduler.engine.framework.fixes.manifests import anew, with_arguments
-from scheduler.engine.objects import Pod
+from scheduler.engine.framework.fixes.manifests import with_arguments
+from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.objects import has_active_controller
 
 
-def commands(simulation: Simulation, edits: Iterable[Edit], look_up: Lookup) -> tuple[list[Command], list[Command]]:
+def build_commands(
+    simulation: Simulation, edits: Iterable[Edit], look_up: Lookup
+) -> tuple[list[Command], list[Command]]:
     """What is to be done before the pod is tried, and what after it was called to activeQ: pods that start anew.
 
     Manifests are those that `look_up` gives, changed; they are not admitted. A pod whose controller is at work is not
@@ -30,12 +32,6 @@ def commands(simulation: Simulation, edits: Iterable[Edit], look_up: Lookup) -> 
             first.append(ChangeProfile(with_arguments(simulation.configuration, edit)))
         else:
             first.append(DeleteObject(kind, namespace, name))
-        if isinstance(edit, Restart) and not is_remade(simulation, simulation.pods[f"{namespace}/{name}"]):
-            then.append(AddObject(kind, anew(making.present(edit.key))))
+        if isinstance(edit, Restart) and not has_active_controller(simulation, simulation.pods[f"{namespace}/{name}"]):
+            then.append(AddObject(kind, reset_pod(making.present(edit.key))))
     return first, then
-
-
-def is_remade(simulation: Simulation, pod: Pod) -> bool:
-    """Whether a controller makes a new pod in place of this one."""
-    owner = controller_of(pod)
-    return simulation.settings.controllers and owner is not None and simulation.cluster.get(*owner) is not None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
-from scheduler.engine.analysis.fixes.trial import Result, look_up_in, try_out
+from scheduler.engine.analysis.fixes.trial import Result, build_lookup, simulate_fix
 from scheduler.engine.formatting import count, listed
 from scheduler.engine.framework.fixes.change import Clone, Effort, Fix, Put
 from scheduler.engine.framework.fixes.manifests import put
@@ -27,7 +27,7 @@ def roomier(simulation: Simulation, key: str, fix: Fix, result: Result) -> Itera
             return
         rivals |= more
         fix = _with_room(simulation, key, fix, sorted(rivals))
-        result = try_out(simulation, key, fix.edits)
+        result = simulate_fix(simulation, key, fix.edits)
         yield fix, result
 
 
@@ -42,7 +42,7 @@ def _rivals(fix: Fix, result: Result) -> set[str]:
 def _with_room(simulation: Simulation, key: str, fix: Fix, rivals: list[str]) -> Fix:
     (edit,) = fix.edits
     assert isinstance(edit, Clone), "room on a node that is not new"
-    origin = look_up_in(simulation)(edit.key)
+    origin = build_lookup(simulation)(edit.key)
     have = node_allocatable(_node(put(origin, edit.puts)))
     needed: Counter[str] = Counter()
     for pod in (key, *rivals):

@@ -10,7 +10,7 @@ from scheduler.engine.analysis.fixes.candidates import MOST, candidates, in_orde
 from scheduler.engine.analysis.fixes.entry import before_the_queue
 from scheduler.engine.analysis.fixes.near_misses import Near
 from scheduler.engine.analysis.fixes.roomier import roomier
-from scheduler.engine.analysis.fixes.trial import Result, carried_out, try_out
+from scheduler.engine.analysis.fixes.trial import Result, apply_edits, simulate_fix
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.formatting import listed
@@ -50,7 +50,7 @@ class Search:
     @cached_property
     def cycle(self) -> Cycle:
         """Its attempt as it would be now, on all nodes."""
-        return attempt(self.simulation, self.pod)
+        return self.simulation.new_cycle(self.pod, all_nodes=True).run_filters()
 
     @cached_property
     def candidates(self) -> list[Candidate]:
@@ -64,7 +64,7 @@ class Search:
 
     def as_it_is(self) -> Result:
         """What becomes of the pod if nothing is changed, when its turn comes."""
-        return try_out(self.simulation, self.key, ())
+        return simulate_fix(self.simulation, self.key, ())
 
     def tried(self, first: int = 0) -> Iterator[Tried]:
         """Each candidate from `first` on, tried when asked for: the first of its fixes that helps, else the first.
@@ -77,7 +77,7 @@ class Search:
     def try_candidate(self, place: int) -> Tried:
         outcomes = list[Tried]()
         for fix in self.candidates[place]:
-            result = try_out(self.simulation, self.key, fix.edits)
+            result = simulate_fix(self.simulation, self.key, fix.edits)
             outcomes.append(Tried(place, fix, _without_place(result)))
             if outcomes[-1].result.fits:
                 return outcomes[-1]
@@ -121,9 +121,13 @@ def _is_enough(simulation: Simulation, pod: Pod, candidate: Candidate) -> bool:
 
 def _attempt_after(simulation: Simulation, pod: Pod, fix: Fix) -> tuple[Simulation, Cycle] | None:
     """The state with the fix, and the pod's attempt on it; None where it cannot be made."""
-    after = carried_out(simulation, fix.edits)
+    after = apply_edits(simulation, fix.edits)
     changed = after.pods.get(f"{pod.namespace or 'default'}/{pod.name}") if after is not None else None
-    return (after, attempt(after, changed)) if after is not None and changed is not None else None
+    return (
+        (after, after.new_cycle(changed, all_nodes=True).run_filters())
+        if after is not None and changed is not None
+        else None
+    )
 
 
 def _with_more(simulation: Simulation, pod: Pod, fix: Fix, depth: int) -> list[Candidate]:
@@ -144,20 +148,6 @@ def _without_place(result: Result) -> Result:
         return result
     finds = "finds" if len(homeless) == 1 else "find"
     return replace(result, outcome="no help", message=f"{listed(homeless)} then {finds} no other node.")
-
-
-def attempt(simulation: Simulation, pod: Pod) -> Cycle:
-    """One attempt on the state as it is, without any effect on it."""
-    profile = simulation.get_profile(pod)
-    settings, snapshot = simulation.settings, simulation.cluster.glance()
-    nominated = dict(simulation.nominated_pods())
-    cycle = Cycle(
-        snapshot, profile, pod, seed=simulation.seed, nominated=nominated, percentage=100,
-        draws_nomination=settings.draw_nominations,
-    )  # fmt: skip
-    cycle.pre_filter()
-    cycle.filter()
-    return cycle
 
 
 def ranked(found: list[Tried]) -> list[Tried]:

@@ -8,6 +8,7 @@ from typing import Any, TypeAlias
 
 from scheduler.engine.framework.context import CycleContext
 from scheduler.engine.framework.fixes.change import Arguments, Clone, Path, Put
+from scheduler.engine.objects.patch import strip_identity
 
 LONGEST = 63
 
@@ -15,7 +16,6 @@ Manifest: TypeAlias = dict[str, Any]
 
 HOSTNAME = "kubernetes.io/hostname"
 DEFAULT_SCHEDULER = "default-scheduler"
-_OF_ONE_LIFE = ("uid", "creationTimestamp", "resourceVersion", "deletionTimestamp", "generation", "managedFields")
 
 
 def put(manifest: Manifest, puts: Iterable[Put]) -> Manifest:
@@ -46,7 +46,7 @@ def _put_item(items: list[Any], place: int, rest: Path, value: Any) -> list[Any]
 
 def cloned(manifest: Manifest, edit: Clone) -> Manifest:
     """Another object of the same sort."""
-    metadata = {**_without_identity(manifest["metadata"]), "name": edit.name}
+    metadata = {**strip_identity(manifest["metadata"]), "name": edit.name}
     labels = metadata.get("labels") or {}
     if edit.key[0] == "Node" and HOSTNAME in labels:
         metadata["labels"] = {**labels, HOSTNAME: edit.name}
@@ -74,17 +74,6 @@ def _profile(configuration: Manifest, name: str) -> tuple[int, Manifest]:
         if (profile.get("schedulerName") or DEFAULT_SCHEDULER) == name:
             return at, profile
     raise LookupError(f"profile {name}")
-
-
-def anew(manifest: Manifest) -> Manifest:
-    """A pod as its controller would make it again: without node, status, and what belongs to one life."""
-    spec = {name: value for name, value in (manifest.get("spec") or {}).items() if name != "nodeName"}
-    rest = {name: value for name, value in manifest.items() if name != "status"}
-    return {**rest, "metadata": _without_identity(manifest["metadata"]), "spec": spec}
-
-
-def _without_identity(metadata: Manifest) -> Manifest:
-    return {name: value for name, value in metadata.items() if name not in _OF_ONE_LIFE}
 
 
 def fresh_node(cycle: CycleContext, like: str, number: int = 1) -> str:

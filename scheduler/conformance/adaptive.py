@@ -4,14 +4,19 @@ from __future__ import annotations
 
 from collections import Counter
 
+from scheduler.conformance.cycles import Manifest, override_profiles
+from scheduler.conformance.sequence import (
+    add_pending_pod,
+    dequeue_pods,
+    disable_side_effects,
+)
 from scheduler.engine.admission.admission import Context, admit
-from scheduler.engine.conformance.cycles import Manifest, cluster_of
-from scheduler.engine.conformance.sequence import attempt, bind, profile_of, without_post_filter
-from scheduler.engine.conformance.until_idle import best
+from scheduler.engine.commands import AddObject, DeleteObject, UpdateObject
 from scheduler.engine.cycle.schedule_one import Cycle, format_fit_error
+from scheduler.engine.explain.report import list_best_nodes
 from scheduler.engine.framework.sampling import feasible_nodes_to_find
-from scheduler.engine.objects import Pod, decode
-from scheduler.engine.profile import Profiles
+from scheduler.engine.objects import key_of
+from scheduler.engine.simulation.batch import SETTINGS, iterate_attempts, load_simulation
 
 
 def run_adaptive_vector(vector: Manifest) -> Manifest:
@@ -22,10 +27,10 @@ def run_adaptive_vector(vector: Manifest) -> Manifest:
 
 class _Replay:
     def __init__(self, vector: Manifest) -> None:
-        self.cluster = cluster_of(vector["objects"])
-        self.profiles = without_post_filter(Profiles.from_configuration(vector["config"]))
+        self.simulation = load_simulation(vector["objects"], vector["config"], settings=SETTINGS)
+        override_profiles(self.simulation, disable_side_effects)
+        dequeue_pods(self.simulation, [queued.key for queued in self.simulation.queue])
         self.context = Context.of(vector["objects"])
-        self.start_index = 0
         self.order: list[str] = []
         self.bindings: dict[str, str] = {}
 
@@ -34,26 +39,35 @@ class _Replay:
         if kind == "schedule":
             return {"op": kind, **self.schedule(op["pod"])}
         if kind in ("add_node", "update_node"):
-            node = decode("Node", admit("Node", op["node"], self.context))
-            (self.cluster.add if kind == "add_node" else self.cluster.update)("Node", node)
-            return {"op": kind, "node": node.name}
+            name = op["node"]["metadata"]["name"]
+            command = AddObject if self.simulation.cluster.get("Node", "", name) is None else UpdateObject
+            self.simulation.handle(command("Node", admit("Node", op["node"], self.context)))
+            return {"op": kind, "node": name}
         if kind == "delete_node":
-            self.cluster.delete("Node", "", op["name"])
+            self.simulation.handle(DeleteObject("Node", "", op["name"]))
             return {"op": kind, "node": op["name"]}
-        self.cluster.delete("Pod", *op["key"].split("/"))
+        self._delete_pod(op["key"])
         self.bindings.pop(op["key"], None)
-        return {"op": kind, "pod": op["key"]}
+        return {"op": kind, "key": op["key"]}
 
     def schedule(self, manifest: Manifest) -> Manifest:
-        pod = decode("Pod", admit("Pod", manifest, self.context))
-        assert isinstance(pod, Pod)
-        cycle = attempt(self.cluster, profile_of(self.profiles, pod), pod, self.start_index, None)
-        self.start_index = cycle.next_start_index
-        found = {"pod": pod.key, **self._order(cycle), **_searched(cycle), **_chosen(cycle)}
-        bind(self.cluster, pod, found["bound_to"])
-        if found["bound_to"]:
-            self.bindings[pod.key] = found["bound_to"]
-        return found
+        manifest = admit("Pod", manifest, self.context)
+        key = "/".join(key_of("Pod", manifest)[1:])
+        self._delete_pod(key)  # it may be among the objects, to hold its nomination
+        add_pending_pod(self.simulation, manifest)
+        attempt = next(iterate_attempts(self.simulation, lambda cycle, _: self._report(cycle), smallest_name=True))
+        if attempt.decision.node:
+            self.bindings[key] = attempt.decision.node
+        else:
+            self._delete_pod(key)
+        return attempt.told
+
+    def _delete_pod(self, key: str) -> None:
+        if key in self.simulation.pods:
+            self.simulation.handle(DeleteObject("Pod", *key.split("/")))
+
+    def _report(self, cycle: Cycle) -> Manifest:
+        return {"pod": cycle.pod.key, **self._order(cycle), **_searched(cycle), **_chosen(cycle)}
 
     def _order(self, cycle: Cycle) -> Manifest:
         names = list(cycle.snapshot.names)
@@ -65,6 +79,8 @@ def _searched(cycle: Cycle) -> Manifest:
     names, failures = cycle.snapshot.names, cycle.trace.first_failures
     start, rows = cycle.start_index, range(len(names))
     visiting = [*rows[start % len(names) :], *rows[: start % len(names)]]
+    if cycle.pre_filter_status.is_rejected:
+        visiting = []
     rejected = [row for row in visiting if row in failures and failures[row].plugin]
     narrowed = {} if cycle.node_names is None else {"narrowed_to": sorted(cycle.node_names)}
     dropped = {}
@@ -82,15 +98,14 @@ def _searched(cycle: Cycle) -> Manifest:
         "feasible": sorted(feasible) if narrowed else feasible,
         "rejected": [names[row] for row in rejected],
         "rejected_by": dict(Counter(failures[row].plugin for row in rejected)),
-        **dropped,
         **narrowed,
-        **({} if is_prefix else {"contiguous": False}),
+        **(dropped if is_prefix else {"contiguous": False}),
     }
 
 
 def _chosen(cycle: Cycle) -> Manifest:
     trace = cycle.trace
-    tied = best(cycle)
+    tied = list_best_nodes(cycle)
     chosen: Manifest = {"best": tied, "bound_to": tied[0] if tied else None}
     if len(trace.feasible) > 1 and trace.scores:
         chosen["totals"] = dict(zip(trace.feasible, trace.scores.totals.tolist(), strict=True))

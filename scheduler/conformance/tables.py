@@ -5,8 +5,8 @@ from typing import Any
 
 import msgspec
 
+from scheduler.conformance.select_host import heap_pop_order
 from scheduler.engine import config, labels, objects, plugins
-from scheduler.engine.conformance.select_host import heap_pop_order
 from scheduler.engine.errors import Invalid
 from scheduler.engine.framework.cluster_event import Action, ClusterEvent, action_name
 from scheduler.engine.framework.sampling import feasible_nodes_to_find

@@ -5,8 +5,8 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
-from scheduler.management.conformance.cases import Case, cases_of, files_under
-from scheduler.management.conformance.compare import first_difference
+from scheduler.conformance.cases import Case, cases_of, files_under
+from scheduler.conformance.compare import first_difference
 
 
 @dataclass

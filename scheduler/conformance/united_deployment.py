@@ -7,9 +7,9 @@ from typing import Any
 
 import msgspec
 
+from scheduler.conformance.united_pass import run_pass
+from scheduler.conformance.united_state import canon, found, owned_pod, schedulability
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.conformance.united_pass import run_pass
-from scheduler.engine.conformance.united_state import canon, found, owned_pod, schedulability
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.uniteddeployment import decode
 from scheduler.engine.uniteddeployment import validation

@@ -12,8 +12,8 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.labels import Selector, label_selector
 from scheduler.engine.objects import Pod, PodDisruptionBudget
 from scheduler.engine.objects.pods import MIRROR
-from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.objects import has_active_controller
+from scheduler.engine.state.state import SimulationState
 
 Fate = Literal["replaced", "requeued", "lost", "stays", "blocked"]
 BARE = "no controller owns it, so nothing makes it anew"
@@ -22,7 +22,7 @@ STATIC = "a static pod: the kubelet itself runs it"
 
 
 @dataclass(frozen=True, slots=True)
-class Leaving:
+class PodEviction:
     """A pod on the node. `replaced`: its controller makes a new one; `requeued`: no controller is at work here, so the
     same pod is made anew; `blocked`: a budget forbids its eviction; `stays`: a drain leaves it. `why`: in words.
     """
@@ -36,39 +36,37 @@ class Leaving:
         return self.fate in ("replaced", "requeued", "lost")
 
 
-def drained(simulation: Simulation, node: str, *, ignore_budgets: bool = False) -> list[Leaving]:
+def plan_drain(simulation: SimulationState, node: str, *, ignore_budgets: bool = False) -> list[PodEviction]:
     """What an eviction of each pod would do, in the scheduler's order; each counts against the budgets."""
-    budgets = [] if ignore_budgets else _budgets(simulation)
-    return [_drained(simulation, info.pod, budgets) for info in simulation.cluster.pods_on(node)]
+    budgets = [] if ignore_budgets else _load_budgets(simulation)
+    return [_plan_eviction(simulation, info.pod, budgets) for info in simulation.cluster.pods_on(node)]
 
 
-def abandoned(simulation: Simulation, node: str) -> list[Leaving]:
+def plan_node_deletion(simulation: SimulationState, node: str) -> list[PodEviction]:
     """What becomes of the pods of a node that is deleted: all go, and no budget is asked."""
-    return [_abandoned(simulation, info.pod) for info in simulation.cluster.pods_on(node)]
+    return [_plan_deletion(simulation, info.pod) for info in simulation.cluster.pods_on(node)]
 
 
-def _drained(simulation: Simulation, pod: Pod, budgets: list[_Budget]) -> Leaving:
+def _plan_eviction(simulation: SimulationState, pod: Pod, budgets: list[_Budget]) -> PodEviction:
     if MIRROR in pod.annotations:
-        return Leaving(pod, "stays", STATIC)
+        return PodEviction(pod, "stays", STATIC)
     if _is_daemon(pod):
-        return Leaving(pod, "stays", DAEMON)
-    if why := _forbidden(pod, budgets):
-        return Leaving(pod, "blocked", why)
-    return _gone(simulation, pod)
+        return PodEviction(pod, "stays", DAEMON)
+    if why := _consume_budget(pod, budgets):
+        return PodEviction(pod, "blocked", why)
+    return _plan_replacement(simulation, pod)
 
 
-def _abandoned(simulation: Simulation, pod: Pod) -> Leaving:
+def _plan_deletion(simulation: SimulationState, pod: Pod) -> PodEviction:
     if MIRROR in pod.annotations or _is_daemon(pod):
-        return Leaving(pod, "lost", "belongs to this node alone")
-    return _gone(simulation, pod)
+        return PodEviction(pod, "lost", "belongs to this node alone")
+    return _plan_replacement(simulation, pod)
 
 
-def _gone(simulation: Simulation, pod: Pod) -> Leaving:
+def _plan_replacement(simulation: SimulationState, pod: Pod) -> PodEviction:
     if not any(one.controller for one in pod.metadata.owner_references or ()):
-        return Leaving(pod, "lost", BARE)
-    owner = controller_of(pod)
-    at_work = simulation.settings.controllers and owner is not None and simulation.cluster.get(*owner) is not None
-    return Leaving(pod, "replaced" if at_work else "requeued")
+        return PodEviction(pod, "lost", BARE)
+    return PodEviction(pod, "replaced" if has_active_controller(simulation, pod) else "requeued")
 
 
 def _is_daemon(pod: Pod) -> bool:
@@ -86,7 +84,7 @@ class _Budget:
     left: int
 
 
-def _budgets(simulation: Simulation) -> list[_Budget]:
+def _load_budgets(simulation: SimulationState) -> list[_Budget]:
     """With the disruptions that their status allows: no controller keeps these up here."""
     found = []
     for one in simulation.objects("PodDisruptionBudget"):
@@ -100,7 +98,7 @@ def _budgets(simulation: Simulation) -> list[_Budget]:
     return found
 
 
-def _forbidden(pod: Pod, budgets: list[_Budget]) -> str:
+def _consume_budget(pod: Pod, budgets: list[_Budget]) -> str:
     """Why the eviction API would refuse; "" if it would not, and then the budget has one disruption less."""
     namespace = pod.namespace or "default"
     own = [one for one in budgets if one.namespace == namespace and one.selector.matches(pod.labels)]

@@ -8,18 +8,19 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from scheduler.engine.config import InvalidConfiguration
-from scheduler.engine.config.catalogue import FEATURE_GATES
-from scheduler.engine.conformance import (
+from scheduler.conformance import (
     comparable,
+    quantities,
     run_adaptive_vector,
     run_cycle_vector,
     run_queue_vector,
     run_retry_vector,
     run_sequence_vector,
     run_united_deployment_vector,
+    tables,
 )
-from scheduler.management.conformance import quantities, tables
+from scheduler.engine.config import InvalidConfiguration
+from scheduler.engine.config.catalogue import FEATURE_GATES
 from scheduler.manifests.configuration import configuration_document
 
 Data = dict[str, Any]

@@ -1,4 +1,4 @@
-"""Where a pod that has a node would go if it were scheduled now: an attempt on a copy of the cluster without it."""
+"""Single attempts that change nothing: where a running pod would go now, and which nodes reject a pending one."""
 
 from __future__ import annotations
 
@@ -12,11 +12,10 @@ from scheduler.engine.objects import Pod
 from scheduler.engine.objects.pods import PodStatus
 
 if TYPE_CHECKING:
-    from scheduler.engine.framework.profile import Profile
     from scheduler.engine.simulation.simulation import Simulation
 
 
-def anew(state: Simulation, key: str) -> Cycle:
+def preview_reschedule(state: Simulation, key: str) -> Cycle:
     """The whole attempt, as the next cycle would make it: same sampling, same draw. Nothing of `state` is changed.
 
     Nobody goes before the pod, and pods that wait stay where they are. Raises Refused, whose text says why it cannot be
@@ -25,27 +24,16 @@ def anew(state: Simulation, key: str) -> Cycle:
     pod = state.pod(key)
     if pod is None:
         raise Refused(f"There is no pod {key} now.")
-    profile = _responsible(state, pod)
+    _check_reschedulable(state, pod)
     without = state.cluster.fork()
     without.delete("Pod", *key.split("/", 1))
-    cycle = Cycle(
-        without.snapshot(),
-        profile,
-        _unplaced(pod),
-        number=state.last_cycle + 1,
-        seed=state.seed,
-        start_index=state.start_index,
-        nominated=state.nominated_pods(),
-        draws_nomination=state.settings.draw_nominations,
-        draws_at_each_tie=state.settings.draw_at_each_tie,
-        collects_errors=state.settings.collect_score_errors,
-    )
+    cycle = state.new_cycle(_unbind_pod(pod), snapshot=without.snapshot())
     cycle.run()
     return cycle
 
 
-def _responsible(state: Simulation, pod: Pod) -> Profile:
-    """The profile that would place it. Raises Refused where nobody would."""
+def _check_reschedulable(state: Simulation, pod: Pod) -> None:
+    """Raise Refused if no profile would schedule the pod."""
     if pod.is_finished:
         raise Refused("It has ended, so nobody would schedule it.")
     if not pod.node_name:
@@ -53,14 +41,21 @@ def _responsible(state: Simulation, pod: Pod) -> Profile:
     if pod.is_terminating:
         raise Refused("It is being deleted, so nobody would schedule it.")
     name = pod.spec.scheduler_name or ""
-    profile = state.profiles.get(name)
-    if profile is None:
+    if state.profiles.get(name) is None:
         raise Refused(f"It asks for the scheduler {name}, and no profile here has that name.")
-    return profile
 
 
-def _unplaced(pod: Pod) -> Pod:
+def _unbind_pod(pod: Pod) -> Pod:
     """As it was before it had a node. Claims of devices keep the names that were made for them."""
     claims = pod.status.resource_claim_statuses if pod.status is not None else None
     status = PodStatus(phase="Pending", resource_claim_statuses=claims)
     return replace(pod, spec=replace(pod.spec, node_name=None), status=status)
+
+
+def preview_filters(state: Simulation, key: str) -> Cycle | None:
+    """A cycle that has asked the filters about all nodes; None for a pod that is not queued.
+
+    To be let go of before anything is written to `state`: its snapshot shares the arrays of the columns.
+    """
+    queued = state.queued(key)
+    return None if queued is None else state.new_cycle(queued.pod, all_nodes=True).run_filters()

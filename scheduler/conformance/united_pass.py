@@ -7,8 +7,8 @@ from typing import Any
 
 import msgspec
 
+from scheduler.conformance.united_state import canon, found
 from scheduler.engine.clock import SECOND_US, from_rfc3339
-from scheduler.engine.conformance.united_state import canon, found
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.uniteddeployment import UnitedDeployment, WorkloadKind, decode
 from scheduler.engine.objects.uniteddeployment_status import to_manifest

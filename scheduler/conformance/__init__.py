@@ -1,0 +1,24 @@
+"""Runs reference vectors: the input of a recorded case through this engine, its outcome in the recording's shape."""
+
+from scheduler.conformance.adaptive import run_adaptive_vector
+from scheduler.conformance.cycles import cluster_of, nominated_pods, run_cycle_vector, vector_cycle
+from scheduler.conformance.queue import run_queue_vector
+from scheduler.conformance.sequence import run_retry_vector, run_sequence_vector
+from scheduler.conformance.united_deployment import comparable, run_united_deployment_vector
+from scheduler.engine.admission.admission import admit_all
+from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
+
+__all__ = [
+    "admit_all",
+    "cluster_of",
+    "comparable",
+    "nominated_pods",
+    "run_adaptive_vector",
+    "run_cycle_vector",
+    "run_pre_enqueue",
+    "run_queue_vector",
+    "run_retry_vector",
+    "run_sequence_vector",
+    "run_united_deployment_vector",
+    "vector_cycle",
+]

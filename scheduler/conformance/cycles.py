@@ -1,0 +1,81 @@
+"""Single attempts: a recorded cluster and pod through this engine, the outcome in the shape of the recording."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import msgspec
+
+from scheduler.engine.admission.admission import admit_all
+from scheduler.engine.cluster.state import ClusterState
+from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.explain.report import cycle_report, gated_report
+from scheduler.engine.framework.profile import Profile
+from scheduler.engine.objects import Pod, decode
+from scheduler.engine.queue.entry import GATED
+from scheduler.engine.simulation.batch import load_simulation
+from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
+from scheduler.engine.simulation.simulation import Simulation
+
+Manifest = dict[str, Any]
+
+
+def cluster_of(manifests: list[Manifest]) -> ClusterState:
+    """The cluster that these manifests describe; finished pods are left out."""
+    cluster = ClusterState()
+    for kind, manifest in admit_all(manifests):
+        one = decode(kind, manifest)
+        if not (isinstance(one, Pod) and one.is_finished):
+            cluster.add(kind, one)
+    return cluster
+
+
+def nominated_pods(cluster: ClusterState) -> dict[str, list[Pod]]:
+    """Pending pods that wait for a node, by its name, in the order in which they came."""
+    waiting: dict[str, list[Pod]] = {}
+    for pod in cluster.objects.get("Pod", {}).values():
+        if isinstance(pod, Pod) and pod.nominated_node_name and not pod.node_name:
+            waiting.setdefault(pod.nominated_node_name, []).append(pod)
+    return waiting
+
+
+def vector_cycle(vector: Manifest) -> tuple[Cycle, ClusterState]:
+    """The attempt of a `cycle`, `preemption`, `volume` or `large` vector, not yet begun: all nodes, from the first."""
+    simulation = load_simulation(vector["objects"], vector["config"])
+    override_profiles(simulation, _trying_all)
+    nominate_unqueued_pods(simulation)
+    cluster = simulation.cluster
+    return simulation.new_cycle(
+        simulation.pods[vector["pod"]], snapshot=cluster.snapshot(), number=0, all_nodes=True
+    ), cluster
+
+
+def override_profiles(simulation: Simulation, change: Callable[[Profile], Profile]) -> None:
+    """Change every profile as the recording program did."""
+    changed = {name: change(profile) for name, profile in simulation.profiles.by_name.items()}
+    simulation.profiles = msgspec.structs.replace(simulation.profiles, by_name=changed)
+
+
+def nominate_unqueued_pods(simulation: Simulation) -> None:
+    """The recording program registered nominations itself, also those of pods that never reach activeQ."""
+    for pods in nominated_pods(simulation.cluster).values():
+        for pod in pods:
+            if not pod.is_finished and ((queued := simulation.queued(pod.key)) is None or queued.place == GATED):
+                simulation.queue.nominator.add(pod)
+
+
+def _trying_all(profile: Profile) -> Profile:
+    """The recordings tell of every node where preemption might help; a sample would begin at a random one."""
+    all_nodes = {**profile.args("DefaultPreemption"), "minCandidateNodesPercentage": 100}
+    return msgspec.structs.replace(profile, arguments={**profile.arguments, "DefaultPreemption": all_nodes})
+
+
+def run_cycle_vector(vector: Manifest) -> Manifest:
+    """What this engine says to a vector, in the shape of its `expected`."""
+    cycle, cluster = vector_cycle(vector)
+    held = run_pre_enqueue(cycle.profile, cycle.pod)
+    if held is not None:
+        return gated_report(cycle.pod, held)
+    cycle.run()
+    return cycle_report(cycle, cluster, compact=bool((vector.get("options") or {}).get("compact")))

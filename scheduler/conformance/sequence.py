@@ -1,0 +1,100 @@
+"""Sequence vectors: many pending pods through the product's queue and driver, with or without retries."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from itertools import islice
+
+from msgspec.structs import replace
+
+from scheduler.conformance.cycles import Manifest, nominate_unqueued_pods, override_profiles
+from scheduler.engine.admission.admission import admit_all
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.commands import AddObject, AdvanceClock
+from scheduler.engine.explain.report import decision_report, node_sums, step_report
+from scheduler.engine.framework.profile import Profile
+from scheduler.engine.objects import key_of
+from scheduler.engine.queue.entry import GATED
+from scheduler.engine.simulation.batch import (
+    SETTINGS,
+    START_US,
+    iterate_attempts,
+    list_queued_pods,
+)
+from scheduler.engine.simulation.simulation import Simulation
+
+MOST_STEPS = 100_000
+
+
+def run_sequence_vector(vector: Manifest) -> Manifest:
+    """What this engine says to a `sequence` vector without retries, in the shape of its `expected`."""
+    simulation = _load_sequence(vector)
+    override_profiles(simulation, lambda one: replace(disable_side_effects(one), percentage_of_nodes_to_score=100))
+    gated = [key for key in vector["pods"] if (queued := simulation.queued(key)) and queued.place == GATED]
+    dequeue_pods(simulation, simulation.pods.keys() - set(vector["pods"]))
+    slim = bool((vector.get("options") or {}).get("slim"))
+    cluster, decisions = simulation.cluster, list[Manifest]()
+    for attempt in iterate_attempts(
+        simulation, lambda cycle, _: decision_report(cycle, cluster, slim=slim), smallest_name=True
+    ):
+        decisions.append(attempt.told)
+        if not attempt.decision.node:
+            dequeue_pods(simulation, [attempt.pod])
+    return {
+        "gated": gated,
+        "pop_order": [one["pod"] for one in decisions],
+        "bindings": {one["pod"]: one["bound_to"] for one in decisions if one["bound_to"]},
+        "decisions": decisions,
+        "final_node_info": {info.name: node_sums(info) for info in cluster},
+    }
+
+
+def disable_side_effects(profile: Profile) -> Profile:
+    """Recordings without retries ran neither PostFilter nor Reserve."""
+    return replace(profile, plugins={**profile.plugins, "postFilter": (), "reserve": ()})
+
+
+def dequeue_pods(simulation: Simulation, keys: Iterable[str]) -> None:
+    """Keep these pods from being tried. Their nominations still count."""
+    for key in keys:
+        simulation.control.remove(key)
+    nominate_unqueued_pods(simulation)
+
+
+def add_pending_pod(simulation: Simulation, manifest: Manifest) -> None:
+    """The recording program gave pods of an unknown scheduler to the first profile."""
+    if simulation.profiles.get(manifest["spec"].get("schedulerName")) is None:
+        manifest["spec"]["schedulerName"] = simulation.profiles.first.scheduler_name
+    simulation.handle(AddObject("Pod", manifest))
+
+
+def run_retry_vector(vector: Manifest) -> Manifest:
+    """What this engine says to a `sequence` vector with retries, in the shape of its `expected`."""
+    simulation, steps, evicted = _load_sequence(vector), list[Manifest](), list[str]()
+    for attempt in islice(iterate_attempts(simulation, step_report, smallest_name=True), MOST_STEPS):
+        steps.append(attempt.told | {"now_ms": (simulation.now_us - START_US) // 1000})
+        evicted += attempt.decision.victims
+    pods = [simulation.pod(key) for key in vector["pods"]]
+    return {
+        "steps": steps,
+        "bindings": {pod.key: pod.node_name for pod in pods if pod is not None and pod.node_name},
+        "evicted": evicted,
+        "left": list_queued_pods(simulation),
+    }
+
+
+def _load_sequence(vector: Manifest) -> Simulation:
+    """Everything is there; the pending pods came one second apart."""
+    simulation, _ = Simulation.create("vector", 1, START_US, vector["config"], SETTINGS)
+    waiting: dict[str, Manifest] = {}
+    for kind, manifest in admit_all(vector["objects"]):
+        key = "/".join(key_of(kind, manifest)[1:])
+        if kind == "Pod" and key in vector["pods"]:
+            waiting[key] = manifest
+        else:
+            simulation.handle(AddObject(kind, manifest))
+    for seconds, key in enumerate(vector["pods"], 1):
+        simulation.handle(AdvanceClock(START_US + seconds * SECOND_US))
+        add_pending_pod(simulation, waiting[key])
+    simulation.handle(AdvanceClock(simulation.now_us + SECOND_US))
+    return simulation

@@ -1,0 +1,69 @@
+"""Cordoning, draining and deleting nodes, with the same effect wherever the request comes from."""
+
+from typing import Any
+
+from scheduler.engine.admission.admission import assign_identity
+from scheduler.engine.clock import SECOND_US, to_rfc3339
+from scheduler.engine.commands import AddObject, DeleteNodes, DrainNodes, UpdateObject
+from scheduler.engine.errors import Refused
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.base import namespace_of
+from scheduler.engine.objects.patch import reset_pod
+from scheduler.engine.state import objects
+from scheduler.engine.state.evictions import PodEviction, plan_drain, plan_node_deletion
+from scheduler.engine.state.state import SimulationState
+
+CORDON = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
+"""The taint of a node that is cordoned; no controller runs here, so cordoning itself sets and removes it."""
+
+
+def drain_nodes(state: SimulationState, command: DrainNodes) -> None:
+    """Cordon all the nodes, then evict their pods. Raises Refused."""
+    names = _check_names(state, command.names)
+    for name in names:
+        objects.update(state, UpdateObject("Node", with_cordon(state.get_manifest(("Node", "", name)), True)))
+    for name in names:
+        _evict_pods(state, plan_drain(state, name, ignore_budgets=command.ignore_budgets), name)
+
+
+def delete_nodes(state: SimulationState, command: DeleteNodes) -> None:
+    """Delete the nodes and, as the pod garbage collector does, their pods. Raises Refused."""
+    for name in _check_names(state, command.names):
+        evictions = plan_node_deletion(state, name)
+        objects.remove(state, "Node", "", name)
+        _evict_pods(state, evictions, name)
+
+
+def _check_names(state: SimulationState, names: tuple[str, ...]) -> list[str]:
+    for name in names:
+        if state.cluster.get("Node", "", name) is None:
+            raise Refused(f"Node {name} does not exist.")
+    return list(dict.fromkeys(names))
+
+
+def _evict_pods(state: SimulationState, evictions: list[PodEviction], node: str) -> None:
+    """Delete the pods, then recreate those whose controller is not simulated."""
+    leaving: dict[ObjectKey, PodEviction] = {
+        ("Pod", namespace_of(one.pod), one.pod.name): one for one in evictions if one.goes
+    }
+    recreated = {key: reset_pod(state.get_manifest(key)) for key, one in leaving.items() if one.fate == "requeued"}
+    for key in leaving:
+        objects.remove(state, *key, cause="evicted", by=node)
+    timestamp = to_rfc3339(state.now_us // SECOND_US * SECOND_US)
+    for manifest in recreated.values():
+        objects.add(state, AddObject("Pod", assign_identity("Pod", manifest, timestamp)))
+
+
+def with_cordon(manifest: dict[str, Any], cordoned: bool) -> dict[str, Any]:
+    """A node's manifest with `spec.unschedulable` and the taint that goes with it, or without both."""
+    before = manifest.get("spec") or {}
+    spec = {name: value for name, value in before.items() if name not in ("unschedulable", "taints")}
+    taints = [one for one in before.get("taints") or [] if not _is_cordon(one)]
+    if cordoned:
+        spec["unschedulable"] = True
+        taints.append(dict(CORDON))
+    return {**manifest, "spec": {**spec, "taints": taints} if taints else spec}
+
+
+def _is_cordon(taint: dict[str, Any]) -> bool:
+    return all(taint.get(name) == value for name, value in CORDON.items())
