@@ -42,7 +42,7 @@ def complaints(kind: str, manifest: dict[str, Any], null_free: bool = False, *, 
     faults = validate_null_free(kind, manifest) if null_free else validate(kind, manifest)
     if kind == "UnitedDeployment" and webhooks and not faults:
         faults = united_deployment.validate(defaulted(manifest))
-    found = [*_times(kind, manifest), *faults]
+    found = [*_times(kind, manifest), *_check_runtime_class(kind, manifest), *faults]
     return [
         _explained(one, manifest) if one.message.startswith("Expected `") else one
         for one in found
@@ -69,6 +69,15 @@ def unknown_class(kind: str, manifest: dict[str, Any], classes: Collection[str])
     if not name or name in classes:
         return []
     return [Invalid(f"no PriorityClass with name {name} was found", "spec.priorityClassName")]
+
+
+def _check_runtime_class(kind: str, manifest: dict[str, Any]) -> list[Invalid]:
+    """Admission looks this name up, but it is not part of the typed pod."""
+    spec = manifest.get("spec")
+    name = spec.get("runtimeClassName") if kind == "Pod" and isinstance(spec, dict) else None
+    if isinstance(name, str | None):
+        return []
+    return [Invalid(f"expected text, got {type_name(name)}", "spec.runtimeClassName")]
 
 
 def _times(kind: str, manifest: dict[str, Any]) -> list[Invalid]:
