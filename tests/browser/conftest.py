@@ -17,7 +17,7 @@ import uvicorn
 from django.contrib.auth.models import User
 from django.core.management import call_command
 from django.db import connections
-from playwright.sync_api import Browser, BrowserContext, Error, Page, expect, sync_playwright
+from playwright.sync_api import Browser, BrowserContext, Error, Locator, Page, expect, sync_playwright
 
 from scheduler.management.commands.web import UVICORN
 from tests.browser.looks import keep
@@ -167,6 +167,12 @@ def visit(chromium: Browser, site: Site, request: pytest.FixtureRequest) -> Iter
     for visitor in visitors:
         visitor.context.close()
     assert [complaint for visitor in visitors for complaint in visitor.complaints] == []
+
+
+def click_and_load(control: Locator) -> None:
+    """Click a link or submit button and wait for the next page's scripts, which run after its text is visible."""
+    with control.page.expect_navigation():
+        control.click()
 
 
 def elsewhere(call: Callable[..., Result], *arguments: Any) -> Result:

@@ -29,6 +29,12 @@ def lane(page: Page, name: str) -> Any:
     return page.locator(f"[data-lane={name}] .queue-lane-count")
 
 
+def step_phase(page: Page) -> None:
+    """Wait for the response: clicks made while a command is pending are merged into one."""
+    with page.expect_response("**/commands/"):
+        page.get_by_role("button", name="Step one phase").click()
+
+
 def test_step_and_see(visit, cluster, writer):
     page = board(visit().log_in())
     expect(lane(page, "active")).to_have_text("4")
@@ -50,16 +56,14 @@ def test_a_step_through_workers_says_who_worked(visit, cluster, writer, start_wo
 
 def test_phase_by_phase_nothing_is_told_too_early(visit, cluster, writer):
     page = board(visit().log_in())
-    phase = page.get_by_role("button", name="Step one phase")
     for words in ("is being placed.", "is being placed.", "6 of 6 nodes passed the filters"):
-        phase.click()
+        step_phase(page)
         expect(page.locator("cycle-says")).to_contain_text(words)
     figures = page.locator("score-matrix .plot-figures text")
     expect(page.locator(PAINTED).first).to_be_visible()  # cells that wait
     expect(figures).to_have_count(0)
     for _ in range(2):
-        phase.click()
-        expect(phase).not_to_have_attribute("aria-busy", "true")
+        step_phase(page)
     expect(figures.first).to_be_visible()
     expect(page.locator("cycle-says")).not_to_contain_text("leads")
     page.get_by_role("button", name="Step one cycle").click()
@@ -69,11 +73,10 @@ def test_phase_by_phase_nothing_is_told_too_early(visit, cluster, writer):
 def test_map_cells_appear_range_by_range_as_the_workers_returned_them(visit, cluster, writer, start_worker):
     start_worker()
     page = board(visit().log_in())
-    phase = page.get_by_role("button", name="Step one phase")
     for words in ("is being placed.", "is being placed.", "6 of 6 nodes passed the filters"):
-        phase.click()
+        step_phase(page)
         expect(page.locator("cycle-says")).to_contain_text(words)
-    phase.click()
+    step_phase(page)
     expect(page.locator("cycle-head")).to_contain_text("PreScore")
     page.evaluate("""() => {
       window.heads = new Set();
@@ -83,7 +86,7 @@ def test_map_cells_appear_range_by_range_as_the_workers_returned_them(visit, clu
       };
       look();
     }""")
-    phase.click()
+    step_phase(page)
     expect(page.locator(".matrix-head .state", has_text="next").first).to_be_visible()
     assert "map" in page.evaluate("[...window.heads]")
     expect(page.locator("cycle-says")).to_contain_text(re.compile(r"Map: 6 nodes in \d ranges on \d workers?"))

@@ -40,6 +40,7 @@ def test_a_step_its_arithmetic_and_a_moment_of_the_past_by_keys_alone(visit, clu
     expect(page.locator("#live")).to_contain_text(words)
     assert page.evaluate(TOLD).count(words) == 1
 
+    expect(page.locator("score-matrix .heatmaplayer image").first).to_be_visible()
     page.keyboard.press("m")
     cell = page.evaluate(FOCUS)
     page.keyboard.press("Enter")

@@ -7,7 +7,7 @@ import pytest
 from playwright.sync_api import expect
 
 from scheduler.models import Node
-from tests.browser.conftest import elsewhere
+from tests.browser.conftest import click_and_load, elsewhere
 from tests.scheduler.builders import a_cluster
 
 LOOKS = ("light", "dark", "system, high contrast", "light, high contrast", "dark, high contrast", "system")
@@ -25,7 +25,7 @@ def test_messages_go_when_dismissed_or_read_and_the_theme_says_what_is_next(visi
     page.clock.install()
     visitor.open(f"/c/demo/nodes/{node.name}/")
     message = page.locator("[data-message]")
-    page.get_by_role("button", name="Cordon").click()
+    click_and_load(page.get_by_role("button", name="Cordon"))
     page.clock.run_for(200)
     expect(page.locator("#live")).to_contain_text(f"Cordoned {node.name}")
     page.locator("h1").click()

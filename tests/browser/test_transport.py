@@ -27,7 +27,7 @@ def test_the_marker_of_the_past_stands_before_the_head(visit, cluster, writer):
     page = visit().log_in().open("/c/demo/")
     for number in (1, 2):
         page.keyboard.press("s")
-        expect(page.locator("cluster-figures, cycle-head").first).to_contain_text(str(number))
+        expect(page.locator("cycle-head")).to_contain_text(f"Cycle {number}")
     page.goto(page.url + "?at=1")
     expect(page.locator("event-timeline .head:not([visibility])")).to_have_count(1)  # a line has no box
     now = float(page.locator("event-timeline .now").get_attribute("x1"))

@@ -8,7 +8,7 @@ from playwright.sync_api import Page, expect
 
 from scheduler import services
 from scheduler.services.imports import rollout_create
-from tests.browser.conftest import elsewhere
+from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.looks import TALL, too_wide, violations_in_both
 from tests.scheduler.test_controllers_tables import run
 
@@ -103,7 +103,7 @@ def test_a_plan_is_applied_and_reconciled_step_by_step(visit, cluster, writer):
     expect(page.get_by_role("button", name="Apply plan")).to_be_disabled()
     replicas(page).fill("3")
     expect(planned(page, "default-pool")).to_have_text("3")
-    page.get_by_role("button", name="Apply plan").click()
+    click_and_load(page.get_by_role("button", name="Apply plan"))
     expect(page.locator(".banner-ok")).to_contain_text("Applied")
     page.get_by_role("button", name="Next controller moment").click()
     expect(page.locator("#u-records")).to_contain_text("Create 3 Subset (CloneSet)")
@@ -122,7 +122,7 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     page.get_by_label("Image").fill("shop/storefront:2.0")
     page.get_by_label("Partition of default-pool", exact=True).fill("3")
     expect(page.locator("#u-evidence")).to_contain_text("its revision differs, partition 0 → 3")
-    page.get_by_role("button", name="Apply plan").click()
+    click_and_load(page.get_by_role("button", name="Apply plan"))
     expect(page.locator(".banner-ok")).to_be_visible()
     elsewhere(run, running.pk, 20)
     expect(page.locator("#u-facts")).to_contain_text("8 of 8 ready")
@@ -131,7 +131,7 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     old = page.get_by_role("region", name="Table of pods").locator("td.mono.no")
     expect(old).to_have_count(3)
     page.get_by_label("Partition of default-pool", exact=True).fill("")
-    page.get_by_role("button", name="Apply plan").click()
+    click_and_load(page.get_by_role("button", name="Apply plan"))
     expect(page.get_by_label("Partition of default-pool", exact=True)).to_have_value("")
     elsewhere(run, running.pk, 20)
     expect(old).to_have_count(0)

@@ -11,6 +11,7 @@ from scheduler.execution.presence import Presence, alive
 from scheduler.models import Cluster
 from tests.browser.conftest import elsewhere
 from tests.scheduler.builders import a_cluster, a_pod
+from tests.services import wait_until
 
 OLDER = """before => {
   const age = document.querySelector('[data-lane=unschedulable] [data-key] .pod-card-meta > :last-child');
@@ -22,8 +23,7 @@ OLDER = """before => {
 def runner(site: Any) -> Iterator[None]:
     """Says that a runner is there; none drives the cluster, so nothing happens by itself."""
     presence = Presence("runner").start()
-    while not alive("runner"):
-        pass
+    wait_until(lambda: alive("runner"))
     yield
     presence.stop()
 
@@ -72,7 +72,7 @@ def test_a_run_that_waits_says_for_what_and_counts_down(visit, refused):
     age = page.locator("[data-lane=unschedulable] [data-key] .pod-card-meta > :last-child")
     before, flush_before = int(age.inner_text().removesuffix("s")), flush.inner_text()
     page.wait_for_function(OLDER, arg=before)
-    assert flush.inner_text() != flush_before
+    expect(flush).not_to_have_text(flush_before, use_inner_text=True)
     elsewhere(services.run_pause, refused.pk)
     expect(wait).to_be_hidden()
 

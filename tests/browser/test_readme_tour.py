@@ -1,0 +1,111 @@
+"""The README's tour, step by step, on the demo clusters with a real worker and runner."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from scheduler.execution import alive
+from scheduler.management.bootstrap import create_demo
+from tests.browser.conftest import click_and_load, elsewhere
+from tests.scheduler.running import Started
+from tests.services import wait_until
+
+WAITING = "ml/embed-catalog"  # selects the GPU pool, but does not tolerate its taint
+PLACED = "ml/notebook-ada"
+
+
+@pytest.fixture
+def demo(site, writer, start_worker):
+    elsewhere(create_demo, print)
+    start_worker()
+    runner = Started()
+    wait_until(lambda: alive("runner"))
+    yield
+    runner.end()
+
+
+def wait_until_live(page):
+    expect(page.locator("connection-chip")).to_contain_text("live")
+
+
+def open_section(page, name):
+    click_and_load(page.get_by_role("navigation").get_by_role("link", name=name).first)
+
+
+def test_the_tour(demo, visit):
+    # 1. Open the demo's board and log in.
+    visitor = visit().log_in()
+    page = visitor.page
+    click_and_load(page.locator("main a[href='/c/demo/']:visible").first)
+    wait_until_live(page)
+    active = page.locator("[data-lane=active] .queue-lane-count")
+    expect(active).to_have_text("17")
+    expect(page.locator("[data-lane=gated] .queue-lane-count")).to_have_text("1")
+
+    # 2. Step: Celery workers score the nodes.
+    page.keyboard.press("s")
+    expect(page.locator("cycle-says")).to_contain_text(re.compile(r"went to .*Map: .* on \d workers?", re.S))
+    expect(active).to_have_text("16")
+
+    # 3. Click a cell of the heatmap.
+    expect(page.locator("score-matrix .heatmaplayer image").first).to_be_visible()
+    plot = page.locator(".matrix-plot")
+    column = page.locator(".matrix-head-name", has_text="Fit").bounding_box()
+    plot.click(position={"x": column["x"] + column["width"] / 2 - plot.bounding_box()["x"], "y": 10})
+    expect(page.locator("explain-card")).to_contain_text("NodeResourcesFit")
+    expect(page.locator("explain-card .explain-part").first).to_contain_text("cpu")
+    page.keyboard.press("Escape")
+
+    # Step 2 also offers one phase at a time.
+    page.keyboard.press("Shift+S")
+    expect(page.locator("cycle-says")).to_contain_text("is being placed.")
+    expect(page.get_by_role("button", name="Step one phase")).not_to_have_attribute("aria-busy", "true")
+
+    # 4. Run, speed up, and open a waiting pod and a placed one.
+    page.keyboard.press("Space")
+    expect(active).not_to_have_text("15")
+    page.locator(".topbar .run-speed").select_option("1")
+    expect(active).to_have_text("0")
+    page.get_by_role("button", name="Pause").click()
+    expect(page.get_by_role("button", name="Pause")).to_be_hidden()
+    visitor.open(f"/c/demo/pods/{WAITING}/")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("taint")
+    expect(page.locator("main")).to_contain_text("0/60 nodes are available")
+    visitor.open(f"/c/demo/pods/{PLACED}/")
+    expect(page.locator("main")).to_contain_text("ImageLocality")
+
+    # 5. Remove a node's only taint in the admin: the open board moves the pod.
+    open_section(page, "Board")
+    wait_until_live(page)
+    retried = page.locator(f":is([data-lane=active], [data-lane=backoff]) [data-key='{WAITING}']")
+    expect(retried).to_have_count(0)
+    admin = visit().log_in().open("/admin/scheduler/node/?q=gpu-a-01")
+    click_and_load(admin.get_by_role("link", name="gpu-a-01").first)
+    admin.locator(".field-taints [data-row-drop]").click()
+    admin.get_by_role("button", name="Save", exact=True).click()
+    expect(admin.locator(".messagelist")).to_contain_text("Changed node")
+    expect(retried).to_have_count(1)
+
+    # 6. The queue's graph and the pod's history name the event.
+    open_section(page, "Queue")
+    expect(page.get_by_role("link", name=re.compile("Unschedulable to .*NodeUpdateNodeTaint")).first).to_be_visible()
+    visitor.open(f"/c/demo/pods/{WAITING}/?tab=history")
+    expect(page.get_by_role("heading", name="Why was it (not) retried?")).to_be_visible()
+    expect(page.locator("#story")).to_contain_text("TaintToleration")
+
+    # 7. Plan a UnitedDeployment with the slider, apply the plan, and run.
+    visitor.open("/c/rollout/")
+    open_section(page, "UDs")
+    click_and_load(page.locator("main").get_by_role("link", name="storefront").first)
+    page.locator("main input[type=range]").fill("5")
+    expect(page.locator("#u-planned-spot-pool")).to_have_text("1")
+    click_and_load(page.get_by_role("button", name="Apply plan").first)
+    wait_until_live(page)
+    banner = page.locator("[data-message]")
+    expect(banner).to_contain_text("Applied")
+    expect(banner).not_to_contain_text("stands still")  # it stays on the page during the run
+    with page.expect_response("**/commands/"):
+        page.locator(".topbar .run-speed").select_option("10")
+    page.locator(".topbar").get_by_role("button", name="Run").first.click()
+    expect(page.locator("#u-facts")).to_contain_text("5 of 5 ready")
