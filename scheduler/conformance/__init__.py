@@ -5,17 +5,13 @@ from scheduler.conformance.cycles import cluster_of, nominated_pods, run_cycle_v
 from scheduler.conformance.queue import run_queue_vector
 from scheduler.conformance.sequence import run_retry_vector, run_sequence_vector
 from scheduler.conformance.united_deployment import comparable, run_united_deployment_vector
-from scheduler.engine.admission.admission import admit_all
-from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
 
 __all__ = [
-    "admit_all",
     "cluster_of",
     "comparable",
     "nominated_pods",
     "run_adaptive_vector",
     "run_cycle_vector",
-    "run_pre_enqueue",
     "run_queue_vector",
     "run_retry_vector",
     "run_sequence_vector",

@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 from hypothesis import example, given, settings
 
-from scheduler.conformance import admitted
 from scheduler.engine import plugins
+from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework import Code
@@ -35,7 +35,7 @@ def warm_cycle(manifests: list[dict[str, Any]]) -> tuple[Cycle, World]:
 
     So every kept verdict and score has been through the changes of all rows.
     """
-    objects = [decode(kind, one) for kind, one in admitted(manifests)]
+    objects = [decode(kind, one) for kind, one in admit_all(manifests)]
     cluster, incoming = ClusterState(), objects[-1]
     assert isinstance(incoming, Pod)
     for one in objects[:-1]:
