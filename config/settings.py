@@ -73,7 +73,7 @@ MIDDLEWARE = [
     "django.contrib.messages.middleware.MessageMiddleware",
     "django.middleware.clickjacking.XFrameOptionsMiddleware",
     "dashboard.access.AccessMiddleware",
-    "dashboard.views.refusals.RefusedMethods",
+    "dashboard.common.errors.RefusedMethods",
 ]
 
 ROOT_URLCONF = "config.urls"
@@ -171,7 +171,7 @@ DATA_UPLOAD_MAX_NUMBER_FIELDS = 4_000  # the form of the profiles sends some 70 
 SESSION_COOKIE_HTTPONLY = True
 SESSION_COOKIE_SAMESITE = "Lax"
 CSRF_COOKIE_SAMESITE = "Lax"
-CSRF_FAILURE_VIEW = "dashboard.views.refusals.csrf_failure"
+CSRF_FAILURE_VIEW = "dashboard.common.errors.csrf_failure"
 SESSION_COOKIE_SECURE = CSRF_COOKIE_SECURE = env_bool("HTTPS_ONLY")
 SECURE_CONTENT_TYPE_NOSNIFF = True
 SECURE_REFERRER_POLICY = "same-origin"

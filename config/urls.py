@@ -8,7 +8,7 @@ urlpatterns = [
     path("", include("dashboard.urls")),
 ]
 
-handler400 = "dashboard.views.refusals.bad_request"
-handler403 = "dashboard.views.refusals.forbidden"
-handler404 = "dashboard.views.refusals.not_found"
-handler500 = "dashboard.views.refusals.server_error"
+handler400 = "dashboard.common.errors.bad_request"
+handler403 = "dashboard.common.errors.forbidden"
+handler404 = "dashboard.common.errors.not_found"
+handler500 = "dashboard.common.errors.server_error"

@@ -2,7 +2,7 @@
 
 from django.urls import path, re_path
 
-from dashboard.consumers import BoardConsumer
+from dashboard.board.consumers import BoardConsumer
 
 websocket_urlpatterns = [
     path("ws/c/<slug:cluster>/", BoardConsumer.as_asgi()),

@@ -40,25 +40,30 @@ def united() -> dict[str, Any]:
     """What a UnitedDeployment's sheets are drawn from: some of its pods wait, and another split is wished."""
     import msgspec
 
-    from dashboard.build.united import page, passes, seen, wish
+    from dashboard.uniteddeployments import forms as wish
+    from dashboard.uniteddeployments.presenters import page
+    from dashboard.uniteddeployments.presenters import preview as seen
     from scheduler import services, store
     from scheduler.engine.commands import AdvanceToNextTimer, Schedule
+    from scheduler.selectors import reconciles as passes
     from scheduler.services.imports import rollout_create
 
     cluster, key = rollout_create(), seen.key_of("shop", "storefront")
-    services.objects_change(cluster.pk, [key], lambda stored: wish.wish(stored, {"replicas": "13"}).manifest, "")
+    services.objects_change(
+        cluster.pk, [key], lambda stored: wish.parse_desired_spec(stored, {"replicas": "13"}).manifest, ""
+    )
     while (state := store.state_at(cluster.pk)).now_us < cluster.start_us + 1_500_000:
         services.execute(cluster.pk, Schedule() if state.queue.head() else AdvanceToNextTimer())
     cluster.refresh_from_db()
     wished = {"max.default-pool": "3", "strategy": "Fixed"}
-    view = seen.seen(cluster, state, key, seen.manifest_of(state, key) or {}, wished)
+    view = seen.build_preview(cluster, state, key, seen.manifest_of(state, key) or {}, wished)
     shown = page.context(cluster, state, key, view, passes.passes(cluster, key, cluster.seq), {})
     return {"rows": True} | {name: msgspec.to_builtins(shown[name], enc_hook=str) for name in UNITED}
 
 
 def sample() -> dict[str, Any]:
     """{board, flow, rules, cycles: {placed, tied, refused, preempting}, cell, topology}."""
-    from dashboard.build.board import board_state
+    from dashboard.board.presenters.state import board_state
     from scheduler import services
     from scheduler.models import Cluster
 
@@ -74,8 +79,8 @@ def sample() -> dict[str, Any]:
 
 def cycles_of(cluster: Any) -> tuple[dict[str, Any], dict[str, int]]:
     """The cycle of each pod that shows something, by what it shows."""
-    from dashboard.build.records import cycle_record
-    from dashboard.build.source import drawn
+    from dashboard.cycles.presenters.loading import drawn
+    from scheduler.selectors.cycles import cycle_record
 
     shown = {"shop/web-7": "placed", "shop/even-1": "tied", "shop/huge": "refused", "shop/vip": "preempting"}
     found: dict[str, Any] = {}
@@ -103,7 +108,7 @@ def timed(view: dict[str, Any]) -> dict[str, Any]:
 
 
 def queue_of(cluster: Any) -> dict[str, Any]:
-    from dashboard.build.flow import flow, rules
+    from dashboard.queue.presenters.flow import flow, rules
     from scheduler import store
 
     with store.reading(cluster.pk) as simulation:
@@ -111,10 +116,10 @@ def queue_of(cluster: Any) -> dict[str, Any]:
 
 
 def details_of(cluster: Any, number: int, cycles: dict[str, Any]) -> dict[str, Any]:
-    from dashboard.build.explain import explain_cell
-    from dashboard.build.records import cycle_record
-    from dashboard.build.source import attempt_of
-    from dashboard.build.topology import topology
+    from dashboard.cycles.presenters.explain import explain_cell
+    from dashboard.cycles.presenters.loading import attempt_of
+    from dashboard.cycles.presenters.topology import topology
+    from scheduler.selectors.cycles import cycle_record
 
     record = cycle_record(cluster.pk, number, cluster.seq)
     assert record is not None

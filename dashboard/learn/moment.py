@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import chain, zip_longest
 from typing import Any
 
 import msgspec
+import numpy as np
 
 from dashboard.learn.bounds import MOST
 from dashboard.learn.lesson import Manifest, named
-from dashboard.learn.nearest import nearest
 from scheduler import store
+from scheduler.engine.analysis.preview import preview_filters
 from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import UnitedDeployment as United
@@ -61,7 +63,7 @@ def moment(cluster: Cluster, seq: int, pod: str = "", nodes: int = MOST["nodes"]
         is_part = nodes < there.nodes or there.objects > MOST["objects"] or len(there.waiting) > FEW_PODS
         if is_part:
             waiting = [pod] if pod else there.waiting[:FEW_PODS]
-            rows = list(_part(rows, set(nearest(simulation, pod)[:nodes]), set(waiting)))
+            rows = list(_part(rows, set(rank_nodes(simulation, pod)[:nodes]), set(waiting)))
         configuration, seed, settings = dict(simulation.configuration), simulation.seed, _chosen(simulation.settings)
     if len(rows) > MOST["objects"]:
         raise Refused(
@@ -122,3 +124,19 @@ def _chosen(settings: Settings) -> Manifest:
     """What differs from the defaults."""
     usual = Settings()
     return {name: value for name, value in msgspec.to_builtins(settings).items() if value != getattr(usual, name)}
+
+
+def rank_nodes(simulation: Simulation, pod: str) -> list[str]:
+    """Of all nodes; in their own order for a pod that is not queued, or cannot be tried."""
+    cycle = preview_filters(simulation, pod) if pod else None
+    if cycle is None or cycle.error:
+        return [info.name for info in simulation.cluster]
+    cycle.pre_score()
+    totals = np.zeros(len(cycle.feasible), dtype=np.int64)
+    for algorithm, row in cycle.map_and_reduce()[1].items():
+        totals += row * cycle.profile.weight(algorithm)
+    names = cycle.trace.names
+    groups = [cycle.feasible[np.argsort(-totals, kind="stable")]]
+    groups += [rows for _, rows in cycle.trace.diagnosis.all_groups()]
+    turns = zip_longest(*(rows.tolist() for rows in groups))
+    return [names[row] for row in chain.from_iterable(turns) if row is not None]

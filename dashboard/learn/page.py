@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any, NamedTuple
 
-from dashboard.build.attempt import Attempt
-from dashboard.build.every_node import every_node
-from dashboard.build.explain import explain_cell
-from dashboard.build.kept import Kept
-from dashboard.build.phases import short_name
-from dashboard.build.sentence import sentence
-from dashboard.build.united.rehearsal import pods_of
+from dashboard.common.formatting import count
+from dashboard.cycles.presenters.explain import explain_cell
+from dashboard.cycles.presenters.node_results import list_node_results
+from dashboard.cycles.presenters.phases import short_name
+from dashboard.cycles.presenters.summary import sentence
 from dashboard.learn.lesson import Lesson, named
 from dashboard.learn.play import Played, play
-from dashboard.text import count
+from scheduler.engine.analysis.rollout import get_pod_subsets
+from scheduler.selectors.attempts import Attempt
+from scheduler.selectors.cache import LRUCache
 
 KEPT, SHADES, FEW_PODS = 128, 20, 8
 
@@ -71,7 +71,7 @@ class Outcome(NamedTuple):
         return next(evicting, self.attempts[-1] if self.attempts else None)
 
 
-_outcomes: Kept[tuple[str, int | None], Outcome] = Kept(KEPT)
+_outcomes: LRUCache[tuple[str, int | None], Outcome] = LRUCache(KEPT)
 
 
 def outcome(lesson: Lesson, task: int | None = None) -> Outcome:
@@ -93,7 +93,7 @@ def _evidence(lesson: Lesson, played: Played) -> list[tuple[str, str]]:
     simulation, head = played.simulation, lesson.head
     if head.ask == "count":
         namespace, name, _ = head.subset.split("/")
-        counts = Counter(pods_of(simulation, ("UnitedDeployment", namespace, name)).values())
+        counts = Counter(get_pod_subsets(simulation, ("UnitedDeployment", namespace, name)).values())
         return [(subset, count(number, "pod")) for subset, number in sorted(counts.items())]
     if head.ask == "next":
         return [(f"{place}.", pod) for place, pod in enumerate(dict.fromkeys(played.popped), 1)]
@@ -106,7 +106,7 @@ def _evidence(lesson: Lesson, played: Played) -> list[tuple[str, str]]:
 
 
 def _stages(made: Attempt) -> Stages:
-    nodes = [(one["node"], _against(one)) for one in every_node(made)]
+    nodes = [(one["node"], _against(one)) for one in list_node_results(made)]
     names = [name for name in made.names if name in made.normalized]
     scores, decision = made.scores, made.record.decision
     rows = []

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections import Counter
 from typing import NamedTuple
 
-from dashboard.build.constraints import constraints
-from dashboard.build.requests import arithmetic
+from dashboard.common.formatting import quantity
 from dashboard.learn.lesson import Lesson, Manifest
-from dashboard.text import quantity
+from dashboard.pods.presenters.constraints import constraints
+from dashboard.pods.presenters.requests import arithmetic
 from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.cluster.state import ClusterState

@@ -6,12 +6,10 @@ from dataclasses import dataclass, field
 
 import msgspec
 
-from dashboard.build.attempt import Attempt, attempt
-from dashboard.build.marks import QUEUES
-from dashboard.build.records import CycleRecord
-from dashboard.build.united.rehearsal import pods_of
+from dashboard.clusters.presenters.timeline import QUEUES
 from dashboard.learn.lesson import LANES, PENDING, Head, Lesson, Manifest, Task
 from scheduler.engine.admission.admission import admit_all
+from scheduler.engine.analysis.rollout import get_pod_subsets
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AddObject, AdvanceClock, LoadScenario
 from scheduler.engine.cycle.decision import Decision
@@ -22,6 +20,8 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.driver import Budget, Driver, RunOutcome, is_controller_due
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.scenario import read_scenario
+from scheduler.selectors.attempts import Attempt, attempt
+from scheduler.selectors.cycles import CycleRecord
 from scheduler.services.scenarios import planned
 
 START_US = 1_735_689_600_000_000
@@ -45,7 +45,7 @@ class Played:
         if head.ask == "count":
             namespace, name, subset = head.subset.split("/")
             key = ("UnitedDeployment", namespace, name)
-            return str(sum(1 for of in pods_of(self.simulation, key).values() if of == subset))
+            return str(sum(1 for of in get_pod_subsets(self.simulation, key).values() if of == subset))
         pod = self.simulation.pod(head.pod)
         node = pod.node_name if pod is not None else ""
         return (node or PENDING) if head.ask == "where" else self.lane(head.pod)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
+from dataclasses import dataclass, field
 from typing import Any
 
 import msgspec
@@ -23,6 +24,8 @@ from scheduler.manifests.limits import Limits
 from scheduler.manifests.scenario import WRITING, ScenarioError, read_scenario
 from scheduler.manifests.unfold import unfold
 from scheduler.manifests.yaml_reader import read_yaml
+
+LINES_BEFORE, WIDTH = 2, 200
 
 MOST_BYTES, MOST_FAULTS = 256 << 10, 20
 LIMITS = Limits(aliases=100, alias_values=10_000, nesting=60)
@@ -142,11 +145,11 @@ def _unfit(lesson: Lesson) -> Iterator[tuple[str, str]]:
     yield from bounds(lesson)
     head = lesson.head
     yield from _subject(lesson)
-    for field, read in (("configuration", Profiles.from_configuration), ("settings", _settings)):
+    for field_name, read in (("configuration", Profiles.from_configuration), ("settings", _settings)):
         try:
-            read(getattr(head, field))
+            read(getattr(head, field_name))
         except (PodiumError, msgspec.ValidationError, ValueError) as error:
-            yield field, f"{field}: {error}"
+            yield field_name, f"{field_name}: {error}"
     if head.scenario:
         try:
             read_scenario(lesson.slug or "case", msgspec.json.encode(head.scenario).decode(), strict=False)
@@ -198,3 +201,27 @@ def _wrong_answers(lesson: Lesson) -> Iterator[tuple[str, str]]:
             yield field, f"{field}: the case says {said}, but the simulation comes to {answer}"
         elif task is None and answer not in lesson.choices:
             yield "choices", f"choices: {answer} is what happens, and cannot be chosen"
+
+
+@dataclass(frozen=True)
+class ErrorExcerpt:
+    """A fault as the template shows it. `excerpt`: numbered lines, the last the one that is meant."""
+
+    message: str
+    file: str = ""
+    line: int = 0
+    object: str = ""
+    excerpt: list[tuple[int, str]] = field(default_factory=list)
+
+
+def build_error_excerpts(text: str, faults: list[Fault]) -> list[ErrorExcerpt]:
+    lines = text.split("\n")
+    return [
+        ErrorExcerpt(one.message, one.file, one.line, one.object, _around(lines, one.line) if one.line else [])
+        for one in faults
+    ]
+
+
+def _around(lines: list[str], line: int) -> list[tuple[int, str]]:
+    first = max(1, line - LINES_BEFORE)
+    return [(number, lines[number - 1][:WIDTH]) for number in range(first, min(line, len(lines)) + 1)]

@@ -5,13 +5,13 @@ from __future__ import annotations
 from datetime import datetime
 from typing import NamedTuple
 
-from dashboard.build.kept import Kept
 from dashboard.learn.lesson import Lesson, library
 from dashboard.learn.reading import CaseError, read_case
 from scheduler.models import Case
+from scheduler.selectors.cache import LRUCache
 
 KEPT = 64
-_read: Kept[tuple[int, datetime], Lesson] = Kept(KEPT)
+_read: LRUCache[tuple[int, datetime], Lesson] = LRUCache(KEPT)
 
 
 class Neighbour(NamedTuple):

@@ -6,7 +6,7 @@ from copy import deepcopy
 from dataclasses import dataclass
 from typing import Any
 
-from dashboard.build.algorithms import arguments_of
+from dashboard.common.plugins import arguments_of
 from dashboard.profiles.fields import Field, fields_of, with_arguments
 from scheduler.engine.config.parts import args_faults
 from scheduler.engine.errors import Invalid

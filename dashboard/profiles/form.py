@@ -6,8 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from dashboard.build.about import about, scores_whole_lists
-from dashboard.build.algorithms import Algorithm, algorithms_of
+from dashboard.common.plugins import PluginInfo, describe_plugin, list_plugins, scores_whole_lists
 from dashboard.profiles.arguments import Argument, Group, groups_of
 from dashboard.profiles.document import written_out
 from dashboard.profiles.fields import PERCENTAGE
@@ -73,7 +72,7 @@ class Form:
     scheduler_name: str
     index: int
     lines: list[Line]
-    algorithms: list[Algorithm]
+    algorithms: list[PluginInfo]
     percentage: Argument
     groups: list[Group]
     error: str = ""
@@ -118,11 +117,13 @@ def form_of(profile: Profile, index: int, inherited: int = 0) -> Form:
         for position, name in enumerate([*enabled, *others], 1):
             weight = str(profile.weight(name)) if point == "score" and name in enabled else ""
             inputs = f"{index}-{point}-{name}"
-            lines.append(Line(name, point, inputs, name in enabled, weight, position, about=about(name, point)))
+            lines.append(
+                Line(name, point, inputs, name in enabled, weight, position, about=describe_plugin(name, point))
+            )
     text, faults = str(profile.percentage_of_nodes_to_score), plugins.line_up(profile).faults
     share = Argument(PERCENTAGE, f"{index}-{PERCENTAGE.path}", text, text, str(inherited))
     return Form(
-        profile.scheduler_name, index, lines, algorithms_of(profile), share, groups_of(profile, index), faults=faults
+        profile.scheduler_name, index, lines, list_plugins(profile), share, groups_of(profile, index), faults=faults
     )
 
 

@@ -9,7 +9,7 @@ from django.urls import reverse
 from django.utils.html import conditional_escape, format_html, format_html_join
 from django.utils.safestring import SafeString, mark_safe
 
-from dashboard import text
+from dashboard.common import formatting as text
 from scheduler.engine.explain.versus import signed as in_points
 from scheduler.models import Cluster
 

@@ -9,7 +9,7 @@ from django.forms import BaseForm
 from django.http import QueryDict
 from django.urls import reverse
 
-from dashboard.build.deeds import Deed, deeds
+from dashboard.clusters.presenters.recent_actions import RecentAction, list_recent_actions
 from scheduler.admin import origin as origins
 
 register = template.Library()
@@ -65,9 +65,9 @@ def leave_url(context: Any) -> str:
 
 
 @register.simple_tag
-def latest_deeds(limit: int) -> list[Deed]:
+def latest_deeds(limit: int) -> list[RecentAction]:
     """What people changed in clusters, newest first."""
-    return deeds(limit)
+    return list_recent_actions(limit)
 
 
 @register.simple_tag

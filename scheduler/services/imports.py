@@ -15,7 +15,7 @@ from scheduler.engine.formatting import count
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values.requests import PODS, node_allocatable
-from scheduler.manifests.anonymous import anonymise_objects
+from scheduler.manifests.anonymize import anonymise_objects
 from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME, demo_manifests, rollout_manifests
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.live.kubeconfig import Context

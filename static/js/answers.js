@@ -1,7 +1,7 @@
 // The tiles of the map with the answers to the picked pod in place of the cycle's verdicts. Pure.
 import { count, plural } from './format.js';
 
-// `answers`: Answers of dashboard/payloads/answers.py. Gives another map with the same zones and nodes.
+// `answers`: Answers of dashboard/board/schemas.py. Gives another map with the same zones and nodes.
 export function answered(map, answers) {
   if (!answers || answers.error) return map;
   const refused = new Map(

@@ -15,7 +15,7 @@ export function podLinks({ moved, evicted, also }, base) {
   return Object.fromEntries(keys.map((key) => [key, `${base}pods/${key.split('/').map(encodeURIComponent).join('/')}/`]));
 }
 
-// One sentence about all of them, in parts. `answer`: Fixes of dashboard/payloads/fixes.py; `found`: all of its fixes.
+// One sentence about all of them, in parts. `answer`: Fixes of dashboard/pods/schemas.py; `found`: all of its fixes.
 export function summary({ seq, total, as_it_is: asItIs, silent }, found) {
   const when = ` (event ${count(seq)})`;
   if (asItIs) return [['lead', 'It fits as it is.'], ['', ' '], ...parts(`${asItIs}. Its turn has just not come yet${when}.`)];

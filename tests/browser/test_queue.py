@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import expect
 
-from dashboard.build import flow
+from dashboard.queue.presenters import flow
 from scheduler import services
 from scheduler.engine.state.moves import Move
 from tests.browser.conftest import elsewhere

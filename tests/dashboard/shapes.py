@@ -1,4 +1,4 @@
-"""Checks plain data against the TypedDicts of `dashboard.payloads`: every key there, none besides, each of its type."""
+"""Checks plain data against the TypedDicts of the schemas: every key there, none besides, each of its type."""
 
 import types
 from typing import Any, Literal, NotRequired, Required, Union, get_args, get_origin, get_type_hints, is_typeddict

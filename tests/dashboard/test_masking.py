@@ -11,8 +11,8 @@ from django.test import Client
 from django.urls import URLResolver, reverse
 
 from dashboard import urls
-from dashboard.build import fixes
-from dashboard.build.delta import news_text
+from dashboard.board.presenters.delta import news_text
+from dashboard.pods.presenters import fixes
 from scheduler import services
 from scheduler.admin.packing import unpacked
 from scheduler.engine.settings import Settings

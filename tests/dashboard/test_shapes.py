@@ -2,9 +2,9 @@
 
 import pytest
 
-from dashboard.payloads.board import Mark
-from dashboard.payloads.queue import Card
-from dashboard.payloads.refusals import Refusal
+from dashboard.board.schemas import Mark
+from dashboard.cycles.schemas import Refusal
+from dashboard.queue.schemas import Card
 from tests.dashboard.shapes import faults
 
 REFUSAL = {"plugin": "NodeName", "reason": "r", "code": "Unschedulable", "count": 2, "nodes": ["a"]}

@@ -10,11 +10,11 @@ from django.contrib.auth.models import Permission, User
 from django.template.loader import render_to_string
 from django.test import Client
 
-from dashboard.build import source
-from dashboard.payloads.board import BoardState
-from dashboard.payloads.cycle import CycleView
-from dashboard.payloads.queue import Lane
-from dashboard.views import refusals
+from dashboard.board.schemas import BoardState
+from dashboard.common import errors as refusals
+from dashboard.cycles.presenters import loading as source
+from dashboard.cycles.schemas import CycleView
+from dashboard.queue.schemas import Lane
 from scheduler import services, store
 from scheduler.models import Cluster, Pod
 from tests.dashboard.shapes import faults
@@ -355,7 +355,7 @@ def test_who_may_write_is_led_to_add_to_this_cluster(writer, cluster, admin_clie
 
 def test_a_pod_in_no_queue_is_new_or_on_its_node_and_only_else_of_another_scheduler():
     def chip(is_new, **fields):
-        return render_to_string("_pod_status.html", {"pod": Pod(status="Pending", **fields), "is_new": is_new})
+        return render_to_string("pods/_status.html", {"pod": Pod(status="Pending", **fields), "is_new": is_new})
 
     told = [chip(True), chip(False, node_name="n1"), chip(False)]
     assert [words in one for words, one in zip(("· new", "· on its node", "· other scheduler"), told, strict=True)] == [

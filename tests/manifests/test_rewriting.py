@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from scheduler.conformance.cycles import vector_cycle
-from scheduler.manifests.anonymous import anonymise_objects
+from scheduler.manifests.anonymize import anonymise_objects
 from scheduler.manifests.demo import demo_manifests, rollout_manifests
 from scheduler.manifests.reading import Reader
 from scheduler.manifests.reschedule import reschedule_pods

@@ -7,7 +7,7 @@ import pytest
 from django.db import OperationalError
 from django.utils import timezone
 
-from dashboard.build.board import cluster_state, picture
+from dashboard.board.presenters.state import build_snapshot, cluster_state
 from scheduler import store
 from scheduler.engine.commands import Schedule
 from scheduler.engine.settings import Settings
@@ -65,7 +65,7 @@ def test_a_watchable_run_scores_on_workers_and_a_fast_one_in_process_with_the_sa
         run_start(cluster.pk, speed=speed, until="cycle=2")
         turns(runner, cluster, limit=10_000)
         logs.append(list(store.events_between(cluster.pk, 1, cluster.seq)))
-        executors.append(cluster_state(cluster, picture(cluster, cluster.seq))["executor"])
+        executors.append(cluster_state(cluster, build_snapshot(cluster, cluster.seq))["executor"])
         assert bool(report_of(cluster.pk, 2)) == (speed == 0.1)
     assert executors == ["celery", "in_process"]
     assert logs[0] == logs[1]

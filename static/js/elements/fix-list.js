@@ -52,7 +52,7 @@ class FixList extends HTMLElement {
     }
   }
 
-  // `answer`: Fixes of dashboard/payloads/fixes.py.
+  // `answer`: Fixes of dashboard/pods/schemas.py.
   take(answer) {
     this.seq = answer.seq;
     this.canBranch = answer.can_branch;

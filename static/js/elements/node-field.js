@@ -1,4 +1,4 @@
-// All nodes as one map, a square a node, in groups. `picture`: see dashboard.build.nodes.picture. Enter chooses one.
+// All nodes as one map, a square a node, in groups. `picture`: see dashboard.nodes.presenters.map. Enter chooses one.
 import { announce, h, s, setText } from '../dom.js';
 import { plural } from '../format.js';
 import { across, pitchFor, walked } from './node-layout.js';

@@ -1,0 +1,1 @@
+"""The board: queues, the current cycle and the nodes, updated over a WebSocket."""

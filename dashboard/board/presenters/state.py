@@ -1,0 +1,158 @@
+"""The board at one event. The part that is the same for every user is built once and cached."""
+
+from collections import defaultdict
+from typing import Any, Literal, NamedTuple
+
+from dashboard.board.presenters.cluster import cluster_view
+from dashboard.board.schemas import BoardState, ClusterState, Foreign, Until
+from dashboard.clusters.presenters.timeline import marks
+from dashboard.cycles.presenters.loading import newest
+from dashboard.cycles.schemas import CycleView
+from dashboard.nodes.presenters.tiles import Marks
+from dashboard.nodes.schemas import ClusterView
+from dashboard.queue.presenters.cards import lanes
+from dashboard.queue.schemas import Lane
+from scheduler import execution, store
+from scheduler.engine.simulation import until
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models import Cluster
+from scheduler.runner.pace import is_watchable, waiting_rate
+from scheduler.selectors.cache import LRUCache
+from scheduler.selectors.clock import present_us
+
+SCHEDULERS = 5  # told one by one, and of each as many pods
+
+
+KEPT = 6
+
+
+class BoardSnapshot(NamedTuple):
+    """What the log alone decides. Shared between requests: read only."""
+
+    seq: int
+    now_us: int
+    next_timer_us: int | None
+    waits: bool
+    cycle_us: int
+    profiles: list[str]
+    pod_count: int
+    foreign: list[Foreign]
+    lanes: list[Lane]
+    cycle: CycleView | None
+    map: ClusterView
+
+
+_kept: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(KEPT)
+
+
+def build_snapshot(cluster: Cluster, seq: int) -> BoardSnapshot:
+    """The state at `seq` as it is drawn. Raises LookupError for a seq that is not in the log."""
+    if found := get_cached_snapshot(cluster, seq):
+        return found
+    cycle = newest(cluster, seq)  # before the state itself: folding forward is cheap, going back is not
+    with store.reading(cluster.pk, seq) as simulation:
+        found = _draw(simulation, cluster.pk, cycle.view if cycle else None, cycle.marks if cycle else Marks())
+    return _kept.put((cluster.pk, cluster.created, seq), found)
+
+
+def get_cached_snapshot(cluster: Cluster, seq: int) -> BoardSnapshot | None:
+    """The picture if it was drawn lately."""
+    return _kept.get((cluster.pk, cluster.created, seq))
+
+
+def _draw(simulation: Simulation, cluster_id: int, cycle: CycleView | None, on_tiles: Marks) -> BoardSnapshot:
+    return BoardSnapshot(
+        simulation.seq,
+        simulation.now_us,
+        simulation.next_timer_us,
+        not simulation.can_schedule,
+        simulation.settings.cycle_us,
+        [profile.scheduler_name for profile in simulation.profiles],
+        len(simulation.pods),
+        find_other_scheduler_pods(simulation),
+        lanes(simulation, cluster_id),
+        cycle,
+        cluster_view(simulation, cluster_id, on_tiles),
+    )
+
+
+def board_state(cluster: Cluster, at: int | None = None, *, can_write: bool = False) -> BoardState:
+    """`cluster` as read from the database; `at`: an earlier event to show instead of its head."""
+    seen = build_snapshot(cluster, cluster.seq if at is None else at)
+    return {
+        "cluster": cluster_state(cluster, seen, can_write=can_write and at is None),
+        "lanes": seen.lanes,
+        "cycle": seen.cycle,
+        "map": seen.map,
+        "marks": marks(cluster.pk, cluster.seq),
+    }
+
+
+def cluster_state(cluster: Cluster, seen: BoardSnapshot, *, can_write: bool = False) -> ClusterState:
+    """The frame: clock, run state and counts. Run state is the cluster's present one also in the past."""
+    until = describe_run_target(cluster) if seen.seq == cluster.seq else []
+    return {
+        "name": cluster.name,
+        "seq": seen.seq,
+        "head_seq": cluster.seq,
+        "now_us": present_us(cluster, seen.now_us) if seen.seq == cluster.seq else seen.now_us,
+        "start_us": cluster.start_us,
+        "next_timer_us": seen.next_timer_us,
+        "wanted": "running" if cluster.wanted == Cluster.Wanted.RUNNING else "paused",
+        "wanted_reason": cluster.wanted_reason,
+        "until": until,
+        "speed": cluster.speed,
+        "rate": _rate(cluster.speed, seen, until),
+        "profiles": seen.profiles,
+        "node_count": seen.map["node_count"],
+        "pod_count": seen.pod_count,
+        "pods_foreign": sum(one["count"] for one in seen.foreign),
+        "foreign": seen.foreign[:SCHEDULERS],
+        "can_write": can_write,
+        "executor": _executor(cluster, seen),
+    }
+
+
+def _rate(speed: float, seen: BoardSnapshot, until: list[Until]) -> float:
+    """As the runner has it: of the state alone, so that it is known before the runner has taken up a wish."""
+    moments = [seen.next_timer_us, *(one["at_us"] for one in until)]
+    due_us = min((at_us for at_us in moments if at_us is not None), default=None)
+    return waiting_rate(speed, seen.now_us, due_us) if seen.waits else speed
+
+
+def _executor(cluster: Cluster, seen: BoardSnapshot) -> Literal["celery", "in_process"]:
+    """Return where the last map and reduce ran or, if that is not known, where the next would."""
+    if seen.cycle and (report := execution.report_of(cluster.pk, seen.cycle["number"])):
+        return report["executor"]
+    is_finished = seen.cycle is not None and seen.cycle["finished_seq"] is not None
+    if is_finished and not is_watchable(cluster.speed, seen.cycle_us):  # fast runs keep no reports
+        return "in_process"
+    return execution.executor_now()
+
+
+def describe_run_target(cluster: Cluster) -> list[Until]:
+    """The conditions of the run that goes; [] where none goes or nothing but a person stops it."""
+    if cluster.wanted != Cluster.Wanted.RUNNING or not cluster.until or hasattr(cluster, "at"):
+        return []
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        return [
+            {
+                "aim": one.aims(),
+                "missing": one.lacks(simulation),
+                "at_us": one.number if one.what == "time" else None,
+            }
+            for one in until.parse(cluster.until, simulation)
+        ]
+
+
+def find_other_scheduler_pods(simulation: Simulation) -> list[Foreign]:
+    """By scheduler, those with most pods first. Where every pod is on a node or in a queue none is looked at."""
+    queue, known = simulation.queue, len(simulation.cluster.pods)
+    if len(simulation.pods) == known + len(queue) + len(queue.in_flight):
+        return []
+    pods = defaultdict[str, list[str]](list)
+    for key, pod in simulation.pods.items():
+        if not pod.node_name and not pod.is_finished and simulation.profiles.get(pod.spec.scheduler_name) is None:
+            pods[pod.spec.scheduler_name or ""].append(key)
+    most = sorted(pods.items(), key=lambda item: (-len(item[1]), item[0]))
+    return [{"scheduler": name, "count": len(keys), "pods": sorted(keys)[:SCHEDULERS]} for name, keys in most]

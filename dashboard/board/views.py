@@ -1,0 +1,77 @@
+"""The board and its JSON endpoints."""
+
+from typing import cast, get_args
+
+from django.http import Http404, HttpRequest, HttpResponse
+from django.utils.http import quote_etag
+
+from dashboard.board.presenters.pod_fit import answers
+from dashboard.board.presenters.state import board_state
+from dashboard.clusters.presenters.timeline import marks
+from dashboard.common.formatting import clock
+from dashboard.common.views import asked_number, asked_seq, cluster_view, json_response, show
+from dashboard.queue.presenters import cards as building
+from dashboard.queue.presenters.summary import list_pending_workloads
+from dashboard.queue.schemas import LaneName
+from scheduler import store
+from scheduler.execution import pacemaker
+from scheduler.models import Cluster
+from scheduler.services.access import may_write
+
+
+@cluster_view
+def board(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    at = asked_seq(request, cluster)
+    state = board_state(cluster, at, can_write=may_write(request.user))
+    seen = clock(state["cluster"]["now_us"], cluster.start_us)
+    makers = (
+        [one._asdict() for one in list_pending_workloads(cluster)]
+        if at is None and not state["cluster"]["pod_count"]
+        else []
+    )
+    return show(request, "board/board.html", "board", cluster, state=state, at=at, clock=seen, makers=makers)
+
+
+@cluster_view
+def state_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """`?at=SEQ` for the past. Answers 304 to a browser that has this state already."""
+    at, writes = asked_seq(request, cluster), may_write(request.user)
+    passing = pacemaker.present_us(cluster.pk)  # the clock of a run that waits
+    etag = quote_etag(
+        f"{cluster.pk}.{cluster.seq}.{at}.{writes}.{cluster.wanted}.{cluster.speed}.{cluster.until}"
+        f".{cluster.wanted_reason}.{passing}"
+    )
+    if request.headers.get("If-None-Match") == etag:
+        return HttpResponse(status=304, headers={"ETag": etag})
+    response = json_response(board_state(cluster, at, can_write=writes))
+    response["ETag"] = etag
+    return response
+
+
+@cluster_view
+def marks_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """The timeline's newest marks, for pages that show something else; or those before event `?before=`."""
+    last = min(cluster.seq, asked_number(request, "before", cluster.seq + 1) - 1)
+    return json_response(
+        {"marks": marks(cluster.pk, last), "head_seq": cluster.seq, "first_seq": store.born_seq(cluster.pk)}
+    )
+
+
+@cluster_view
+def lane_json(request: HttpRequest, cluster: Cluster, lane: str) -> HttpResponse:
+    """The cards of a lane from `?offset=` on, as at `?at=`."""
+    if lane not in get_args(LaneName):
+        raise Http404(f"There is no lane {lane}: lanes are {', '.join(get_args(LaneName))}.")
+    offset = asked_number(request, "offset", 0)
+    with store.reading(cluster.pk, asked_seq(request, cluster)) as simulation:
+        return json_response(building.lane(simulation, cluster.pk, cast(LaneName, lane), offset))
+
+
+@cluster_view
+def answers_json(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponse:
+    """As at `?at=`; 404 for a pod that does not wait then."""
+    with store.reading(cluster.pk, asked_seq(request, cluster)) as simulation:
+        found = answers(simulation, f"{namespace}/{name}")
+    if found is None:
+        raise Http404(f"`{namespace}/{name}` does not wait to be scheduled.")
+    return json_response(found)

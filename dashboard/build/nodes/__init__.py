@@ -1,1 +1,0 @@
-"""The page of the nodes and the page of one: groups, shares, free room, what was said of a node lately."""

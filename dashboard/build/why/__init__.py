@@ -1,1 +1,0 @@
-"""The page of a pod: why it waits, or why it is where it is."""

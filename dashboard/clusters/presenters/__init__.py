@@ -1,0 +1,1 @@
+"""View models of a cluster's event log."""

@@ -1,0 +1,182 @@
+"""Events as marks on the three tracks of the timeline."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any
+
+from django.db.models import Q, QuerySet
+
+from dashboard.board.schemas import Mark
+from dashboard.uniteddeployments.presenters.status import Manifest, Standing, Told, patched, standing, told
+from scheduler import store
+from scheduler.engine.explain.causes import named
+from scheduler.engine.formatting import count
+from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF, NAMES, NOWHERE
+from scheduler.models import Event
+
+UNITED = "UnitedDeployment/"
+WORKLOADS = (
+    "AdvancedStatefulSet", "CloneSet", "DaemonSet", "Deployment", "Job", "ReplicaSet", "StatefulSet",
+    "UnitedDeployment",
+)  # fmt: skip
+CHANGES = ("ObjectAdded", "ObjectUpdated", "ObjectPatched", "ObjectDeleted", "EventRecorded")
+EARLIER = 12  # patches that are looked at for how a status was before
+
+MARK_LIMIT = 400
+LOOKED = "The controller of "
+QUEUES = {NOWHERE: "new", **NAMES, ERROR_BACKOFF: NAMES[BACKOFF]}
+DONE = {"ObjectAdded": "added", "ObjectUpdated": "changed", "ObjectPatched": "changed", "ObjectDeleted": "deleted"}
+OBJECT_KINDS = tuple(DONE)
+SCENARIO_KINDS = ("ScenarioLoaded", "ScenarioStepPlayed", "ScenarioCancelled")
+OTHER_KINDS = ("CycleFinished", "PodMoved", "ProfileChanged", "Reset", "EventRecorded", *SCENARIO_KINDS)
+KINDS = {*OBJECT_KINDS, *OTHER_KINDS, "Reconciled"}
+
+
+def marks(cluster_id: int, up_to: int, after: int = 0, limit: int = MARK_LIMIT) -> list[Mark]:
+    """The newest `limit` marks with after < seq ≤ up_to, oldest first. What a cluster was made with is one mark."""
+    born = store.born_seq(cluster_id)
+    if up_to < born:
+        return []
+    stretch = store.Stretch(max(after, born), up_to)
+    # A step writes two or three kinds of events: the others need not be asked for.
+    kinds = store.kinds_between(cluster_id, *stretch) if up_to - stretch.after <= limit else KINDS
+    made = [
+        mark(row, row.payload)
+        for kind in kinds.intersection(OTHER_KINDS)
+        for row in store.newest_of_kind(cluster_id, kind, *stretch, limit)
+        if kind != "EventRecorded" or row.payload["type"] == "Warning"
+    ]
+    if not kinds.isdisjoint((*OBJECT_KINDS, "Reconciled")):
+        made += _of_objects(cluster_id, stretch, limit)
+    if after == 0:
+        made += _birth(cluster_id, born)
+    return sorted(made, key=lambda one: one["seq"])[-limit:]
+
+
+def _of_objects(cluster_id: int, stretch: store.Stretch, limit: int) -> list[Mark]:
+    """Objects that changed, and the controllers that changed them."""
+    rows = Event.objects.filter(cluster_id=cluster_id, seq__gt=stretch.after, seq__lte=stretch.last).order_by("-seq")
+    # Manifests are large and the title does not need them. What a controller writes down of its workload is no news.
+    objects = rows.filter(kind__in=OBJECT_KINDS).exclude(statuses_written()).defer("payload")[:limit]
+    return [mark(row, {}) for row in objects] + [
+        _acted(mark(row, row.payload), told) for row, told in describe_reconciles(rows, limit)
+    ]
+
+
+def _birth(cluster_id: int, born: int) -> list[Mark]:
+    """The mark that leads to the cluster as it was made: whole, before anything was scheduled."""
+    found = Event.objects.filter(cluster_id=cluster_id, seq=born).values_list("seq", "at_us")
+    return [
+        {"seq": seq, "at_us": at_us, "track": "events", "sign": "object", "title": "Cluster created"}
+        for seq, at_us in found
+    ]
+
+
+def _acted(made: Mark, told: Sequence[Told]) -> Mark:
+    """A look of a controller, with what came of it where that is known."""
+    if told:
+        made["sign"] = next((one.sign for one in told if one.sign != "controller"), "controller")
+        about = made["title"].removeprefix(LOOKED).removesuffix(" acted")
+        made["title"] = f"{about}: {'; '.join(one.text for one in told).replace('`', '')}"[:200]
+    return made
+
+
+def mark(row: Event | store.Logged, payload: dict[str, Any]) -> Mark:
+    made: Mark = {"seq": row.seq, "at_us": row.at_us, "track": "events", "sign": "object", "title": row.kind}
+    if row.kind == "CycleFinished":
+        _finished(made, row, payload["pod"], payload["decision"])
+    elif row.kind == "PodMoved":
+        made["track"], made["sign"] = "moves", "move"
+        source, target = (QUEUES.get(payload[end], payload[end]) for end in ("source", "target"))
+        made["title"] = f"{payload['pod']}: {source} → {target} ({named(payload['cause'])})"
+    elif row.kind in DONE:
+        kind, _, name = row.object_key.partition("/")
+        made["sign"] = "node" if kind == "Node" else "object"
+        made["title"] = f"{kind} {name.removeprefix('/')} {DONE[row.kind]}"
+    elif row.kind == "ProfileChanged":
+        made["sign"], made["title"] = "profile", "Profiles changed"
+    elif row.kind in SCENARIO_KINDS:
+        made["sign"], made["title"] = "scenario", _of_scenario(row.kind, payload)
+    elif row.kind == "Reconciled":
+        made["sign"], made["title"] = "controller", f"{LOOKED}{_name(payload)} acted"
+    elif row.kind == "EventRecorded":
+        made["sign"], made["title"] = "error", f"{_name(payload)}: {payload['reason']}: {payload['message']}"[:200]
+    elif row.kind == "Reset":
+        made["sign"], made["to_seq"] = "undo", payload["to_seq"]
+        made["title"] = f"Back to event {payload['to_seq']}"
+    return made
+
+
+def _of_scenario(kind: str, payload: dict[str, Any]) -> str:
+    if kind == "ScenarioLoaded":
+        return f"Scenario {payload['name']} planned: {count(len(payload['steps']), 'step')}"
+    if kind == "ScenarioCancelled":
+        return f"Scenario cancelled: {count(payload['steps'], 'step')} will not be played"
+    refused = f", refused: {payload['refused']}" if payload.get("refused") else ""
+    return f"Scenario step {payload['number']}: {payload['action']} {_name(payload)}{refused}"[:200]
+
+
+def _name(payload: dict[str, Any]) -> str:
+    return f"{payload['object_kind']} {payload['namespace']}/{payload['name']}".replace(" /", " ")
+
+
+def _finished(made: Mark, row: Event | store.Logged, pod: str, decision: dict[str, Any]) -> None:
+    made["track"], made["cycle"] = "cycles", row.cycle or 0
+    outcome = decision["outcome"]
+    if outcome == "bound":
+        made["sign"], made["title"] = "placed", f"{pod} placed on {decision['node']}"
+    elif decision.get("victims"):
+        made["sign"], made["title"] = "preemption", f"{pod} preempts on {decision.get('nominated_node', '')}"
+    else:
+        made["sign"] = "refused" if outcome == "unschedulable" else "error"
+        made["title"] = f"{pod}: {decision.get('message', '')}"[:200]
+
+
+def statuses_written() -> Q:
+    """Events by which a controller wrote down how its workload stands."""
+    about = Q()
+    for kind in WORKLOADS:
+        about |= Q(object_key__startswith=f"{kind}/")
+    return Q(kind="ObjectPatched") & about
+
+
+def describe_reconciles(rows: QuerySet[Event], limit: int) -> Iterator[tuple[Event, list[Told]]]:
+    """Looks that led to something, and what. `rows`: a stretch of one cluster's log, newest first."""
+    looks = list(rows.filter(kind="Reconciled")[:limit])
+    if not looks:
+        return
+    cluster_id = looks[0].cluster_id
+    follows = Event.objects.filter(cluster_id=cluster_id, seq__in=[row.seq + 1 for row in looks], kind__in=CHANGES)
+    led = set(follows.exclude(statuses_written()).values_list("seq", flat=True))
+    news = _news(rows.filter(kind="ObjectPatched", object_key__startswith=UNITED)[:limit])
+    before: dict[str, int] = {}
+    for row in looks:
+        found = [one for seq, words in news[row.object_key] if row.seq < seq < before.get(row.object_key, seq + 1)
+                 for one in words]  # fmt: skip
+        before[row.object_key] = row.seq
+        if found or row.seq + 1 in led:
+            yield row, found
+
+
+def _news(patches: Iterable[Event]) -> defaultdict[str, list[tuple[int, list[Told]]]]:
+    """By UnitedDeployment: seq of each patch of its status, and what that told."""
+    found: defaultdict[str, list[tuple[int, list[Told]]]] = defaultdict(list)
+    held: dict[str, tuple[Manifest, Standing]] = {}
+    for row in sorted(patches, key=lambda one: one.seq):
+        status, before = held.get(row.object_key) or _earlier(row)
+        status = patched(status, row.payload["patch"])
+        after = standing(status)
+        found[row.object_key].append((row.seq, told(before, after)))
+        held[row.object_key] = status, after
+    return found
+
+
+def _earlier(row: Event) -> tuple[Manifest, Standing]:
+    """How the status stood before an event, as far as the patches shortly before tell."""
+    rows = Event.objects.filter(
+        cluster_id=row.cluster_id, object_key=row.object_key, kind="ObjectPatched", seq__lt=row.seq
+    ).order_by("-seq")[:EARLIER]
+    status: Manifest = {}
+    for one in reversed(rows):
+        status = patched(status, one.payload["patch"])
+    return status, standing(status)

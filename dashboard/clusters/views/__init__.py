@@ -1,0 +1,1 @@
+"""Pages about a cluster as a whole."""

@@ -1,0 +1,137 @@
+"""List, edit, delete and search clusters."""
+
+from typing import Any
+
+from django.contrib import messages
+from django.core.exceptions import PermissionDenied
+from django.db.models import Count
+from django.http import HttpRequest, HttpResponse
+from django.shortcuts import redirect
+from django.views.decorators.http import require_http_methods, require_POST, require_safe
+
+from dashboard.common.formatting import clock
+from dashboard.common.search import search
+from dashboard.common.views import cluster_or_404, json_response, past_view, show
+from scheduler.engine.errors import Invalid
+from scheduler.manifests.kinds import KUBECTL
+from scheduler.models import Cluster, Event, Job, Node, Pod, QueueEntry
+from scheduler.selectors.clock import present_us
+from scheduler.selectors.moves import tally_of
+from scheduler.selectors.past import rows_of
+from scheduler.services.access import may_delete, may_write
+from scheduler.services.clusters import cluster_delete, cluster_describe
+from scheduler.services.write_failures import correct_run_state
+
+EACH = 6
+TEXT_LIMIT = 300
+
+
+FEW = 12  # clusters that are told as cards; more are a table
+
+
+@require_safe
+def home(request: HttpRequest) -> HttpResponse:
+    counts = {model: _by_cluster(model) for model in (Node, Pod, QueueEntry)}
+    rows = [
+        {
+            "cluster": cluster,
+            "clock": clock(present_us(cluster, cluster.now_us), cluster.start_us),
+            "nodes": counts[Node].get(cluster.pk, 0),
+            "pods": counts[Pod].get(cluster.pk, 0),
+            "waiting": counts[QueueEntry].get(cluster.pk, 0),
+            "cycles": tally_of(cluster).cycles,
+        }
+        for cluster in map(correct_run_state, Cluster.objects.all())
+    ]
+    may_edit = may_write(request.user) or may_delete(request.user)
+    few = len(rows) <= FEW
+    imports = Job.objects.filter(user__id=request.user.pk or 0, state__in=(Job.State.WAITING, Job.State.RUNNING))
+    return show(
+        request,
+        "clusters/list.html",
+        "clusters",
+        rows=rows,
+        few=few,
+        kubectl=KUBECTL,
+        may_edit=may_edit,
+        imports=imports,
+    )
+
+
+def _by_cluster(model: type[Node] | type[Pod] | type[QueueEntry]) -> dict[int, int]:
+    return dict(model.objects.order_by().values_list("cluster").annotate(rows=Count("pk")))
+
+
+@require_http_methods(["GET", "HEAD", "POST"])
+def cluster_edit(request: HttpRequest, cluster: str) -> HttpResponse:
+    """A form for the description, and one that deletes. Each for those who may."""
+    row = cluster_or_404(cluster)
+    if not (may_write(request.user) or may_delete(request.user)):
+        raise PermissionDenied("You may look at this cluster but not change it.")
+    if request.method != "POST":
+        return _show(request, row, row.description)
+    if not may_write(request.user):
+        raise PermissionDenied("You may delete this cluster but not change it.")
+    description = request.POST.get("description", "")
+    try:
+        cluster_describe(row.pk, description)
+    except Invalid as fault:
+        return _show(request, row, description, fault=fault.message, status=400)
+    messages.success(request, f"Saved the description of {row.name}.")
+    return redirect("home")
+
+
+@require_POST
+def cluster_remove(request: HttpRequest, cluster: str) -> HttpResponse:
+    """Deletes the cluster if its name was typed: there is no way back."""
+    row = cluster_or_404(cluster)
+    if not may_delete(request.user):
+        raise PermissionDenied("You may not delete clusters: ask for the permission.")
+    if request.POST.get("name", "").strip() != row.name:
+        fault = "This is not its name, so nothing was deleted."
+        return _show(request, row, row.description, refusal=fault, status=400)
+    cluster_delete(row.pk)
+    messages.success(request, f"Deleted {row.name} with its log.")
+    return redirect("home")
+
+
+def _show(
+    request: HttpRequest, row: Cluster, description: str, *, fault: str = "", refusal: str = "", status: int = 200
+) -> HttpResponse:
+    """`fault`: what is wrong with the description; `refusal`: why it was not deleted."""
+    counts = {model.__name__: model._default_manager.filter(cluster=row).count() for model in (Node, Pod, Event)}
+    response = show(
+        request,
+        "clusters/edit.html",
+        "clusters",
+        row,
+        description=description,
+        fault=fault,
+        refusal=refusal,
+        counts=counts,
+        may_delete=may_delete(request.user),
+        longest=Cluster._meta.get_field("description").max_length,
+    )
+    response.status_code = status
+    return response
+
+
+@past_view
+def find_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """`{"pods": [{"key", "note"}], "nodes": [{"name", "note"}]}`: at most `EACH` of both, searched as in the lists."""
+    text = request.GET.get("q", "").strip()[:TEXT_LIMIT]
+    return json_response({"pods": _pods(cluster, text), "nodes": _nodes(cluster, text)})
+
+
+def _pods(cluster: Cluster, text: str) -> list[dict[str, Any]]:
+    found = search(rows_of(Pod, cluster), text).order_by("namespace", "name")[:EACH] if text else ()
+    return [{"key": f"{one.namespace}/{one.name}", "note": _where(one)} for one in found]
+
+
+def _where(pod: Pod) -> str:
+    return f"{pod.status}, {pod.node_name}" if pod.node_name else pod.status
+
+
+def _nodes(cluster: Cluster, text: str) -> list[dict[str, Any]]:
+    found = search(rows_of(Node, cluster), text).order_by("name")[:EACH] if text else ()
+    return [{"name": one.name, "note": one.zone or "no zone"} for one in found]

@@ -1,0 +1,1 @@
+"""View helpers and formatting that every feature uses."""

@@ -1,0 +1,47 @@
+"""A branch's parent, a cluster's branches, and the message shown after branching."""
+
+from typing import NamedTuple
+
+from django.contrib import messages
+from django.http import HttpRequest
+from django.urls import reverse
+from django.utils.html import format_html
+
+from scheduler.models import Cluster
+
+
+def branches_of(cluster: Cluster, most: int) -> list[str]:
+    """Names of the branches of a cluster, the newest first."""
+    return list(Cluster.objects.filter(parent_id=cluster.pk).order_by("-created").values_list("name", flat=True)[:most])
+
+
+class Origin(NamedTuple):
+    """`done`: what was changed on the branch from the beginning, "" for nothing. `address`: the same page there."""
+
+    name: str
+    seq: int
+    done: str
+    address: str
+
+
+def origin_of(cluster: Cluster, request: HttpRequest) -> Origin | None:
+    """None for a cluster that is no branch, or whose origin is gone."""
+    if cluster.parent_id is None:
+        return None
+    name = Cluster.objects.filter(pk=cluster.parent_id).values_list("name", flat=True).first()
+    return Origin(name, cluster.parent_seq, cluster.applied_fix, _there(request, cluster.name, name)) if name else None
+
+
+def _there(request: HttpRequest, branch: str, origin: str) -> str:
+    """The page of the same thing. A cycle's number means another cycle there: its board, then."""
+    match = request.resolver_match
+    board = reverse("board", args=(origin,))
+    if match is None or "number" in match.kwargs:
+        return board
+    return request.path.replace(reverse("board", args=(branch,)), board, 1)
+
+
+def announce_branch(request: HttpRequest, origin: str, branch: Cluster) -> None:
+    said = '{}: {}. Its clock stands until you step or run. {} is as it was: <a href="{}">back to it</a>.'
+    what, way_back = branch.description.rstrip("."), reverse("board", args=(origin,))
+    messages.success(request, format_html(said, branch.name, what, origin, way_back))

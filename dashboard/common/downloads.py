@@ -1,0 +1,104 @@
+"""File downloads, spooled to disk and streamed. CSV cells that look like formulas are escaped."""
+
+import csv
+import io
+from collections.abc import AsyncIterator, Callable, Iterable, Iterator
+from itertools import chain
+from tempfile import TemporaryFile
+from typing import IO, Any, Literal, TextIO, TypeVar
+
+import msgspec
+from asgiref.sync import sync_to_async
+from django.core.handlers.asgi import ASGIRequest
+from django.db.models import QuerySet
+from django.http import HttpRequest, StreamingHttpResponse
+
+from dashboard.common.tables import CycleRow, MoveRow, PodRow
+from scheduler.models import Cluster
+from scheduler.selectors.past import is_past
+
+_FORMULA = ("=", "+", "-", "@", "\t", "\r")
+
+PIECE, CHUNK = 1 << 18, 1_000
+
+Write = Callable[[TextIO], object]
+Form = Literal["csv", "json"]
+Row = TypeVar("Row", PodRow, CycleRow, MoveRow)
+TYPES = {"csv": "text/csv; charset=utf-8", "json": "application/json"}
+
+
+def file_stem(cluster: Cluster) -> str:
+    """What the name of a file about a cluster begins with: `demo`, of the past `demo-event-12`."""
+    return f"{cluster.name}-event-{cluster.seq}" if is_past(cluster) else cluster.name
+
+
+def table(request: HttpRequest, name: str, form: Form, row: type[Row], rows: Iterable[Row]) -> StreamingHttpResponse:
+    """A table as CSV with a head, or as a JSON list of objects. `row`: the NamedTuple of its rows."""
+
+    def write(out: TextIO) -> None:
+        if form == "csv":
+            write_csv(out, chain((row._fields,), rows))
+        else:
+            write_list(out, (one._asdict() for one in rows))
+
+    return download(request, write, f"{name}.{form}", TYPES[form])
+
+
+def write_list(out: TextIO, items: Iterable[dict[str, Any]]) -> None:
+    """JSON, an item a line."""
+    comma = "["
+    for item in items:
+        out.write(f"{comma}\n{msgspec.json.encode(item).decode()}")
+        comma = ","
+    out.write("[]\n" if comma == "[" else "\n]\n")
+
+
+def each(rows: Any) -> Iterator[Any]:
+    """One after the other, of the database not all at once. `rows`: a QuerySet, or rows of the past."""
+    return rows.iterator(CHUNK) if isinstance(rows, QuerySet) else iter(rows)
+
+
+def download(request: HttpRequest, write: Write, name: str, content_type: str) -> StreamingHttpResponse:
+    """What `write` writes, as the file `name`."""
+    pieces = _pieces_async(write) if isinstance(request, ASGIRequest) else _pieces(write)
+    response = StreamingHttpResponse(pieces, content_type=content_type)
+    response["Content-Disposition"] = f'attachment; filename="{name}"'
+    return response
+
+
+def _written(write: Write, file: IO[bytes]) -> None:
+    text = io.TextIOWrapper(file, encoding="utf-8", newline="")
+    write(text)
+    text.detach()
+    file.seek(0)
+
+
+def _pieces(write: Write) -> Iterator[bytes]:
+    with TemporaryFile() as file:
+        _written(write, file)
+        yield from iter(lambda: file.read(PIECE), b"")
+
+
+async def _pieces_async(write: Write) -> AsyncIterator[bytes]:
+    with TemporaryFile() as file:
+        await sync_to_async(_written)(write, file)
+        while piece := await sync_to_async(file.read)(PIECE):
+            yield piece
+
+
+def write_csv(out: TextIO, rows: Iterable[Iterable[Any]]) -> None:
+    csv.writer(out).writerows([_harmless(cell) for cell in row] for row in rows)
+
+
+def _harmless(cell: Any) -> Any:
+    if isinstance(cell, str) and cell.startswith(_FORMULA) and not _is_number(cell):
+        return f"'{cell}"
+    return cell
+
+
+def _is_number(text: str) -> bool:
+    try:
+        float(text)
+    except ValueError:
+        return False
+    return True

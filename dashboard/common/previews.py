@@ -1,0 +1,24 @@
+"""What the pages that show a dry run share."""
+
+from scheduler.engine.analysis.dry_run import DryRun
+from scheduler.engine.objects import Pod
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.selectors.rejections import read_rejection
+
+
+def check_preview_limits(simulation: Simulation, most_objects: int) -> str:
+    """Why nothing is tried out, "" if it can be."""
+    if simulation.open_cycle is not None:
+        return "A cycle is open: where pods would go is told when it has ended."
+    if len(simulation.pods) + len(simulation.cluster.infos) > most_objects:
+        return f"Where pods would go is told of clusters with up to {most_objects:,} nodes and pods."
+    return ""
+
+
+def describe_pending_reason(run: DryRun, pod: Pod) -> str:
+    """Return why the pod is Pending at the end of a dry run, or "" if it has a node."""
+    if pod.node_name:
+        return ""
+    if (decision := run.get_last_decision(pod.key)) is None:
+        return "has not been tried yet"
+    return read_rejection(decision.to_data()).words(pod) or decision.message

@@ -1,0 +1,148 @@
+"""A cycle as the board and the cycle page show it."""
+
+from copy import copy
+
+import numpy as np
+
+from dashboard.cycles.presenters.filters import funnel, refusals, winner
+from dashboard.cycles.presenters.phases import LOST, ONLY_ONE, algorithms, phases, short_name, tasks
+from dashboard.cycles.presenters.preemption import preemption
+from dashboard.cycles.presenters.scores import ScoreMatrix, found_rows, ranks, row_order, score_rows
+from dashboard.cycles.presenters.summary import sentence
+from dashboard.cycles.schemas import CycleView, OtherDraw, PodiumPlace, ScoreRows, Tie
+from scheduler.engine.cycle.decision import LISTED_TIES
+from scheduler.engine.cycle.phases import PHASES
+from scheduler.engine.cycle.scores import Scores, choose
+from scheduler.engine.explain.sentence import failures
+from scheduler.selectors.attempts import Attempt
+
+SEEDS = 10
+
+
+PLACES = 3
+
+
+def cycle_view(made: Attempt) -> CycleView:
+    view, tried = _view(made), preemption(made)
+    if tried is not None:
+        view["preemption"] = tried
+    return view
+
+
+def _view(made: Attempt) -> CycleView:
+    cycle, record = made.cycle, made.record
+    knows_filter = made.shows("Filter")
+    return {
+        "number": record.number,
+        "pod": record.pod,
+        "attempt": record.attempt,
+        "popped_seq": record.popped_seq,
+        "popped_us": record.popped_us,
+        "finished_seq": record.finished_seq,
+        "outcome": record.outcome,
+        "sentence": sentence(made),
+        "phase": PHASES[made.reached],
+        "phases": phases(made),
+        "algorithms": algorithms(made),
+        "rows": score_rows(scores_of(made)),
+        "node_count": len(cycle.snapshot),
+        "evaluated": made.trace.diagnosis.evaluated if knows_filter else 0,
+        "feasible": len(cycle.feasible) if knows_filter else 0,
+        "lost": made.lost,
+        "scoring_skipped": LOST if made.lost else ONLY_ONE if knows_filter and len(cycle.feasible) == 1 else "",
+        "score_failures": failures(made.errors) if made.errors else "",
+        "winner": winner(made),
+        "tie": tie(made),
+        "podium": build_top_nodes(made),
+        "refusals": refusals(made),
+        "funnel": funnel(made),
+        "tasks": tasks(made),
+        "message": message(made),
+        "unschedulable_plugins": list(record.decision.unschedulable_plugins) if record.decision else [],
+        "note": made.report.get("note", ""),
+    }
+
+
+def rows_found(made: Attempt, search: str, limit: int) -> ScoreRows:
+    """The rows of single nodes, wherever they stand: of many, the page of a cycle has the best alone."""
+    return found_rows(scores_of(made), search, limit)
+
+
+def scores_of(made: Attempt) -> ScoreMatrix:
+    """Layer by layer as far as it is shown; every algorithm's row is None before."""
+    empty = [None] * len(made.names)
+    scored, scores = made.scored, made.scores
+    if made.cycle.error and not scored and not made.lost:
+        return ScoreMatrix([], made.zone, empty, empty, empty, failed=[{}] * len(empty))
+    return ScoreMatrix(
+        made.feasible_names,
+        made.zone,
+        made.layer(made.raw) if scored and made.shows("Map") else empty,
+        made.layer(made.normalized) if scored and made.shows("Reduce") else empty,
+        made.layer(made.normalized, weighted=True) if scored and made.shows("Reduce") else empty,
+        scores.totals if scores is not None else None,
+        scores.winner if scores is not None and made.shows("Select") else None,
+        [made.errors.cells.get(name, {}) for name in made.names],
+    )
+
+
+def tie(made: Attempt) -> Tie | None:
+    scores = made.scores
+    if scores is None or len(scores.tied) < 2 or not made.shows("Select"):
+        return None
+    listed = [made.feasible_names[place] for place in scores.tied[:LISTED_TIES].tolist()]
+    return {"nodes": listed, "count": len(scores.tied), "drawn": scores.drawn, "seed": made.cycle.seed}
+
+
+def message(made: Attempt) -> str:
+    """What `kubectl describe` would show, once the cycle is over."""
+    decision = made.record.decision
+    if decision is None:
+        return ""
+    if decision.outcome == "bound":
+        return f"Successfully assigned {made.record.pod} to {decision.node}"
+    return decision.message
+
+
+def build_top_nodes(made: Attempt) -> list[PodiumPlace]:
+    scores = made.scores
+    if scores is None:
+        return []
+    order = row_order(ScoreMatrix(made.feasible_names, made.zone, [], [], [], scores.totals, scores.winner))[:PLACES]
+    places = ranks(np.sort(scores.totals)[::-1])[: len(order)].tolist()
+    parts = [_parts(made, scores, int(at)) for at in order]
+    return [
+        {
+            "place": place,
+            "node": made.feasible_names[at],
+            "zone": made.zone(at),
+            "total": int(scores.totals[at]),
+            "parts": own,
+            "differences": _differences(made.names, own, parts[0]),
+        }
+        for place, at, own in zip(places, order.tolist(), parts, strict=True)
+    ]
+
+
+def _parts(made: Attempt, scores: Scores, at: int) -> list[int | None]:
+    return [int(scores.weighted(name)[at]) if name in scores.normalized else None for name in made.names]
+
+
+def _differences(names: list[str], own: list[int | None], best: list[int | None]) -> list[dict[str, object]]:
+    pairs = zip(names, own, best, strict=True)
+    gaps = ((short_name(name), (mine or 0) - (theirs or 0)) for name, mine, theirs in pairs)
+    return [{"algorithm": short, "by": gap} for short, gap in gaps if gap]
+
+
+def tie_draws(made: Attempt) -> list[OtherDraw]:
+    """With each of the ten seeds after the cluster's own; [] where nothing was drawn."""
+    scores = made.scores
+    if scores is None or len(scores.tied) < 2 or not made.shows("Select"):
+        return []
+    drawn: list[OtherDraw] = []
+    for seed in range(made.cycle.seed + 1, made.cycle.seed + 1 + SEEDS):
+        other = copy(made.cycle)
+        other.seed = seed
+        found = choose(other, scores.raw, scores.normalized, scores.weights, scores.totals)
+        drawn.append({"seed": seed, "lot": found.drawn, "node": made.feasible_names[found.winner]})
+    return drawn

@@ -1,0 +1,123 @@
+"""The calculation behind one score, or behind every filter result of one node."""
+
+from collections.abc import Sequence
+from typing import Any, Literal
+
+import msgspec
+
+from dashboard.common.plugins import describe_plugin
+from dashboard.cycles.schemas import ExplainedCell, ExplainedFilter, ExplainedNode, FailedCell, StepLine
+from scheduler.engine.explain.filters import FilterCell, explain_filters
+from scheduler.engine.explain.steps import explain_normalize
+from scheduler.engine.explain.wording import lines
+from scheduler.engine.framework import Step
+from scheduler.engine.runtime.unprepared import explained
+from scheduler.selectors.attempts import Attempt
+
+
+def explain_cell(made: Attempt, node: str, algorithm: str) -> ExplainedCell | FailedCell:
+    """Layers, and the steps from each to the next; or, where map failed, what it said. Raises NoSuchCell."""
+    place = _place(made, node)
+    if algorithm not in made.names:
+        raise NoSuchCell(f"No algorithm {algorithm} scores in this profile.")
+    if algorithm not in made.raw or not made.shows("Map"):
+        raise NoSuchCell(f"{algorithm} has not scored in this cycle.")
+    if fault := made.errors.cells.get(algorithm, {}).get(place):
+        return {"node": node, "algorithm": algorithm, "error": f"The map of {algorithm} failed on {node}: {fault}"}
+    raw, weight = made.raw[algorithm], made.weight(algorithm)
+    reduced = made.shows("Reduce") and algorithm in made.normalized
+    normalized = int(made.normalized[algorithm][place]) if reduced else None
+    return {
+        "node": node,
+        "algorithm": algorithm,
+        "about": describe_plugin(algorithm),
+        "weight": weight,
+        "raw": int(raw[place]),
+        "normalized": normalized,
+        "weighted": normalized * weight if normalized is not None else None,
+        "raw_min": int(raw.min()),
+        "raw_max": int(raw.max()),
+        "steps": _raw(made, algorithm, place),
+        "reduce": step_lines(explain_normalize(made.cycle, algorithm, raw, place)) if reduced else [],
+        "weigh": _weigh(normalized, weight) if normalized is not None else [],
+        "filters": filters_of(made, int(made.cycle.feasible[place])),
+    }
+
+
+def _place(made: Attempt, node: str) -> int:
+    if node in made.feasible_names:
+        return made.feasible_names.index(node)
+    if node in made.cycle.snapshot.row_of:
+        raise NoSuchCell(f"{node} was not scored: it did not pass the filters, or the search ended before it.")
+    raise NoSuchCell(f"There was no node {node} in this cycle.")
+
+
+def _raw(made: Attempt, algorithm: str, place: int) -> list[StepLine]:
+    scoring = made.cycle.scoring
+    plugin = scoring.plugins.get(algorithm) if scoring else None
+    if scoring is None or plugin is None or not plugin.implements("explain"):
+        return []
+    return step_lines(explained(scoring, plugin, int(made.cycle.feasible[place])))
+
+
+def _weigh(normalized: int, weight: int) -> list[StepLine]:
+    return step_lines([Step("weighted", "multiply", (normalized, weight), normalized * weight)])
+
+
+def explain_node(made: Attempt, node: str) -> ExplainedNode:
+    """All filters, also those after the first that refuses the node. Raises NoSuchCell."""
+    row = made.cycle.snapshot.row_of.get(node)
+    if row is None:
+        raise NoSuchCell(f"There was no node {node} in this cycle.")
+    if not made.shows("Filter"):
+        raise NoSuchCell("No filter has looked at the nodes of this cycle yet.")
+    return {"node": node, "verdict": _verdict(made, row), "filters": filters_of(made, row)}
+
+
+def filters_of(made: Attempt, row: int) -> list[ExplainedFilter]:
+    return [_filter(cell) for cell in explain_filters(made.cycle, row)]
+
+
+def _verdict(made: Attempt, row: int) -> Literal["feasible", "refused", "not_reached"]:
+    if row in made.cycle.feasible:
+        return "feasible"
+    return "refused" if row in made.trace.first_failures else "not_reached"
+
+
+def _filter(cell: FilterCell) -> ExplainedFilter:
+    return {
+        "plugin": cell.plugin,
+        "code": cell.status.code.label,
+        "reasons": list(cell.status.reasons),
+        "steps": step_lines(cell.steps),
+        "nominated": list(cell.nominated),
+    }
+
+
+class NoSuchCell(LookupError):  # noqa: N818 - read as a sentence
+    """There is nothing to explain here; str() says why."""
+
+
+def step_lines(steps: Sequence[Step]) -> list[StepLine]:
+    return [
+        {
+            "name": step.name,
+            "op": step.op,
+            "inputs": _plain(step.inputs),
+            "result": _plain(step.result),
+            "note": line.note,
+            "text": line.text,
+            "answer": line.answer,
+            "holds": line.holds,
+        }
+        for step, line in zip(steps, lines(steps), strict=True)
+    ]
+
+
+def _plain(value: Any) -> Any:
+    return msgspec.json.decode(msgspec.json.encode(value, enc_hook=_number))
+
+
+def _number(value: Any) -> Any:
+    """NumPy scalars and exact fractions as plain numbers."""
+    return value.item() if hasattr(value, "item") else float(value)

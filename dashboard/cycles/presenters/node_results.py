@@ -1,0 +1,94 @@
+"""The result of each node in a cycle, with every filter that rejects it."""
+
+from collections.abc import Sequence
+from typing import Any
+
+from dashboard.cycles.schemas import Failure, RefusedNode, RefusedNodes
+from scheduler.engine.cluster.node_tree import zone_of
+from scheduler.engine.explain.reserved import missing
+from scheduler.engine.framework import Status
+from scheduler.selectors.attempts import Attempt
+
+
+def find_failures(made: Attempt, row: int) -> list[Status]:
+    """All filters that refuse a node, in order; what only a pod nominated there makes fail goes first."""
+    failures, first = made.trace.all_failures(row), made.trace.first_failures.get(row)
+    if first is None or any(_same(first, one) for one in failures):
+        return failures
+    return [first, *failures]
+
+
+def format_failures(made: Attempt, row: int, status: Status) -> Failure:
+    """One of them for a page."""
+    return {
+        "plugin": status.plugin,
+        "code": status.code.label,
+        "reasons": list(status.reasons),
+        "missing": missing(made.cycle, row, status.plugin),
+    }
+
+
+def _same(one: Status, other: Status) -> bool:
+    return (one.plugin, one.reasons) == (other.plugin, other.reasons)
+
+
+def list_node_results(made: Attempt) -> list[dict[str, Any]]:
+    """In the order of the snapshot. `verdict`: feasible, refused, not_reached (the search had enough before it)."""
+    cycle = made.cycle
+    if not made.shows("Filter"):
+        return []
+    nodes, totals, refused = cycle.snapshot.columns.nodes, _totals(made), made.trace.first_failures
+    listed = []
+    for row, name in enumerate(made.trace.names):
+        entry: dict[str, Any] = {"node": name, "zone": zone_of(nodes[row]), "verdict": "not_reached"}
+        if row in totals:
+            entry["verdict"], entry["total"] = "feasible", totals[row]
+        elif row in refused:
+            entry["verdict"] = "refused"
+        entry["failures"] = [format_failures(made, row, status) for status in find_failures(made, row)]
+        listed.append(entry)
+    return listed
+
+
+def _totals(made: Attempt) -> dict[int, int | None]:
+    rows = made.cycle.feasible.tolist()
+    scores = made.scores
+    return dict(zip(rows, scores.totals.tolist(), strict=True)) if scores is not None else dict.fromkeys(rows)
+
+
+def list_rejected_nodes(
+    made: Attempt, search: str = "", offset: int = 0, limit: int = 100, *, first_only: bool = False
+) -> RefusedNodes:
+    """`search`: part of a node's name, zone, plugin or reason. `reason_count`: reasons of all the nodes found.
+
+    `first_only`: it is looked for in the refusal at which the search for nodes stopped, as the counts of a cycle are.
+    """
+    if not made.shows("Filter"):
+        return {"cycle": made.record.number, "count": 0, "reason_count": 0, "nodes": []}
+    names, nodes = made.trace.names, made.cycle.snapshot.columns.nodes
+    found: list[tuple[int, list[Status]]] = []
+    for row in sorted(made.trace.first_failures):
+        failures = find_failures(made, row)
+        told = failures[:1] if first_only else failures
+        if not search or _is_meant(search.casefold(), names[row], zone_of(nodes[row]), told):
+            found.append((row, failures))
+    return {
+        "cycle": made.record.number,
+        "count": len(found),
+        "reason_count": sum(len(status.reasons) for _, failures in found for status in failures),
+        "nodes": [_node(made, row, failures) for row, failures in found[offset : offset + limit]],
+    }
+
+
+def _is_meant(search: str, name: str, zone: str, failures: Sequence[Status]) -> bool:
+    texts = [name, zone, *(text for status in failures for text in (status.plugin, *status.reasons))]
+    return any(search in text.casefold() for text in texts)
+
+
+def _node(made: Attempt, row: int, failures: Sequence[Status]) -> RefusedNode:
+    zone = zone_of(made.cycle.snapshot.columns.nodes[row])
+    return {
+        "node": made.trace.names[row],
+        "zone": zone,
+        "failures": [format_failures(made, row, one) for one in failures],
+    }

@@ -1,0 +1,289 @@
+"""JSON shapes of a cycle: phases, filter failures, scores, preemption and topology."""
+
+from typing import Any, Literal, NotRequired, TypedDict
+
+from scheduler.selectors.cycles import Outcome
+
+PhaseState = Literal["idle", "run", "done", "skip", "fail"]
+AlgorithmState = Literal["skip", "waiting", "mapping", "raw", "reducing", "set", "as_is", "fail", "not_scored"]
+
+
+class Refusal(TypedDict):
+    plugin: str
+    reason: str
+    code: str
+    count: int
+    nodes: list[str]  # the first five
+
+
+class Failure(TypedDict):
+    plugin: str
+    code: str
+    reasons: list[str]
+    missing: list[str]  # distances where numbers are compared: "needs 300m more cpu"
+
+
+class RefusedNode(TypedDict):
+    node: str
+    zone: str
+    failures: list[Failure]  # of every filter that refuses it, in order; the search stops at the first
+
+
+class RefusedNodes(TypedDict):
+    """A page of the refused nodes that a search found."""
+
+    cycle: int
+    count: int
+    reason_count: int  # over all of them: a node counts once a reason
+    nodes: list[RefusedNode]
+
+
+class Victim(TypedDict):
+    pod: str
+    priority: int
+    started_us: int | None  # None: not started
+    breaks_budget: bool
+
+
+class PreemptionCandidate(TypedDict):
+    node: str
+    measures: list[int | None]  # what each rule compares, in order; None is a start that counts as now
+    out_by: int  # index of the rule that ruled the node out, -1 if none did
+    victims: list[Victim]  # the first twenty, in order of eviction
+    victim_count: int
+
+
+class PreemptionView(TypedDict):
+    """What the pod could gain by preemption. Where it may not preempt, only `ineligible` says anything."""
+
+    ineligible: str
+    nominated: str  # "" if preemption found no way
+    decided_by: str  # a rule, or how a tie was broken
+    rules: list[str]  # in order
+    deciding: int  # index of the rule that left one candidate, -1 if none did
+    tied: int  # candidates that no rule told apart, the nominated one included
+    potential: int  # nodes that were refused for reasons that pods could be to blame for
+    not_tried: int  # of these, left out because enough candidates were found
+    candidates: list[PreemptionCandidate]  # best first, the first twenty
+    candidate_count: int
+    rejected: list[Refusal]  # nodes where the absence of all victims would not have helped, by reason
+
+
+class Phase(TypedDict):
+    name: str  # PreEnqueue Pop PreFilter Filter PreScore Map Reduce Sum Select Reserve Bind | PostFilter
+    state: PhaseState
+    ms: float | None
+    note: str  # "43 of 90 nodes", "2 of 4", "only one node fits"
+
+
+class Algorithm(TypedDict):
+    name: str
+    short: str  # "TaintTol"
+    weight: int
+    lower_is_better: bool  # of the raw layer
+    whole_list: bool  # scores all feasible nodes at once
+    error: str  # what its reduce said where it failed and the others went on (state "fail"), else ""
+    state: AlgorithmState
+    worker: str  # who is reducing or reduced it, "" in process
+
+
+class ScoreRows(TypedDict):
+    """Nodes that passed the filters, best first once totals exist. Above 500 the tail is binned: see `bins`."""
+
+    names: list[str]
+    zones: list[str]
+    raw: list[list[int | None] | None]  # [algorithm][row]; None for a skipped algorithm, None cells not returned yet
+    normalized: list[list[int] | None]
+    weighted: list[list[int] | None]
+    failed: list[list[str | None] | None]  # [algorithm][row]: what its map said there; None where nothing failed
+    totals: list[int] | None
+    rank: list[int] | None  # 1-based, ties share a rank
+    bins: list[int]  # nodes in each row: 1, or more for a binned row (whose scores are rounded means)
+
+
+class FunnelStep(TypedDict):
+    plugin: str
+    left: int  # nodes left after it
+    lost: int
+    skipped: bool
+
+
+class Task(TypedDict):
+    """One map range, one reduce, or a phase in the core, for the timings chart."""
+
+    worker: str  # "core", "w1", …
+    kind: Literal["phase", "map", "reduce"]
+    label: str
+    start_ms: float
+    ms: float
+    resent: bool
+
+
+class Tie(TypedDict):
+    nodes: list[str]  # the first twenty, in the order found
+    count: int  # all of them
+    drawn: int  # index into the full list
+    seed: int  # of the cluster
+
+
+class OtherDraw(TypedDict):
+    """What another seed would have drawn."""
+
+    seed: int
+    lot: int  # index into the full list of ties
+    node: str
+
+
+class PodiumPlace(TypedDict):
+    place: int
+    node: str
+    zone: str
+    total: int
+    parts: list[int | None]  # weighted, by algorithm
+    differences: list[dict[str, Any]]  # against the winner: {"algorithm": short, "by": int}, non-zero only
+
+
+class CycleView(TypedDict):
+    number: int
+    pod: str
+    attempt: int
+    popped_seq: int
+    popped_us: int
+    finished_seq: int | None
+    outcome: Outcome
+    sentence: str  # HTML-free; names marked by backticks
+    phase: str  # last phase shown
+    phases: list[Phase]
+    algorithms: list[Algorithm]
+    rows: ScoreRows
+    node_count: int
+    evaluated: int
+    feasible: int
+    lost: str  # "" or why a finished cycle cannot be computed again: then only its end is known
+    scoring_skipped: str  # "" or why ("only one node passed the filters, so nothing was scored")
+    score_failures: str  # "" or what failed while the other scores went on ("2 scores failed (Fragile)")
+    winner: str
+    tie: Tie | None
+    podium: list[PodiumPlace]
+    refusals: list[Refusal]
+    funnel: list[FunnelStep]
+    tasks: list[Task]
+    message: str  # FitError or "Successfully assigned …", as kube-scheduler prints it
+    unschedulable_plugins: list[str]
+    note: str  # what did not go the usual way ("No worker was there, so …"), "" if nothing
+    preemption: NotRequired[PreemptionView]
+
+
+class StepLine(TypedDict):
+    """A step as the engine has it, so that it can be recomputed, and as people read it."""
+
+    name: str
+    op: str
+    inputs: list[Any]  # a string is the name of an earlier step; texts of users stand in lists
+    result: Any
+    note: str
+    text: str  # "500m ≤ 4000m − 3900m"
+    answer: str  # the result in words: "no"
+    holds: bool | None  # None for a number
+
+
+class ExplainedFilter(TypedDict):
+    plugin: str
+    code: str  # Success, Skip (PreFilter left it out), or why it refuses
+    reasons: list[str]
+    steps: list[StepLine]  # the last one's result are the reasons; [] for a filter that does not explain itself
+    nominated: list[str]  # pods nominated to the node that were counted
+
+
+class ExplainedNode(TypedDict):
+    """Every filter of the profile on one node, in order."""
+
+    node: str
+    verdict: Literal["feasible", "refused", "not_reached"]
+    filters: list[ExplainedFilter]
+
+
+class FailedCell(TypedDict):
+    """A cell in which map failed while the others went on."""
+
+    node: str
+    algorithm: str
+    error: str
+
+
+class ExplainedCell(TypedDict):
+    """A score from layer to layer. `reduce` and `weigh` go on from the raw score; [] before Reduce."""
+
+    node: str
+    algorithm: str
+    about: str
+    weight: int
+    raw: int
+    normalized: int | None
+    weighted: int | None
+    raw_min: int
+    raw_max: int
+    steps: list[StepLine]
+    reduce: list[StepLine]
+    weigh: list[StepLine]
+    filters: list[ExplainedFilter]
+
+
+class SpreadDomain(TypedDict):
+    value: str
+    pods: int  # that the selector matches, on nodes that count
+    nodes: int
+    counted: int  # of these, nodes that count
+    feasible: int
+    skew: int | None  # if the pod were placed here: hard constraints only
+    fits: bool | None
+    points: float | None  # to the raw score, fewer is better: soft constraints, where a node is feasible
+
+
+class SpreadRule(TypedDict):
+    """A topology spread constraint. `least`, `itself`: hard ones only; `weight`: soft ones, once scored."""
+
+    key: str
+    hard: bool
+    own: bool  # False: one of the profile's default constraints
+    selects: str
+    max_skew: int
+    min_domains: int
+    honors_affinity: bool
+    honors_taints: bool
+    itself: int | None
+    least: int | None  # the global minimum that skew is measured against
+    size: int | None  # domains that count
+    weight: float | None
+    domains: list[SpreadDomain]  # fewest pods first, the first hundred
+    domain_count: int
+    refused_count: int  # domains that would be too skewed
+    unlabelled: int  # nodes without the label
+
+
+class AffinityValue(TypedDict):
+    value: str
+    nodes: int
+    pods: int | None  # None where only the sum of their weights is known
+    points: int | None  # to the raw score: preferred terms only
+
+
+class AffinityTerm(TypedDict):
+    effect: Literal["needs", "refuses", "attracts", "repels"]
+    own: bool  # False: of placed pods, whose term means this pod
+    key: str
+    selects: str
+    namespaces: str
+    weight: int  # 0 for terms that filter; negative where it repels
+    values: list[AffinityValue]  # values with such pods, most first, the first hundred
+    value_count: int
+    domain_count: int  # all values of the label
+    unlabelled: int  # nodes without the label
+    first: bool  # nobody matches yet, so the pod may be the first of its kind
+
+
+class Topology(TypedDict):
+    cycle: int
+    spread: list[SpreadRule]  # hard ones first
+    affinity: list[AffinityTerm]  # the first hundred
+    term_count: int

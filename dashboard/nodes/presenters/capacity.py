@@ -1,0 +1,85 @@
+"""How many more pods of one kind would fit: on each node that passes the scheduler's filters, by what is left there."""
+
+from dataclasses import dataclass
+from typing import Literal
+
+import numpy as np
+
+from dashboard.nodes.presenters.columns import Fleet, Ints
+from scheduler.engine.analysis.capacity import count_schedulable_replicas
+from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import count
+from scheduler.engine.objects import Pod, decode
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.values import quantity
+
+LONGEST = 300
+
+
+@dataclass(frozen=True)
+class Capacity:
+    """`copies`: by row of the fleet. `way`: how they were found; "at least" where the trial was ended early."""
+
+    asked: str
+    copies: Ints
+    way: Literal["counted", "tried", "at least"] = "counted"
+    message: str = ""
+
+    @property
+    def total(self) -> int:
+        return int(self.copies.sum())
+
+    @property
+    def nodes(self) -> int:
+        return int((self.copies > 0).sum())
+
+    def most(self, fleet: Fleet) -> tuple[str, int]:
+        """The node with room for most copies, and how many."""
+        best = int(self.copies.argmax())
+        return fleet.names[best], int(self.copies[best])
+
+
+def compute_capacity(simulation: Simulation, fleet: Fleet, text: str) -> Capacity:
+    """`text`: a pod (`shop/web-7`) or a size (`cpu=500m,memory=1Gi`). Raises `Invalid`."""
+    capacity = count_schedulable_replicas(simulation, _pod(simulation, text.strip()))
+    copies = np.array([capacity.replicas[name] for name in fleet.names], np.int64)
+    return Capacity(text, copies, capacity.method, capacity.message)
+
+
+def _pod(simulation: Simulation, text: str) -> Pod:
+    if len(text) > LONGEST:
+        raise Invalid(f"has more than {LONGEST} characters")
+    if "=" in text:
+        return _of_size(text)
+    pod = simulation.pod(text if "/" in text else f"default/{text}")
+    if pod is None:
+        raise Invalid(f"There is no pod {text}; a size is written as cpu=500m,memory=1Gi")
+    return pod
+
+
+def _of_size(text: str) -> Pod:
+    requests = {}
+    for part in filter(None, text.replace(" ", ",").split(",")):
+        name, _, amount = part.partition("=")
+        quantity.parse(amount)
+        if quantity.sign(amount) < 0:
+            raise Invalid(f"{part} is negative")
+        requests[name] = amount
+    containers = [{"name": "main", "resources": {"requests": requests}}]
+    manifest = {"metadata": {"name": "copy", "namespace": "default"}, "spec": {"containers": containers}}
+    pod = decode("Pod", manifest)
+    assert isinstance(pod, Pod)
+    return pod
+
+
+def describe_capacity(found: Capacity, fleet: Fleet) -> str:
+    """`1,284 more of cpu=500m would fit, on 412 nodes; most on node-7 (12).`"""
+    if not found.total:
+        return f"No more of `{found.asked}` would fit{': ' + found.message if found.message else ''}."
+    name, most = found.most(fleet)
+    nodes = count(found.nodes, "node")
+    at_least = "At least " if found.way == "at least" else ""
+    said = f"{at_least}{found.total:,} more of `{found.asked}` would fit, on {nodes}; most on `{name}` ({most:,})"
+    return said + (
+        "." if found.way == "counted" else ". Each was scheduled in turn, because its rules look at other pods."
+    )

@@ -1,0 +1,207 @@
+"""The page of the nodes: everything that it shows of a state that is lent for reading."""
+
+from collections.abc import Mapping
+from typing import Any
+
+from dashboard.common.formatting import cores_about, count, memory_about, percent, quantity
+from dashboard.nodes.presenters import capacity
+from dashboard.nodes.presenters import labels as keys
+from dashboard.nodes.presenters import summary as headline
+from dashboard.nodes.presenters.bars import bars, owners, segments
+from dashboard.nodes.presenters.capacity import Capacity
+from dashboard.nodes.presenters.columns import Fleet, Rows, fleet
+from dashboard.nodes.presenters.groups import Group, grouped, ordered
+from dashboard.nodes.presenters.map import in_order, picture, tile_picture
+from dashboard.nodes.presenters.query import VIEWS, NodeQuery, choices, parse_query, short
+from dashboard.nodes.presenters.search import selected
+from scheduler.engine.errors import Invalid
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.values.requests import EPHEMERAL_STORAGE, PODS, node_allocatable
+from scheduler.selectors.usage import CPU, MEMORY, extra_resource
+
+DRAWER_OWNERS = 6
+
+PAGE = {"bars": 60, "table": 100}
+FEW, OWNERS = 12, 8  # so few nodes have room to say who is there
+"""Nodes on a page of a view that has pages."""
+
+
+def context(
+    simulation: Simulation, cluster_id: int, query: Mapping[str, str], ages: Mapping[str, int], number: int
+) -> dict[str, Any]:
+    """`ages`: when each node was created, in virtual µs. `number`: which page, where a view has pages."""
+    all_nodes = fleet(simulation, cluster_id)
+    asked = parse_query(all_nodes, query)
+    found = selected(all_nodes, asked.q)
+    rows = ordered(all_nodes, all_nodes.all[found.mask], asked.sort, dict(ages))
+    groups = grouped(all_nodes, rows, asked.keys, asked.shade)
+    everybody = groups if len(rows) == len(all_nodes) else _all_groups(all_nodes, asked)
+    room, fault = _room(simulation, all_nodes, asked)
+    shown = {
+        "asked": asked,
+        "views": VIEWS,
+        "choices": choices(all_nodes, asked),
+        "faults": [*found.faults, *keys.faults(all_nodes.rows, query.get("group"))],
+        "total": len(all_nodes),
+        "found": len(rows),
+        "lead": (said := headline.sentence(all_nodes, everybody)).partition(" ")[0],
+        "sentence": said.partition(" ")[2],
+        "facts": headline.facts(all_nodes),
+        "shade": short(asked.shade),
+        "room": capacity.describe_capacity(room, all_nodes) if room else "",
+        "room_fault": fault,
+        "drawer": build_drawer(all_nodes, asked, room),
+    }
+    return shown | _view(all_nodes, groups, asked, number, room)
+
+
+def _all_groups(all_nodes: Fleet, asked: NodeQuery) -> list[Group]:
+    return grouped(all_nodes, all_nodes.all, asked.keys, asked.shade)
+
+
+def _room(simulation: Simulation, all_nodes: Fleet, asked: NodeQuery) -> tuple[capacity.Capacity | None, str]:
+    if not asked.fit or not len(all_nodes):
+        return None, ""
+    try:
+        return capacity.compute_capacity(simulation, all_nodes, asked.fit), ""
+    except Invalid as fault:
+        return None, f"{fault}."
+
+
+def _view(
+    all_nodes: Fleet, groups: list[Group], asked: NodeQuery, number: int, room: capacity.Capacity | None
+) -> dict[str, Any]:
+    if asked.view == "map":
+        return {"picture": picture(all_nodes, groups, asked.shade)}
+    if asked.view == "tiles":
+        return {"picture": tile_picture(all_nodes, groups)}
+    rows, size = in_order(groups), PAGE[asked.view]
+    first = max(0, min(number - 1, (len(rows) - 1) // size)) * size
+    page = rows[first : first + size]
+    at, pages = first // size + 1, -(-len(rows) // size)
+    paging = {"first": first + 1, "last": first + len(page), "number": at, "pages": pages}
+    columns = _columns(all_nodes, asked)
+    make = _bars if asked.view == "bars" else _lines
+    return {
+        "sections": _sections(all_nodes, groups, set(page.tolist()), make, asked, room),
+        "paging": paging | {"before": at - 1, "after": at + 1},
+        "span": 4 + 2 * len(columns) + (room is not None),
+        "totals": line(all_nodes, rows, asked) if len(rows) else None,
+        "label_columns": [key.alias for key in asked.keys],
+        "with_room": room is not None,
+    }
+
+
+def _sections(
+    all_nodes: Fleet, groups: list[Group], shown: set[int], make: Any, asked: NodeQuery, room: capacity.Capacity | None
+) -> list[dict[str, Any]]:
+    """The innermost groups of which the page shows nodes, with the name of the outer one where it changes."""
+    made = []
+    for outer in groups:
+        heading = _head(outer) if outer.inner else None
+        for one in outer.inner or [outer]:
+            rows = [make(all_nodes, row, asked, room) for row in one.rows.tolist() if row in shown]
+            if rows:
+                made.append({"outer": heading, "head": _head(one), "rows": rows})
+                heading = None
+    return made
+
+
+def _head(group: Group) -> dict[str, Any]:
+    nodes = count(len(group.rows), "node")
+    return {"name": group.name, "nodes": nodes, "percent": percent(group.requested, group.allocatable) or "–"}
+
+
+def _columns(all_nodes: Fleet, asked: NodeQuery) -> list[str]:
+    """Resources with a column or a bar of their own."""
+    extra = extra_resource(all_nodes.used)
+    named = [CPU, MEMORY, extra, asked.shade]
+    return [name for name in dict.fromkeys(named) if name and name != PODS]
+
+
+def _bars(all_nodes: Fleet, row: int, asked: NodeQuery, room: capacity.Capacity | None) -> dict[str, Any]:
+    info, names, looks = all_nodes.used.infos[row], _columns(all_nodes, asked), all_nodes.rows.looks
+    made = {bar.name: bar for bar in bars(info, looks, names)}
+    facts = all_nodes.rows.facts[row]
+    return {
+        "name": all_nodes.names[row],
+        "state": facts.state,
+        "is_unready": facts.is_unready,
+        "taints": facts.taints,
+        "cells": [made.get(name) for name in names],
+        "pods": len(info.pods),
+        "most_pods": int(all_nodes.used.allocatable[PODS][row]),
+        "copies": int(room.copies[row]) if room else None,
+        "over": bool(all_nodes.over[row]),
+        "owners": owners(info, looks, asked.shade)[:OWNERS] if len(all_nodes) <= FEW else [],
+    }
+
+
+def _lines(all_nodes: Fleet, row: int, asked: NodeQuery, room: capacity.Capacity | None) -> dict[str, Any]:
+    node = all_nodes.rows.objects[row]
+    labels = node.labels if node else {}
+    return {
+        "name": all_nodes.names[row],
+        "labels": [labels.get(key.key, "") for key in asked.keys],
+        "taints": all_nodes.rows.facts[row].taints,
+        "copies": int(room.copies[row]) if room else None,
+        **line(all_nodes, all_nodes.all[row : row + 1], asked),
+    }
+
+
+def about(name: str, amount: int, *, is_sum: bool) -> str:
+    """Bytes in the largest unit that leaves two digits; cpu that several nodes have together in cores."""
+    if name == CPU and is_sum:
+        return cores_about(amount)
+    return memory_about(amount) if name in (MEMORY, EPHEMERAL_STORAGE) else quantity(name, amount)
+
+
+def line(all_nodes: Fleet, rows: Rows, asked: NodeQuery) -> dict[str, Any]:
+    """Figures of one node, or of several together."""
+    used = all_nodes.used
+    figures = []
+    for name in _columns(all_nodes, asked):
+        part, whole = int(used.requested[name][rows].sum()), int(used.allocatable[name][rows].sum())
+        width = round(100 * part / whole) if whole else 0
+        figures.append(
+            {
+                "name": name,
+                "short": short(name),
+                "requests": f"{short(name)} requests",
+                "text": about(name, part, is_sum=len(rows) > 1),
+                "of": f"{quantity(name, part)} of {quantity(name, whole)}",
+                "percent": percent(part, whole),
+                "width": width,
+                "none": not whole and not part,
+            }
+        )
+    pods, most = (int(of[PODS][rows].sum()) for of in (used.requested, used.allocatable))
+    return {"figures": figures, "pods": pods, "most_pods": most, "nodes": len(rows)}
+
+
+def build_drawer(all_nodes: Fleet, asked: NodeQuery, room: Capacity | None) -> dict[str, Any] | None:
+    """None where no node is chosen, or it is not there."""
+    if asked.node not in all_nodes.names:
+        return None
+    row = all_nodes.names.index(asked.node)
+    info, node = all_nodes.used.infos[row], all_nodes.rows.objects[row]
+    resource = CPU if asked.shade == PODS else asked.shade
+    whole = (node_allocatable(info.node) if info.node else {}).get(resource, 0)
+    looks = all_nodes.rows.looks
+    here = owners(info, looks, resource)
+    asked_for = sum(dict(pod.requested).get(resource, 0) for pod in info.pods)
+    return {
+        "name": asked.node,
+        "state": all_nodes.rows.facts[row].state,
+        "bars": bars(info, looks),
+        "pods": len(info.pods),
+        "resource": short(resource),
+        "owners": here[:DRAWER_OWNERS],
+        "owners_told": ", ".join(f"{one.name} {one.percent}" for one in here[:DRAWER_OWNERS]),
+        "more_owners": max(0, len(here) - DRAWER_OWNERS),
+        "segments": segments(info.pods, looks, resource, max(whole, asked_for)),
+        "labels": sorted((node.labels if node else {}).items()),
+        "taints": all_nodes.rows.facts[row].taints,
+        "copies": int(room.copies[row]) if room else None,
+        "fit": asked.fit,
+    }

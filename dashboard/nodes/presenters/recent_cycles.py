@@ -1,0 +1,223 @@
+"""How one node fared in recent cycles. Each cycle is recomputed once and cached as columns."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from threading import Lock
+from typing import Any, Literal
+
+import numpy as np
+from numpy.typing import NDArray
+
+from dashboard.cycles.presenters.loading import attempt_of
+from scheduler.engine.framework import Int64Array
+from scheduler.models import Cluster, Event
+from scheduler.selectors.attempts import Attempt
+from scheduler.selectors.cache import LRUCache
+from scheduler.selectors.cycles import CycleRecord, counting, cycle_records
+
+Verdict = Literal["scored", "alone", "refused", "not_reached", "absent"]
+WORDS = {
+    "scored": "scored",
+    "alone": "the only one that passed",
+    "refused": "refused",
+    "not_reached": "not looked at",
+    "absent": "not there yet",
+}
+BAR_HEIGHT, BAR_PITCH = 36, 6
+
+CYCLES = 40
+KEPT = 2
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class CycleColumns:
+    """One ended cycle. `place`: by row, a node's place among the feasible, -1 for others; `why`: by row, a place in
+    `reasons`, -1 for a node that was not refused. `totals` and `weighted` are over the feasible, None if not scored.
+    """
+
+    record: CycleRecord
+    row_of: dict[str, int]
+    place: NDArray[np.int32]
+    why: NDArray[np.int32]
+    reasons: list[str]
+    totals: Int64Array | None
+    weighted: dict[str, Int64Array]
+
+
+_kept: LRUCache[tuple[Any, ...], list[CycleColumns]] = LRUCache(KEPT)
+_mutex = Lock()  # 40 attempts are computed once, not by everybody who asks meanwhile
+
+
+def last_cycles(cluster: Cluster) -> list[CycleColumns]:
+    """Oldest first, 40 at most, as they stood at the cluster's seq. Lent states are taken one after the other."""
+    ended = Event.objects.filter(counting(cluster.pk, cluster.seq), cluster=cluster, kind="CycleFinished")
+    numbers = list(ended.order_by("-seq").values_list("cycle", flat=True)[:CYCLES])
+    key = (cluster.pk, cluster.created, *numbers)
+    with _mutex:
+        if (found := _kept.get(key)) is not None:
+            return found
+        records = cycle_records(cluster.pk, numbers, cluster.seq)
+        return _kept.put(key, list(_computed(cluster, records[::-1], set(numbers))))
+
+
+def _computed(cluster: Cluster, records: list[CycleRecord], numbers: set[int | None]) -> Iterator[CycleColumns]:
+    for record in records:
+        if record.decision is not None and record.number in numbers:
+            with attempt_of(cluster, record) as made:
+                if not made.lost:
+                    yield _seen(made, record)
+
+
+def _seen(made: Attempt, record: CycleRecord) -> CycleColumns:
+    cycle, size = made.cycle, len(made.trace.names)
+    place, why = np.full(size, -1, np.int32), np.full(size, -1, np.int32)
+    place[cycle.feasible] = np.arange(len(cycle.feasible))
+    reasons: list[str] = []
+    for status, rows in made.trace.diagnosis.all_groups():
+        why[rows] = len(reasons)
+        reasons.append(", ".join(status.reasons) or status.plugin)
+    scores = made.scores
+    weighted = {}
+    if scores is not None:
+        layer = made.layer(made.normalized, weighted=True)
+        weighted = {name: row for name, row in zip(made.names, layer, strict=True) if row is not None}
+    return CycleColumns(record, cycle.snapshot.row_of, place, why, reasons, scores.totals if scores else None, weighted)
+
+
+@dataclass(frozen=True)
+class NodeResult:
+    """One cycle. `total` and `best`: of the node and of the best one, None where nothing was scored."""
+
+    number: int
+    pod: str
+    verdict: Verdict
+    total: int | None = None
+    best: int | None = None
+    reason: str = ""
+    chosen: bool = False
+
+    @property
+    def word(self) -> str:
+        return WORDS[self.verdict]
+
+
+@dataclass(frozen=True)
+class PluginSummary:
+    """Weighted scores of the node in the cycles in which it was scored; `best`: the mean of the best node's."""
+
+    name: str
+    cycles: int
+    mean: float
+    least: int
+    most: int
+    best: float
+
+    @property
+    def meter(self) -> int:
+        """0 to 100: against the best node."""
+        return min(100, round(100 * self.mean / self.best)) if self.best > 0 else 0
+
+
+@dataclass(frozen=True)
+class RecentCycles:
+    met: list[NodeResult]
+    algorithms: list[PluginSummary]
+    counts: Counter[str] = field(default_factory=Counter)
+    reasons: list[tuple[str, int]] = field(default_factory=list)
+
+    @property
+    def chosen(self) -> int:
+        return sum(one.chosen for one in self.met)
+
+    @property
+    def newest_first(self) -> list[NodeResult]:
+        return self.met[::-1]
+
+    @property
+    def bars(self) -> list[dict[str, object]]:
+        """A bar a cycle: as high as the node's total against the best one, low and marked where it was refused."""
+        return [_bar(at, one) for at, one in enumerate(self.met)]
+
+    @property
+    def refusals(self) -> list[tuple[str, int, int]]:
+        """Each reason, the cycles in which it refused and how many pods were tried in them; most cycles first."""
+        pods: dict[str, set[str]] = {}
+        for one in self.met:
+            pods.setdefault(one.reason, set()).add(one.pod)
+        return [(reason, number, len(pods[reason])) for reason, number in self.reasons]
+
+    @property
+    def told(self) -> str:
+        """`scored in 31, chosen in 2, refused in 9`."""
+        parts = []
+        for verdict, word in (("scored", "scored in"), ("alone", "the only one that passed in")):
+            if self.counts[verdict]:
+                parts.append(f"{word} {self.counts[verdict]}")
+        if self.chosen:
+            parts.append(f"chosen in {self.chosen}")
+        if self.counts["refused"]:
+            parts.append(f"refused in {self.counts['refused']}")
+        if self.counts["not_reached"]:
+            parts.append(f"not looked at in {self.counts['not_reached']}")
+        if self.counts["absent"]:
+            parts.append(f"not there yet in {self.counts['absent']}")
+        return ", ".join(parts) or "no cycle has ended yet"
+
+
+def summarize_recent_cycles(cycles: Sequence[CycleColumns], node: str) -> RecentCycles:
+    """What `cycles`, oldest first, say of the node."""
+    met = [_met(one, node) for one in cycles]
+    reasons = Counter(one.reason for one in met if one.verdict == "refused")
+    return RecentCycles(met, _algorithms(cycles, node), Counter(one.verdict for one in met), reasons.most_common())
+
+
+def _met(seen: CycleColumns, node: str) -> NodeResult:
+    number, pod, row = seen.record.number, seen.record.pod, seen.row_of.get(node)
+    decision = seen.record.decision
+    chosen = decision is not None and decision.outcome == "bound" and decision.node == node
+    if row is None:
+        return NodeResult(number, pod, "absent")
+    if seen.place[row] >= 0:
+        if seen.totals is None:
+            return NodeResult(number, pod, "alone", chosen=chosen)
+        return NodeResult(
+            number, pod, "scored", int(seen.totals[seen.place[row]]), int(seen.totals.max()), chosen=chosen
+        )
+    if seen.why[row] >= 0:
+        return NodeResult(number, pod, "refused", reason=seen.reasons[seen.why[row]])
+    return NodeResult(number, pod, "not_reached")
+
+
+def _algorithms(cycles: Sequence[CycleColumns], node: str) -> list[PluginSummary]:
+    """By algorithm, in the order in which they were met."""
+    own: dict[str, list[tuple[int, int]]] = {}
+    for seen in cycles:
+        row = seen.row_of.get(node)
+        if row is None or seen.place[row] < 0 or seen.totals is None:
+            continue
+        at, best = int(seen.place[row]), int(seen.totals.argmax())
+        for name, values in seen.weighted.items():
+            own.setdefault(name, []).append((int(values[at]), int(values[best])))
+    return [
+        PluginSummary(
+            name,
+            len(pairs),
+            sum(one for one, _ in pairs) / len(pairs),
+            min(one for one, _ in pairs),
+            max(one for one, _ in pairs),
+            sum(best for _, best in pairs) / len(pairs),
+        )
+        for name, pairs in own.items()
+    ]
+
+
+def _bar(at: int, one: NodeResult) -> dict[str, object]:
+    share = one.total / one.best if one.total is not None and one.best else 1.0 if one.verdict == "alone" else 0.25
+    height = max(2, round(max(0.0, share) * (BAR_HEIGHT - 2)))
+    kind = {"refused": "mb-no", "not_reached": "mb-off", "absent": "mb-off"}.get(one.verdict, "mb")
+    word = one.reason or one.word
+    figure = f"total {one.total} of {one.best}" if one.total is not None else word
+    title = f"cycle {one.number}, {one.pod}: {figure}{', chosen' if one.chosen else ''}"
+    place = {"x": at * BAR_PITCH, "y": BAR_HEIGHT - height, "height": height}
+    return {**place, "kind": "mb-won" if one.chosen else kind, "title": title, "number": one.number}

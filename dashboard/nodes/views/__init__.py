@@ -1,0 +1,1 @@
+"""Node pages and actions."""

@@ -1,0 +1,181 @@
+"""Every component of the pages in every state, with data that was recorded (`scripts/record_patterns.py`)."""
+
+import json
+import re
+from functools import cache
+from itertools import accumulate
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+from django.conf import settings
+from django.core.paginator import Paginator
+from django.http import HttpRequest, HttpResponse
+from django.template.loader import render_to_string
+from django.views.decorators.http import require_safe
+
+from dashboard.common.formatting import SECOND_US
+from dashboard.common.views import show
+from dashboard.learn.lesson import library
+from dashboard.learn.picture import picture
+from dashboard.pods.presenters.queue_chart import Stay, way_chart
+from dashboard.pods.presenters.waterfall import waterfall
+from dashboard.pods.schemas import Part, Versus
+from dashboard.profiles.arguments import groups_of
+from dashboard.profiles.presets import STRATEGY, presets
+from dashboard.queue.presenters.chart import lane_chart
+from scheduler.engine.profile import Profiles
+from scheduler.models import Cluster
+from scheduler.selectors.queue_counts import LaneCounts
+
+SECONDS = (0, 4, 8, 12, 30, 34, 40)
+COUNTS = (
+    (1, 1, 1, 1, 0, 1, 0),
+    (16, 10, 4, 0, 0, 3, 0),
+    (0, 0, 2, 2, 6, 3, 0),
+    (0, 3, 5, 7, 3, 3, 4),
+    (2, 2, 2, 2, 2, 1, 1),
+)
+PLACES = ("gated", "active", "in_flight", "unschedulable", "backoff", "active", "in_flight", "bound")
+LENGTHS_US = (20_000_000, 120_000, 10_000, 400_000, 1_500_000, 30_000, 10_000, 0)
+
+SAMPLE = Path(__file__).resolve().parent.parent / "samples" / "patterns.json"
+ABOUT = "Run it: a UnitedDeployment makes pods in three zones."
+PODS = [
+    {"status": "Running"},
+    {"status": "Completed"},
+    {"status": "Pending", "queue": "active"},
+    {"status": "Pending", "queue": "unschedulable"},
+    {"status": "SchedulingGated"},
+    {"status": "Terminating"},
+    {"status": "OutOfcpu"},
+]
+NODES = [
+    ({"ready": True}, "Ready"),
+    ({"ready": True, "unschedulable": True}, "Ready,SchedulingDisabled"),
+    ({"ready": False}, "NotReady"),
+]
+STEPS = [
+    {"state": "done", "label": "Read the file", "note": "2.4 MB"},
+    {"state": "run", "label": "Check fields, quantities, names and references", "note": "912 of 1,204"},
+    {"state": "fail", "label": "Build the cluster", "note": "2 wrong"},
+    {"state": "wait", "label": "Store it", "note": ""},
+]
+REPORT = {
+    "fault_count": 3,
+    "untold": 2,
+    "faults": [
+        {
+            "file": "cluster.yaml",
+            "line": 18422,
+            "object": "Pod shop/cache-4",
+            "message": 'spec.containers[0].resources.requests[memory]: Invalid value: "512mi": not a quantity',
+            "excerpt": [(18420, "    resources:"), (18421, "      requests:"), (18422, "        memory: 512mi")],
+        }
+    ],
+    "warnings": [{"objects": ["Pod ops/agent-x2f"], "count": 1, "message": "node-117 is not in the file."}],
+}
+
+
+def _part(algorithm: str, weight: int, here: int, there: int, flip: int | None = None) -> Part:
+    points = (here - there) * weight
+    return {"algorithm": algorithm, "weight": weight, "here": here, "there": there, "points": points, "flip": flip}
+
+
+VERSUS: Versus = {
+    "here": "node-019",
+    "there": "worker-pool-general-purpose-eu-central-1a-0065",
+    "sentence": "",
+    "margin": 12,
+    "refused": [],
+    "parts": [
+        _part("TaintToleration", 3, 100, 100),
+        _part("NodeResourcesBalancedAllocation", 1, 98, 71, 0),
+        _part("PodTopologySpread", 2, 85, 90),
+        _part("ImageLocality", 1, 0, 5, 4),
+    ],
+    "flip": None,
+}
+
+CARDS = [
+    ("paused", {"cluster": Cluster(name="demo"), "nodes": 60, "pods": 411, "waiting": 18, "cycles": 412}),
+    (
+        "running, with a description and a long name",
+        {
+            "cluster": Cluster(name="platform-team-general-purpose-eu-central-1a", wanted="running", description=ABOUT),
+            "nodes": 5_000,
+            "pods": 12_000,
+            "waiting": 0,
+            "cycles": 1_204_881,
+        },
+    ),
+    ("empty", {"cluster": Cluster(name="new"), "nodes": 0, "pods": 0, "waiting": 0, "cycles": 0}),
+]
+LESSON = "taint"
+UNITED_PODS = [
+    {"state": "Ready"},
+    {"state": "Pending", "queue": "active"},
+    {"state": "Pending", "queue": "unschedulable", "is_reserved": True},
+]
+
+
+@require_safe
+def patterns(request: HttpRequest) -> HttpResponse:
+    lesson = library()[LESSON]
+    tiles, waiting, _ = picture(lesson)
+    return show(
+        request,
+        "patterns/patterns.html",
+        "patterns",
+        **parts(),
+        **build_specimens(),
+        pods=PODS,
+        united_pods=UNITED_PODS,
+        nodes=NODES,
+        steps=STEPS,
+        report=REPORT,
+        versus=VERSUS,
+        bars=waterfall(VERSUS),
+        cards=[(text, row | {"clock": "00:04:10.000"}) for text, row in CARDS],
+        lesson=lesson,
+        tiles=tiles,
+        waiting=waiting,
+        paging=Paginator(range(950), 100).page(3),
+    )
+
+
+@cache
+def parts() -> dict[str, Any]:
+    """Recorded payloads, the colours that tokens.css names, and the signs of the sprite."""
+    tokens = (settings.ASSETS_DIR / "static" / "css" / "tokens.css").read_text()
+    icons = (settings.ASSETS_DIR / "static" / "img" / "icons.svg").read_text()
+    united = json.loads(SAMPLE.with_name("united.json").read_text())
+    colours = re.findall(r"--([\w-]+):\s*(?:light-dark\(|#)", tokens)
+    return {
+        "sample": json.loads(SAMPLE.read_text()),
+        "united": render_to_string(
+            "uniteddeployments/_patterns.html", united | {"cluster": {"name": "rollout"}, "view": "flow"}
+        ),
+        "colours": [name for name in dict.fromkeys(colours) if not name.startswith("heat")],
+        "heat": [f"heat-{step:02}" for step in range(21)],
+        "icons": re.findall(r'id="i-([\w-]+)"', icons),
+    }
+
+
+def build_specimens() -> dict[str, Any]:
+    log = LaneCounts(np.arange(1, len(SECONDS) + 1) * 20, np.array(SECONDS) * SECOND_US, np.array(COUNTS))
+    timed, moved = (lane_chart(log, 0, 60 * SECOND_US, by_time=by_time) for by_time in (True, False))
+    stays = list(map(Stay, PLACES, range(1, len(PLACES) + 1), accumulate(LENGTHS_US, initial=0), LENGTHS_US))
+    fit = next(one for one in groups_of(Profiles.default().first, 0) if one.plugin == "NodeResourcesFit")
+    fit.fill({f"0-{STRATEGY}.type": "MostAllocated", f"0-{STRATEGY}.resources": "cpu=200"})
+    return {
+        "lane_charts": [
+            ("by time", "time", timed),
+            ("by move", "moves", moved),
+            ("as a table", "table", moved),
+            ("before any pod", "time", None),
+        ],
+        "way_charts": [("placed at its second attempt", way_chart(stays, 0)), ("waiting", way_chart(stays[1:4], 0))],
+        "presets": presets(),
+        "arguments": fit.arguments[:3],
+    }

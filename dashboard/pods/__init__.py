@@ -1,0 +1,1 @@
+"""Pods, and why each is Pending or on its node."""

@@ -1,0 +1,154 @@
+"""Everything about one attempt that the page of its pod shows, computed once and kept."""
+
+from dataclasses import dataclass
+from itertools import pairwise
+from typing import Any
+
+import numpy as np
+
+from dashboard.cycles.presenters.loading import attempt_of
+from dashboard.cycles.presenters.preemption import preemption
+from dashboard.cycles.presenters.summary import sentence
+from dashboard.cycles.schemas import PreemptionView
+from dashboard.pods.presenters.columns import REFUSED, Columns, columns
+from dashboard.pods.schemas import FreeBar, FreeChart, WhyResource
+from scheduler.engine.explain.reserved import told_kept
+from scheduler.engine.explain.why import Cause, cause
+from scheduler.engine.explain.why.hindrances import hindrances, union
+from scheduler.engine.explain.why.room import Room
+from scheduler.engine.framework import BoolArray
+from scheduler.engine.values.quantity import format_compared
+from scheduler.models import Cluster
+from scheduler.selectors.attempts import Attempt
+from scheduler.selectors.cache import LRUCache
+from scheduler.selectors.cycles import CycleRecord
+
+SINGLE = 12
+"""Whole numbers up to this are told one by one."""
+STEPS = 7
+
+KEPT = 12
+
+
+@dataclass(frozen=True, slots=True)
+class Evidence:
+    """`cause`: None unless the attempt was refused. `told`: the cycle's own sentence. `lost`: why it cannot be computed
+    again, then the rest is empty. `printed`: what the message counts, by reason.
+    `kept`: which free room is not to be had.
+    """
+
+    told: str
+    lost: str
+    cause: Cause | None
+    columns: Columns | None
+    printed: dict[str, int]
+    resources: list[WhyResource]
+    free: FreeChart | None
+    preemption: PreemptionView | None
+    kept: str = ""
+
+
+_kept: LRUCache[tuple[Any, ...], Evidence] = LRUCache(KEPT)
+
+
+def evidence(cluster: Cluster, record: CycleRecord) -> Evidence:
+    """Shared: read only."""
+    key = (cluster.pk, cluster.created, record.popped_seq, record.phase, record.finished_seq)
+    if found := _kept.get(key):
+        return found
+    with attempt_of(cluster, record) as made:
+        return _kept.put(key, _evidence(made))
+
+
+def _evidence(made: Attempt) -> Evidence:
+    if made.lost or not made.shows("Filter") or _passed_over(made.record):
+        return Evidence(sentence(made), made.lost, None, None, {}, [], None, None)
+    table, decision = columns(made), made.record.decision
+    refused = decision is not None and decision.outcome == "unschedulable"
+    why = cause(made.cycle) if refused else None
+    usable = _usable(made)
+    scarce = next((one for one in table.rooms if why is not None and one.resource == why.resource), None)
+    return Evidence(
+        sentence(made),
+        "",
+        why,
+        table,
+        made.trace.diagnosis.reasons(),
+        [_resource(one, usable, made.trace.names) for one in table.rooms],
+        free_chart(scarce, usable) if scarce is not None else None,
+        preemption(made),
+        told_kept(made.trace.names, table.kept),
+    )
+
+
+def _passed_over(record: CycleRecord) -> bool:
+    """Whether the scheduler took the pod and let it go without a look at any node, as one that is being deleted."""
+    decision = record.decision
+    return decision is not None and decision.outcome == "error" and not decision.node_count
+
+
+def _usable(made: Attempt) -> BoolArray:
+    """Nodes that no label, taint or cordon closes to the pod; all where there is none."""
+    size = len(made.trace.names)
+    usable: BoolArray = ~union([one for one in hindrances(made.cycle) if one.closes], size)
+    return usable if usable.any() else np.ones(size, np.bool_)
+
+
+def _resource(room: Room, usable: BoolArray, names: list[str]) -> WhyResource:
+    best, most = room.largest(usable) if usable.any() else (-1, 0)
+    whole, total = int(room.allocatable[usable].max(initial=0)), int(room.free[usable].sum())
+    texts = format_compared(room.resource, room.asked, most, whole, total)
+    return {
+        "name": room.resource,
+        "asked": room.asked,
+        "text": texts[0] if room.asked > most else format_compared(room.resource, room.asked)[0],
+        "usable": int(usable.sum()),
+        "enough": int((~room.short & usable).sum()),
+        "largest": texts[1],
+        "node": names[best] if best >= 0 else "",
+        "whole": texts[2],
+        "total": texts[3],
+    }
+
+
+def refused_count(found: Evidence) -> int:
+    return int((found.columns.verdicts == REFUSED).sum()) if found.columns is not None else 0
+
+
+def free_chart(room: Room, rows: BoolArray) -> FreeChart:
+    """Over the nodes of `rows`."""
+    free = room.free[rows]
+    edges = _edges(room)
+    counts = np.histogram(np.minimum(free, room.asked), bins=[*edges, room.asked, room.asked + 1])[0].tolist()
+    longest = max(*counts, 1)
+    bars: list[FreeBar] = [
+        {"label": label, "nodes": nodes, "share": nodes / longest, "fits": fits}
+        for (label, fits), nodes in zip(_labels(room, edges), counts, strict=True)
+    ]
+    return {"resource": room.resource, "asked": room.texts(room.asked, *edges)[0], "bars": bars}
+
+
+def _edges(room: Room) -> list[int]:
+    """Where each bar begins, that of what the pod asks for left out."""
+    step = 1 if room.asked <= SINGLE else _step(room)
+    return list(range(0, room.asked, step))
+
+
+def _step(room: Room) -> int:
+    """A round number that divides what is asked into at most STEPS bars."""
+    least = -(-room.asked // STEPS)
+    if room.resource == "memory" or room.resource.startswith(("ephemeral", "hugepages")):
+        return 1 << (least - 1).bit_length()
+    power = int("1" + "0" * (len(str(least)) - 1))
+    return next(factor * power for factor in (1, 2, 5, 10) if factor * power >= least)
+
+
+def _labels(room: Room, edges: list[int]) -> list[tuple[str, bool]]:
+    ends = [*edges[1:], room.asked]
+    single = all(end - start == 1 for start, end in zip(edges, ends, strict=True))
+    written = format_compared(room.resource, *edges, room.asked)
+    if single:
+        return [*((f"{text} free", False) for text in written[:-1]), (f"{written[-1]} or more", True)]
+    first = (f"under {written[1]}", False)
+    between = [(f"{start} to {end}", False) for start, end in pairwise(written[1:])]
+    return [first, *between, (f"{written[-1]} or more", True)]

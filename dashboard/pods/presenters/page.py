@@ -1,0 +1,239 @@
+"""What the page of a pod tells, from its row, its attempts and the state of the cluster."""
+
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
+
+from django.utils.html import format_html, strip_tags
+
+from dashboard.common.ages import aged, ahead
+from dashboard.common.formatting import SECOND_US, count, listed
+from dashboard.cycles.presenters.loading import attempt_of
+from dashboard.pods.presenters.comparison import versus
+from dashboard.pods.presenters.constraints import constraints
+from dashboard.pods.presenters.evidence import Evidence, evidence
+from dashboard.pods.presenters.history import Line, history
+from dashboard.pods.presenters.message import messages
+from dashboard.pods.presenters.reasons import nodes, reasons
+from dashboard.pods.presenters.requests import arithmetic
+from dashboard.pods.presenters.status import Last, PodStatus, describe_status, refused_then
+from dashboard.pods.schemas import Form, HistoryLine, RequestLine, Versus, Why, WhyAttempt, WhyReason
+from scheduler import store
+from scheduler.engine.analysis.preview import preview_filters
+from scheduler.engine.clock import from_rfc3339
+from scheduler.engine.explain.sentence import evictions
+from scheduler.engine.explain.why import cause
+from scheduler.engine.objects import Pod as TypedPod
+from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT, UNSCHEDULABLE
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models import Cluster, Pod
+from scheduler.selectors.cycles import CycleRecord
+
+NAMED = 3
+
+BEST = 6
+
+
+class CurrentFit(NamedTuple):
+    """`text`: one or two sentences; `lead`: the same in place of an older refusal, of a pod that fits by now."""
+
+    text: str = ""
+    lead: str = ""
+
+
+NOTHING = CurrentFit()
+
+
+@dataclass(frozen=True, slots=True)
+class Seen:
+    """A pod as its page shows it. `records`: its attempts, newest first; `chosen`: the one that is looked at, with its
+    `found` evidence and that of the attempt `before` it. `outlook`: what an attempt would find now.
+    `is_foreign`: no profile here has the name of the scheduler that it asks for.
+    """
+
+    row: Pod
+    pod: TypedPod
+    records: list[CycleRecord]
+    chosen: CycleRecord | None
+    found: Evidence | None
+    before: Evidence | None
+    stands: PodStatus
+    messages: dict[Form, str] = field(default_factory=dict)
+    outlook: CurrentFit = NOTHING
+    is_foreign: bool = False
+
+    @property
+    def now(self) -> str:
+        return self.outlook.text
+
+    @property
+    def is_last(self) -> bool:
+        return not self.records or self.chosen is self.records[0]
+
+    @property
+    def sentence(self) -> str:
+        if self.is_last or self.chosen is None or self.found is None:
+            return self.outlook.lead or self.stands.sentence
+        return refused_then(f"`{self.row.key}`", self.chosen, self.found)
+
+    @property
+    def detail(self) -> str:
+        told = self.found.cause.detail if self.found is not None and self.found.cause is not None else ""
+        if self.outlook.lead and self.chosen is not None and self.found is not None:
+            return f"{refused_then('it', self.chosen, self.found)} {told}".strip()
+        decision = self.chosen.decision if self.chosen is not None and not self.is_last else None
+        return f"{told}{evictions(decision)}".strip() if decision is not None else told
+
+    @property
+    def reasons(self) -> list[WhyReason]:
+        return reasons(self.found, self.before) if self.found is not None else []
+
+    @property
+    def best(self) -> list[tuple[str, int, int]]:
+        """(node, total, how far behind the best) of the first nodes; [] where nothing was scored."""
+        table = self.found.columns if self.found is not None else None
+        if table is None or not table.totals:
+            return []
+        rows = [row for row in table.order[:BEST] if row in table.totals]
+        most = table.totals[rows[0]]
+        return [(table.names[row], table.totals[row], most - table.totals[row]) for row in rows]
+
+    @property
+    def placed(self) -> bool:
+        """Whether the attempt that is looked at found a node."""
+        return self.chosen is not None and self.chosen.outcome == "bound"
+
+
+def seen(cluster: Cluster, row: Pod, pod: TypedPod, records: list[CycleRecord], chosen: CycleRecord | None) -> Seen:
+    """Evidence is computed before the state is lent: whoever holds one and waits for another may wait for ever."""
+    found = evidence(cluster, chosen) if chosen is not None else None
+    last = Last(records[0], evidence(cluster, records[0])) if records else None
+    at = records.index(chosen) if chosen is not None else 0
+    before = evidence(cluster, records[at + 1]) if chosen is not None and at + 1 < len(records) else None
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        stands = describe_status(simulation, simulation.pod(row.key) or pod, last, cluster.now_us)
+        if pod.is_terminating:
+            stands = stands._replace(facts=[*deletion_facts(row.manifest, cluster.now_us), *stands.facts])
+        is_foreign = simulation.profiles.get(pod.spec.scheduler_name) is None
+        is_last = not records or chosen is records[0]
+        outlook = check_current_fit(simulation, row.key, records[0] if records else None) if is_last else NOTHING
+    decision = chosen.decision if chosen is not None else None
+    told = messages(decision) if decision is not None and decision.outcome != "bound" else {}
+    return Seen(row, pod, records, chosen, found, before, stands, told, outlook, is_foreign)
+
+
+def against(cluster: Cluster, one: Seen, other: str) -> Versus | None:
+    """Why here and not on `other`; "" for the next best. Raises LookupError."""
+    if one.chosen is None or not one.placed:
+        return None
+    with attempt_of(cluster, one.chosen) as made:
+        return versus(made, other)
+
+
+def attempt_lines(records: list[CycleRecord]) -> list[WhyAttempt]:
+    return [
+        {
+            "attempt": record.attempt,
+            "cycle": record.number,
+            "at_us": record.popped_us,
+            "outcome": record.outcome,
+            "node": record.decision.node if record.decision is not None else "",
+        }
+        for record in records
+    ]
+
+
+def _request(pod: TypedPod) -> list[RequestLine]:
+    counted = arithmetic(pod)
+    return [
+        {
+            "part": line.part,
+            "note": line.note,
+            "amounts": dict(zip(counted.resources, line.amounts, strict=True)),
+            "state": line.state,
+        }
+        for line in counted.lines
+    ]
+
+
+def _history_line(line: Line) -> HistoryLine:
+    return {"seq": line.seq, "at_us": line.at_us, "text": line.text, "detail": line.detail, "cycle": line.cycle}
+
+
+def why(cluster: Cluster, one: Seen, versus: Versus | None) -> Why:
+    """The whole page as data."""
+    made: Why = {
+        "pod": one.row.key,
+        "seq": cluster.seq,
+        "status": one.row.status,
+        "sentence": one.sentence,
+        "detail": one.detail,
+        "now": one.now,
+        "facts": [strip_tags(fact) for fact in one.stands.facts],
+        "attempts": attempt_lines(one.records),
+        "attempt": one.chosen.attempt if one.chosen is not None else None,
+        "cycle": one.chosen.number if one.chosen is not None else None,
+        "messages": one.messages,
+        "resources": one.found.resources if one.found is not None else [],
+        "free": one.found.free if one.found is not None else None,
+        "reasons": one.reasons,
+        "nodes": nodes(one.found, one.before) if one.found is not None else None,
+        "preemption": one.found.preemption if one.found is not None else None,
+        "popped_us": one.chosen.popped_us if one.chosen is not None else None,
+        "request": _request(one.pod),
+        "demands": [{"plugin": each.plugin, "must": each.must, "text": each.text} for each in constraints(one.pod)],
+        "history": [_history_line(line) for line in history(cluster.pk, one.row.key, cluster.seq)],
+    }
+    if versus is not None:
+        made["versus"] = versus
+    return made
+
+
+def check_current_fit(simulation: Simulation, key: str, last: CycleRecord | None) -> CurrentFit:
+    """Nothing for a pod that does not wait, or where nothing has happened since its last attempt.
+
+    To be called while the state is lent.
+    """
+    queued = simulation.queued(key)
+    if queued is None or queued.place == IN_FLIGHT or (last is not None and not _is_over(simulation, last)):
+        return NOTHING
+    cycle = preview_filters(simulation, key)
+    if cycle is None or cycle.error:
+        return NOTHING
+    fitting = cycle.trace.feasible
+    if not fitting:
+        untried = f"If it were tried now, no node would take it: {cause(cycle).clause}."
+        return CurrentFit(untried) if last is None else NOTHING
+    many = len(fitting) > NAMED
+    who = count(len(fitting), "node") if many else listed([f"`{name}`" for name in sorted(fitting)])
+    if last is None:
+        return CurrentFit(f"If it were tried now, {who} would take it.")
+    unwoken = " Nothing that has happened since has woken it." if queued.place == UNSCHEDULABLE else ""
+    is_held = queued.place == GATED or bool(queued.pod.nominated_node_name)  # told with what holds it
+    lead = f"`{key}` fits now: {who} would take it, but {_but(queued.place)}."
+    return CurrentFit(f"By now {who} would take it.{unwoken}", "" if is_held else lead)
+
+
+def _but(place: str) -> str:
+    """Why a pod that fits still waits."""
+    if place == UNSCHEDULABLE:
+        return "nothing that has happened since its last attempt has woken it"
+    return "its turn has not come yet" if place == ACTIVE else "its backoff has not ended yet"
+
+
+def _is_over(simulation: Simulation, last: CycleRecord) -> bool:
+    """Whether the last attempt has ended and its own consequences are not all that came after."""
+    return last.finished_seq is not None and simulation.seq > last.finished_seq
+
+
+def deletion_facts(manifest: dict[str, Any], now_us: int) -> list[str]:
+    """`deletionTimestamp` is when the grace is over: the deletion was asked for that much earlier."""
+    metadata = manifest.get("metadata") or {}
+    try:
+        over_us = from_rfc3339(metadata.get("deletionTimestamp") or "")
+    except ValueError:
+        return []
+    asked_us = over_us - (metadata.get("deletionGracePeriodSeconds") or 0) * SECOND_US
+    left = format_html("its grace ends in {}", ahead(now_us, over_us)) if over_us > now_us else "its grace is over"
+    if asked_us > now_us:  # the clock of this cluster has not come as far
+        return [left]
+    return [format_html("being deleted for {}", aged(now_us, asked_us)), left]

@@ -1,0 +1,112 @@
+"""A pod's way through the queues as a timeline: one row a place, one bar a stay.
+
+An attempt takes milliseconds and a wait minutes, so a bar's width goes with the logarithm of its time.
+"""
+
+from itertools import groupby
+from math import log10
+from typing import NamedTuple
+
+from django.db.models import Q
+
+from dashboard.common.formatting import SECOND_US, age, clock
+from dashboard.queue.presenters.chart import TITLES
+from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, IN_FLIGHT, UNSCHEDULABLE
+from scheduler.engine.state.moves import BOUND, GONE
+from scheduler.models import Cluster, Event
+from scheduler.selectors.cycles import counting
+
+STAYS = 24  # the newest are drawn
+ENDS = {BOUND: "Placed", GONE: "Left the queues"}
+ROWS = {place: TITLES[place] for place in (GATED, UNSCHEDULABLE, BACKOFF, ACTIVE, IN_FLIGHT)} | ENDS
+
+
+class Stay(NamedTuple):
+    place: str
+    seq: int
+    at_us: int
+    length_us: int
+
+
+class Bar(NamedTuple):
+    """`left`, `width`: in percent."""
+
+    seq: int
+    clock: str
+    length: str
+    left: float
+    width: float
+
+    @property
+    def middle(self) -> float:
+        return self.left + self.width / 2
+
+
+class Row(NamedTuple):
+    """`times`, `total`: of all stays there, drawn or not."""
+
+    place: str
+    name: str
+    times: int
+    total: str
+    bars: list[Bar]
+
+    @property
+    def is_end(self) -> bool:
+        return self.place in ENDS
+
+
+class WayChart(NamedTuple):
+    """`first`, `last`: the clock at both ends. `earlier`: stays that are not drawn."""
+
+    rows: list[Row]
+    first: str
+    last: str
+    earlier: int
+
+
+def stays_of(cluster: Cluster, key: str) -> list[Stay]:
+    """Of the pod that has the name `namespace/name` at the cluster's event, oldest first."""
+    events = Event.objects.filter(cluster=cluster, object_key=f"Pod/{key}")
+    events = events.filter(counting(cluster.pk, cluster.seq), ~Q(target="") | Q(kind="ObjectAdded"))
+    moves: list[Stay] = []
+    for source, target, seq, at_us in events.order_by("seq").values_list("source", "target", "seq", "at_us"):
+        if source == IN_FLIGHT and not (moves and moves[-1].place == IN_FLIGHT):
+            continue  # the end of an attempt that an earlier pod of this name began
+        if target:
+            moves.append(Stay(BACKOFF if target == ERROR_BACKOFF else target, seq, at_us, 0))
+        else:
+            moves.clear()  # they were those of an earlier pod of this name
+    stays = [next(same) for _, same in groupby(moves, key=lambda one: one.place)]
+    ends = [*(one.at_us for one in stays), cluster.now_us][1:]
+    return [
+        one if one.place in ENDS else one._replace(length_us=max(0, end - one.at_us))
+        for one, end in zip(stays, ends, strict=True)
+    ]
+
+
+def way_chart(stays: list[Stay], start_us: int) -> WayChart | None:
+    """None for a pod that never was in a queue."""
+    if not stays:
+        return None
+    drawn = stays[-STAYS:]
+    weights = [1 + log10(1 + one.length_us / 1000) if one.place not in ENDS else 0.01 for one in drawn]
+    bars: dict[str, list[Bar]] = {place: [] for place in ROWS}
+    left = 0.0
+    for one, weight in zip(drawn, weights, strict=True):
+        width = 100 * weight / sum(weights)
+        bars[one.place].append(Bar(one.seq, clock(one.at_us, start_us), _length(one.length_us), left, width))
+        left += width
+    rows = [
+        Row(place, name, len(lengths), _length(sum(lengths)), bars[place])
+        for place, name in ROWS.items()
+        if (lengths := [one.length_us for one in stays if one.place == place])
+    ]
+    end_us = drawn[-1].at_us + drawn[-1].length_us
+    return WayChart(rows, clock(drawn[0].at_us, start_us), clock(end_us, start_us), len(stays) - len(drawn))
+
+
+def _length(length_us: int) -> str:
+    if 50 < length_us < SECOND_US:
+        return f"{round(length_us / 1000, 1):g}ms"
+    return f"{round(length_us / SECOND_US, 1):g}s" if length_us < 10 * SECOND_US else age(length_us)

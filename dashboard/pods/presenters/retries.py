@@ -1,0 +1,287 @@
+"""Why a pod was, or was not, retried: events of the log, and what each plugin that refused the pod says to them.
+
+Moves are in the log, those by a timer as well; what left the pod where it was is asked anew, on the state just before
+each event.
+"""
+
+from typing import Any, NamedTuple
+
+from django.db.models import Q
+
+from dashboard.clusters.presenters.timeline import DONE, QUEUES
+from dashboard.common.formatting import age, clock, count, listed
+from dashboard.pods.schemas import PodStory, StoryAnswer, StoryEvent
+from dashboard.queue.presenters.cards import gate, released_us
+from scheduler import store
+from scheduler.engine.events import Happening
+from scheduler.engine.explain.causes import meaning
+from scheduler.engine.explain.requeue import Reasoned, reasoned
+from scheduler.engine.framework.cluster_event import (
+    ATTEMPT_FAILURE,
+    BACKOFF_COMPLETE,
+    FORCE_ACTIVATE,
+    RESOURCES,
+    UNSCHEDULABLE_TIMEOUT,
+)
+from scheduler.engine.queue.entry import ACTIVE, BACKOFF, GATED, IN_FLIGHT, UNSCHEDULABLE, QueuedPod
+from scheduler.engine.simulation.codec import codec
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.simulation.time import flushed_us
+from scheduler.engine.state.moves import POP_FROM_BACKOFF, move_of
+from scheduler.models import Cluster, Event
+from scheduler.selectors.cycles import counting
+
+UNASKED = (UNSCHEDULABLE_TIMEOUT.label, BACKOFF_COMPLETE, POP_FROM_BACKOFF, FORCE_ACTIVATE.label)
+"""Causes of moves for which no plugin is asked."""
+
+CHANGES, BINDINGS, TIMERS = 30, 10, 10  # events of each kind that are looked at
+FARTHEST = 20_000  # events between the first and the last one looked at
+VOLUMES = "PersistentVolume"  # begins the keys of volumes and of claims
+KINDS = ("Node", *RESOURCES)
+WHAT = {
+    UNSCHEDULABLE_TIMEOUT.label: "The periodic flush",
+    BACKOFF_COMPLETE: "Its backoff ended",
+    POP_FROM_BACKOFF: "Taken early from BackoffQ",
+    FORCE_ACTIVATE.label: "A retry was asked for",
+}
+"""Retries that no change of an object caused, by the cause of their move."""
+
+
+class EventEffect(NamedTuple):
+    row: Event
+    what: str
+
+
+def build_retry_history(cluster: Cluster, key: str, up_to: int, chosen: int | None = None) -> PodStory:
+    """The newest events that could concern the pod `namespace/name`, and `chosen`, each with its answers."""
+    rows = candidates(cluster, key, up_to)
+    near = [row for row in rows if row.seq > rows[0].seq - FARTHEST]
+    if chosen is not None and chosen not in {row.seq for row in near}:
+        near += Event.objects.filter(cluster=cluster, seq=chosen, seq__lte=up_to)
+    near = [row for row in near if row.seq > 1]  # before the first event there was no cluster to ask
+    near.sort(key=lambda row: row.seq)  # states are cheapest in the order of the log
+    events = [weigh(cluster, key, row) for row in near]
+    left_out = len(rows) - len(near)
+    return {
+        "pod": key,
+        "seq": up_to,
+        "events": events[::-1],
+        "flush_us": _flush(cluster, key, up_to),
+        "left_out": left_out,
+    }
+
+
+def _flush(cluster: Cluster, key: str, up_to: int) -> int | None:
+    with store.reading(cluster.pk, up_to) as simulation:
+        queued = simulation.queued(key)
+        if queued is None or queued.place != UNSCHEDULABLE:
+            return None
+        return flushed_us(simulation, queued.entry.timestamp_us)
+
+
+def candidates(cluster: Cluster, key: str, up_to: int) -> list[Event]:
+    """Events since the pod's arrival that may wake a waiting pod, newest first."""
+    born = Event.objects.filter(cluster=cluster, object_key=f"Pod/{key}", target__gt="").order_by("seq").first()
+    if born is None:
+        return []
+    since = Event.objects.filter(counting(cluster.pk, up_to), cluster=cluster, seq__gt=born.seq).order_by("-seq")
+    wakes = Q(object_key=f"Pod/{key}") | Q(kind="ObjectDeleted") | ~Q(object_key__startswith="Pod/")
+    changes = since.filter(wakes, kind__in=tuple(DONE))[:CHANGES]
+    bindings = since.filter(kind="CycleFinished", outcome="bound").exclude(object_key=f"Pod/{key}")[:BINDINGS]
+    timers = since.filter(object_key=f"Pod/{key}", cause__in=tuple(WHAT))[:TIMERS]
+    found = {row.seq: row for row in (*changes, *bindings) if _may_concern(row, key)} | {row.seq: row for row in timers}
+    return [found[seq] for seq in sorted(found, reverse=True)]
+
+
+def _may_concern(row: Event, key: str) -> bool:
+    kind = row.object_key.partition("/")[0]
+    own = row.object_key == f"Pod/{key}"
+    return kind in KINDS or (kind == "Pod" and not (own and row.kind in ("ObjectAdded", "ObjectDeleted")))
+
+
+def weigh(cluster: Cluster, key: str, row: Event) -> StoryEvent:
+    """One event: where the pod was, what its plugins say, and what became of it."""
+    happening = codec.event_from_row(row.seq, row.at_us, row.version, row.kind, row.payload).happening
+    move = _own_move(row, happening) or _move_after(cluster, key, row)
+    with store.reading(cluster.pk, row.seq - 1) as before:
+        told = reasoned(before, happening, key)
+        said = describe_outcome(before, key, told, move)
+        place = _place(before, key)
+    return {
+        "seq": row.seq,
+        "at_us": row.at_us,
+        "what": _what(row),
+        "cycle": row.cycle,
+        "place": place,
+        "moved": move["target"] if move else "",
+        "cause": move["cause"] if move else "",
+        "means": meaning(move["cause"]) if move else "",
+        "outcome": "moved" if move else "stayed" if told else "not_asked",
+        "conclusion": said,
+        "answers": [_answer(one) for one in told],
+    }
+
+
+def _place(before: Simulation, key: str) -> str:
+    queued = before.queued(key)
+    return queued.place if queued else ""
+
+
+def _answer(one: Reasoned) -> StoryAnswer:
+    helps = one.answer.helps
+    return {
+        "plugin": one.answer.plugin,
+        "event": one.answer.event,
+        "means": meaning(one.answer.event),
+        "verdict": "deaf" if helps is None else "queue" if helps else "skip",
+        "because": one.because,
+    }
+
+
+def _what(row: Event) -> str:
+    """`Node worker-3 added`, `Pod default/web placed on node-1`."""
+    if row.cause in WHAT:
+        return WHAT[row.cause]
+    kind, _, name = row.object_key.partition("/")
+    if row.kind == "CycleFinished":
+        return f"Pod {name} placed on {row.payload['decision']['node']}"
+    return f"{kind} {name.removeprefix('/')} {DONE[row.kind]}" if row.kind in DONE else row.kind
+
+
+def _own_move(row: Event, happening: Happening) -> dict[str, Any] | None:
+    """The move that the event is itself, if a timer or somebody's wish caused it."""
+    move = move_of(happening) if row.cause in WHAT else None
+    return None if move is None else move._asdict()
+
+
+def _move_after(cluster: Cluster, key: str, row: Event) -> dict[str, Any] | None:
+    """The pod's move that this event caused: its first one before anything else happened.
+
+    A binding writes its volumes and claims before it wakes anybody: there the cause tells whose move it is.
+    """
+    later = Event.objects.filter(cluster=cluster, seq__gt=row.seq)
+    next_change = later.filter(kind__in=(*DONE, "CycleStarted", "CycleFinished")).order_by("seq")
+    moves = later.filter(object_key=f"Pod/{key}", kind="PodMoved", at_us=row.at_us)
+    if row.kind == "CycleFinished":
+        next_change = next_change.exclude(object_key__startswith=VOLUMES)
+        moves = moves.exclude(cause__startswith=VOLUMES)
+    elif row.object_key.startswith(VOLUMES):
+        moves = moves.exclude(cause__startswith="AssignedPod")
+    end = next_change.values_list("seq", flat=True).first()
+    if end is not None:
+        moves = moves.filter(seq__lt=end)
+    for payload in moves.order_by("seq").values_list("payload", flat=True)[:3]:
+        if payload["cause"] not in (*WHAT, ATTEMPT_FAILURE):
+            return dict(payload)
+    return None
+
+
+def describe_outcome(before: Simulation, key: str, told: list[Reasoned], move: dict[str, Any] | None) -> str:
+    """`before`: the state just before the event; `move`: the PodMoved that it caused, if it did."""
+    queued = before.queued(key)
+    if move is not None and move["cause"] in UNASKED and queued is not None:
+        return _by_timer(before, queued, move)
+    if move is not None:
+        return _moved(before, queued, told, move)
+    if queued is None:
+        return _nowhere(before, key)
+    if queued.place in (UNSCHEDULABLE, GATED):
+        return _stayed(before, queued, told)
+    return _elsewhere(before, queued)
+
+
+def _by_timer(before: Simulation, queued: QueuedPod, move: dict[str, Any]) -> str:
+    """Of a retry that time or somebody's wish caused."""
+    settings, cause = before.settings, move["cause"]
+    backoff = _clock(before, released_us(before, queued.entry.backoff_expiry_us))
+    if cause == POP_FROM_BACKOFF:
+        return f"ActiveQ was empty, so it was taken from BackoffQ before its backoff ended at {backoff}, and tried."
+    waited, tick = age(settings.max_unschedulable_us), age(settings.leftover_flush_us)
+    why = {
+        UNSCHEDULABLE_TIMEOUT.label: f"It had waited in Unschedulable for more than {waited}: the flush, every {tick}, "
+        "takes such pods and asks no plugin.",
+        BACKOFF_COMPLETE: f"Its backoff was over at {backoff}.",
+        FORCE_ACTIVATE.label: "Somebody asked for it; no plugin is asked.",
+    }[cause]
+    if move["target"] == GATED:
+        return f"{why} But {gate(queued)} holds it: it went to Gated."
+    return f"{why} It was retried: it went to {QUEUES.get(move['target'], move['target'])}."
+
+
+def _moved(before: Simulation, queued: QueuedPod | None, told: list[Reasoned], move: dict[str, Any]) -> str:
+    target = QUEUES.get(move["target"], move["target"])
+    hint = move.get("hint", "")
+    who = f"{_decided(hint, told, move)}, so it was" if hint else "It was"
+    if move["target"] != BACKOFF or queued is None:
+        return f"{who} retried: it went to {target}{_at_once(queued, move)}."
+    end = released_us(before, queued.entry.backoff_expiry_us)
+    early = " Pop may take it earlier, while ActiveQ is empty." if before.settings.pop_from_backoff else ""
+    return f"{who} to be retried: it went to {target}, where its backoff ran until {_clock(before, end)}.{early}"
+
+
+def _decided(hint: str, told: list[Reasoned], move: dict[str, Any]) -> str:
+    own = [one for one in told if (one.answer.plugin, one.answer.event) == (hint, move["cause"])]
+    if own and not any(one.is_asked for one in own):
+        return f"`{hint}` refused it and hears of new nodes, which is enough at a change of taints"
+    return f"`{hint}` sees help"
+
+
+def _at_once(queued: QueuedPod | None, move: dict[str, Any]) -> str:
+    if move["target"] == ACTIVE and queued is not None and queued.place == UNSCHEDULABLE:
+        return " at once, for its backoff was over"
+    return ""
+
+
+def _nowhere(before: Simulation, key: str) -> str:
+    pod = before.pod(key)
+    if pod is None:
+        return "The pod did not exist then."
+    return f"It was on `{pod.node_name}` then and did not wait." if pod.node_name else "It was in no queue then."
+
+
+def _stayed(before: Simulation, queued: QueuedPod, told: list[Reasoned]) -> str:
+    where = QUEUES[queued.place]
+    if not told:
+        return f"Nobody was asked: such a change cannot help a pod that waits. It stayed in {where}."
+    if queued.place == GATED and not any(one.answer.helps for one in told if one.answer.plugin == _keeper(queued)):
+        return f"It was not retried: it stayed held by {gate(queued)}, whatever others say."
+    if any(one.answer.helps for one in told):
+        return f"A plugin sees help, but the pod was stopped by a gate and stayed in {where}."
+    refusing = listed([f"`{name}`" for name in dict.fromkeys(one.answer.plugin for one in told)])
+    return (
+        f"It was not retried: {_none(refusing, told)}, so it stayed in {where}.{_describe_next_flush(before, queued)}"
+    )
+
+
+def _keeper(queued: QueuedPod) -> str:
+    return queued.entry.gating_plugin
+
+
+def _none(refusing: str, told: list[Reasoned]) -> str:
+    heard = any(one.answer.helps is not None for one in told)
+    if len({one.answer.plugin for one in told}) == 1:
+        return f"{refusing}, which refused it, {'sees no help' if heard else 'does not listen to such events'}"
+    return f"none of {refusing}, which refused it, {'sees help' if heard else 'listens to such events'}"
+
+
+def _describe_next_flush(before: Simulation, queued: QueuedPod) -> str:
+    at = flushed_us(before, queued.entry.timestamp_us)
+    if queued.place == GATED or at is None:
+        return ""
+    return f" Without another event the flush takes it at {_clock(before, at)}."
+
+
+def _elsewhere(before: Simulation, queued: QueuedPod) -> str:
+    if queued.place == IN_FLIGHT:
+        return "It was being scheduled. The event was kept, to be weighed in case the attempt fails."
+    if queued.place == ACTIVE:
+        ahead = sum(1 for other in before.queue.active if other.order < queued.order)
+        turn = f"{count(ahead, 'pod')} ahead of it" if ahead else "as the next"
+        return f"It was in ActiveQ already, {turn}: events do not change the order there."
+    end = _clock(before, released_us(before, queued.entry.backoff_expiry_us))
+    early = ", or earlier if ActiveQ is empty" if queued.place == BACKOFF and before.settings.pop_from_backoff else ""
+    return f"It was in BackoffQ: events move nobody out of there. It goes when its backoff ends, at {end}{early}."
+
+
+def _clock(before: Simulation, at_us: int) -> str:
+    return clock(at_us, before.start_us)

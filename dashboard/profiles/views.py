@@ -1,0 +1,151 @@
+"""The scheduler profiles of a cluster: which algorithms run, in which order, with which weights and arguments."""
+
+import json
+from dataclasses import dataclass
+from hashlib import sha256
+from typing import Any
+
+from django.core.exceptions import PermissionDenied
+from django.http import HttpRequest, HttpResponse, HttpResponseBase
+from django.shortcuts import redirect
+from django.views.decorators.http import require_http_methods
+
+from dashboard.common.actions import tell as tell_done
+from dashboard.common.downloads import download, file_stem
+from dashboard.common.formatting import listed
+from dashboard.common.views import asked_seq, cluster_or_404, past_view, show
+from dashboard.profiles.document import Document, document_of
+from dashboard.profiles.form import Form, changes, configuration_of, fill, form_of, tell
+from dashboard.profiles.presets import presets
+from scheduler import services, store
+from scheduler.engine import plugins
+from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.framework.profile import Profile
+from scheduler.engine.profile import Profiles
+from scheduler.models import Cluster
+from scheduler.selectors.past import as_of
+from scheduler.services.access import may_write
+
+MEANWHILE = "changed by somebody else since this page was opened, so nothing was saved. What you wish is still below: "
+CHANGES = 8  # are named
+
+
+@dataclass(frozen=True, slots=True)
+class Edited:
+    """The profiles of a cluster with what is typed of them. `profiles`: as they run."""
+
+    row: Cluster
+    shared: Profiles
+    configuration: dict[str, Any]
+    profiles: list[Profile]
+    forms: list[Form]
+    document: Document
+
+    @property
+    def base(self) -> str:
+        """What the page was made of: another one means that somebody else saved meanwhile."""
+        return sha256(json.dumps(self.configuration).encode()).hexdigest()[:16]
+
+
+@require_http_methods(["GET", "HEAD", "POST"])
+def profile_page(request: HttpRequest, cluster: str) -> HttpResponse:
+    row = cluster_or_404(cluster)
+    at = asked_seq(request, row)
+    edited = _edited(row if at is None else as_of(row, at))
+    if request.method != "POST":
+        return _show(request, edited)
+    if not may_write(request.user):
+        raise PermissionDenied("You may look at the profiles but not change them.")
+    if at is not None:
+        raise PermissionDenied(f"This page shows event {at}, which is the past: nothing can be written there.")
+    save = _replaced if "document" in request.POST else _saved
+    return save(request, edited) or _show(request, edited, status=400)
+
+
+@past_view
+def profiles_yaml(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
+    """The KubeSchedulerConfiguration as a file."""
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        text = document_of(simulation.configuration).saved
+    return download(request, lambda out: out.write(text), f"{file_stem(cluster)}-scheduler.yaml", "application/yaml")
+
+
+def _edited(row: Cluster) -> Edited:
+    with store.reading(row.pk, row.seq) as simulation:
+        shared, configuration = simulation.profiles, simulation.configuration
+    profiles = list(shared)
+    forms = [form_of(one, index, shared.effective["percentageOfNodesToScore"]) for index, one in enumerate(profiles)]
+    return Edited(row, shared, configuration, profiles, forms, document_of(configuration))
+
+
+def _replaced(request: HttpRequest, edited: Edited) -> HttpResponse | None:
+    """Back to the page if the YAML could be saved; else the document says what is wrong with it."""
+    document = edited.document
+    wished = document.read(request.POST["document"])
+    if request.POST.get("base", edited.base) != edited.base:
+        document.errors.append("Somebody else saved since this page was opened. Saving again replaces what they saved.")
+    if document.errors:
+        return None
+    try:
+        committed = services.profile_change(edited.row.pk, wished, actor=request.user.get_username())
+    except (Invalid, Refused) as fault:
+        document.errors.append(str(fault))
+        return None
+    tell_done(request, "Saved. The next cycle uses this configuration.", committed)
+    return redirect("profiles", cluster=edited.row.name)
+
+
+def _saved(request: HttpRequest, edited: Edited) -> HttpResponse | None:
+    """Back to the page if all could be saved; else the forms say what is wrong with them."""
+    forms, row = edited.forms, edited.row
+    for form in forms:
+        if "drop" in request.POST:
+            form.dropped = True
+        else:
+            fill(form, request.POST.dict())
+    if request.POST.get("base", edited.base) != edited.base:
+        forms[0].error = MEANWHILE + _to_write(forms, edited.profiles)
+    elif not any(form.wrong for form in forms):
+        wished = configuration_of(edited.configuration, forms, edited.profiles)
+        try:
+            committed = services.profile_change(row.pk, wished, actor=request.user.get_username())
+            tell_done(request, "Saved. The next cycle uses it; waiting pods stay where they are.", committed)
+            return redirect("profiles", cluster=row.name)
+        except Invalid as fault:
+            tell(forms, fault)
+        except Refused as fault:
+            forms[0].error = str(fault)
+    return None
+
+
+def _to_write(forms: list[Form], profiles: list[Profile]) -> str:
+    named = changes(forms, [form_of(profile, index) for index, profile in enumerate(profiles)])
+    if not named:
+        return "it is what runs now."
+    more = [f"{len(named) - CHANGES} more"] if len(named) > CHANGES else []
+    return f"Save would now change {listed([*named[:CHANGES], *more])}."
+
+
+def _show(request: HttpRequest, edited: Edited, status: int = 200) -> HttpResponse:
+    offered = presets()
+    response = show(
+        request,
+        "profiles/edit.html",
+        "profiles",
+        edited.row,
+        forms=edited.forms,
+        document=edited.document,
+        presets=offered,
+        preset_fields={one.name: one.fields for one in offered},
+        base=edited.base,
+        here=request.path,
+        unsaved=status != 200,
+        shared=edited.shared,
+        files=plugins.faults(),
+        many=len(edited.forms) > 1,
+        level=3 if len(edited.forms) > 1 else 2,
+        wrong=sum(form.wrong for form in edited.forms) + len(edited.document.errors),
+        missing=sorted({name for form in edited.forms for name in form.faults if name}),
+    )
+    response.status_code = status
+    return response

@@ -1,0 +1,1 @@
+"""The scheduling queue and the moves of pods through it."""

@@ -1,0 +1,127 @@
+"""The counts of the lanes as a stacked area, of a size that does not grow with the log.
+
+A column that holds several moves shows the fullest moment among them: a real state, and no peak is lost.
+"""
+
+from itertools import groupby, pairwise
+from typing import NamedTuple
+
+import numpy as np
+
+from dashboard.common.formatting import clock
+from scheduler.engine.queue.entry import IN_FLIGHT, NAMES
+from scheduler.selectors.queue_counts import LANES, LaneCounts
+
+COLUMNS = 200
+LEAST_US = 2_000  # below it the labels of the clock would read alike
+TITLES = NAMES | {IN_FLIGHT: "In flight"}
+
+
+class Moment(NamedTuple):
+    """The lanes right after an event. `left`, `width`: where it is drawn, in percent."""
+
+    seq: int
+    clock: str
+    counts: list[int]
+    left: float
+    width: float
+
+    @property
+    def total(self) -> int:
+        return sum(self.counts)
+
+    @property
+    def told(self) -> str:
+        return ", ".join(f"{TITLES[lane]} {count:,}" for lane, count in zip(LANES, self.counts, strict=True))
+
+
+class Band(NamedTuple):
+    """A lane. `path`: its outline in a unit square. `last`, `most`: pods at the end, and at any moment."""
+
+    lane: str
+    name: str
+    path: str
+    last: int
+    most: int
+
+
+class LaneChart(NamedTuple):
+    """`rows`: the moments that are drawn and the last one, newest first. `moves`: how many there are in all."""
+
+    bands: list[Band]
+    moments: list[Moment]
+    rows: list[Moment]
+    peak: Moment
+    x_labels: list[str]
+    y_labels: list[int]
+    by_time: bool
+    moves: int
+
+
+def lane_chart(log: LaneCounts, start_us: int, now_us: int, *, by_time: bool) -> LaneChart | None:
+    """None if no pod ever waited. Without `by_time`, or while hardly any time has passed, moves are equally wide."""
+    moves = len(log.seq)
+    if not moves:
+        return None
+    by_time = by_time and now_us - start_us >= LEAST_US
+    if by_time:
+        firsts = np.searchsorted(log.at_us - start_us, np.linspace(0, now_us - start_us, COLUMNS, endpoint=False))
+        labels = [clock(at_us, start_us) for at_us in (start_us, (start_us + now_us) // 2, now_us)]
+    else:
+        firsts = np.linspace(0, moves, min(moves, COLUMNS), endpoint=False, dtype=np.int64)
+        labels = [f"event {log.seq[move]:,}" for move in (0, moves // 2, -1)]
+    moments = _moments(log, firsts.tolist(), start_us)
+    rows = {one.seq: one for one in (*moments, _moment(log, moves - 1, start_us))}
+    peak = max(moments, key=lambda one: one.total)
+    top = _rounded_up(peak.total)
+    bands = [
+        Band(lane, TITLES[lane], _outline(moments, number, top), int(counts[-1]), int(counts.max()))
+        for number, (lane, counts) in enumerate(zip(LANES, log.counts, strict=True))
+    ]
+    return LaneChart(bands, moments, list(rows.values())[::-1], peak, labels, [top, top // 2, 0], by_time, moves)
+
+
+def _moments(log: LaneCounts, firsts: list[int], start_us: int) -> list[Moment]:
+    """`firsts`: the first move of each column. One without moves shows what the last move before it left."""
+    totals = log.counts.sum(axis=0)
+    shown = [
+        end - 1 - (int(totals[first:end][::-1].argmax()) if first < end else 0)
+        for first, end in pairwise([*firsts, len(totals)])
+    ]
+    moments, left = [], 0.0
+    for move, columns in groupby(shown):
+        width = 100 * len(list(columns)) / len(shown)
+        if move >= 0:
+            moments.append(_moment(log, move, start_us, left, width))
+        left += width
+    return moments
+
+
+def _moment(log: LaneCounts, move: int, start_us: int, left: float = 100, width: float = 0) -> Moment:
+    return Moment(int(log.seq[move]), clock(int(log.at_us[move]), start_us), log.counts[:, move].tolist(), left, width)
+
+
+def _rounded_up(count: int) -> int:
+    """A round number whose half is whole."""
+    power: int = 10 ** (len(str(count)) - 1)
+    tops = (power * tenths // 10 for tenths in (10, 12, 16, 20, 30, 40, 50, 60, 80, 100))
+    return next(top for top in tops if top >= count and top % 2 == 0)
+
+
+def _outline(moments: list[Moment], lane: int, top: int) -> str:
+    """One closed shape for each stretch in which the lane holds pods. Later lanes lie below: they change least."""
+    shapes = []
+    for holds, stretch in groupby(moments, key=lambda one: one.counts[lane] > 0):
+        if holds:
+            steps = list(stretch)
+            points = _edge(steps, lane, top) + _edge(steps, lane + 1, top)[::-1]
+            shapes.append(f"M{' '.join(points)}Z")
+    return "".join(shapes)
+
+
+def _edge(steps: list[Moment], lane: int, top: int) -> list[str]:
+    return [
+        f"{x / 100:.3f},{1 - sum(one.counts[lane:]) / top:.3f}"
+        for one in steps
+        for x in (one.left, one.left + one.width)
+    ]

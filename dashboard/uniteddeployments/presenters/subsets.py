@@ -1,0 +1,226 @@
+"""The table of subsets: what each asks for, what it has, what is planned for it; and the same as two bars."""
+
+from collections.abc import Container, Iterator, Mapping, Sequence
+from typing import Any
+
+from dashboard.uniteddeployments.forms import DesiredSpec
+from dashboard.uniteddeployments.presenters.labels import numbered, subset_colour
+from dashboard.uniteddeployments.presenters.partitions import held_back
+from dashboard.uniteddeployments.presenters.status import short
+from scheduler.engine.analysis.rollout import RolloutPreview
+from scheduler.engine.explain.wording import Line, lines
+from scheduler.engine.framework import Step
+from scheduler.engine.objects import uniteddeployment as united
+from scheduler.engine.objects.uniteddeployment import UnitedDeployment
+from scheduler.engine.objects.uniteddeployment_status import SCHEDULABLE, Status, condition
+from scheduler.engine.uniteddeployment import arithmetic
+from scheduler.engine.uniteddeployment.partitions import asked_partitions
+from scheduler.engine.uniteddeployment.reconcile import Pass
+from scheduler.engine.uniteddeployment.state import ExistingSubset
+from scheduler.engine.uniteddeployment.updates import updated_replicas
+
+Manifest = dict[str, Any]
+SUMS = ("asked", "pods", "updated", "ready", "pending", "planned", "change", "wait")
+
+
+def names(ud: united.UnitedDeployment, done: Pass) -> list[str]:
+    """Subsets in the order of the topology, then those that left it and are still there."""
+    known = [one.name for one in ud.subsets]
+    return [*known, *(name for name in done.existing if name not in known)]
+
+
+def rows(
+    ud: united.UnitedDeployment,
+    done: Pass,
+    status: Status,
+    wish: DesiredSpec,
+    rehearsed: RolloutPreview,
+    why: Mapping[str, str],
+    opened: Container[str],
+) -> list[dict[str, Any]]:
+    """`status`: the stored one. `why`: by subset, why it gets its number. Those that are `opened` get their sums."""
+    subsets = {one.name: one for one in ud.subsets}
+    known = {one.name: condition(one.conditions, SCHEDULABLE) for one in status.subset_statuses}
+    kept, listed, fails = held_back(done), names(ud, done), _fails(done)
+    steps = planned_steps([name for name in listed if name in opened], ud, done)
+    planned_name = done.revisions.updated.name if done.revisions is not None else ""
+    found = []
+    for index, name in enumerate(listed):
+        held = done.existing.get(name)
+        row = {
+            "name": name,
+            "colour": subset_colour(index),
+            "fields": {one: wish.fields.get(f"{one}.{name}") for one in ("replicas", "min", "max", "partition")},
+            **_topology(subsets.get(name)),
+            **counted(held, status.updated_revision or planned_name),
+            **_revision(held, planned_name),
+            "condition": known.get(name),
+            "held_back": len(kept.get(name, ())),
+            "reason": why.get(name, ""),
+            "fails": fails.get(name, ""),
+        }
+        row |= _plan(name, row, done, rehearsed)
+        if name in steps:
+            row["sums"] = explain_counts(row, ud, done, steps[name], is_rehearsed=rehearsed.waiting is not None)
+        found.append(row)
+    return found
+
+
+def _fails(done: Pass) -> dict[str, str]:
+    """By subset, which call of the pass fails."""
+    calls = (("create", done.creates), ("update", done.updates), ("delete", done.deletes))
+    return {one.subset: name for name, acted in calls for one in acted if one.failed}
+
+
+def counted(held: ExistingSubset | None, revision: str) -> dict[str, Any]:
+    """What there is of a subset, by its pods as they are: what a status says of them comes a pass later.
+
+    `revision`: the one that is asked for, in full.
+    """
+    pods = held.pods if held is not None else ()
+    return {
+        "asked": held.spec_replicas if held is not None else 0,
+        "pods": len(pods),
+        "ready": sum(pod.is_active and bool(pod.ready) for pod in pods),
+        "updated": updated_replicas(held, revision)[0] if held is not None else 0,
+        "pending": sum(not pod.node_name for pod in pods),
+        "asked_revision": short(revision),
+    }
+
+
+def _plan(name: str, row: Mapping[str, Any], done: Pass, rehearsed: RolloutPreview) -> dict[str, int]:
+    """`row`: what there is of it. Without a rehearsal those that wait now go on waiting, unless they go first."""
+    planned = done.allocation.replicas.get(name, 0) if done.allocation else 0
+    still = min(row["pending"], max(planned - row["ready"], 0))
+    return {
+        "planned": planned,
+        "change": planned - row["asked"],
+        "wait": still if rehearsed.waiting is None else rehearsed.waiting[name],
+        "partition": done.partitions.get(name, 0),
+    }
+
+
+def _revision(held: ExistingSubset | None, planned: str) -> dict[str, Any]:
+    """`planned`: the revision that the pass asks for, in full."""
+    revision = held.revision if held is not None else ""
+    return {"revision": short(revision), "is_old": held is not None and planned not in ("", revision)}
+
+
+def _topology(subset: united.Subset | None) -> dict[str, Any]:
+    """None where it is not in the topology any more."""
+    return {
+        "is_left": subset is None,
+        "selector": _selector(subset),
+        "tolerations": len((subset and subset.tolerations) or ()),
+        "has_patch": subset is not None and subset.patch is not None,
+    }
+
+
+def _selector(subset: united.Subset | None) -> str:
+    """`zone In [a, b]`, as far as the controller reads it."""
+    if subset is None:
+        return "not in the topology any more"
+    expressions = (subset.node_selector_term or {}).get("matchExpressions") or ()
+    return ", ".join(_expression(one) for one in expressions)
+
+
+def _expression(one: Manifest) -> str:
+    values = ", ".join(map(str, one.get("values") or ()))
+    return f"{one.get('key')} {one.get('operator')}{f' [{values}]' if values else ''}"
+
+
+def total(found: list[dict[str, Any]]) -> dict[str, int]:
+    return {name: sum(row[name] for row in found) for name in SUMS}
+
+
+def bars(found: list[dict[str, Any]], plan: str) -> list[dict[str, Any]]:
+    """Two bars of one scale, in percent: pods that there are, and what is asked for; one where both are the same."""
+    whole = max(sum(row["pods"] for row in found), sum(row["planned"] for row in found), 1)
+    there, asked = _bar("pods", found, "pods", "pending", whole), _bar(plan, found, "planned", "wait", whole)
+    return [there, asked] if there["parts"] != asked["parts"] else [there]
+
+
+def _bar(name: str, found: list[dict[str, Any]], field: str, pending: str, whole: int) -> dict[str, Any]:
+    parts, x = [], 0.0
+    for row in found:
+        waits = min(row[pending], row[field])
+        for number, is_waiting in ((row[field] - waits, False), (waits, True)):
+            if number > 0:
+                parts.append(
+                    {
+                        "x": round(x, 2),
+                        "width": round(max(100 * number / whole - 0.3, 0.1), 2),
+                        "colour": row["colour"],
+                        "waits": is_waiting,
+                    }
+                )
+                x += 100 * number / whole
+    told = numbered({row["name"]: row[field] for row in found})
+    return {"name": name, "parts": parts, "total": sum(row[field] for row in found), "told": told}
+
+
+def explain_counts(
+    row: Mapping[str, Any], ud: UnitedDeployment, done: Pass, planned: Sequence[Step], *, is_rehearsed: bool
+) -> list[tuple[str, list[Line]]]:
+    """Titles with their lines. `row`: as the table of subsets has it; `planned`: its part of `planned_steps`.
+
+    `is_rehearsed`: whether pods that would wait were counted on a copy.
+    """
+    parts = {
+        "what is planned": planned,
+        "what changes": [*_changes(row, ud, done)],
+        "what there is": [*_counted(row, ud, done, is_rehearsed)],
+    }
+    return [(title, lines(steps)) for title, steps in parts.items() if steps]
+
+
+def planned_steps(names: Sequence[str], ud: UnitedDeployment, done: Pass) -> dict[str, Sequence[Step]]:
+    """How the planned number of each of these subsets comes about; nothing where there is no plan."""
+    if done.allocation is None:
+        return dict.fromkeys(names, ())
+    found = arithmetic.planned(ud, done.allocation, done.existing, done.detected)
+    left = Step("planned", "value", (0,), 0, "it is not in the topology any more")
+    return {name: found.get(name, [left]) for name in names}
+
+
+def _changes(row: Mapping[str, Any], ud: UnitedDeployment, done: Pass) -> Iterator[Step]:
+    name, held = row["name"], done.existing.get(row["name"])
+    note = f"spec.replicas of {held.workload}" if held is not None else "it has no workload yet"
+    yield Step("asked", "value", (row["asked"],), row["asked"], note)
+    if done.allocation is not None:
+        yield Step("change", "subtract", (row["planned"], row["asked"]), row["change"], "planned − asked")
+    if name in done.partitions:
+        asked = asked_partitions(ud).get(name, 0)
+        note = "asked for, and planned: at most all" if asked else "none is asked for"
+        yield Step("partition", "smaller", (asked, row["planned"]), row["partition"], note)
+
+
+def _counted(row: Mapping[str, Any], ud: UnitedDeployment, done: Pass, is_rehearsed: bool) -> Iterator[Step]:
+    held = done.existing.get(row["name"])
+    if held is not None:
+        yield _number(row, "pods", f"pods that {held.workload} has")
+        yield _number(row, "ready", "of them with the condition Ready")
+        if held.ready_replicas != row["ready"]:
+            note = f"{held.workload} says so far; an adaptive split reads this"
+            yield Step("readyReplicas", "value", (held.ready_replicas,), held.ready_replicas, note)
+        yield _number(row, "updated", f"of them at revision {row['asked_revision']}, and neither ending nor ended")
+        yield _number(row, "pending", "of them without a node")
+        yield from _reserved(held.name, ud, done)
+        told = "another is planned" if row["is_old"] else "the newest"
+        yield Step("revision", "value", ((row["revision"],),), (row["revision"],), f"of its label: {told}")
+    if is_rehearsed:
+        note = "without a node at the end of the rehearsal, on a copy of the cluster"
+        yield Step("would wait", "value", (row["wait"],), row["wait"], note)
+
+
+def _number(row: Mapping[str, Any], name: str, note: str) -> Step:
+    return Step(name, "value", (row[name],), row[name], note)
+
+
+def _reserved(name: str, ud: UnitedDeployment, done: Pass) -> Iterator[Step]:
+    state = done.detected.get(name)
+    if state is not None and ud.reserves:
+        late = state.update_timeouts
+        tail = f"; {late} because their update took too long" if late else ""
+        note = f"of them waiting, or ready again for too short a time{tail}"
+        yield Step("reserved", "value", (state.reserved_pods,), state.reserved_pods, note)

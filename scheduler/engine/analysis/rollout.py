@@ -1,0 +1,99 @@
+"""Dry run of a change to a UnitedDeployment: which pods are created and deleted, and on which nodes."""
+
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Any
+
+from scheduler.engine.analysis.dry_run import DryRun, dry_run
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.commands import UpdateObject
+from scheduler.engine.controllers.united import existing_subsets
+from scheduler.engine.errors import PodiumError
+from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.simulation.driver import Budget
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import owners_of
+from scheduler.engine.state.owners import Owners
+from scheduler.engine.uniteddeployment.reconcile import Pass
+
+BUDGET = Budget(steps=1_500, virtual_us=120 * SECOND_US)
+
+
+@dataclass(frozen=True)
+class NewPod:
+    """`node`: "" if it would wait, and then why. It has no name: the events that are to come decide that."""
+
+    subset: str
+    node: str
+    message: str = ""
+
+
+@dataclass(frozen=True)
+class LostPod:
+    """`node`: where it is now, "" if it waits."""
+
+    name: str
+    subset: str
+    node: str
+
+
+@dataclass
+class RolloutPreview:
+    """`why_not`: why nothing was rehearsed. `gone`: pods of now that would not be there any more.
+
+    `waiting`: by subset, how many of all its pods would wait then; None where nothing was rehearsed.
+    """
+
+    made: list[NewPod] = field(default_factory=list)
+    gone: list[LostPod] = field(default_factory=list)
+    waiting: Counter[str] | None = None
+    seconds: float = 0.0
+    is_over: bool = True
+    why_not: str = ""
+
+    def of(self, subset: str) -> list[NewPod]:
+        return [one for one in self.made if one.subset == subset]
+
+    def lost_of(self, subset: str) -> list[LostPod]:
+        return [one for one in self.gone if one.subset == subset]
+
+
+def count_new_pods(done: Pass, planned: dict[str, int]) -> int:
+    """How many pods would be made at most: those that are missing, and those that an update replaces."""
+    kept = {name: len(one.pods) for name, one in done.existing.items()}
+    for update in done.updates:
+        held = done.existing[update.subset]
+        if update.reason in ("revision", "patch"):
+            kept[held.name] = min(kept[held.name], update.partition)
+        else:
+            kept[held.name] -= min(kept[held.name], max(0, held.partition - update.partition))
+    return sum(max(0, replicas - kept.get(name, 0)) for name, replicas in planned.items())
+
+
+def simulate_rollout(
+    simulation: Simulation, key: ObjectKey, manifest: dict[str, Any], describe_pending: Callable[[DryRun, Pod], str]
+) -> RolloutPreview:
+    before = get_pod_subsets(simulation, key)
+    nodes = {name: simulation.pods[name].node_name for name in before}
+    try:
+        run = dry_run(simulation, [UpdateObject(key[0], manifest)], BUDGET)
+    except PodiumError as fault:
+        return RolloutPreview(why_not=str(fault))
+    after = get_pod_subsets(run.after, key)
+    found = RolloutPreview(seconds=run.seconds, is_over=not run.is_exhausted)
+    found.gone = [
+        LostPod(name.partition("/")[2], subset, nodes[name]) for name, subset in before.items() if name not in after
+    ]
+    found.waiting = Counter(subset for name, subset in after.items() if not run.after.pods[name].node_name)
+    for name, subset in after.items():
+        if name not in before:
+            pod = run.after.pods[name]
+            found.made.append(NewPod(subset, pod.node_name, describe_pending(run, pod)))
+    return found
+
+
+def get_pod_subsets(state: Simulation, key: ObjectKey, owners: Owners | None = None) -> dict[str, str]:
+    """Keys of the pods of a UnitedDeployment with their subsets."""
+    subsets = existing_subsets(state, key, owners or owners_of(state))
+    return {f"{key[1]}/{pod.name}": one.name for one in subsets for pod in one.pods}

@@ -1,0 +1,121 @@
+"""Stand-ins for a whole cluster, which keep what Kubernetes reads out of a name: order, ordinals, numbers, zones."""
+
+import re
+from collections import defaultdict
+from collections.abc import Collection
+from ipaddress import IPv4Address
+from typing import Any
+
+import msgspec
+
+from scheduler.engine.controllers.sets import POD_INDEX
+from scheduler.engine.objects import ObjectKey, api_kind
+from scheduler.engine.plugins.image_locality import normalized_image_name
+from scheduler.engine.plugins.node_ports import ANY_ADDRESS
+from scheduler.engine.volumes import zones
+from scheduler.manifests.anonymize import allowlist as kept
+from scheduler.manifests.anonymize.pseudonyms import Pseudonyms
+
+INTEGER = re.compile(r"[+-]?[0-9]+")
+_COMPARES = re.compile(rb'"operator":"[GL]t"')
+_GCE_DISK = re.compile(r"projects/([^/]*)/(zones|regions)/([^/]*)/disks/(.*)")
+_SORTS = {"CSINode": "node", "CSIDriver": "driver", "PersistentVolume": "pv", "PersistentVolumeClaim": "pvc"}
+_FIRST_ADDRESS = IPv4Address("198.18.0.1")  # reserved for tests
+
+
+def sort_of(kind: str) -> str:
+    """What the stand-ins of a kind begin with. A CSINode has the name of its node."""
+    return _SORTS.get(kind) or api_kind(kind).lower()
+
+
+class Names:
+    """Each sort of thing has stand-ins of its own. It must `see` every object before it is asked about any."""
+
+    def __init__(self, keys: Collection[ObjectKey]) -> None:
+        self._of: defaultdict[str, Pseudonyms] = defaultdict(Pseudonyms)
+        self._numeric_keys = {POD_INDEX}
+        self._addresses: dict[str, str] = {}
+        self._claim_prefixes: dict[str, str] = {}
+        found = defaultdict(set)
+        for kind, _, name in keys:
+            found[sort_of(kind)].add(name)
+        for sort, names in found.items():
+            self._of[sort].learn(sort, names - kept.NAMES.get(sort, set()), digits=len(str(len(names))))
+        self._numbered = {"pod": dict(self._of["statefulset"].names), "pvc": self._claim_prefixes}
+
+    def see(self, manifest: dict[str, Any]) -> None:
+        """Notes labels that are compared as numbers, and claims whose names are made of other names."""
+        if _COMPARES.search(msgspec.json.encode(manifest)):
+            self._see_comparisons(manifest)
+        name, spec = manifest["metadata"]["name"], manifest.get("spec", {})
+        if manifest["kind"] == "Pod":
+            for volume in (one.get("name", "") for one in spec.get("volumes", ()) if "ephemeral" in one):
+                self._of["pvc"].names[f"{name}-{volume}"] = f"{self.name('pod', name)}-{self.name('volume', volume)}"
+        elif manifest["kind"] == "StatefulSet":
+            for template in spec.get("volumeClaimTemplates", ()):
+                match template:
+                    case {"metadata": {"name": str(volume)}}:
+                        prefix = f"{self.name('volume', volume)}-{self.name('statefulset', name)}"
+                        self._claim_prefixes[f"{volume}-{name}"] = prefix
+
+    def _see_comparisons(self, value: Any) -> None:
+        match value:
+            case {"operator": "Gt" | "Lt", "key": str(key)}:
+                self._numeric_keys.add(key)
+            case dict() | list():
+                for one in value.values() if isinstance(value, dict) else value:
+                    self._see_comparisons(one)
+
+    def name(self, sort: str, name: str) -> str:
+        """Pods and claims of a StatefulSet keep their ordinal."""
+        if name in kept.NAMES.get(sort, ()):
+            return name
+        head, _, ordinal = name.rpartition("-")
+        if ordinal.isdecimal() and (prefix := self._numbered.get(sort, {}).get(head)):
+            return f"{prefix}-{ordinal}"
+        return self._of[sort].name(sort, name)
+
+    def key(self, key: str) -> str:
+        return key if key in kept.WELL_KNOWN_KEYS else self.name("key", key)
+
+    def value(self, key: str, value: str) -> str:
+        """Of the label or taint with that key."""
+        if key in self._numeric_keys and INTEGER.fullmatch(value):
+            return value
+        if key in kept.ZONE_KEYS:
+            return zones.DELIMITER.join(map(self._zone, value.split(zones.DELIMITER)))
+        if key in zones.LABELS:
+            return zones.DELIMITER.join(self.name("region", one) for one in value.split(zones.DELIMITER))
+        return self.name(kept.NAMING_KEYS.get(key, "value"), value)
+
+    def _zone(self, zone: str) -> str:
+        """The region of a GCE disk is read from zones of three parts."""
+        plain = self.name("zone", zone)
+        if zone.count("-") != 2:
+            return plain
+        return f"{self.name('region', zone.rpartition('-')[0])}-{plain.replace('-', '')}"
+
+    def disk(self, name: str) -> str:
+        """One disk may be written in several ways: in-tree, and as its CSI driver does."""
+        if found := _GCE_DISK.fullmatch(name):
+            project, scope, place, disk = found.groups()
+            if place not in kept.NAMES["disk"]:
+                place = self._zone(place) if scope == "zones" else self.name("region", place)
+            return f"projects/{self.name('disk', project)}/{scope}/{place}/disks/{self.name('disk', disk)}"
+        if name.startswith("aws://"):
+            zone, _, disk = name.removeprefix("aws://").partition("/")
+            return f"aws://{self._zone(zone)}/{self.disk(disk.strip('/'))}"
+        return self.name("vol" if name.startswith("vol-") else "disk", name)
+
+    def image(self, image: str) -> str:
+        """`web` and `web:latest` stay two ways to write one image."""
+        whole = normalized_image_name(image)
+        return image and self._of["image"].image(whole) + (":latest" if whole == image else "")
+
+    def resource(self, name: str) -> str:
+        return name if name == "storage" else self._of["resource"].resource(name)
+
+    def address(self, address: str) -> str:
+        if address in ("", ANY_ADDRESS):
+            return address
+        return self._addresses.setdefault(address, str(_FIRST_ADDRESS + len(self._addresses)))

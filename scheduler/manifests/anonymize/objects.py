@@ -1,0 +1,116 @@
+"""A manifest made anew of the fields that are kept, with stand-ins for its names."""
+
+from typing import Any
+
+from scheduler.engine.admission.admission import Context, admit
+from scheduler.engine.clock import duration_us
+from scheduler.engine.objects import kind_of
+from scheduler.engine.simulation.apply import DURATION_ANNOTATION
+from scheduler.engine.volumes.csi import BY_PLUGIN, MIGRATED_PLUGINS
+from scheduler.manifests.anonymize import allowlist as kept
+from scheduler.manifests.anonymize.names import INTEGER, Names, sort_of
+from scheduler.manifests.kinds import API_VERSIONS, STORED
+
+Map = dict[str, Any]
+_OWNERS = STORED | {("apps.kruise.io", "DaemonSet")} | {("", kind) for kind in API_VERSIONS}
+_NO_AMOUNTS = (("drivers", "allocatable"), ("spec", "limits"))  # of a CSINode, of a LimitRange
+_AZURE_KINDS = ("managed", "shared", "dedicated")
+
+
+def _settle_uid(manifest: Map) -> None:
+    """Without one it would be given a uid made of its name, which others may refer to already."""
+    if not manifest["metadata"].get("uid"):
+        bare = {"metadata": manifest["metadata"], "spec": {}}
+        admitted = admit(kind_of(manifest["apiVersion"], manifest["kind"]), bare, Context.of([]))
+        manifest["metadata"]["uid"] = admitted["metadata"].get("uid")
+
+
+def _is_number(annotation: str, text: str) -> bool:
+    if annotation == DURATION_ANNOTATION:
+        return duration_us(text) is not None
+    return annotation in kept.NUMBER_ANNOTATIONS and bool(INTEGER.fullmatch(text))
+
+
+class Anonymiser:
+    """Inside, None stands for what is dropped."""
+
+    def __init__(self, names: Names) -> None:
+        self.names = names
+
+    def manifest(self, manifest: Map) -> Map:
+        """Of a valid manifest without nulls, which is used up."""
+        kind = manifest["kind"]
+        _settle_uid(manifest)
+        name = self.names.name(sort_of(kind), manifest["metadata"].pop("name"))
+        made = {"apiVersion": manifest["apiVersion"], "kind": kind, **self._part("", manifest)}
+        made["metadata"] = {"name": name, **made["metadata"]}
+        return made
+
+    def _part(self, called: str, part: Map) -> Map:
+        made = ((field, self._field(called, part, field, value)) for field, value in part.items())
+        return {field: value for field, value in made if value is not None}
+
+    def _field(self, called: str, part: Map, field: str, value: Any) -> Any:
+        if isinstance(value, dict):
+            return self._map(called, field, value)
+        if isinstance(value, list):
+            made = [new for one in value if (new := self._field(called, part, field, one)) is not None]
+            return made if made or field in kept.PARTS else None
+        if field in kept.PLAIN or (field == "value" and not called):  # that of a PriorityClass
+            return value
+        return self._text(called, part, field, value) if isinstance(value, str) else None
+
+    def _map(self, called: str, field: str, value: Map) -> Map | None:
+        names = self.names
+        is_flat = not any(isinstance(one, dict | list) for one in value.values())
+        if field in kept.LABELS or (field == "selector" and is_flat):
+            return {names.key(key): names.value(key, str(one)) for key, one in value.items()}
+        if field in kept.AMOUNTS and is_flat and (called, field) not in _NO_AMOUNTS:
+            return {names.resource(name): amount for name, amount in value.items()}
+        if field in ("disruptedPods", "partitions") and is_flat:
+            return {names.name(kept.REFERENCES[field], name): one for name, one in value.items()}
+        if field == "annotations":
+            return self._annotations(value) or None
+        if field == "ownerReferences":
+            return self._owner(value)
+        if field == "conditions" and str(value.get("type")) not in kept.CONDITIONS:
+            return None
+        return self._part(field, value) if field in kept.PARTS else None
+
+    def _text(self, called: str, part: Map, field: str, text: str) -> str | None:
+        names = self.names
+        if sort := kept.NAMED.get(called) if field == "name" else kept.REFERENCES.get(field):
+            return names.name(sort, text)
+        if field in kept.KEYS:
+            return names.key(text)
+        if field in ("value", "values"):
+            return names.value(str(part.get("key", "")), text)
+        if called in kept.DISKS and field in kept.DISK_NAMES:
+            return names.disk(text)
+        if field in ("image", "names"):
+            return names.image(text)
+        if (called, field) == ("ports", "hostIP"):
+            return names.address(text)
+        is_known = text in kept.REASONS if field == "reason" else field == "kind" and text.lower() in _AZURE_KINDS
+        return text if is_known else None
+
+    def _annotations(self, given: Map) -> Map:
+        """The few that the scheduler and the controllers read."""
+        made = {}
+        for key, value in given.items():
+            if key in kept.NAME_ANNOTATIONS:
+                made[key] = self.names.name(kept.NAME_ANNOTATIONS[key], str(value))
+            elif _is_number(key, str(value)):
+                made[key] = value
+            elif key == MIGRATED_PLUGINS:
+                made[key] = ",".join(one for one in str(value).split(",") if one in BY_PLUGIN)
+        return made
+
+    def _owner(self, owner: Map) -> Map:
+        """The group and kind of a custom resource are names too."""
+        version, kind, name = (str(owner.get(field, "")) for field in ("apiVersion", "kind", "name"))
+        group = version.rpartition("/")[0]
+        if (group, kind) not in _OWNERS:
+            version, kind = "example.com/v1", self.names.name("Kind", f"{group}/{kind}").replace("-", "")
+        rest = self._part("ownerReferences", owner)
+        return {"apiVersion": version, "kind": kind, "name": self.names.name(sort_of(kind), name), **rest}

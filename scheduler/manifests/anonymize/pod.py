@@ -1,0 +1,181 @@
+"""Reduce a pod to the fields that scheduling reads and replace every name. Unlisted fields are dropped."""
+
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any, cast
+
+from scheduler.engine.objects import PersistentVolumeClaim, Pod
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.manifests.anonymize.pseudonyms import Pseudonyms
+
+DEFAULT_SCHEDULER = "default-scheduler"
+_KINDS = ("PersistentVolumeClaim", "PersistentVolume", "StorageClass", "PriorityClass", "Namespace")
+_CALLED = {
+    "PersistentVolumeClaim": "claim",
+    "PersistentVolume": "volume",
+    "StorageClass": "class",
+    "PriorityClass": "class",
+    "Namespace": "namespace",
+}
+_KEYS = ("key", "topologyKey", "matchLabelKeys", "mismatchLabelKeys")
+
+_KEPT = (
+    "priority",
+    "preemptionPolicy",
+    "topologySpreadConstraints",
+    "overhead",
+    "resources",
+    "affinity",
+    "tolerations",
+)
+_NUMERIC = ("Gt", "Lt")
+_DEFAULT = "default-scheduler"
+_PORTS = ("containerPort", "hostPort", "protocol")
+
+
+def minimize_pod(manifest: Mapping[str, Any], names: Pseudonyms) -> dict[str, Any]:
+    metadata, spec = manifest.get("metadata") or {}, manifest.get("spec") or {}
+    head = {
+        "name": names.name("pod", metadata.get("name", "")),
+        "namespace": names.name("namespace", metadata.get("namespace", "default")),
+        "labels": _mapped(metadata.get("labels"), names),
+    }
+    body = {
+        "schedulerName": _scheduler(spec.get("schedulerName") or _DEFAULT, names),
+        "nodeSelector": _mapped(spec.get("nodeSelector"), names),
+        **{field: _walked(spec.get(field), names, field) for field in _KEPT},
+        "schedulingGates": [{"name": names.name("gate", one["name"])} for one in spec.get("schedulingGates") or []],
+        "initContainers": _containers(spec.get("initContainers"), "init", names),
+        "containers": _containers(spec.get("containers"), "main", names),
+        "volumes": _claims(spec.get("volumes"), names),
+    }
+    return {"apiVersion": "v1", "kind": "Pod", "metadata": _told(head), "spec": _told(body)}
+
+
+def _told(fields: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in fields.items() if value not in (None, "", [], {})}
+
+
+def _scheduler(name: str, names: Pseudonyms) -> str:
+    return name if name == _DEFAULT else names.name("scheduler", name)
+
+
+def _mapped(labels: Mapping[str, str] | None, names: Pseudonyms) -> dict[str, str]:
+    return {names.key(key): names.value(value) for key, value in (labels or {}).items()}
+
+
+def _walked(value: Any, names: Pseudonyms, key: str = "", operator: str = "") -> Any:
+    """Selectors, tolerations and amounts, to any depth: which texts are names depends on the field they stand in."""
+    if isinstance(value, Mapping):
+        if key in ("matchLabels",):
+            return _mapped(value, names)
+        if key in ("requests", "limits", "overhead"):
+            return {names.resource(name): amount for name, amount in value.items()}
+        said = str(value.get("operator", ""))
+        return {field: _walked(one, names, field, said) for field, one in value.items()}
+    if isinstance(value, list):
+        return [_walked(one, names, key, operator) for one in value]
+    if isinstance(value, str) and key in _TEXTS and (operator not in _NUMERIC or key != "values"):
+        return _TEXTS[key](names, value)
+    return value
+
+
+_TEXTS: dict[str, Callable[[Pseudonyms, str], str]] = {
+    "key": Pseudonyms.key,
+    "topologyKey": Pseudonyms.key,
+    "matchLabelKeys": Pseudonyms.key,
+    "mismatchLabelKeys": Pseudonyms.key,
+    "values": Pseudonyms.value,
+    "value": Pseudonyms.value,
+    "namespaces": lambda names, text: names.name("namespace", text),
+}
+
+
+def _containers(containers: Any, called: str, names: Pseudonyms) -> list[dict[str, Any]]:
+    return [_container(one, f"{called}-{at}", names) for at, one in enumerate(containers or [], 1)]
+
+
+def _container(one: Mapping[str, Any], called: str, names: Pseudonyms) -> dict[str, Any]:
+    asked = (one.get("resources") or {}).get("requests") or {}
+    requests = {names.resource(name): amount for name, amount in asked.items()}
+    ports = [{field: port[field] for field in _PORTS if field in port} for port in one.get("ports") or []]
+    return _told(
+        {
+            "name": called,
+            "image": names.image(one.get("image", "")),
+            "restartPolicy": one.get("restartPolicy"),
+            "resources": {"requests": requests} if requests else None,
+            "ports": [port for port in ports if port.get("hostPort")],
+        }
+    )
+
+
+def _claims(volumes: Any, names: Pseudonyms) -> list[dict[str, Any]]:
+    claims = [one["persistentVolumeClaim"]["claimName"] for one in volumes or [] if one.get("persistentVolumeClaim")]
+    return [
+        {"name": f"volume-{at}", "persistentVolumeClaim": {"claimName": names.name("claim", claim)}}
+        for at, claim in enumerate(claims, 1)
+    ]
+
+
+def build_pseudonyms(simulation: Simulation, manifest: Mapping[str, Any]) -> Pseudonyms:
+    """For everything that the cluster has now, and what a pod's manifest asks for, whether it is there or not."""
+    made, nodes = Pseudonyms(), [info.node for info in simulation.cluster if info.node is not None]
+    pods: list[Pod] = list(simulation.pods.values())
+    made.learn("node", (node.name for node in nodes))
+    made.learn("pod", (pod.name for pod in pods))
+    made.learn("namespace", (pod.namespace for pod in pods))
+    for kind in _KINDS:
+        made.learn(_CALLED[kind], (one.name for one in simulation.objects(kind)))
+    for claim in _find_claims(simulation):
+        made.learn("class", [claim.spec.storage_class_name or ""])
+        made.learn("volume", [claim.spec.volume_name or ""])
+    made.learn("scheduler", {one.scheduler_name for one in simulation.profiles} - {DEFAULT_SCHEDULER})
+    _learn_asked(made, manifest.get("metadata") or {}, manifest.get("spec") or {})
+    made.learn_values(value for node in nodes for value in node.labels.values())
+    made.learn_values(taint.value or "" for node in nodes for taint in node.taints)
+    made.learn_values(value for pod in pods for value in pod.labels.values())
+    made.learn_keys(key for node in nodes for key in (*node.labels, *(taint.key for taint in node.taints)))
+    made.learn_keys(key for pod in pods for key in pod.labels)
+    return made
+
+
+def _find_claims(simulation: Simulation) -> Iterator[PersistentVolumeClaim]:
+    for one in simulation.objects("PersistentVolumeClaim"):
+        yield cast(PersistentVolumeClaim, one)
+
+
+def _learn_asked(made: Pseudonyms, metadata: Mapping[str, Any], spec: Mapping[str, Any]) -> None:
+    """Also what is not there: a claim that is missing, a label that no node has, a scheduler that nobody is."""
+    made.learn("pod", [metadata.get("name", "")])
+    made.learn("namespace", [metadata.get("namespace", "")])
+    made.learn("scheduler", {spec.get("schedulerName") or DEFAULT_SCHEDULER} - {DEFAULT_SCHEDULER})
+    made.learn("class", [spec.get("priorityClassName") or ""])
+    made.learn("gate", [one["name"] for one in spec.get("schedulingGates") or []])
+    for volume in spec.get("volumes") or []:
+        made.learn("claim", [(volume.get("persistentVolumeClaim") or {}).get("claimName", "")])
+        made.learn("claim", [f"{metadata.get('name', '')}-{volume.get('name', '')}" if "ephemeral" in volume else ""])
+    for name in ("nodeSelector", "affinity", "tolerations", "topologySpreadConstraints"):
+        _learn_terms(made, spec.get(name), name)
+    for container in [*(spec.get("containers") or []), *(spec.get("initContainers") or []), spec]:
+        for resource in (container.get("resources") or {}).get("requests") or {}:
+            made.resource(resource)
+
+
+def _learn_terms(made: Pseudonyms, value: Any, field: str) -> None:
+    """Labels and values, to any depth."""
+    if isinstance(value, Mapping):
+        if field in ("nodeSelector", "matchLabels"):
+            made.learn_keys(value)
+            made.learn_values(value.values())
+            return
+        for name, one in value.items():
+            _learn_terms(made, one, name)
+    elif isinstance(value, list):
+        for one in value:
+            _learn_terms(made, one, field)
+    elif isinstance(value, str) and field in _KEYS:
+        made.key(value)
+    elif isinstance(value, str) and field in ("value", "values"):
+        made.learn_values([value])
+    elif isinstance(value, str) and field == "namespaces":
+        made.learn("namespace", [value])

@@ -1,0 +1,56 @@
+"""How many pods waited in each lane after every move, summed from the log's own columns.
+
+The log only grows, so its moves are kept as arrays and read on. What counts after an undo is cut out of them.
+"""
+
+from datetime import datetime
+from typing import Any, NamedTuple
+
+import numpy as np
+from numpy.typing import NDArray
+
+from scheduler import store
+from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, IN_FLIGHT, UNSCHEDULABLE
+from scheduler.models import Event
+from scheduler.selectors.cache import LRUCache
+
+LANES = (IN_FLIGHT, ACTIVE, BACKOFF, UNSCHEDULABLE, GATED)
+"""Those of the metric `scheduler_pending_pods`, and in flight: without it the sum would dip at every attempt."""
+KEPT = 8  # clusters
+_NUMBERS = {lane: number for number, lane in enumerate(LANES)} | {ERROR_BACKOFF: LANES.index(BACKOFF)}
+_MOVE = np.dtype([("seq", "i8"), ("at_us", "i8"), ("source", "i1"), ("target", "i1")])
+
+
+class LaneCounts(NamedTuple):
+    """One entry a move, oldest first. `counts[lane, move]`: pods there right after it, lanes as in `LANES`."""
+
+    seq: NDArray[np.int64]
+    at_us: NDArray[np.int64]
+    counts: NDArray[np.int32]
+
+
+_read: LRUCache[tuple[int, datetime], tuple[int, NDArray[Any]]] = LRUCache(KEPT)
+
+
+def lane_counts(cluster_id: int, up_to: int) -> LaneCounts:
+    """Of the moves that count at event `up_to`."""
+    logged = _moves(cluster_id, up_to)
+    ends = np.searchsorted(logged["seq"], store.lineage(cluster_id, up_to), side="right")
+    moves = np.concatenate([logged[first:last] for first, last in ends])
+    lanes = np.arange(len(LANES), dtype=np.int8)[:, None]
+    change = (moves["target"] == lanes).astype(np.int8) - (moves["source"] == lanes)
+    return LaneCounts(moves["seq"], moves["at_us"], change.cumsum(axis=1, dtype=np.int32))
+
+
+def _moves(cluster_id: int, up_to: int) -> NDArray[Any]:
+    """All that changed a count, undone ones too, at least up to that event."""
+    identity = store.identity_of(cluster_id)[0]
+    seq, moves = _read.get(identity) or (0, np.empty(0, _MOVE))
+    if seq >= up_to:
+        return moves
+    events = Event.objects.filter(cluster_id=cluster_id, seq__gt=seq, seq__lte=up_to).exclude(target="")
+    rows = events.order_by("seq").values_list("seq", "at_us", "source", "target").iterator()
+    more = np.fromiter(
+        ((*when, _NUMBERS.get(source, -1), _NUMBERS.get(target, -1)) for *when, source, target in rows), _MOVE
+    )
+    return _read.put(identity, (up_to, np.concatenate([moves, more[more["source"] != more["target"]]])))[1]

@@ -1,0 +1,77 @@
+"""Pending pods over time, and the way of one: both say what the scheduler's own queues held."""
+
+import numpy as np
+import pytest
+
+from dashboard.pods.presenters.queue_chart import STAYS, Stay, stays_of, way_chart
+from dashboard.queue.presenters.chart import COLUMNS, lane_chart
+from scheduler import services, store
+from scheduler.engine.commands import PopPod
+from scheduler.models import Cluster
+from scheduler.selectors.past import as_of
+from scheduler.selectors.queue_counts import LANES, LaneCounts, lane_counts
+from tests.scheduler.builders import a_cluster, a_node, a_pod
+
+
+@pytest.fixture
+def cluster(db) -> Cluster:
+    """`big` is refused, woken and placed; that is undone, and it waits on."""
+    more = [a_pod("big", cpu="8", priority=9), a_pod("held", schedulingGates=[{"name": "example.org/hold"}])]
+    cluster = a_cluster(nodes=2, pods=0, bound=1, name="demo", more=more)
+    services.cycle_step(cluster.pk)
+    services.objects_apply(cluster.pk, [a_node("large", cpu="16")])
+    services.cycle_step(cluster.pk)
+    services.undo(cluster.pk)
+    services.clock_advance(cluster.pk, cluster.start_us + 5_000_000)
+    cluster.refresh_from_db()
+    return cluster
+
+
+def test_both_end_as_the_queues_were_at_every_event_whichever_was_asked_for_first(cluster):
+    refusals = set(cluster.events.filter(outcome="unschedulable").values_list("seq", flat=True))
+    for seq in (*range(1, cluster.seq + 1), *range(cluster.seq, 0, -1)):
+        with store.reading(cluster.pk, seq) as simulation:
+            held, queued = simulation.queue.counts(), simulation.queued("default/big")
+            if queued:
+                assert stays_of(as_of(cluster, seq), "default/big")[-1].place == queued.place
+        held["in_flight"] += seq in refusals  # until the next event says where it goes
+        assert lane_counts(cluster.pk, seq).counts[:, -1:].sum(axis=1).tolist() == [held[lane] for lane in LANES]
+
+
+def test_what_was_undone_is_no_part_of_a_pods_way(cluster, admin_client):
+    stays = stays_of(cluster, "default/big")
+    assert [one.place for one in stays] == ["active", "in_flight", "unschedulable", "backoff", "active"]
+    assert sum(one.length_us for one in stays) == cluster.now_us - stays[0].at_us
+    page = admin_client.get("/c/demo/pods/default/big/").content.decode()
+    assert "in 2 stays" in page
+    assert "Placed on large" not in page
+
+
+@pytest.mark.parametrize("by_time", [True, False])
+def test_a_long_log_is_drawn_small_and_keeps_its_peak_and_its_end(by_time):
+    moves, counts = np.arange(100_000), np.ones((len(LANES), 100_000), np.int32)
+    counts[1, 54_321], counts[:, -1] = 70, 0
+    chart = lane_chart(LaneCounts(moves, moves, counts), 0, 99_999, by_time=by_time)
+    assert len(chart.moments) == COLUMNS
+    assert (chart.peak.seq, chart.peak.left, chart.y_labels, chart.rows[0].total) == (54_321, 54, [80, 40, 0], 0)
+
+
+def test_a_pod_that_replaces_one_in_flight_has_a_way_of_its_own(cluster):
+    services.execute(cluster.pk, PopPod())
+    services.object_delete(cluster.pk, "Pod", "default", "big")
+    services.objects_apply(cluster.pk, [a_pod("big") | {"metadata": {"name": "big", "uid": "another"}}])
+    services.cycle_step(cluster.pk)
+    cluster.refresh_from_db()
+    assert [one.place for one in stays_of(cluster, "default/big")] == ["active"]
+
+
+def test_stays_that_are_not_drawn_are_counted():
+    chart = way_chart([Stay(("active", "in_flight")[seq % 2], seq, seq * 1000, 1000) for seq in range(100)], 0)
+    assert (chart.earlier, chart.rows[0].total, len(chart.rows[0].bars)) == (100 - STAYS, "50ms", STAYS // 2)
+
+
+@pytest.mark.parametrize(
+    ("query", "told"), [("over=x", "At most 2 pods"), ("over=table", "<table"), ("at=1", "No pod has waited")]
+)
+def test_the_address_says_what_is_drawn(cluster, admin_client, query, told):
+    assert told in admin_client.get(f"/c/demo/queue/counts/?{query}").content.decode()
