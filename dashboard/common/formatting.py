@@ -5,8 +5,7 @@ from datetime import UTC, datetime
 
 from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.formatting import age, count, listed
-from scheduler.engine.values.quantity import format_amount as quantity
-from scheduler.engine.values.quantity import is_bytes
+from scheduler.engine.formatting import format_amount as quantity
 
 __all__ = [
     "age",
@@ -15,7 +14,6 @@ __all__ = [
     "cores_about",
     "count",
     "listed",
-    "memory_about",
     "microseconds",
     "percent",
     "quantity",
@@ -23,24 +21,6 @@ __all__ = [
 ]
 
 SECOND_US = 1_000_000
-MEBI = 1 << 20
-BINARY = (("Ti", 1 << 40), ("Gi", 1 << 30), ("Mi", 1 << 20), ("Ki", 1 << 10))
-
-
-def memory_about(size: int) -> str:
-    """To a tenth of the largest unit that divides it, or else leaves two digits: `8Gi`, `17.5Gi`, `≈211.9Gi`."""
-    for suffix, unit in BINARY:
-        if abs(size) >= 10 * unit or (size and size % unit == 0):
-            tenths = (size * 20 + unit) // (2 * unit)
-            told = f"{tenths / 10:.1f}".removesuffix(".0")
-            return f"{'' if tenths * unit == size * 10 else '≈'}{told}{suffix}"
-    return str(size)
-
-
-def readable(resource: str, amount: int) -> str:
-    """Exact, but bytes that are no whole mebibytes in these: `7860m`, `16Gi`, `15829Mi` for 16209000Ki."""
-    exact = quantity(resource, amount)
-    return f"{amount // MEBI}Mi" if is_bytes(resource) and len(exact) > 7 and abs(amount) >= 10 * MEBI else exact
 
 
 def begin_alike(names: Sequence[str]) -> int:

@@ -11,6 +11,7 @@ AlgorithmState = Literal["skip", "waiting", "mapping", "raw", "reducing", "set",
 class Refusal(TypedDict):
     plugin: str
     reason: str
+    summary: str
     code: str
     count: int
     nodes: list[str]  # the first five

@@ -76,6 +76,8 @@ class WhyNodes(TypedDict):
     verdicts: list[int]
     totals: list[int | None] | None
     reasons: list[list[str]]  # [plugin, reason]
+    summaries: list[str]  # of each reason
+    insufficient: list[str]  # for each reason, the resource column that shows it, or ""
     of: list[list[int]]
     before: list[list[int] | None] | None
     distance: list[float]

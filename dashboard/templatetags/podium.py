@@ -10,7 +10,7 @@ from django.utils.html import conditional_escape, format_html, format_html_join
 from django.utils.safestring import SafeString, mark_safe
 
 from dashboard.common import formatting as text
-from scheduler.engine.explain.versus import signed as in_points
+from scheduler.engine.explain.placement import format_signed as in_points
 from scheduler.models import Cluster
 
 register = template.Library()

@@ -1,6 +1,7 @@
 """What a quantity that somebody writes stands for: `250m` of cpu is 0.25 CPU, `1Gi` of memory so many bytes."""
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import is_bytes
 from scheduler.engine.values import quantity
 
 NOT_ONE = "not a quantity"
@@ -18,7 +19,7 @@ def amount_told(resource: str, text: str) -> str:
     except Invalid:
         return NOT_ONE
     name = resource.removeprefix("requests.").removeprefix("limits.")
-    return f"{units} bytes" if name == "storage" or quantity.is_bytes(name) else units
+    return f"{units} bytes" if name == "storage" or is_bytes(name) else units
 
 
 def _decimal(milli: int) -> str:

@@ -18,8 +18,9 @@ from scheduler.admin.filters import NamedValues
 from scheduler.admin.forms import ManifestForm
 from scheduler.admin.node_actions import NodeActions, delete_told
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import format_cpu
 from scheduler.engine.state.nodes import with_cordon
-from scheduler.engine.values.quantity import format_bytes, format_cpu
+from scheduler.engine.values.quantity import format_bytes
 from scheduler.models import Cluster, Node
 from scheduler.services.node_changes import over_capacity
 

@@ -49,5 +49,5 @@ def from_rfc3339(text: str) -> int:
     at = datetime.fromisoformat(text)
     at_us = (at.replace(tzinfo=at.tzinfo or UTC) - _EPOCH) // timedelta(microseconds=1)
     if not _FIRST_US <= at_us < _BEYOND_US:
-        raise ValueError(f"{text} lies outside the years 1 to 9999")
+        raise ValueError(f"{text} is outside the years 1 to 9999")
     return at_us

@@ -1,8 +1,14 @@
-"""Numbers, lists and ages inside English sentences."""
+"""Formats counts, lists, ages and resource amounts for display."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import math
+from collections.abc import Iterable, Sequence
+
+_DIGITS, _LONG = 4, 10  # what can be read in a sentence: `6500Mi`, `≈1057.92Gi`
+_MILLI = 1000
+_GIBI, _FEW = 3, 8
+BINARY_SHIFTS = {"Ki": 10, "Mi": 20, "Gi": 30, "Ti": 40, "Pi": 50, "Ei": 60}
 
 
 def count(number: int, noun: str, plural: str = "") -> str:
@@ -42,3 +48,125 @@ def age(microseconds: int) -> str:
 
 def _two(large: int, unit: str, small: int, small_unit: str) -> str:
     return f"{large}{unit}{small}{small_unit}" if small else f"{large}{unit}"
+
+
+def list_some(texts: Iterable[str], limit: int = 3) -> str:
+    """List the first distinct texts and count the rest: `a, b, c and 2 more`."""
+    distinct = list(dict.fromkeys(texts))
+    more = len(distinct) - limit
+    return listed(distinct) if more <= 0 else f"{', '.join(distinct[:limit])} and {more} more"
+
+
+def list_names(names: Iterable[object]) -> str:
+    """Like `list_some`, with each name in backticks."""
+    return list_some(f"`{name}`" for name in names)
+
+
+def capitalize(text: str) -> str:
+    """Capitalize the first letter and leave the rest unchanged."""
+    return text[:1].upper() + text[1:]
+
+
+def join_sentences(*sentences: str) -> str:
+    return " ".join(filter(None, sentences))
+
+
+BINARY_SUFFIXES = ("", *BINARY_SHIFTS)
+
+
+def factor_out(number: int, base: int, most: int | None) -> tuple[int, int]:
+    """`number` without its factors of `base`, and how many there were (at most `most`)."""
+    power = 0
+    while number % base == 0 and power != most:
+        number //= base
+        power += 1
+    return number, power
+
+
+def format_cpu(milli: int) -> str:
+    """Millicores for people: `1500m`, `2`."""
+    return format_amount("cpu", milli)
+
+
+def format_amount(resource: str, amount: int) -> str:
+    """An amount as the engine counts it (cpu in milli, all else in units), for people: `500m`, `2Gi`, `4`."""
+    return format_together(resource, amount)[0]
+
+
+def format_compared(resource: str, *amounts: int) -> list[str]:
+    """Amounts that people compare, in one unit: of cpu whole ones and parts of them, `48` and `7.86`, thousandths only
+    where all are less than one; bytes in the unit of the largest, or in Gi, if two digits are enough, else as whole
+    numbers of four digits, else rounded, `96Gi` and `≈14.9Gi`, but different amounts never look alike.
+
+    Amounts too far apart to share a unit each get their own (`8Gi`, `14Ei`), so that none is rounded to zero.
+    """
+    exact = format_together(resource, *amounts)
+    if resource == "cpu" and max(map(abs, amounts), default=0) >= _MILLI:
+        return [format_cores(amount) for amount in amounts]
+    if not is_bytes(resource) or not any(amounts):
+        return exact
+    sizes = [abs(amount) for amount in amounts if amount]
+    least, most = _choose_power(min(sizes)), _choose_power(max(sizes))
+    for power in (most, min(most, _GIBI)):
+        texts = [format_in_unit(amount, power) for amount in amounts]
+        if not any(one.startswith("≈") or len(one) > _LONG for one in texts):
+            return texts
+    if all(len(one.rstrip("KMGTPEi")) <= _DIGITS for one in exact):
+        return exact
+    powers = [power for power in (least, most, max(most - 1, 0)) if min(sizes) * 10 >= 1024**power]
+    candidates = [[format_in_unit(amount, power) for amount in amounts] for power in powers]
+    candidates.append([format_in_unit(amount, _choose_power(abs(amount))) for amount in amounts])
+    for texts in candidates:
+        if max(map(len, texts)) <= _LONG and len({text.strip("≈") for text in texts}) == len(set(amounts)):
+            return texts
+    return exact
+
+
+def format_cores(milli: int) -> str:
+    whole, parts = divmod(abs(milli), _MILLI)
+    return f"{'-' if milli < 0 else ''}{whole}.{parts:03d}".rstrip("0").removesuffix(".")
+
+
+def _choose_power(size: int) -> int:
+    """Return the power of 1024 for a size. A few Ti are shown in Gi, as is usual for nodes."""
+    power = min((size.bit_length() - 1) // 10, len(BINARY_SUFFIXES) - 1)
+    return power - 1 if power > _GIBI and size < _FEW << 10 * power else power
+
+
+def format_in_unit(amount: int, power: int, decimals: int = 2) -> str:
+    """Format bytes in units of 1024**power, prefixed with ≈ if rounded."""
+    if not amount:
+        return "0"
+    scaled, rest = divmod(abs(amount) * 10**decimals, 1024**power)
+    whole, fraction = divmod(scaled + (2 * rest >= 1024**power), 10**decimals)
+    text = f"{whole}.{fraction:0{decimals}d}".rstrip("0").removesuffix(".")
+    return f"{'≈' if rest else ''}{'-' if amount < 0 else ''}{text}{BINARY_SUFFIXES[power]}"
+
+
+def format_memory(size: int) -> str:
+    """Format bytes to a tenth of the largest unit that divides them or leaves two digits: `8Gi`, `≈211.9Gi`."""
+    power = max(power for power in range(5) if abs(size) >= 10 * 1024**power or size % 1024**power == 0)
+    return format_in_unit(size, power, 1)
+
+
+def format_readable(resource: str, amount: int) -> str:
+    """Like `format_amount`, but round long byte counts down to Mi: `15829Mi` for 16209000Ki."""
+    exact = format_amount(resource, amount)
+    return f"{amount >> 20}Mi" if is_bytes(resource) and len(exact) > 7 and abs(amount) >= 10 << 20 else exact
+
+
+def is_bytes(resource: str) -> bool:
+    """Whether a resource is counted in bytes."""
+    return resource in ("memory", "ephemeral-storage") or resource.startswith("hugepages-")
+
+
+def format_together(resource: str, *amounts: int) -> list[str]:
+    """Amounts that stand side by side, all in the largest unit that leaves each a whole number: `7860m`, `48000m`."""
+    if resource == "cpu":
+        whole = not any(amount % 1000 for amount in amounts)
+        return [str(amount // 1000) if whole or not amount else f"{amount}m" for amount in amounts]
+    if is_bytes(resource):
+        common = math.gcd(*amounts)
+        _, power = factor_out(common, 1024, len(BINARY_SUFFIXES) - 1) if common else (0, 0)
+        return [f"{amount >> 10 * power}{BINARY_SUFFIXES[power]}" if amount else "0" for amount in amounts]
+    return [str(amount) for amount in amounts]

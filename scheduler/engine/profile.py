@@ -58,7 +58,7 @@ class Profiles(msgspec.Struct, frozen=True):
     def not_modelled(self) -> list[str]:
         """What the configuration asks for and this scheduler leaves out, in sentences."""
         extenders = self.effective.get("extenders", ())
-        return [f"Extender {one['urlPrefix'] or '(no URL)'} is not modelled: it is never called." for one in extenders]
+        return [f"Extender {one['urlPrefix'] or '(no URL)'} is not simulated and is never called." for one in extenders]
 
     def get(self, scheduler_name: str | None) -> Profile | None:
         """The profile responsible for a pod, None if this scheduler ignores such pods."""

@@ -36,14 +36,12 @@ class Fixes:
         try:
             search, found = self.of(key)
         except (Refused, PluginError) as fault:
-            return section("What would make it fit", [f"  {fault}"])
+            return section("Suggested fixes", [f"  {fault}"])
         if not found:
             fits = not search.cycle.error and len(search.cycle.feasible) > 0
-            none = "  It fits as it is." if fits else "  None found: there is no change that would be worth a try."
-            return section("What would make it fit", [none, *_untried(search, found)])
-        return section(
-            f"What would make it fit ({_heading(found)})", [*self._rows(search, found), *_untried(search, found)]
-        )
+            none = "  The pod is already schedulable." if fits else "  No suggested fixes."
+            return section("Suggested fixes", [none, *_untried(search, found)])
+        return section(f"Suggested fixes ({_heading(found)})", [*self._rows(search, found), *_untried(search, found)])
 
     def _rows(self, search: Search, found: list[Tried]) -> Iterator[str]:
         rows = []
@@ -56,13 +54,13 @@ class Fixes:
 
 def _untried(search: Search, found: list[Tried]) -> Iterator[str]:
     if search.silent and not any(one.result.fits for one in found):
-        yield f"  Not tried: what would settle {listed(search.silent)}, for which no change is known."
+        yield f"  No fixes are available for {listed(search.silent)}."
 
 
 def _heading(found: list[Tried]) -> str:
     helpful = sum(one.result.fits for one in found)
-    tried = f"{count(len(found), 'change')} tried by simulated runs"
-    return f"{tried}, {helpful} help{'s' if helpful == 1 else ''}" if helpful else f"none found: {tried}, none helps"
+    tried = f"{count(len(found), 'change')} simulated"
+    return f"{tried}, {helpful} effective" if helpful else f"{tried}, none effective"
 
 
 def _bare(text: str) -> str:

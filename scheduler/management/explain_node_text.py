@@ -29,7 +29,7 @@ def _filters(cells: Iterable[FilterCell]) -> Iterator[str]:
         yield f"  {cell.plugin}: {'; '.join(cell.status.reasons) or 'passes'}{counted}"
         yield from _ledger(step for step in cell.steps if step.name != "verdict")
     if skipped:
-        yield f"  Not asked for this pod: {', '.join(skipped)}."
+        yield f"  Skipped for this pod: {', '.join(skipped)}."
 
 
 def _scores(cycle: Cycle, row: int) -> Iterator[str]:

@@ -5,8 +5,7 @@ from typing import Any
 
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.cycle.scores import Scores
-from scheduler.engine.explain.lead import ranking
-from scheduler.engine.explain.sentence import sentence
+from scheduler.engine.explain.placement import describe_outcome, rank_nodes
 from scheduler.engine.formatting import count
 from scheduler.engine.runtime.diagnosis import merged
 from scheduler.management.explain_node_text import node_told
@@ -24,10 +23,10 @@ def told(explained: Explained, node: str = "") -> list[str]:
     if cycle is None:
         assert explained.held is not None
         why = "; ".join(explained.held.reasons)
-        return [*lines, f"{pod.key} is gated and not in the queue yet: {why} ({explained.held.plugin})."]
-    lines.append(plain(sentence(cycle, "would go to")))
+        return [*lines, f"{pod.key} is SchedulingGated: {why} ({explained.held.plugin})."]
+    lines.append(plain(describe_outcome(cycle, "would be scheduled to")))
     if cycle.decision is not None and cycle.decision.message:
-        lines += ["", f"kube-scheduler says: {cycle.decision.message}"]
+        lines += ["", f"Scheduler message: {cycle.decision.message}"]
     steps = node_told(cycle, node) if node else []
     return [*lines, *_search(cycle), *_reasons(cycle), *_preemption(cycle), *_choice(cycle), *steps]
 
@@ -37,17 +36,17 @@ def _passed_over(explained: Explained) -> Iterator[str]:
     pod = explained.pod
     if not explained.is_ours:
         name = pod.spec.scheduler_name
-        yield f"{pod.key} asks for the scheduler {name}, which is not among the profiles: it waits for ever here."
-        yield "What the first profile would do:"
+        yield f"{pod.key} stays Pending: no profile matches its schedulerName, {name}."
+        yield "Result with the first profile:"
     if pod.is_terminating:
-        yield f"{pod.key} is being deleted: kube-scheduler passes it over. What it would do otherwise:"
+        yield f"{pod.key} is terminating, so kube-scheduler skips it. Result if it were not:"
 
 
 def _search(cycle: Cycle) -> Iterator[str]:
     decision = cycle.decision
     assert decision is not None
     if decision.evaluated < decision.node_count and not cycle.pre_filter_status.is_rejected:
-        yield f"Looked at {decision.evaluated:,} of {count(decision.node_count, 'node')}, from the first on."
+        yield f"Evaluated {decision.evaluated:,} of {count(decision.node_count, 'node')}, starting from the first."
 
 
 def _reasons(cycle: Cycle) -> list[str]:
@@ -56,7 +55,7 @@ def _reasons(cycle: Cycle) -> list[str]:
     rows += [(f"{one.count:,}", one.plugin, one.reason, some(one.nodes, one.count)) for one in refusals]
     if len(rows) == 1:
         return []
-    title = "Reasons (a node counts at its first failing algorithm, there under every reason)"
+    title = "Reasons (only the first failing plugin is reported for each node)"
     return section(title, aligned(rows, right=(0,)))
 
 
@@ -68,7 +67,7 @@ def _preemption(cycle: Cycle) -> list[str]:
         return []
     evicted = some(victims[:VICTIMS_TOLD], len(victims))
     node = cycle.post_filter_result.nominated_node
-    return section("Preemption", [f"  To make room on {node} it would evict {evicted}."])
+    return section("Preemption", [f"  Would preempt {evicted} on {node}."])
 
 
 # --- scores -----------------------------------------------------------------------------------------------------------
@@ -78,19 +77,19 @@ def _choice(cycle: Cycle) -> list[str]:
     if not len(cycle.feasible) or cycle.error:
         return []
     if not cycle.needs_scoring or cycle.scores is None:
-        why = "only one node fits" if cycle.trace.scoring_bypassed else "no algorithm scores"
+        why = "only one feasible node" if cycle.trace.scoring_bypassed else "no score plugins"
         return ["", f"Scoring was skipped: {why}."]
     scores, names = cycle.scores, cycle.trace.feasible
-    best = ranking(scores)[:PLACES].tolist()
+    best = rank_nodes(scores)[:PLACES].tolist()
     return [*_podium(names, scores, best), *_ties(names, scores), *_layers(cycle, scores, names, best)]
 
 
 def _podium(names: list[str], scores: Scores, best: list[int]) -> list[str]:
-    rows = [("", "node", "total", "points behind, by algorithm")]
+    rows = [("", "node", "total", "points behind, by plugin")]
     for at in best:
         place = 1 + int((scores.totals > scores.totals[at]).sum())
         rows.append((f"{place}.", names[at], str(scores.totals[at]), _behind(scores, at)))
-    return section(f"Podium of {count(len(names), 'node')} that fit", aligned(rows, right=(0, 2)))
+    return section(f"Ranking of {count(len(names), 'feasible node')}", aligned(rows, right=(0, 2)))
 
 
 def _behind(scores: Scores, at: int) -> str:
@@ -107,7 +106,7 @@ def _ties(names: list[str], scores: Scores) -> Iterator[str]:
     if len(scores.tied) > 1:
         tied = sorted(names[at] for at in scores.tied.tolist())
         nodes = count(len(tied), "node")
-        yield f"  {nodes} tie for the first place; one is drawn: {some(tied[:TIES_TOLD], len(tied))}."
+        yield f"  {nodes} tie for the highest score (random tie-break): {some(tied[:TIES_TOLD], len(tied))}."
 
 
 def _layers(cycle: Cycle, scores: Scores, names: list[str], best: list[int]) -> list[str]:
@@ -118,8 +117,8 @@ def _layers(cycle: Cycle, scores: Scores, names: list[str], best: list[int]) -> 
     lines = aligned(rows, right=range(1, 2 + len(best)))
     skipped = [one.name for one in cycle.trace.algorithms if one.skipped]
     if skipped:
-        lines.append(f"  Nothing to say about this pod: {', '.join(skipped)}.")
-    return section("Scores: raw → 0 to 100 → times weight", lines)
+        lines.append(f"  Skipped for this pod: {', '.join(skipped)}.")
+    return section("Scores: raw → normalized → weighted", lines)
 
 
 def _cell(scores: Scores, name: str, at: int) -> str:

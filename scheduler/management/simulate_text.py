@@ -6,10 +6,9 @@ from typing import NamedTuple
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import node_sums
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import count, format_together
 from scheduler.engine.runtime.diagnosis import merged
 from scheduler.engine.state.parts import OpenCycle
-from scheduler.engine.values.quantity import format_together
 from scheduler.management.simulating import Run
 from scheduler.management.text import aligned, section, some
 
@@ -40,12 +39,12 @@ def _note(decision: Decision) -> str:
         return decision.message
     if decision.victims:
         victims = some(decision.victims[:VICTIMS_TOLD], len(decision.victims))
-        return f"evicts {victims} from {decision.nominated_node}"
+        return f"preempts {victims} on {decision.nominated_node}"
     if not decision.node:
         reasons = merged(decision.refusals)
         return ", ".join(f"{one.count} {one.reason}" for one in reasons[:3]) or decision.message
     if decision.feasible == 1:
-        return "the only node that fits: scoring was skipped"
+        return "only feasible node; scoring skipped"
     return f"one of {count(decision.tied_count, 'best node')}" if decision.tied_count > 1 else ""
 
 
@@ -61,8 +60,8 @@ def told(run: Run, lines: list[Line]) -> list[str]:
 
 def _summary(run: Run) -> str:
     placed = len(run.bindings)
-    parts = [f"{count(len(run.keys), 'pod')} arrived", f"{placed:,} placed"]
-    parts += [f"{len(run.keys) - placed:,} not placed", f"{count(len(run.popped), 'attempt')}"]
+    parts = [f"{count(len(run.keys), 'pod')} submitted", f"{placed:,} scheduled"]
+    parts += [f"{len(run.keys) - placed:,} not scheduled", f"{count(len(run.popped), 'attempt')}"]
     evicted = f", {count(len(run.evicted), 'pod')} evicted" if run.evicted else ""
     return f"{', '.join(parts)}{evicted}."
 
@@ -71,7 +70,7 @@ def _waiting(run: Run) -> list[str]:
     rows = [(key, why) for key in run.keys if (why := _why(run, key))]
     shown = aligned(rows[:WAITING_TOLD]) if rows else []
     more = [f"  and {len(rows) - WAITING_TOLD:,} more"] if len(rows) > WAITING_TOLD else []
-    return section("Not placed", shown + more)
+    return section("Not scheduled", shown + more)
 
 
 def _why(run: Run, key: str) -> str:
@@ -82,12 +81,12 @@ def _why(run: Run, key: str) -> str:
     if pod is None:
         return "evicted"
     if pod.is_terminating:
-        return "is being deleted: never tried"
+        return "terminating: not attempted"
     if queued is None:
-        return f"not ours: no profile is named {pod.spec.scheduler_name}"
+        return f"no profile matches schedulerName {pod.spec.scheduler_name}"
     if queued.is_gated:
         return f"gated by {queued.entry.gating_plugin}"
-    return run.simulation.last_message(key) or "not tried"
+    return run.simulation.last_message(key) or "not attempted"
 
 
 def _nodes(run: Run) -> list[str]:
@@ -102,4 +101,4 @@ def _nodes(run: Run) -> list[str]:
             rows.append((info.name, str(placed[info.name]), f"{sums['pods']} of {offered['pods']}", cpu, memory))
     more = [f"  and {len(rows) - 1 - NODES_TOLD:,} more"] if len(rows) - 1 > NODES_TOLD else []
     lines = aligned(rows[: 1 + NODES_TOLD], right=(1, 2, 3, 4)) + more if len(rows) > 1 else []
-    return section("Nodes that took pods (requested of allocatable)", lines)
+    return section("Nodes with new pods (requested of allocatable)", lines)

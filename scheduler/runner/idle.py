@@ -13,7 +13,7 @@ from scheduler.engine.events import (
     ProfileChanged,
     ResetDone,
 )
-from scheduler.engine.formatting import age, count
+from scheduler.engine.formatting import age
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
 
@@ -71,20 +71,12 @@ def is_idle(simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
 
 
 def reason(simulation: Simulation) -> str:
-    """`Nothing left to do: 3 pods wait for an event.` A controller that is due later may still change something."""
+    """Summarize the queues at the end of a run. A later reconcile may still change them."""
     counts = simulation.queue.counts()
     failing = len(simulation.queue) - counts[UNSCHEDULABLE] - counts[GATED]
-    parts = [
-        _said(counts[UNSCHEDULABLE], "waits for an event", "wait for an event"),
-        _said(counts[GATED], "is gated", "are gated"),
-        _said(failing, "keeps failing", "keep failing"),
-    ]
-    told = ", ".join(filter(None, parts)) or "no pod waits"
+    states = {"Unschedulable": counts[UNSCHEDULABLE], "SchedulingGated": counts[GATED], "failing repeatedly": failing}
+    summary = ", ".join(f"{pods:,} {state}" for state, pods in states.items() if pods) or "no Pending pods"
     due_us = simulation.work.next_us()
     if due_us is not None:
-        return f"Nothing to do for now: {told}; a controller is due in {age(due_us - simulation.now_us)}."
-    return f"Nothing left to do: {told}."
-
-
-def _said(number: int, one: str, many: str) -> str:
-    return count(number, f"pod {one}", f"pods {many}") if number else ""
+        return f"Simulation idle: {summary}. Next reconcile in {age(due_us - simulation.now_us)}."
+    return f"Simulation finished: {summary}."

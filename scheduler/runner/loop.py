@@ -110,7 +110,7 @@ class Runner:
             raise
         except Exception as fault:
             # The same state would fail the same way for ever: stop this run, say why, and keep the others going.
-            log.exception("Cluster %s cannot go on.", run.cluster_id)
+            log.exception("Cluster %s cannot continue.", run.cluster_id)
             run_pause(run.cluster_id, f"Stopped by an internal error: {type(fault).__name__}: {fault}")
             going_on = False
         if not going_on:
@@ -125,6 +125,6 @@ class Runner:
             for run in list(self._runs.values()):
                 self._let_go(run)
         except (DatabaseError, InterfaceError) as fault:
-            log.warning("Leases could not be given back (%s); they expire by themselves.", fault)
+            log.warning("Could not release leases (%s); they will expire.", fault)
         finally:
             connection.close()

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from scheduler import store
-from scheduler.engine.explain.decisive import decisive_first, in_brief
+from scheduler.engine.explain.pending.text import sort_rejections, summarize_rejections
 from scheduler.engine.objects import Pod
 from scheduler.engine.runtime.diagnosis import Refusal
 from scheduler.selectors.cache import LRUCache
@@ -43,7 +43,7 @@ class Rejection:
         """`insufficient cpu, asks for 64 (4 of 5 nodes)`; "" where no node was looked at."""
         worded = self._worded
         if worded is None or worded[0] is not pod:
-            worded = self._worded = pod, in_brief(self.refusals, self.nodes, pod)
+            worded = self._worded = pod, summarize_rejections(self.refusals, self.nodes, pod)
         return worded[1]
 
 
@@ -65,7 +65,7 @@ def get_last_rejections(cluster_id: int, keys: Iterable[str], up_to: int) -> dic
 def read_rejection(decision: dict[str, Any]) -> Rejection:
     """`decision`: as the log stores it."""
     refusals = msgspec.convert(decision.get("refusals", ()), list[Refusal])
-    return Rejection(decisive_first(refusals), msgspec.convert(decision.get("node_count", 0), int))
+    return Rejection(sort_rejections(refusals), msgspec.convert(decision.get("node_count", 0), int))
 
 
 class Known(NamedTuple):

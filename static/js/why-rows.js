@@ -2,11 +2,7 @@
 import { count } from './format.js';
 import { inOneUnit } from './quantity.js';
 
-const FIT = 'NodeResourcesFit';
-const FULL = 'Too many pods';
 const LIST = new Intl.ListFormat('en-GB');
-
-export const shown = ([plugin, reason]) => plugin !== FIT || reason === FULL;
 
 // Each resource with how its column is written: one unit for all rows.
 export function measured(nodes) {
@@ -17,20 +13,13 @@ export function measured(nodes) {
 // Columns that would say the same of every node are left out.
 export const hasPlaces = ({ zones, types }) => zones.some(Boolean) || types.some(Boolean);
 export const isShort = (resource) => resource.free.some((free) => free < resource.asked);
-export const hasOthers = (nodes) => Boolean(nodes.kept) || nodes.reasons.some((one, number) => shown(one) && nodes.of.some((of) => of.includes(number)));
-
-// `node(s) had untolerated taint {dedicated: ml}` → `untolerated taint {dedicated: ml}`: the cell has little room.
-export const brief = (reason) =>
-  reason
-    .replace(/^node\(s\) (were |had )?/, '')
-    .replace(/^(didn't|did not) match Pod's /, 'other ')
-    .replace(/^unschedulable$/, 'cordoned');
+export const hasOthers = (nodes) => Boolean(nodes.kept) || nodes.insufficient.some((resource, number) => !resource && nodes.of.some((of) => of.includes(number)));
 
 // Indices of the nodes that a text and a reason leave. Every word of the text must be found somewhere.
 export function wanted(nodes, text, reason) {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   const number = nodes.reasons.findIndex(([, one]) => one === reason);
-  const told = nodes.reasons.map((one) => one.join(' ').toLowerCase());
+  const told = nodes.reasons.map((one, at) => [...one, nodes.summaries[at]].join(' ').toLowerCase());
   return nodes.names.flatMap((name, at) => {
     if (reason && !nodes.of[at].includes(number)) return [];
     const all = `${name} ${nodes.zones[at]} ${nodes.types[at]} ${nodes.kept?.[at] ?? ''} ${nodes.of[at].map((one) => told[one]).join(' ')}`.toLowerCase();

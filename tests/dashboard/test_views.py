@@ -154,7 +154,7 @@ def test_every_node_is_listed_with_all_that_refuses_it(browser):
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="demo", more=[cordoned, a_pod("big", cpu="2")])
     services.cycle_step(cluster.pk)
     nodes = {one["node"]: one for one in browser.get("/c/demo/cycles/1/nodes.json").json()["nodes"]}
-    assert nodes["node-9"]["failures"][1]["missing"] == ["needs 1 more cpu, and has only 1 in all"]
+    assert nodes["node-9"]["failures"][1]["missing"] == ["needs 1 more cpu (only 1 allocatable)"]
     told = browser.get("/c/demo/cycles/1/explain.json?node=node-9").json()
     assert [one["plugin"] for one in told["filters"] if one["reasons"]] == ["NodeUnschedulable", "NodeResourcesFit"]
     assert nodes["node-0"]["verdict"] == "feasible"
@@ -240,8 +240,8 @@ def test_the_clock_can_be_moved(writer, cluster):
         pytest.param('{"command": "cordon", "node": "nobody"}', 409, "nobody", id="no such node"),
         pytest.param("[" * 9_000, 400, "This is not a command", id="deep"),
         pytest.param(" " * 20_000, 413, "at most", id="large"),
-        pytest.param(f'{{"command": "advance", "to_us": {10**30}}}', 409, "The clock ends", id="late"),
-        pytest.param(f'{{"command": "advance", "to_us": {2**63 - 1}}}', 409, "The clock ends", id="int64"),
+        pytest.param(f'{{"command": "advance", "to_us": {10**30}}}', 409, "The clock cannot advance", id="late"),
+        pytest.param(f'{{"command": "advance", "to_us": {2**63 - 1}}}', 409, "The clock cannot advance", id="int64"),
     ],
 )
 def test_a_refused_command_says_why_in_a_sentence(writer, cluster, text, status, words):

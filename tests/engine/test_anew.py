@@ -4,7 +4,7 @@ import pytest
 
 from scheduler.engine.analysis.preview import preview_reschedule
 from scheduler.engine.errors import Refused
-from scheduler.engine.explain.anew import told_anew
+from scheduler.engine.explain.placement import describe_reschedule
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.fork import fork
 from tests.engine.scenario import Scenario, a_node, a_pod, with_metadata
@@ -20,26 +20,30 @@ def world(*more, nodes=("1", "4", "8")):
 def told(scenario, name="mine"):
     simulation = scenario.simulation
     here = simulation.pod(f"default/{name}").node_name
-    return told_anew(preview_reschedule(simulation, f"default/{name}"), here)
+    return describe_reschedule(preview_reschedule(simulation, f"default/{name}"), here)
 
 
 @pytest.mark.parametrize(
     ("nodes", "pod", "sentence"),
     [
         pytest.param(
-            ("4", "8"), a_pod("mine", nodeName="n0"), "It would go to **`n1`**, not to `n0`, which is", id="away"
-        ),
-        pytest.param(("4", "8"), a_pod("mine", nodeName="n1"), "It would go to **`n1`** again with", id="again"),
-        pytest.param(
-            ("4",), a_pod("mine", nodeName="n0"), "again, the only node that passes the filters.", id="only one"
-        ),
-        pytest.param(
-            ("4", "8"), a_pod("mine", cpu="6", nodeName="n0"), "which would refuse it: Insufficient cpu; ", id="too big"
+            ("4", "8"),
+            a_pod("mine", nodeName="n0"),
+            "It would be scheduled to **`n1`**, not to `n0`, which is",
+            id="away",
         ),
         pytest.param(
-            ("4", "8"), a_pod("mine", nodeName="gone"), "not to `gone`, which the cluster does not have now.", id="gone"
+            ("4", "8"), a_pod("mine", nodeName="n1"), "It would be scheduled to **`n1`** again. Score", id="again"
         ),
-        pytest.param(("4", "4"), a_pod("mine", cpu="9", nodeName="n0"), "It would find no node. ", id="nowhere"),
+        pytest.param(("4",), a_pod("mine", nodeName="n0"), "again, the only feasible node.", id="only one"),
+        pytest.param(
+            ("4", "8"),
+            a_pod("mine", cpu="6", nodeName="n0"),
+            "which would be rejected: Insufficient cpu; ",
+            id="too big",
+        ),
+        pytest.param(("4", "8"), a_pod("mine", nodeName="gone"), "not to `gone`, which no longer exists.", id="gone"),
+        pytest.param(("4", "4"), a_pod("mine", cpu="9", nodeName="n0"), "It would stay Pending. ", id="nowhere"),
     ],
 )
 def test_the_sentence_says_where_it_would_go_and_what_became_of_its_node(nodes, pod, sentence):
@@ -48,8 +52,8 @@ def test_the_sentence_says_where_it_would_go_and_what_became_of_its_node(nodes, 
 
 def test_of_equal_nodes_the_next_draw_decides():
     sentences = [told(world(a_pod("mine", nodeName=f"n{at}"), nodes=("4", "4", "4"))) for at in range(3)]
-    assert sum("by a draw: 2 other nodes have the same total" in one for one in sentences) == 1
-    assert sum("and the draw decides." in one for one in sentences) == 2
+    assert sum("Random tie-break with" in one and "and 1 more" in one for one in sentences) == 1
+    assert sum("(random tie-break)." in one for one in sentences) == 2
 
 
 def test_its_own_room_counts_as_free_and_nothing_is_changed():
@@ -77,7 +81,7 @@ def test_deleting_it_and_adding_it_again_comes_to_the_same():
 def test_preemption_is_told():
     low = a_pod("low", cpu="4", nodeName="n0")
     scenario = world(low, a_pod("mine", cpu="3", priority=9, nodeName="gone"), nodes=("4",))
-    assert told(scenario).endswith(" 1 pod of lower priority leaves `n0` for it.")
+    assert told(scenario).endswith(" Preempting 1 lower-priority pod on `n0`.")
 
 
 @pytest.mark.parametrize(

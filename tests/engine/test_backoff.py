@@ -98,7 +98,7 @@ def test_durations_are_read_as_go_writes_them(text, microseconds):
 
 @pytest.mark.parametrize("text", ["soon", "9999-12-31T23:59:59-23:59", "0001-01-01T00:00:00+23:59"])
 def test_times_that_the_api_cannot_write_are_none(text):
-    with pytest.raises(ValueError, match=r"lies outside|Invalid isoformat"):
+    with pytest.raises(ValueError, match=r"is outside|Invalid isoformat"):
         from_rfc3339(text)
 
 

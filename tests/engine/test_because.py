@@ -57,7 +57,7 @@ def waiting(plugin: str, settings: Settings | None = None, **spec: object) -> Sc
             {},
             lambda s: s.add(a_node("n2", cpu="2")),
             False,
-            "even empty, node n2 is too small: it has 2 cpu, the pod asks for 3 cpu",
+            "node n2 is too small: it has 2 cpu allocatable, the pod requests 3 cpu",
             id="too small",
         ),
         pytest.param(
@@ -65,7 +65,7 @@ def waiting(plugin: str, settings: Settings | None = None, **spec: object) -> Sc
             {},
             lambda s: s.add(a_node("n2", cpu="3")),
             True,
-            "node n2 is new, and large enough when empty (what runs there is not looked at)",
+            "node n2 is new and is large enough (running pods are not considered)",
             id="just large enough",
         ),
         pytest.param(
@@ -73,7 +73,7 @@ def waiting(plugin: str, settings: Settings | None = None, **spec: object) -> Sc
             {},
             lambda s: s.update(a_node("n1", cpu="3")),
             True,
-            "node n1 offers more than before, and large enough when empty (what runs there is not looked at)",
+            "node n1 has more allocatable resources and is large enough (running pods are not considered)",
             id="grew",
         ),
         pytest.param(
@@ -81,7 +81,7 @@ def waiting(plugin: str, settings: Settings | None = None, **spec: object) -> Sc
             {},
             lambda s: s.delete("Pod", "small"),
             True,
-            "pod default/small gave back what it had requested on node n1",
+            "pod default/small released its resources on node n1",
             id="a pod went",
         ),
         pytest.param(
@@ -138,7 +138,7 @@ def waiting(plugin: str, settings: Settings | None = None, **spec: object) -> Sc
             {},
             lambda s: s.add(a_node("n2")),
             True,
-            "a new node has all its ports free",
+            "a new node has no host ports in use",
             id="ports of a new node",
         ),
         pytest.param(
@@ -146,7 +146,7 @@ def waiting(plugin: str, settings: Settings | None = None, **spec: object) -> Sc
             {},
             lambda s: s.add(a_node("n2")),
             True,
-            "what happened to node n2 may be what the pod lacked",
+            "the change to node n2 may make the pod schedulable",
             id="an algorithm without words of its own",
         ),
         pytest.param(
@@ -154,7 +154,7 @@ def waiting(plugin: str, settings: Settings | None = None, **spec: object) -> Sc
             {},
             lambda s: s.delete("Pod", "small"),
             None,
-            f"no such event can undo its refusal: it hears of {HEARD}",
+            f"pods that it rejects are retried only on {HEARD}",
             id="an event that it does not listen to",
         ),
     ],
@@ -169,4 +169,4 @@ def test_without_hints_nobody_is_asked():
     scenario = waiting("NodeResourcesFit", CLASSIC)
     scenario.add(a_node("tiny", cpu="1"))
     assert [helps for helps, _ in told(scenario)] == [True]
-    assert "queueing hints are off" in told(scenario)[0][1]
+    assert "queueing hints are disabled" in told(scenario)[0][1]

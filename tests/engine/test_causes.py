@@ -34,11 +34,11 @@ def test_the_causes_of_the_queue_itself_have_words():
     [
         ("UnschedulablePodAdd", "a new pod"),
         ("NodeUpdateNodeTaint", "a node's taints changed"),
-        ("AssignedPodDelete", "a placed pod was deleted"),
-        ("storage.k8s.io/CSINodeAdd", "a node's list of CSI drivers was added"),
+        ("AssignedPodDelete", "a scheduled pod was deleted"),
+        ("storage.k8s.io/CSINodeAdd", "a CSINode was added"),
         ("Node/Add", "a node was added"),
-        ("Pod/UpdatePodSchedulingGatesEliminated", "the last gate of a pod opened"),
-        ("UnschedulablePodUpdatePodToleration", "the waiting pod's tolerations changed"),
+        ("Pod/UpdatePodSchedulingGatesEliminated", "the last scheduling gate of a pod was removed"),
+        ("UnschedulablePodUpdatePodToleration", "the Pending pod's tolerations changed"),
         ("NoSuchEvent", ""),
     ],
 )
@@ -52,9 +52,9 @@ def test_the_words_say_what_happened(name, words):
         (
             "NodeUpdateNodeTaint",
             "NodeResourcesFit",
-            "; NodeResourcesFit refused it, and gets its pods back at any such",
+            "; pods rejected by NodeResourcesFit are retried on any such",
         ),
-        ("NodeUpdateNodeTaint", "NodeAffinity", "; NodeAffinity refused it"),
+        ("NodeUpdateNodeTaint", "NodeAffinity", "; pods rejected by NodeAffinity"),
         ("NodeUpdateNodeTaint", "TaintToleration", ""),
         ("NodeUpdateNodeTaint", "PodTopologySpread", ""),
         ("NodeUpdateNodeTaint", "", ""),

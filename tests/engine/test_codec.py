@@ -77,7 +77,7 @@ def test_a_row_says_what_the_event_is_about(happening, key, cycle):
 
 @pytest.mark.parametrize(("version", "kind"), [(1, "PodTeleported"), (2, "PodMoved")])
 def test_an_unknown_kind_or_version_is_an_error(version, kind):
-    with pytest.raises(ValueError, match="not known here"):
+    with pytest.raises(ValueError, match=r"unknown '.*' version"):
         codec.event_from_row(3, 0, version, kind, {})
 
 

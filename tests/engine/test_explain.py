@@ -42,7 +42,9 @@ DARK = Step("dark", "equal", ((1, 2),), False)
 
 
 def test_a_text_that_is_the_name_of_a_step_is_told_so():
-    with pytest.raises(ValueError, match=r'"dark" is the step of that name: a text goes into a tuple, \("dark",\)'):
+    with pytest.raises(
+        ValueError, match=r'"dark" refers to the step with that name: wrap literal text in a tuple, \("dark",\)'
+    ):
         evaluate([DARK, Step("value", "value", ("dark",), "dark")])
     assert evaluate([DARK, Step("value", "value", (("dark",),), ("dark",))]) == ("dark",)
 
@@ -82,7 +84,7 @@ def test_a_node_without_a_score_cannot_be_explained():
 @pytest.mark.parametrize(
     ("step", "words"),
     [
-        (Step("total", "plus", (1, 2), 3), "total: there is no operation 'plus'; there are add, all,"),
+        (Step("total", "plus", (1, 2), 3), "total: unknown operation 'plus'; expected one of add, all,"),
         (Step("total", "add", (1,), 1), r"total: add does not take \(1,\)"),
         (Step("total", "add", (1, 2), 4), r"total: add\(1, 2\) is 3, not 4"),
     ],

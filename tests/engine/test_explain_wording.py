@@ -3,8 +3,7 @@
 import pytest
 
 from scheduler.engine.explain.operations import OPERATIONS
-from scheduler.engine.explain.saying import SAID
-from scheduler.engine.explain.wording import SUMS, figure, lines
+from scheduler.engine.explain.wording import CONDITION_FORMATS, SUMS, figure, lines
 from scheduler.engine.framework import Step
 
 GIB = 2**30
@@ -33,28 +32,28 @@ def test_a_result_that_is_rounded_says_so_and_no_other(step, note):
 
 
 def test_every_operation_has_its_words():
-    assert set(OPERATIONS) == set(SAID) | set(SUMS)
+    assert set(OPERATIONS) == set(CONDITION_FORMATS) | set(SUMS)
 
 
 @pytest.mark.parametrize(
     ("step", "text", "answer"),
     [
         (Step("cpu", "fits", (500, 4000, 3900), False), "500m ≤ 4000m − 3900m", "no"),
-        (Step("memory", "fits", (GIB, 2 * GIB, 0), True), "1024Mi ≤ 2048Mi − 0Mi", "yes"),
+        (Step("memory", "fits", (GIB, 2 * GIB, 0), True), '1024Mi ≤ 2048Mi − 0', "yes"),
         (Step("memory", "fits", (GIB, 2 * GIB, 1), True), f"{GIB} ≤ {2 * GIB} − 1", "yes"),
         (Step("memory", "least_allocated", (GIB, 4 * GIB), 75), "(4096Mi − 1024Mi) × 100 / 4096Mi", "75"),
         (Step("score", "weighted_mean", (75, 1), 75), "75", "75"),
         (Step("score", "weighted_mean", (75, 1, 50, 3), 56), "(75 × 1 + 50 × 3) / (1 + 3)", "56"),
-        (Step("x", "broken_line", (1, 2, ((0, 100), (50, 20))), 20), "1 of 2 on the line 0→100, 50→20", "20"),
+        (Step("x", "broken_line", (1, 2, ((0, 100), (50, 20))), 20), '1 of 2 on the curve 0→100, 50→20', "20"),
         (Step("zone", "selects", (("b",), "in", ("a", "c")), False), "b in a, c", "no"),
         (Step("zone", "selects", (("b",), "=", ("a",)), False), "b = a", "no"),
         (Step("zone", "selects", (("b",), "notin", ("a",)), True), "b ≠ a", "yes"),
-        (Step("zone", "selects", ((None,), "exists", ()), False), "no such label, must be there", "no"),
-        (Step("t", "tolerated", (("k", "v", "NoSchedule"), ()), False), "the pod tolerates nothing", "no"),
+        (Step("zone", "selects", ((None,), "exists", ()), False), 'label not set, must exist', "no"),
+        (Step("t", "tolerated", (("k", "v", "NoSchedule"), ()), False), 'the pod has no tolerations', "no"),
         (Step("t", "tolerated", (("k", "", "E"), (("", "Exists", "", ""),)), True), "by any key", "yes"),
         (Step("p", "port_free", (("0.0.0.0", "TCP", 80), (("10.1", "TCP", 80),)), False), "in use: 10.1:80/TCP", "no"),
-        (Step("v", "volume_for", ((), (("pv", True, False),)), None), "pv (taken)", "none"),
-        (Step("r", "room_for", (GIB, (-1,)), False), "1Gi: no storage told of there", "no"),
+        (Step("v", "volume_for", ((), (("pv", True, False),)), None), 'pv (already claimed)', "none"),
+        (Step("r", "room_for", (GIB, (-1,)), False), '1Gi: no storage capacity reported', "no"),
         (Step("verdict", "first_reason", ("a", "A", "b", "B"), ("B",)), "a, b", "B"),
         (Step("verdict", "every_reason", ("a", "A"), ()), "a", "passes"),
         (Step("mine", "my_own", (1, 2.5), 3), "my_own(1, 2.5)", "3"),

@@ -4,10 +4,9 @@ from typing import Any
 
 import pytest
 
-from scheduler.engine.analysis.fixes.changes import changes
 from scheduler.engine.analysis.fixes.edits import build_commands
+from scheduler.engine.analysis.fixes.report import describe_result, list_changes
 from scheduler.engine.analysis.fixes.search import Search, Tried, ranked
-from scheduler.engine.analysis.fixes.told import told
 from scheduler.engine.analysis.fixes.trial import build_lookup, simulate_fix
 from scheduler.engine.commands import ActivatePods, AddObject, AdvanceToNextTimer, Schedule
 from scheduler.engine.errors import Refused
@@ -245,15 +244,15 @@ def test_pods_that_move_find_another_node_and_keep_their_budgets():
 @pytest.mark.parametrize(
     ("others", "text"),
     [
-        (0, "Lands on `n1`"),
-        (1, "Lands on `n1`; `default/y0` fits then as well"),
-        (5, "Lands on `n1`; `default/y4`, `default/y3`, `default/y2` and 2 more fit then as well"),
+        (0, "Schedules to `n1`"),
+        (1, "Schedules to `n1`; `default/y0` also fits"),
+        (5, "Schedules to `n1`; `default/y4`, `default/y3`, `default/y2` and 2 more also fit"),
     ],
 )
 def test_other_waiting_pods_that_fit_then_are_named(others, text):
     shut = [a_node("n1", "8", unschedulable=True), a_pod("x"), *(a_pod(f"y{at}") for at in range(others))]
     uncordon = next(one for one in tried(waiting(shut)) if one.fix.kind == "uncordon")
-    assert told(uncordon) == text
+    assert describe_result(uncordon) == text
 
 
 def test_pods_that_a_controller_makes_anew_are_followed_to_their_node():
@@ -300,7 +299,7 @@ def test_where_another_pod_takes_the_new_node_a_larger_one_is_offered_that_has_r
     found = search.try_candidate(place)
     assert found.result.fits
     assert found.fix.title == "Add one node like `n1`, but with **8** cpu"
-    assert found.fix.note == "`default/first` goes first: the node needs room for both."
+    assert found.fix.note == "`default/first` is scheduled first: the node needs capacity for both."
     assert lands_on(simulation, found) == "n1-copy"
     assert search.fix(found.fix.id) == found.fix
 
@@ -327,7 +326,7 @@ def test_an_edit_finds_what_those_before_it_have_made():
     made = orders[-1].manifest
     assert (made["metadata"]["name"], made["metadata"]["labels"]) == ("n1-copy", {"a": "b"})
     assert (made["spec"]["taints"], made["spec"]["unschedulable"]) == ([{"key": "k"}], True)
-    shown = list(changes(edits, look_up))
+    shown = list(list_changes(edits, look_up))
     assert [one.after for one in shown] == [order.manifest for order in orders]
     assert shown[1].before == shown[0].after
 

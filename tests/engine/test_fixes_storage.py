@@ -169,5 +169,5 @@ def test_a_spread_over_labels_that_no_node_has_may_become_a_preference(keys):
     rules = [{"maxSkew": 1, "topologyKey": key, "whenUnsatisfiable": "DoNotSchedule"} for key in keys]
     simulation = waiting([*a_site(), a_pod("x", topologySpreadConstraints=rules)])
     best = next(one for one in tried(simulation) if one.result.fits)
-    assert best.fix.title.startswith("Only prefer the spread over `r")
+    assert best.fix.title.startswith("Set whenUnsatisfiable to ScheduleAnyway for `r")
     assert lands_on(simulation, best) == best.result.node

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from scheduler.engine.analysis.weights import Flip, flips, smallest, tried
 from scheduler.engine.cycle.scores import Scores, choose
-from scheduler.engine.explain.versus import differences, told
+from scheduler.engine.explain.placement import compare_scores, describe_differences
 from tests.engine.builders import a_cycle, a_node, a_pod
 
 MOST = 60
@@ -109,9 +109,14 @@ def test_differences_add_up_to_the_margin():
     cycle.run()
     names, totals = cycle.trace.feasible, cycle.scores.totals
     here, there = names.index("b"), names.index("a")
-    found = differences(cycle.scores, here, there)
+    found = compare_scores(cycle.scores, here, there)
     margin = int(totals[here] - totals[there])
     assert sum(one.points for one in found) == margin > 0
-    assert told(found, "b", "a").startswith(f"`b` leads `a` by {margin} points: ")
-    assert told(differences(cycle.scores, here, here), "b", "b") == "`b` and `b` are equal in every algorithm."
-    assert told(differences(cycle.scores, there, here), "a", "b").startswith(f"`a` is {margin} points behind `b`: ")
+    assert describe_differences(found, "b", "a").startswith(f"`b` leads `a` by {margin} points: ")
+    assert (
+        describe_differences(compare_scores(cycle.scores, here, here), "b", "b")
+        == "`b` and `b` have the same score from every plugin."
+    )
+    assert describe_differences(compare_scores(cycle.scores, there, here), "a", "b").startswith(
+        f"`a` is {margin} points behind `b`: "
+    )

@@ -116,7 +116,7 @@ def test_an_algorithm_that_lost_its_extension_point_is_named(known):
     enabled = {"score": {"enabled": [{"name": "Quiet"}]}}
     document = DEFAULT_DOCUMENT | {"profiles": [{"plugins": enabled}]}
     known["Quiet"] = type("Quiet", (Plugin,), {"name": "Quiet"})
-    assert Profiles.recorded(document).first.faults == {"Quiet": "it has no score any more"}
+    assert Profiles.recorded(document).first.faults == {"Quiet": "it no longer implements score"}
 
 
 def test_an_algorithm_that_takes_other_arguments_is_named(known):
@@ -144,8 +144,8 @@ def test_an_algorithm_that_cannot_be_made_is_named(known):
     profile = only("NodeName")
     profile.plugins["score"] = ("Quiet",)
     assert (
-        "Quiet, but it cannot be made: KeyError: 'sound'"
+        "Quiet, but it failed to initialize: KeyError: 'sound'"
         in a_cycle(a_pod("p"), a_node("n"), profile=profile).run().message
     )
-    with pytest.raises(Invalid, match="cannot be made"):
+    with pytest.raises(Invalid, match="failed to initialize"):
         Scenario(configuration=configuration())

@@ -80,7 +80,7 @@ def test_two_algorithms_of_one_name_are_refused():
         module.Twin = type("Twin", (Plugin,), {"name": "Twin", "__module__": module.__name__})
     known, faults = plugins.register(modules)
     assert known == {"Twin": modules[0].Twin}
-    assert faults == {"plugins.two": ['Twin: "Twin" is the name of an algorithm in plugins.one']}
+    assert faults == {"plugins.two": ['Twin: the plugin name "Twin" is already used in plugins.one']}
 
 
 @pytest.mark.parametrize(
@@ -88,10 +88,10 @@ def test_two_algorithms_of_one_name_are_refused():
     [
         ("def broken(:\n", "SyntaxError: invalid syntax"),
         ("import nothing_of_the_kind\n", "ModuleNotFoundError: No module named 'nothing_of_the_kind'"),
-        ("class Quiet:\n    pass\n", "no class in it is a Plugin"),
+        ("class Quiet:\n    pass\n", "it defines no Plugin subclass"),
         (
             "from scheduler.engine.framework import Plugin\nclass Quiet(Plugin):\n    name, weights = 'Quiet', 1\n",
-            "Quiet: weights is no hook: is weight meant?",
+            "Quiet: weights is not a hook: did you mean weight?",
         ),
     ],
     ids=["syntax", "import", "no plugin", "contract"],
@@ -109,7 +109,7 @@ def test_a_file_with_a_fault_is_named_and_the_others_go_on(tmp_path, monkeypatch
     assert fault in plugins.why_missing("Quiet")
     with pytest.raises(Invalid) as refused:
         with_algorithm("Quiet")
-    assert '"Quiet" does not exist; its file quiet.py is at fault: ' in str(refused.value)
+    assert '"Quiet" does not exist; quiet.py failed to load: ' in str(refused.value)
     assert fault in str(refused.value)
 
 

@@ -126,17 +126,17 @@ def test_a_score_that_is_a_column_is_not_written_to(monkeypatch):
 @pytest.mark.parametrize(
     ("members", "words"),
     [
-        pytest.param({"normalise": print}, "normalise is no hook: is normalize meant?", id="misspelt"),
-        pytest.param({"preFilter": print}, "preFilter is no hook: is pre_filter meant?", id="camel"),
-        pytest.param({"explains": print}, "is explain meant?", id="plural"),
+        pytest.param({"normalise": print}, "normalise is not a hook: did you mean normalize?", id="misspelt"),
+        pytest.param({"preFilter": print}, "preFilter is not a hook: did you mean pre_filter?", id="camel"),
+        pytest.param({"explains": print}, "did you mean explain?", id="plural"),
         pytest.param(
-            {"fliter": lambda self, cycle, nodes: None}, "fliter is no hook, and nothing calls it", id="twisted"
+            {"fliter": lambda self, cycle, nodes: None}, "fliter is not a hook and is never called", id="twisted"
         ),
-        pytest.param({"explain_filter": lambda self, cycle, node: []}, "which is not there", id="without-filter"),
-        pytest.param({"scores_reads": "pods"}, "is score_reads meant?", id="attribute"),
+        pytest.param({"explain_filter": lambda self, cycle, node: []}, "which is not implemented", id="without-filter"),
+        pytest.param({"scores_reads": "pods"}, "did you mean score_reads?", id="attribute"),
         pytest.param({"score_reads": "pod"}, "score_reads must be one of node, columns, pods, cluster", id="reads"),
         pytest.param({"filter_reads": None}, "filter_reads must be one of", id="no reads"),
-        pytest.param({"weight": 0.5}, "weight must be a whole number", id="weight"),
+        pytest.param({"weight": 0.5}, "weight must be a non-negative integer", id="weight"),
         pytest.param({"Args": dict}, "Args must be a msgspec.Struct", id="args"),
         pytest.param(
             {"score": lambda self, cycle: 1}, "score must take (self, cycle, nodes), not (self, cycle)", id="few"

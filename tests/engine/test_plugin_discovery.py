@@ -57,7 +57,11 @@ def test_an_entry_point_registers_a_plugin(install, target):
 
 @pytest.mark.parametrize(
     ("source", "message"),
-    [("1 / 0", "ZeroDivisionError"), ("", "no class in it"), (SOURCE.format(name="NodeName"), "is the name of")],
+    [
+        ("1 / 0", "ZeroDivisionError"),
+        ("", "defines no Plugin subclass"),
+        (SOURCE.format(name="NodeName"), "is already used in"),
+    ],
     ids=["raises", "empty", "name taken"],
 )
 def test_a_broken_entry_point_is_reported_and_built_in_plugins_stay(install, source, message):

@@ -103,7 +103,7 @@ def test_arguments_have_their_defaults_filled_in():
 def test_backoff_and_what_is_not_modelled():
     profiles = profiles_of(podMaxBackoffSeconds=60, extenders=[{"urlPrefix": "http://x"}])
     assert (profiles.initial_backoff_seconds, profiles.max_backoff_seconds) == (1, 60)
-    assert profiles.not_modelled == ["Extender http://x is not modelled: it is never called."]
+    assert profiles.not_modelled == ["Extender http://x is not simulated and is never called."]
 
 
 EXTENDER = {"managedResources": [{"name": "example.com/a", "ignoredByScheduler": True}, {"name": "example.com/b"}]}

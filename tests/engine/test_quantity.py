@@ -6,6 +6,7 @@ from fractions import Fraction
 import pytest
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import format_compared, format_cpu, format_together
 from scheduler.engine.values import quantity
 from tests.engine.vectors import ROOT, rows
 
@@ -133,7 +134,7 @@ def test_an_integer_and_its_float_are_distinct_spellings():
 
 @pytest.mark.parametrize(("milli", "text"), [(0, "0"), (1, "1m"), (1500, "1500m"), (2000, "2"), (-500, "-500m")])
 def test_formats_cpu(milli, text):
-    assert quantity.format_cpu(milli) == text
+    assert format_cpu(milli) == text
 
 
 @pytest.mark.parametrize(
@@ -156,7 +157,7 @@ def test_formats_bytes(count, text):
     ],
 )
 def test_amounts_side_by_side_are_in_one_unit(resource, amounts, texts):
-    assert quantity.format_together(resource, *amounts) == texts
+    assert format_together(resource, *amounts) == texts
 
 
 @pytest.mark.parametrize(
@@ -189,11 +190,11 @@ def test_amounts_side_by_side_are_in_one_unit(resource, amounts, texts):
     ],
 )
 def test_amounts_of_a_sentence_are_short_and_look_alike_only_if_they_are(resource, amounts, texts):
-    assert quantity.format_compared(resource, *amounts) == texts
+    assert format_compared(resource, *amounts) == texts
 
 
 def test_compared_amounts_stay_within_five_percent_at_any_distance():
     sizes = [3**exponent for exponent in range(40)]
     for pair in ((small, large) for small in sizes for large in sizes):
-        for amount, text in zip(pair, quantity.format_compared("memory", *pair), strict=True):
+        for amount, text in zip(pair, format_compared("memory", *pair), strict=True):
             assert abs(quantity.parse(text.strip("≈")) - amount) <= amount / 20, pair

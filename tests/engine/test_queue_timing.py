@@ -184,7 +184,7 @@ def test_the_clock_ends_where_years_have_more_than_four_digits():
     assert scenario.schedule() == "n1"
     assert scenario.simulation.pod("default/web").status.start_time.startswith("9999-01-01")
     for late in (LATEST_US + 1_000_000, 2**63, 10**30):
-        with pytest.raises(Refused, match="The clock ends"):
+        with pytest.raises(Refused, match="The clock cannot advance"):
             scenario.do(AdvanceClock(late))
 
 

@@ -88,7 +88,7 @@ def test_a_cancelled_scenario_plays_no_more():
 
 @pytest.mark.parametrize("at", [-1, 0])
 def test_a_step_in_the_past_is_refused(at):
-    with pytest.raises(Refused, match="not in the future"):
+    with pytest.raises(Refused, match="must be later than"):
         play(step(at, "add", a_node("n")))
 
 

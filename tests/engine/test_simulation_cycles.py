@@ -166,12 +166,12 @@ def test_phases_are_recorded_once(scenario):
     assert kinds(scenario.do(ReachPhase("Filter"))) == ["PhaseReached"]
     assert scenario.do(ReachPhase("Filter")) == []
     assert scenario.simulation.open_cycle.phase == "Filter"
-    with pytest.raises(Refused, match="no phase"):
+    with pytest.raises(Refused, match="Unknown phase"):
         scenario.do(ReachPhase("Lunch"))
 
 
 def test_finishing_without_an_open_cycle_is_refused(scenario):
-    with pytest.raises(Refused, match="No cycle is open"):
+    with pytest.raises(Refused, match="No scheduling cycle is in progress"):
         scenario.finish("bound", node="n1")
 
 

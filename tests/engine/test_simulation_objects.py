@@ -60,7 +60,7 @@ def test_what_does_not_exist_cannot_be_changed_deleted_or_activated(scenario):
         scenario.update(a_pod("ghost"))
     with pytest.raises(Refused, match="Pod default/ghost does not exist"):
         scenario.delete("Pod", "ghost")
-    with pytest.raises(Refused, match="no pod default/ghost"):
+    with pytest.raises(Refused, match='"default/ghost" not found'):
         scenario.do(ActivatePods(("default/ghost",)))
 
 
@@ -321,7 +321,7 @@ def test_a_profile_or_setting_that_cannot_be_read_changes_nothing(scenario, conf
 
 def test_the_clock_never_goes_back(scenario):
     scenario.to(5)
-    with pytest.raises(Refused, match="cannot go back"):
+    with pytest.raises(Refused, match="cannot move backwards"):
         scenario.to(4)
 
 

@@ -29,10 +29,10 @@ def test_from_its_creation_to_its_node():
         "0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: "
         "0/1 nodes are available: 1 Preemption is not helpful for scheduling.",
         "Moved to unschedulablePods (ScheduleAttemptFailure).",
-        "Moved to backoffQ (NodeAdd, on the hint of NodeResourcesFit).",
+        "Moved to backoffQ (NodeAdd, queueing hint from NodeResourcesFit).",
         "Moved to activeQ (BackoffComplete).",
         "Popped from activeQ for attempt 2.",
-        "Placed on node n2.",
+        "Scheduled to n2.",
         "Deleted.",
     ]
 
@@ -43,7 +43,7 @@ def test_gates_preemption_and_other_ends():
     scenario.update(a_pod("vip", priority=9))
     scenario.pop()
     scenario.finish(unschedulable_plugins=("Fit",), message="no", nominated_node="n1", victims=("default/small",))
-    assert sentences(scenario, "small")[-1] == "Evicted to make room for default/vip."
+    assert sentences(scenario, "small")[-1] == "Preempted by default/vip."
     told = sentences(scenario, "vip")
     assert told[1] == "Moved to unschedulablePods, gated by SchedulingGates (UnschedulablePodAdd)."
     assert "Updated." in told
@@ -147,9 +147,9 @@ def test_a_bound_pod_is_an_event_too(waiting):
 
 
 def test_in_words(waiting):
-    assert Answer("NodeAdd", "Fit", True).sentence == "Fit says that NodeAdd may help the pod."
-    assert Answer("NodeAdd", "Fit", False).sentence == "Fit says that NodeAdd does not help the pod."
-    assert Answer("NodeAdd", "Fit", None).sentence == "Fit does not listen to NodeAdd."
+    assert Answer("NodeAdd", "Fit", True).sentence == "Fit: NodeAdd may make the pod schedulable."
+    assert Answer("NodeAdd", "Fit", False).sentence == "Fit: NodeAdd does not make the pod schedulable."
+    assert Answer("NodeAdd", "Fit", None).sentence == "Fit is not registered for NodeAdd."
 
 
 def test_a_pod_that_does_not_wait_for_events_has_no_answers(waiting):

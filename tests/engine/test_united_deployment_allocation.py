@@ -131,11 +131,11 @@ def test_a_settled_adaptive_split_says_how_it_would_come_about_without_its_pods(
     now = allocate(ud, kept, {})
     assert now.replicas == {"a": 4, "b": 1, "c": 3}
     assert fresh(ud, kept, now) == (
-        "Without pods to keep it would give 4 to `a` (its minimum is 2, its maximum is 4), "
-        "3 to `b` (its maximum is 3), 1 to `c` (it has no maximum)."
+        "Ignoring existing pods, the allocation would be 4 to `a` (its minimum is 2, its maximum is 4), 3 "
+        "to `b` (its maximum is 3), 1 to `c` (it has no maximum)."
     )
     same = {"a": ExistingSubset("a", ready_replicas=4)}
-    assert fresh(ud, same, allocate(ud, same, {})) == "Without pods to keep the split would be the same."
+    assert fresh(ud, same, allocate(ud, same, {})) == "Existing pods do not affect the allocation."
     assert fresh(ud, {}, now) == ""
 
 
@@ -145,8 +145,8 @@ ADAPTIVE = {"scheduleStrategy": {"type": "Adaptive"}}
 @pytest.mark.parametrize(
     ("subsets", "topology", "ready", "full", "told"),
     [
-        ([{"replicas": 4}, {}, {}], {}, (0, 0, 0), "", ["asks for 4", "an even share of 4 over 2 subsets"]),
-        ([{"replicas": "50%"}, {}], {}, (0, 0), "", ["asks for 50% of 8", "takes what the others leave"]),
+        ([{"replicas": 4}, {}, {}], {}, (0, 0, 0), "", ['fixed at 4', "an even share of 4 over 2 subsets"]),
+        ([{"replicas": "50%"}, {}], {}, (0, 0), "", ['fixed at 50% of 8', 'all remaining replicas']),
         (
             [{}, {}, {}],
             {},
@@ -159,20 +159,20 @@ ADAPTIVE = {"scheduleStrategy": {"type": "Adaptive"}}
             {},
             (0, 0, 0),
             "",
-            ["filled to its maximum, 4", "takes what is left, less than its maximum, 9", "nothing was left for it"],
+            ["filled to its maximum, 4", 'all remaining replicas, below maxReplicas (9)', 'no replicas remained'],
         ),
         ([{"minReplicas": 5}, {"minReplicas": 5}], {}, (0, 0), "",
-         ["its minimum, 5; nothing was left beyond it", "less than its minimum, 5: nothing more was left"]),
+         ['at minReplicas (5): no replicas remained', 'below minReplicas (5): no replicas remained']),
         ([{"maxReplicas": 4}, {"maxReplicas": 3}, {}], ADAPTIVE, (4, 3, 1), "",
          ["keeps its 4 ready pods, its maximum", "keeps its 3 ready pods, its maximum",
-          "keeps its 1 ready pod, as many as a new split gives it"]),
+          'keeps its 1 ready pod, the same as a new allocation']),
         ([{"maxReplicas": 4}, {"maxReplicas": 3}, {}], ADAPTIVE, (0, 1, 0), "",
-         ["filled to its maximum, 4", "filled to its maximum, 3", "takes all that is left: it has no maximum"]),
+         ['at maxReplicas (4)', 'at maxReplicas (3)', 'all remaining replicas (no maxReplicas)']),
         ([{"maxReplicas": 4}, {"maxReplicas": 3}, {}], ADAPTIVE, (4, 1, 3), "b",
-         ["keeps its 4 ready pods, its maximum", "unschedulable: no more than its 1 ready pod",
+         ["keeps its 4 ready pods, its maximum", 'unschedulable: limited to its 1 ready pod',
           "keeps its 3 ready pods; without them it would get 1"]),
         ([{"minReplicas": 2}, {}], ADAPTIVE, (0, 6), "a",
-         ["unschedulable, yet its minimum is 2", "keeps its 6 ready pods; without them it would get 0"]),
+         ['unschedulable, but minReplicas is 2', "keeps its 6 ready pods; without them it would get 0"]),
     ],
 )  # fmt: skip
 def test_each_subset_says_in_a_few_words_why_it_has_its_number(subsets, topology, ready, full, told):

@@ -42,7 +42,7 @@ def test_the_steps_of_every_recorded_number_come_to_it(data):
 
 def test_recordings_of_all_four_allocators_are_among_them():
     told = {step.note or step.op for data in READ for _, steps in numbers(data) for step in steps}
-    assert {"unschedulable: ready pods stay", "its maxReplicas", "its replicas", "one_of_last"} <= told
+    assert {"unschedulable: ready pods are kept", "its maxReplicas", "its replicas", "one_of_last"} <= told
     assert any("reserved take nothing" in one for one in told)
 
 
@@ -52,5 +52,5 @@ def test_a_percentage_and_a_cut_minimum_are_written_as_sums():
     allocation = allocate(ud, {}, {})
     steps = planned(ud, allocation, {}, {})
     written = [(one.name, one.text, one.answer) for one in lines(steps["a"])]
-    assert written[:2] == [("least", "25 % of 10", "3"), ("pass 1", "the smaller of 3 and 10", "3")]
+    assert written[:2] == [("least", "25 % of 10", "3"), ("pass 1", "min(3, 10)", "3")]
     assert lines(steps["b"])[-1].answer == "7"

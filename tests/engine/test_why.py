@@ -6,8 +6,9 @@ from itertools import combinations
 import numpy as np
 import pytest
 
-from scheduler.engine.explain.why import cause
-from scheduler.engine.explain.why.hindrances import Hindrance, cover
+from scheduler.engine.explain.pending.diagnosis import find_minimal_cover
+from scheduler.engine.explain.pending.text import explain_pending
+from scheduler.engine.framework.failures import FilterFailure
 from scheduler.engine.objects import decode
 from tests.engine.builders import a_cycle, a_node, a_pod
 from tests.engine.storage_builders import a_claim, a_class, using
@@ -54,26 +55,26 @@ ROWS = {
             a_pod("x", node="a", requests={GPU: "1"}),
         ],
         "no node has **3 gpu** free",
-        "The largest free block is **2**, on `a`.",
-        "The cluster has 3 gpu free in all, but in pieces: it is fragmented.",
+        "Most free: **2 gpu** on `a`.",
+        "The cluster has 3 gpu free in total, but it is fragmented across nodes.",
     ),
     "more than there is in all": (
         [a_pod(cpu="4"), a_node("a"), a_node("b"), a_pod("x", node="a", cpu="3"), a_pod("y", node="b", cpu="3500m")],
         "no node has **4 cpu** free",
-        "The largest free block is **1**, on `a`.",
-        "The cluster has only 1.5 cpu free in all.",
+        "Most free: **1 cpu** on `a`.",
+        "The cluster has only 1.5 cpu free in total.",
     ),
     "larger than any node": (
         [a_pod(cpu="5", memory="9Gi"), a_node("a"), a_node("b", cpu="2")],
-        "no node has **5 cpu** or **9Gi memory**, even empty",
-        "The largest, `a`, has **4 cpu** and **8Gi memory** in all.",
+        "no node has **5 cpu** or **9Gi memory** allocatable",
+        "Most allocatable: **4 cpu** on `a` and **8Gi memory** on `a`.",
         "",
     ),
     "a resource that nobody offers": (
         [a_pod(requests={"example.com/fpga": "1"}), a_node("a"), a_node("b", taints=TAINT), a_node("c")],
-        "none of the 2 nodes that it may use offers **fpga**",
+        "none of the 2 eligible nodes has allocatable **fpga**",
         "",
-        "1 other node has a taint that it does not tolerate (`dedicated=ml:NoSchedule`).",
+        "1 other node has an untolerated taint (`dedicated=ml:NoSchedule`).",
     ),
     "a resource that few nodes offer": (
         [
@@ -81,52 +82,52 @@ ROWS = {
             *(a_node(name) for name in "abc"),
             a_node("f", **{"example.com/fpga": "1"}),
         ],
-        "of the 4 nodes, only `f` has fpga, not **2 fpga**, even empty",
-        "The largest has **1 fpga** (`f`) in all.",
+        "no node has **2 fpga** allocatable (only 1 node provides this resource)",
+        "Most allocatable: **1 fpga** on `f`.",
         "",
     ),
     "a resource that the only node does not offer": (
         [a_pod(requests={"example.com/fpga": "1"}), a_node("a")],
-        "the only node, `a`, offers no **fpga**",
+        "the only node (`a`) has no allocatable **fpga**",
         "",
         "",
     ),
     "one node is named": (
         [a_pod(**named("a")), a_node("a", unschedulable=True, taints=CORDON), a_node("b")],
-        "the node that it names, `a`, **is cordoned**",
+        "node affinity requires `a`, which **is cordoned**",
         "",
-        "Nothing else speaks against that node; its cordon is a taint as well, so two filters refuse it.",
+        "Nothing else rules out that node.",
     ),
     "nothing at all is free": (
         [a_pod(cpu="1"), a_node("a", cpu="2"), a_node("b", cpu="2")]
         + [a_pod(f"x{name}", node=name, cpu="2") for name in "ab"],
         "no node has **1 cpu** free",
-        "No cpu is free there at all.",
+        "All cpu is already requested.",
         "",
     ),
     "of those that are open to it": (
         [a_pod(cpu="3"), a_node("a", cpu="2"), a_node("b", cpu="1"), a_node("c", taints=TAINT)],
-        "none of the 2 nodes that it may use has **3 cpu**, even empty",
-        "The largest has **2 cpu** (`a`) in all.",
-        "1 other node has room but has a taint that it does not tolerate (`dedicated=ml:NoSchedule`).",
+        "none of the 2 eligible nodes has **3 cpu** allocatable",
+        "Most allocatable: **2 cpu** on `a`.",
+        "1 other node has capacity but has an untolerated taint (`dedicated=ml:NoSchedule`).",
     ),
     "the pod limit": (
         [a_pod(), a_node("a", pods="1"), a_node("b", pods="0"), a_pod("x", node="a")],
-        "both nodes **hold as many pods as they may**",
+        "both nodes **are at the pod limit**",
         "",
         "",
     ),
     "a label that no node has": (
         [a_pod(nodeSelector={"disk": "sdd"}), a_node("a", labels={"disk": "ssd"}), a_node("b", taints=TAINT)],
         "no node has the label **`disk=sdd`**",
-        "Nodes have `ssd`.",
-        "1 of the 2 nodes refuses it for this alone.",
+        "Existing values: `ssd`.",
+        "Nothing else rules out 1 of the 2 nodes.",
     ),
     "labels that do not meet": (
         [a_pod(nodeSelector={"a": "1", "b": "1"}), a_node("x", labels={"a": "1"}), a_node("y", labels={"b": "1"})],
-        "no node has all labels that it selects: `a=1` (1 node) and `b=1` (1 node) do not meet",
+        "no node has all of the required labels: `a=1` (1 node) and `b=1` (1 node)",
         "",
-        "Nothing else speaks against any of these nodes.",
+        "Nothing else rules out these nodes.",
     ),
     "the only match is cordoned": (
         [
@@ -134,48 +135,47 @@ ROWS = {
             a_node("a", labels={"disk": "ssd"}, unschedulable=True, taints=CORDON),
             a_node("b"),
         ],
-        "the only node with `disk=ssd`, `a`, **is cordoned**",
+        "the only node matching `disk=ssd` (`a`) **is cordoned**",
         "",
-        "Besides, it has 4 of 9 cpu free.",
+        "In addition, it has 4 of the requested 9 cpu free.",
     ),
     "cordoned or tainted": (
         [a_pod(), *(a_node(f"a{at}", unschedulable=True, taints=CORDON) for at in range(3)), a_node("b", taints=TAINT)],
-        "of the 4 nodes, 3 are cordoned and the other one has a taint that it does not tolerate "
-        "(`dedicated=ml:NoSchedule`)",
+        "of the 4 nodes, 3 are cordoned and 1 has an untolerated taint (`dedicated=ml:NoSchedule`)",
         "",
-        "Nothing else speaks against any of these nodes; a cordon is a taint as well, so two filters refuse it.",
+        "Nothing else rules out these nodes.",
     ),
     "a host port": (
         [a_pod(ports=PORT), a_node("a"), a_node("b"), *(a_pod(f"x{name}", node=name, ports=PORT) for name in "ab")],
-        "**host port 443** is taken on both nodes",
-        "Taken by `default/xa` and `default/xb`.",
+        "**host port 443** is in use on both nodes",
+        "Used by `default/xa` and `default/xb`.",
         "",
     ),
     "anti-affinity": (
         [a_pod(**affinity("podAntiAffinity", app="db")), zone("a", "x"), zone("b", "x")]
         + [a_pod(f"x{name}", node=name, labels={"app": "db"}) for name in "ab"],
-        "both nodes **are near a pod that its anti-affinity avoids (`app=db`)**",
+        "both nodes **violate its pod anti-affinity (`app=db`)**",
         "",
         "",
     ),
     "nobody to be near to": (
         [a_pod(**affinity("podAffinity", app="db")), zone("a", "x"), zone("b", "x")],
-        "no pod matches **`app=db`**, which its affinity asks for",
-        "Its own labels do not match either, so it may not be the first.",
+        "no pod matches **`app=db`**, which its pod affinity requires",
+        "Its own labels do not match either, so it cannot be the first pod of the group.",
         "",
     ),
     "two things, each enough": (
         [a_pod(**affinity("podAffinity", app="db")), zone("a", "x", pods="0"), zone("b", "x", pods="0")],
-        "both nodes **hold as many pods as they may**",
+        "both nodes **are at the pod limit**",
         "",
-        "Besides, all of them are not near a pod that its affinity asks for (`app=db`).",
+        "In addition, all of them do not satisfy its pod affinity (`app=db`).",
     ),
     "too large, and a port": (
         [a_pod(cpu="9", ports=PORT), a_node("a"), a_node("b")]
         + [a_pod(f"x{name}", node=name, ports=PORT) for name in "ab"],
-        "no node has **9 cpu**, even empty",
-        "The largest has **4 cpu** (`a`) in all.",
-        "Besides, all of them have host port 443 taken by `default/xa` and `default/xb`.",
+        "no node has **9 cpu** allocatable",
+        "Most allocatable: **4 cpu** on `a`.",
+        "In addition, all of them have host port 443 in use by `default/xa` and `default/xb`.",
     ),
     "two things together": (
         [
@@ -185,7 +185,10 @@ ROWS = {
             a_node("c", cpu="600m"),
             a_pod("x", node="a", ports=PORT),
         ],
-        "of the 3 nodes, 2 have at most 0.6 of 1 cpu free and the other one has host port 443 taken by `default/x`",
+        (
+            "of the 3 nodes, 2 have at most 0.6 of the requested 1 cpu free and 1 has host port 443 in use by "
+            "`default/x`"
+        ),
         "",
         "",
     ),
@@ -197,11 +200,12 @@ ROWS = {
             a_node("shut", cpu="8", unschedulable=True),
             a_node("kept", cpu="8", taints=TAINT),
         ],
-        "the only node that it may use, `small`, has 4 cpu free; it asks for **5 cpu**",
+        "the only eligible node (`small`) has 4 cpu free; the pod requests **5 cpu**",
         "",
-        "3 other nodes have room but do not match its node selector. "
-        "The message's count for this reason includes only 1 of them: "
-        "the other 2 are refused by an earlier filter as well.",
+        (
+            "3 other nodes have capacity but do not match its node selector. The scheduler reports this reason "
+            "for only 1 of them: 2 failed an earlier filter."
+        ),
     ),
     "a claim that does not exist": (
         [a_pod(volumes=using("data")), a_node("a")],
@@ -241,9 +245,9 @@ ROWS = {
     ),
     "no volume for a claim": (
         [a_pod(volumes=using("data")), a_node("a"), a_node("b"), STATIC, a_claim(size="5Gi", storageClassName="late")],
-        "both nodes **have no volume for its claim `data` (5Gi of class `late`)**",
+        "**no PersistentVolume is available** on both nodes for its claim `data` (5Gi of class `late`)",
         "",
-        "Nothing else speaks against any of these nodes.",
+        "Nothing else rules out these nodes.",
     ),
 }
 
@@ -253,7 +257,7 @@ def test_the_cause_is_told(name):
     (pod, *others), clause, more, detail = ROWS[name]
     cycle = a_cycle(pod, *others)
     assert cycle.run().node == ""
-    found = cause(cycle)
+    found = explain_pending(cycle)
     assert (found.clause, found.more, found.detail) == (clause, more, detail)
 
 
@@ -263,27 +267,27 @@ def test_a_spread_names_its_domains():
     web = a_pod(labels={"app": "web"}, **spread("zone"))
     cycle = a_cycle(web, zone("a", "north"), zone("b", "east"), south, *taken)
     cycle.run()
-    found = cause(cycle)
-    assert found.clause.startswith("its **spread** over `zone` (at most 1 apart) would be broken on both nodes that")
+    found = explain_pending(cycle)
+    assert found.clause.startswith("its **topology spread** over `zone` (maxSkew 1) would be violated on both eligible")
     assert found.more == (
-        "By `zone`, `east` has 1 pod, `north` has 2 pods and `south` has 0 pods; the least that counts is 0. "
-        "Only `south` would take one more."
+        "By `zone`, `east` has 1 pod, `north` has 2 pods and `south` has 0 pods; the global minimum is 0. "
+        "Only `south` can take another pod."
     )
-    assert found.detail.startswith("1 other node has room but has a taint")
+    assert found.detail.startswith("1 other node has capacity but has an untolerated taint")
 
 
 def test_a_node_that_is_kept_for_somebody_is_told_so():
     pod = decode("Pod", a_pod("vip", cpu="3", priority=10, uid="vip"))
     cycle = a_cycle(a_pod(cpu="3"), a_node("a"), nominated={"a": [pod]})
     assert cycle.run().node == ""
-    told = "`a`, the only node, **is kept free for a pod that preemption nominated there (`default/vip`)**"
-    assert cause(cycle).clause == told
+    told = "the only node (`a`) **is reserved for a nominated pod (`default/vip`)**"
+    assert explain_pending(cycle).clause == told
 
 
 def test_an_empty_cluster_is_the_cause_itself():
     cycle = a_cycle(a_pod())
     cycle.run()
-    assert cause(cycle).clause == "the cluster has no nodes"
+    assert explain_pending(cycle).clause == "the cluster has no nodes"
 
 
 def test_the_fewest_hindrances_are_found():
@@ -291,13 +295,13 @@ def test_the_fewest_hindrances_are_found():
     for _ in range(150):
         size, number = chance.randint(1, 7), chance.randint(1, 6)
         found = [
-            Hindrance(f"P{at}", "", np.array([chance.random() < 0.5 for _ in range(size)])) for at in range(number)
+            FilterFailure(f"P{at}", "", np.array([chance.random() < 0.5 for _ in range(size)])) for at in range(number)
         ]
         over = np.array([chance.random() < 0.8 for _ in range(size)])
         over[0] = True
         groups = [group for least in range(1, number + 1) for group in combinations(found, least)]
         fewest = next((group for group in groups if np.any([one.rows for one in group], axis=0)[over].all()), ())
-        answer = cover(found, over)
+        answer = find_minimal_cover(found, over)
         assert len(answer) == len(fewest)
         assert not answer or np.any([one.rows for one in answer], axis=0)[over].all()
 
@@ -318,11 +322,11 @@ def test_what_is_said_of_a_resource_is_true():
         if cycle.run().node or len(usable) < 2:
             continue
         seen += 1
-        found, largest = cause(cycle), max(usable.values())
+        found, largest = explain_pending(cycle), max(usable.values())
         assert (largest < asked, found.resource) == (True, "cpu")
         assert f"**{asked} cpu**" in found.clause
         if max(nodes[name] for name in usable) >= asked and largest:
-            told = f"The largest free block is **{largest}**, on `"
+            told = f"Most free: **{largest} cpu** on `"
             assert found.more.startswith(told)
             assert usable[found.more.removeprefix(told).rstrip("`.")] == largest
             assert ("it is fragmented" in found.detail) is (sum(usable.values()) >= asked)

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 
 import { inOneUnit } from '../../static/js/quantity.js';
-import { brief, hasOthers, isShort, measured, ordered, shortages, wanted } from '../../static/js/why-rows.js';
+import { hasOthers, isShort, measured, ordered, shortages, wanted } from '../../static/js/why-rows.js';
 
 const nodes = {
   names: ['a-10', 'a-9', 'b-1'],
@@ -13,6 +13,8 @@ const nodes = {
     ['NodeResourcesFit', 'Insufficient cpu'],
     ['TaintToleration', 'node(s) had untolerated taint {dedicated: ml}'],
   ],
+  summaries: ['Insufficient cpu', 'untolerated taint {dedicated: ml}'],
+  insufficient: ['cpu', ''],
   of: [[0], [0, 1], [1]],
   totals: null,
   kept: null,
@@ -71,10 +73,4 @@ test('what is short is told over the rows that are listed', () => {
   assert.equal(shortages(nodes, ALL, short), '2 short of cpu');
   assert.equal(shortages(nodes, [0], short), 'short of cpu');
   assert.equal(shortages(nodes, [2], short), '');
-});
-
-test('a reason is shortened to what names the hindrance', () => {
-  assert.equal(brief('node(s) had untolerated taint {a: b}'), 'untolerated taint {a: b}');
-  assert.equal(brief('node(s) were unschedulable'), 'cordoned');
-  assert.equal(brief("node(s) didn't match Pod's node affinity/selector"), 'other node affinity/selector');
 });

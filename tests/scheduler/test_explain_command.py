@@ -61,26 +61,17 @@ def test_without_a_pod_all_pending_ones_are_explained_in_file_order(capsys, tmp_
 def test_table_of_a_placed_pod(capsys, tmp_path):
     ran = run(capsys, "explain", *written(tmp_path, [*NODES, a_pod("busy", nodeName="c"), a_pod("web")]))
     # LeastAllocated of a: cpu (4 - 1) / 4 = 75, memory (8 - 1) / 8 = 87, mean 81; of c: 50 and 75, mean 62
-    assert (
-        ran.out
-        == """\
-shop/web would go to a with 474, 25 ahead of c; mostly NodeResourcesFit decided.
-
-Podium of 3 nodes that fit
-      node  total  points behind, by algorithm
-  1.  a       474  chosen
-  2.  c       449  -25: NodeResourcesFit -19, NodeResourcesBalancedAllocation -6
-  3.  b       174  -300: TaintToleration -300
-
-Scores: raw → 0 to 100 → times weight
-  algorithm                        weight              a              c             b
-  TaintToleration                       3  0 → 100 → 300  0 → 100 → 300     1 → 0 → 0
-  NodeResourcesFit                      1   81 → 81 → 81   62 → 62 → 62  81 → 81 → 81
-  NodeResourcesBalancedAllocation       1   93 → 93 → 93   87 → 87 → 87  93 → 93 → 93
-  ImageLocality                         1      0 → 0 → 0      0 → 0 → 0     0 → 0 → 0
-  total                                              474            449           174
-  Nothing to say about this pod: NodeAffinity, PodTopologySpread, InterPodAffinity.
-"""
+    assert ran.out == (
+        "shop/web would be scheduled to a. Score 474 (next best 449 on c). Deciding plugin: "
+        "NodeResourcesFit.\n\nRanking of 3 feasible nodes\n      node  total  points behind, by plugin\n  1.  a "
+        "      474  chosen\n  2.  c       449  -25: NodeResourcesFit -19, NodeResourcesBalancedAllocation "
+        "-6\n  3.  b       174  -300: TaintToleration -300\n\nScores: raw → normalized → weighted\n  algorithm  "
+        "                      weight              a              c             b\n  TaintToleration         "
+        "              3  0 → 100 → 300  0 → 100 → 300     1 → 0 → 0\n  NodeResourcesFit                     "
+        " 1   81 → 81 → 81   62 → 62 → 62  81 → 81 → 81\n  NodeResourcesBalancedAllocation       1   93 → 93 "
+        "→ 93   87 → 87 → 87  93 → 93 → 93\n  ImageLocality                         1      0 → 0 → 0      0 "
+        "→ 0 → 0     0 → 0 → 0\n  total                                              474            449      "
+        "     174\n  Skipped for this pod: NodeAffinity, PodTopologySpread, InterPodAffinity.\n"
     )
 
 
@@ -94,7 +85,7 @@ def test_a_node_is_told_step_by_step(capsys, tmp_path):
         "  TaintToleration: 1 → 0 → 0",
         "      old:PreferNoSchedule  PreferNoSchedule, not tolerated  1",
         "      normalised            100 − 100                        0",
-        "      weighted              0 × 3                            0    normalised × weight",
+        "      weighted              0 × 3                            0    normalized × weight",
     ):
         assert line in steps.splitlines(), line
 
@@ -121,7 +112,7 @@ def test_json_has_no_steps(capsys, tmp_path):
 
 def test_ties_are_told_as_ties(capsys, tmp_path):
     out = run(capsys, "explain", *written(tmp_path, [NODES[0], NODES[2], a_pod("web")])).out
-    assert "  2 nodes tie for the first place; one is drawn: a, c." in out
+    assert "  2 nodes tie for the highest score (random tie-break): a, c." in out
     assert "  1.  a       474  chosen" in out or "  1.  c       474  chosen" in out
     assert "0: all scores are equal" in out
 
@@ -133,14 +124,14 @@ def test_table_of_a_refused_pod_counts_nodes_by_reason(capsys, tmp_path):
     assert out.startswith(
         "shop/web fits on none of 3 nodes. a comes closest: out by node affinity/selector; the other 2"
     )
-    assert "kube-scheduler says: 0/3 nodes are available: 1 node(s) were unschedulable, 2 node(s) didn't match" in out
+    assert "Scheduler message: 0/3 nodes are available: 1 node(s) were unschedulable, 2 node(s) didn't match" in out
     assert "      2  NodeAffinity       node(s) didn't match Pod's node affinity/selector  a, c" in out
     assert "Podium" not in out
 
 
 def test_scoring_of_a_single_node_was_skipped(capsys, tmp_path):
     out = run(capsys, "explain", *written(tmp_path, [NODES[0], a_pod("web")])).out
-    assert "Scoring was skipped: only one node fits." in out
+    assert "Scoring was skipped: only one feasible node." in out
     assert "Scores" not in out
 
 

@@ -25,7 +25,7 @@ def test_the_table_tells_each_change_with_what_came_of_it(capsys, tmp_path):
 
 def test_none_found_is_said(capsys, tmp_path):
     ran = run(capsys, "explain", *written(tmp_path, [a_pod("big")]), "--fixes")
-    assert ran.out.endswith("  None found: there is no change that would be worth a try.\n")
+    assert ran.out.endswith("  No suggested fixes.\n")
 
 
 def test_json_has_the_change_itself(capsys, tmp_path):

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from scheduler.engine.explain.why import cause
+from scheduler.engine.explain.pending.text import explain_pending
 from scheduler.management.offline import read
 from scheduler.management.simulating import attempts, prepare
 from scheduler.manifests.demo import demo_manifests
@@ -100,7 +100,7 @@ def told(path: Path) -> dict[str, tuple[str, str]]:
     run = prepare(read([str(path)], None), seed=1)
 
     def look(cycle, opened):
-        found = None if cycle.decision.node else cause(cycle)
+        found = None if cycle.decision.node else explain_pending(cycle)
         return cycle.pod.key, found and (found.clause, found.more)
 
     last = dict(attempts(run, look, smallest_name=True, together=False))

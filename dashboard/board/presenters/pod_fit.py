@@ -4,7 +4,7 @@ from dashboard.board.schemas import AnswerGroup, Answers
 from dashboard.cycles.presenters.filters import first_word
 from scheduler.engine.analysis.preview import preview_filters
 from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.explain.why import cause
+from scheduler.engine.explain.pending.text import explain_pending
 from scheduler.engine.simulation.simulation import Simulation
 
 COUNTED_UP_TO = 600  # nodes: of more, a map shows no words, and further reasons need not be counted
@@ -21,7 +21,7 @@ def answers(simulation: Simulation, key: str) -> Answers | None:
         "node_count": len(cycle.snapshot),
         "feasible": len(cycle.feasible),
         "error": cycle.error,
-        "because": "" if cycle.error or len(cycle.feasible) else cause(cycle).clause,
+        "because": "" if cycle.error or len(cycle.feasible) else explain_pending(cycle).clause,
         "refused": [] if cycle.error else _refused(cycle),
     }
 

@@ -13,7 +13,7 @@ from dashboard.cycles.schemas import CycleView, OtherDraw, PodiumPlace, ScoreRow
 from scheduler.engine.cycle.decision import LISTED_TIES
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.cycle.scores import Scores, choose
-from scheduler.engine.explain.sentence import failures
+from scheduler.engine.explain.placement import describe_score_errors
 from scheduler.selectors.attempts import Attempt
 
 SEEDS = 10
@@ -50,7 +50,7 @@ def _view(made: Attempt) -> CycleView:
         "feasible": len(cycle.feasible) if knows_filter else 0,
         "lost": made.lost,
         "scoring_skipped": LOST if made.lost else ONLY_ONE if knows_filter and len(cycle.feasible) == 1 else "",
-        "score_failures": failures(made.errors) if made.errors else "",
+        "score_failures": describe_score_errors(made.errors) if made.errors else "",
         "winner": winner(made),
         "tie": tie(made),
         "podium": build_top_nodes(made),

@@ -2,23 +2,9 @@
 
 from dashboard.cycles.schemas import FunnelStep, Refusal
 from dashboard.nodes.presenters.tiles import Marks
+from scheduler.engine.framework.reasons import decode_reason
 from scheduler.engine.runtime.diagnosis import merged
 from scheduler.selectors.attempts import Attempt
-
-SHORT = {
-    "NodeUnschedulable": "cordoned",
-    "NodeName": "name",
-    "TaintToleration": "taint",
-    "NodeAffinity": "affinity",
-    "NodePorts": "ports",
-    "PodTopologySpread": "spread",
-    "InterPodAffinity": "pod affinity",
-    "VolumeBinding": "volume",
-    "VolumeZone": "volume zone",
-    "VolumeRestrictions": "volume",
-    "NodeVolumeLimits": "volumes",
-}
-FULL = {"Too many pods": "pod limit"}
 
 
 def funnel(made: Attempt) -> list[FunnelStep]:
@@ -34,7 +20,14 @@ def funnel(made: Attempt) -> list[FunnelStep]:
 def refusals(made: Attempt) -> list[Refusal]:
     """Nodes by plugin and reason, most frequent first; where codes differ, the one of most of them."""
     return [
-        {"plugin": one.plugin, "reason": one.reason, "code": one.code, "count": one.count, "nodes": list(one.nodes)}
+        {
+            "plugin": one.plugin,
+            "reason": one.reason,
+            "summary": one.decode_reason().summary,
+            "code": one.code,
+            "count": one.count,
+            "nodes": list(one.nodes),
+        }
         for one in (merged(made.trace.refusals) if made.shows("Filter") else ())
     ]
 
@@ -59,9 +52,7 @@ def short_reason(plugin: str, reasons: tuple[str, ...]) -> str:
 
 def first_word(plugin: str, reasons: tuple[str, ...]) -> str:
     """Of the first of these reasons: `taint`, `cpu`."""
-    if plugin == "NodeResourcesFit" and reasons:
-        return FULL.get(reasons[0]) or reasons[0].removeprefix("Insufficient ").rpartition("/")[2]
-    return SHORT.get(plugin) or plugin or "refused"
+    return (decode_reason(reasons[0], plugin).label if reasons else "") or plugin or "rejected"
 
 
 def winner(made: Attempt) -> str:

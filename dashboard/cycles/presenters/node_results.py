@@ -5,7 +5,7 @@ from typing import Any
 
 from dashboard.cycles.schemas import Failure, RefusedNode, RefusedNodes
 from scheduler.engine.cluster.node_tree import zone_of
-from scheduler.engine.explain.reserved import missing
+from scheduler.engine.explain.pending.nodes import describe_shortfalls
 from scheduler.engine.framework import Status
 from scheduler.selectors.attempts import Attempt
 
@@ -24,7 +24,7 @@ def format_failures(made: Attempt, row: int, status: Status) -> Failure:
         "plugin": status.plugin,
         "code": status.code.label,
         "reasons": list(status.reasons),
-        "missing": missing(made.cycle, row, status.plugin),
+        "missing": describe_shortfalls(made.cycle, row, status.plugin),
     }
 
 

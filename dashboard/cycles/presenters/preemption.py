@@ -1,6 +1,7 @@
 """What preemption tried for a pod that fits nowhere: candidates with their victims, and the rules that chose."""
 
 from dashboard.cycles.schemas import PreemptionCandidate, PreemptionView, Refusal, Victim
+from scheduler.engine.framework.reasons import decode_reason
 from scheduler.engine.plugins.default_preemption.choice import RULES
 from scheduler.engine.plugins.default_preemption.importance import NOW, start_us
 from scheduler.engine.plugins.default_preemption.record import Preemption
@@ -80,6 +81,7 @@ def _rejected(record: Preemption) -> list[Refusal]:
         {
             "plugin": plugin,
             "reason": reason,
+            "summary": decode_reason(reason).summary,
             "code": record.rejected[nodes[0]].code.label,
             "count": len(nodes),
             "nodes": nodes[:LISTED_NODES],

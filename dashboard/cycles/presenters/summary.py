@@ -1,7 +1,7 @@
 """What a cycle came to, or how far it has come, in one sentence of plain words. Names stand in backticks."""
 
-from scheduler.engine.explain import sentence as finished
-from scheduler.engine.explain.refused import refused
+from scheduler.engine.explain import placement as finished
+from scheduler.engine.explain.pending.text import summarize_pending
 from scheduler.engine.formatting import count
 from scheduler.selectors.attempts import Attempt
 
@@ -12,12 +12,12 @@ def sentence(made: Attempt) -> str:
         went = f"{pod} went to `{decision.node}` with {decision.total}" if decision.node else f"{pod} found no node"
         return f"{went}. How it came to that cannot be computed any more. {made.lost}"
     if not made.is_open:
-        return finished.sentence(made.cycle)
+        return finished.describe_outcome(made.cycle)
     if not made.shows("Filter"):
         return f"{pod} is being placed."
     feasible, nodes = len(made.cycle.feasible), len(made.cycle.snapshot)
     if not feasible:
-        return refused(made.cycle)
+        return summarize_pending(made.cycle)
     scores = made.scores
     if scores is None:
         return f"{pod} is being placed: {feasible} of {count(nodes, 'node')} passed the filters."
@@ -26,7 +26,7 @@ def sentence(made: Attempt) -> str:
     if len(scores.tied) > 1:
         return f"{pod} is being placed: {count(len(scores.tied), 'node')} lead with {int(scores.totals.max())}."
     lead = made.feasible_names[int(scores.tied[0])]
-    ahead = finished.ahead(made.feasible_names, scores)
+    ahead = finished.describe_runner_up(made.feasible_names, scores)
     return f"{pod} is being placed: `{lead}` leads with {int(scores.totals.max())}{ahead}."
 
 
@@ -36,4 +36,4 @@ def _selected(made: Attempt, pod: str) -> str:
     chosen, total = made.feasible_names[scores.winner], int(scores.totals.max())
     if len(scores.tied) > 1:
         return f"{pod} goes to `{chosen}`: the draw took it among {count(len(scores.tied), 'node')} that share {total}."
-    return f"{pod} goes to `{chosen}` with {total}{finished.ahead(made.feasible_names, scores)}."
+    return f"{pod} goes to `{chosen}` with {total}{finished.describe_runner_up(made.feasible_names, scores)}."

@@ -10,8 +10,8 @@ from dashboard.common.formatting import clock
 from dashboard.common.tables import CycleRow, cycle_rows, scored_total
 from dashboard.common.views import paged, past_view, show
 from scheduler.engine.cycle.decision import Decision
-from scheduler.engine.explain.decisive import decisive_first
-from scheduler.engine.explain.refused import plain, taints_together
+from scheduler.engine.explain.pending.text import count_reasons
+from scheduler.engine.framework.reasons import decode_fit_error
 from scheduler.models import Cluster, Event
 from scheduler.selectors.cycles import CycleRecord, counting, cycle_records
 
@@ -76,12 +76,9 @@ def table_row(record: CycleRecord, cluster: Cluster) -> dict[str, Any]:
 
 def summarize_reasons(decision: Decision | None) -> list[tuple[int, str]]:
     """(nodes, words) of each reason, the decisive one first."""
-    refusals = decisive_first(decision.refusals if decision else ())
-    together = taints_together((one.reason, one.count) for one in refusals)
-    return [(nodes, plain(reason)) for reason, nodes in together.items()]
+    return [(nodes, text) for text, nodes in count_reasons(decision.refusals if decision else ()).items()]
 
 
 def bare(message: str) -> str:
     """The message of a refusal without reasons by node, less its number of nodes."""
-    _, counted, rest = message.partition(" nodes are available: ")
-    return rest if counted else message
+    return decode_fit_error(message).detail

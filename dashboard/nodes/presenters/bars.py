@@ -4,10 +4,11 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from dashboard.common.colours import Looks, owner
-from dashboard.common.formatting import percent, quantity, readable
+from dashboard.common.formatting import percent, quantity
 from dashboard.nodes.presenters.query import short
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.formatting import format_readable
 from scheduler.engine.values.requests import CPU, MEMORY, PODS, node_allocatable
 
 SEGMENTS = 60
@@ -94,9 +95,9 @@ def _bar(info: NodeInfo, looks: Looks, name: str, allocatable: int, amount: int)
     width = min(100.0, 100 * amount / allocatable) if allocatable else (100.0 if amount else 0.0)
     return Bar(
         name,
-        readable(name, amount),
-        readable(name, allocatable),
-        readable(name, allocatable - amount),
+        format_readable(name, amount),
+        format_readable(name, allocatable),
+        format_readable(name, allocatable - amount),
         percent(amount, allocatable),
         round(width, 2),
         amount > allocatable,

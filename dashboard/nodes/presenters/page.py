@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Any
 
-from dashboard.common.formatting import cores_about, count, memory_about, percent, quantity
+from dashboard.common.formatting import cores_about, count, percent, quantity
 from dashboard.nodes.presenters import capacity
 from dashboard.nodes.presenters import labels as keys
 from dashboard.nodes.presenters import summary as headline
@@ -15,6 +15,7 @@ from dashboard.nodes.presenters.map import in_order, picture, tile_picture
 from dashboard.nodes.presenters.query import VIEWS, NodeQuery, choices, parse_query, short
 from dashboard.nodes.presenters.search import selected
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import format_memory
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values.requests import EPHEMERAL_STORAGE, PODS, node_allocatable
 from scheduler.selectors.usage import CPU, MEMORY, extra_resource
@@ -153,7 +154,7 @@ def about(name: str, amount: int, *, is_sum: bool) -> str:
     """Bytes in the largest unit that leaves two digits; cpu that several nodes have together in cores."""
     if name == CPU and is_sum:
         return cores_about(amount)
-    return memory_about(amount) if name in (MEMORY, EPHEMERAL_STORAGE) else quantity(name, amount)
+    return format_memory(amount) if name in (MEMORY, EPHEMERAL_STORAGE) else quantity(name, amount)
 
 
 def line(all_nodes: Fleet, rows: Rows, asked: NodeQuery) -> dict[str, Any]:

@@ -4,9 +4,10 @@ from typing import Any
 
 import numpy as np
 
-from dashboard.common.formatting import cores_about, count, listed, memory_about, percent, quantity
+from dashboard.common.formatting import cores_about, count, listed, percent, quantity
 from dashboard.nodes.presenters.columns import STATES, Fleet
 from dashboard.nodes.presenters.groups import Group
+from scheduler.engine.formatting import format_memory
 from scheduler.selectors.usage import CPU, MEMORY, extra_resource
 
 NEARLY_FULL, FULL = 0.85, 1.0
@@ -82,7 +83,7 @@ def largest_free(fleet: Fleet) -> dict[str, str] | None:
         return None
     best = int(np.argmax(np.where(takes, fleet.free(CPU), np.iinfo(np.int64).min)))
     cpu, memory = (max(0, int(fleet.free(name)[best])) for name in (CPU, MEMORY))
-    parts = [f"{cores_about(cpu)} cpu", memory_about(memory)]
+    parts = [f"{cores_about(cpu)} cpu", format_memory(memory)]
     extra = extra_resource(fleet.used)
     if extra and fleet.used.allocatable[extra][best]:
         parts.append(f"{quantity(extra, max(0, int(fleet.free(extra)[best])))} {extra.rpartition('/')[2]}")

@@ -6,10 +6,10 @@ from dataclasses import dataclass
 import numpy as np
 
 from scheduler.engine.cluster.node_tree import zone_of
-from scheduler.engine.explain.nearest import Misses, misses
-from scheduler.engine.explain.reserved import kept_for
-from scheduler.engine.explain.why.room import Room, rooms
+from scheduler.engine.explain.pending.diagnosis import list_capacities
+from scheduler.engine.explain.pending.nodes import NodeDistances, find_reservations, measure_distances
 from scheduler.engine.framework import Int64Array
+from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity
 from scheduler.engine.values.requests import PODS
 from scheduler.selectors.attempts import Attempt
 
@@ -35,7 +35,7 @@ class Columns:
     totals: dict[int, int] | None
     reasons: list[Reason]
     of: list[list[int]]
-    rooms: list[Room]
+    rooms: list[FreeCapacity]
     kept: dict[int, tuple[str, ...]]
     distance: list[float]
     order: list[int]
@@ -52,8 +52,8 @@ def columns(made: Attempt) -> Columns:
             if number not in of[row]:
                 of[row].append(number)
     _first(made, reasons, of)
-    have = [one for one in rooms(made.cycle) if one.resource != PODS]
-    verdicts, totals, near = _verdicts(made, len(of)), _totals(made), misses(made.cycle)
+    have = [one for one in list_capacities(made.cycle) if one.resource != PODS]
+    verdicts, totals, near = _verdicts(made, len(of)), _totals(made), measure_distances(made.cycle)
     return Columns(
         snapshot.names,
         [zone_of(node) for node in nodes],
@@ -63,7 +63,7 @@ def columns(made: Attempt) -> Columns:
         list(reasons),
         of,
         have,
-        kept_for(made.cycle),
+        find_reservations(made.cycle),
         near.distance.round(3).tolist(),
         _order(made, near, totals or {}, verdicts),
     )
@@ -103,7 +103,7 @@ def _totals(made: Attempt) -> dict[int, int] | None:
     return dict(zip(made.cycle.feasible.tolist(), scores.totals.tolist(), strict=True))
 
 
-def _order(made: Attempt, near: Misses, totals: dict[int, int], verdicts: Int64Array) -> list[int]:
+def _order(made: Attempt, near: NodeDistances, totals: dict[int, int], verdicts: Int64Array) -> list[int]:
     """Who was chosen before those it was tied with; feasible equals in the order found, others by name."""
     names = np.array(made.trace.names, np.str_)
     best_first = np.array([-totals.get(row, 0) for row in range(len(verdicts))], np.int64)

@@ -4,9 +4,8 @@ from dashboard.cycles.presenters.node_results import find_failures, format_failu
 from dashboard.pods.schemas import Flipped, Part, Versus
 from scheduler.engine.analysis.weights import Flip, flips, smallest, tried
 from scheduler.engine.cycle.scores import Scores
-from scheduler.engine.explain.lead import rival
-from scheduler.engine.explain.versus import differences
-from scheduler.engine.explain.versus import told as in_words
+from scheduler.engine.explain.placement import compare_scores, find_rival
+from scheduler.engine.explain.placement import describe_differences as in_words
 from scheduler.selectors.attempts import Attempt
 
 
@@ -33,7 +32,7 @@ def _next_best(made: Attempt) -> str:
     scores, names = made.scores, made.feasible_names
     if scores is None:
         return ""
-    place = rival(scores)
+    place = find_rival(scores)
     return names[place] if place is not None else ""
 
 
@@ -56,9 +55,9 @@ def _compared(made: Attempt, scores: Scores, there: str) -> Versus:
     found = flips(made.cycle, place)
     parts = [
         _part(one.algorithm, one.weight, one.here, one.there, one.points, found.get(one.algorithm))
-        for one in differences(scores, scores.winner, place)
+        for one in compare_scores(scores, scores.winner, place)
     ]
-    sentence = in_words(differences(scores, scores.winner, place), decision.node, there)
+    sentence = in_words(compare_scores(scores, scores.winner, place), decision.node, there)
     margin = int(scores.totals[scores.winner] - scores.totals[place])
     if not margin:
         sentence += f" The draw among {len(scores.tied)} decided."

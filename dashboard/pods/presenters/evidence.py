@@ -12,12 +12,13 @@ from dashboard.cycles.presenters.summary import sentence
 from dashboard.cycles.schemas import PreemptionView
 from dashboard.pods.presenters.columns import REFUSED, Columns, columns
 from dashboard.pods.schemas import FreeBar, FreeChart, WhyResource
-from scheduler.engine.explain.reserved import told_kept
-from scheduler.engine.explain.why import Cause, cause
-from scheduler.engine.explain.why.hindrances import hindrances, union
-from scheduler.engine.explain.why.room import Room
+from scheduler.engine.explain.pending.diagnosis import INELIGIBLE_CODES, find_failures, union_rows
+from scheduler.engine.explain.pending.nodes import describe_reservations
+from scheduler.engine.explain.pending.text import explain_pending
+from scheduler.engine.formatting import format_compared
 from scheduler.engine.framework import BoolArray
-from scheduler.engine.values.quantity import format_compared
+from scheduler.engine.framework.failures import Cause
+from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity
 from scheduler.models import Cluster
 from scheduler.selectors.attempts import Attempt
 from scheduler.selectors.cache import LRUCache
@@ -65,7 +66,7 @@ def _evidence(made: Attempt) -> Evidence:
         return Evidence(sentence(made), made.lost, None, None, {}, [], None, None)
     table, decision = columns(made), made.record.decision
     refused = decision is not None and decision.outcome == "unschedulable"
-    why = cause(made.cycle) if refused else None
+    why = explain_pending(made.cycle) if refused else None
     usable = _usable(made)
     scarce = next((one for one in table.rooms if why is not None and one.resource == why.resource), None)
     return Evidence(
@@ -77,7 +78,7 @@ def _evidence(made: Attempt) -> Evidence:
         [_resource(one, usable, made.trace.names) for one in table.rooms],
         free_chart(scarce, usable) if scarce is not None else None,
         preemption(made),
-        told_kept(made.trace.names, table.kept),
+        describe_reservations(made.trace.names, table.kept),
     )
 
 
@@ -90,11 +91,13 @@ def _passed_over(record: CycleRecord) -> bool:
 def _usable(made: Attempt) -> BoolArray:
     """Nodes that no label, taint or cordon closes to the pod; all where there is none."""
     size = len(made.trace.names)
-    usable: BoolArray = ~union([one for one in hindrances(made.cycle) if one.closes], size)
+    usable: BoolArray = ~union_rows(
+        [one for one in find_failures(made.cycle) if one.reason.code in INELIGIBLE_CODES], size
+    )
     return usable if usable.any() else np.ones(size, np.bool_)
 
 
-def _resource(room: Room, usable: BoolArray, names: list[str]) -> WhyResource:
+def _resource(room: FreeCapacity, usable: BoolArray, names: list[str]) -> WhyResource:
     best, most = room.largest(usable) if usable.any() else (-1, 0)
     whole, total = int(room.allocatable[usable].max(initial=0)), int(room.free[usable].sum())
     texts = format_compared(room.resource, room.asked, most, whole, total)
@@ -115,7 +118,7 @@ def refused_count(found: Evidence) -> int:
     return int((found.columns.verdicts == REFUSED).sum()) if found.columns is not None else 0
 
 
-def free_chart(room: Room, rows: BoolArray) -> FreeChart:
+def free_chart(room: FreeCapacity, rows: BoolArray) -> FreeChart:
     """Over the nodes of `rows`."""
     free = room.free[rows]
     edges = _edges(room)
@@ -128,13 +131,13 @@ def free_chart(room: Room, rows: BoolArray) -> FreeChart:
     return {"resource": room.resource, "asked": room.texts(room.asked, *edges)[0], "bars": bars}
 
 
-def _edges(room: Room) -> list[int]:
+def _edges(room: FreeCapacity) -> list[int]:
     """Where each bar begins, that of what the pod asks for left out."""
     step = 1 if room.asked <= SINGLE else _step(room)
     return list(range(0, room.asked, step))
 
 
-def _step(room: Room) -> int:
+def _step(room: FreeCapacity) -> int:
     """A round number that divides what is asked into at most STEPS bars."""
     least = -(-room.asked // STEPS)
     if room.resource == "memory" or room.resource.startswith(("ephemeral", "hugepages")):
@@ -143,7 +146,7 @@ def _step(room: Room) -> int:
     return next(factor * power for factor in (1, 2, 5, 10) if factor * power >= least)
 
 
-def _labels(room: Room, edges: list[int]) -> list[tuple[str, bool]]:
+def _labels(room: FreeCapacity, edges: list[int]) -> list[tuple[str, bool]]:
     ends = [*edges[1:], room.asked]
     single = all(end - start == 1 for start, end in zip(edges, ends, strict=True))
     written = format_compared(room.resource, *edges, room.asked)

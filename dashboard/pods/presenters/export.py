@@ -10,9 +10,8 @@ from dashboard.pods.presenters.evidence import Evidence
 from dashboard.pods.presenters.page import Seen
 from dashboard.pods.schemas import Form
 from scheduler import store
-from scheduler.engine.explain.why.room import Room
-from scheduler.engine.formatting import count
-from scheduler.engine.values.quantity import format_amount, format_compared
+from scheduler.engine.formatting import count, format_amount, format_compared
+from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity
 from scheduler.manifests.anonymize.pod import build_pseudonyms, minimize_pod
 from scheduler.manifests.anonymize.pseudonyms import Pseudonyms
 from scheduler.models import Cluster
@@ -70,7 +69,7 @@ def _node(table: Columns, row: int, names: Pseudonyms) -> str:
     return _row(names.name("node", table.names[row]), names.value(table.zones[row]), verdict, *amounts, said)
 
 
-def _amount(room: Room, row: int) -> str:
+def _amount(room: FreeCapacity, row: int) -> str:
     return " / ".join(format_compared(room.resource, int(room.free[row]), int(room.allocatable[row])))
 
 
@@ -103,6 +102,6 @@ def _line(table: Columns, row: int) -> list[Any]:
     return [table.names[row], table.zones[row], table.types[row], verdict, total, table.distance[row], *amounts, said]
 
 
-def _amounts(room: Room, row: int) -> list[str]:
+def _amounts(room: FreeCapacity, row: int) -> list[str]:
     amounts = (int(room.free[row]), int(room.allocatable[row]), int(room.missing[row]))
     return [format_amount(room.resource, amount) for amount in amounts]

@@ -9,11 +9,9 @@ from typing import Any, cast
 import yaml
 
 from dashboard.pods.schemas import FixChange, Fixes, TriedFix
-from scheduler.engine.analysis.fixes.changes import Change, changes
 from scheduler.engine.analysis.fixes.making import Lookup
-from scheduler.engine.analysis.fixes.report import fix_report
+from scheduler.engine.analysis.fixes.report import Change, describe_success, fix_report, list_changes
 from scheduler.engine.analysis.fixes.search import Search, Tried
-from scheduler.engine.analysis.fixes.told import landed
 from scheduler.engine.analysis.fixes.trial import build_lookup
 from scheduler.engine.errors import Refused
 from scheduler.engine.objects import ObjectKey
@@ -65,13 +63,13 @@ def _as_it_is(search: Search) -> str:
     if not len(search.cycle.feasible):
         return ""
     result = search.as_it_is()
-    return landed(result) if result.fits else ""
+    return describe_success(result) if result.fits else ""
 
 
 def _payload(one: Tried, search: Search, look_up: Lookup, masked: bool) -> TriedFix:
     report = fix_report(one, search.pod)
     del report["edits"]
-    report["changes"] = [_change(change, masked) for change in changes(one.fix.edits, look_up)]
+    report["changes"] = [_change(change, masked) for change in list_changes(one.fix.edits, look_up)]
     return cast(TriedFix, report)
 
 

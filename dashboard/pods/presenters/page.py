@@ -20,8 +20,8 @@ from dashboard.pods.schemas import Form, HistoryLine, RequestLine, Versus, Why, 
 from scheduler import store
 from scheduler.engine.analysis.preview import preview_filters
 from scheduler.engine.clock import from_rfc3339
-from scheduler.engine.explain.sentence import evictions
-from scheduler.engine.explain.why import cause
+from scheduler.engine.explain.pending.text import explain_pending
+from scheduler.engine.explain.placement import describe_victims
 from scheduler.engine.objects import Pod as TypedPod
 from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
@@ -81,7 +81,7 @@ class Seen:
         if self.outlook.lead and self.chosen is not None and self.found is not None:
             return f"{refused_then('it', self.chosen, self.found)} {told}".strip()
         decision = self.chosen.decision if self.chosen is not None and not self.is_last else None
-        return f"{told}{evictions(decision)}".strip() if decision is not None else told
+        return f"{told}{describe_victims(decision)}".strip() if decision is not None else told
 
     @property
     def reasons(self) -> list[WhyReason]:
@@ -201,7 +201,7 @@ def check_current_fit(simulation: Simulation, key: str, last: CycleRecord | None
         return NOTHING
     fitting = cycle.trace.feasible
     if not fitting:
-        untried = f"If it were tried now, no node would take it: {cause(cycle).clause}."
+        untried = f"If it were tried now, no node would take it: {explain_pending(cycle).clause}."
         return CurrentFit(untried) if last is None else NOTHING
     many = len(fitting) > NAMED
     who = count(len(fitting), "node") if many else listed([f"`{name}`" for name in sorted(fitting)])

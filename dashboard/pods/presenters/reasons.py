@@ -5,7 +5,8 @@ from collections import Counter
 from dashboard.pods.presenters.columns import Columns, Reason
 from dashboard.pods.presenters.evidence import Evidence
 from dashboard.pods.schemas import NodeResource, WhyNodes, WhyReason
-from scheduler.engine.explain.why.room import Room
+from scheduler.engine.framework.reasons import decode_reason
+from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity
 
 NEW = -1
 """In place of a reason: the node was not there."""
@@ -49,6 +50,8 @@ def nodes(found: Evidence, before: Evidence | None) -> WhyNodes | None:
         "verdicts": table.verdicts[order].tolist(),
         "totals": [table.totals.get(row) for row in order] if table.totals is not None else None,
         "reasons": [list(one) for one in known],
+        "summaries": [decode_reason(reason, plugin).summary for plugin, reason in known],
+        "insufficient": [decode_reason(reason, plugin).params.get("resource", "") for plugin, reason in known],
         "of": [table.of[row] for row in order],
         "before": earlier,
         "distance": [table.distance[row] for row in order],
@@ -57,7 +60,7 @@ def nodes(found: Evidence, before: Evidence | None) -> WhyNodes | None:
     }
 
 
-def _resource(room: Room, order: list[int]) -> NodeResource:
+def _resource(room: FreeCapacity, order: list[int]) -> NodeResource:
     return {
         "name": room.resource,
         "asked": room.asked,

@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+from scheduler.engine.formatting import format_compared
 from scheduler.engine.objects import Container, Pod, Quantity
-from scheduler.engine.values.quantity import format_compared
 from scheduler.engine.values.requests import CPU, MEMORY, add_requests, max_requests, pod_requests, scheduler_units
 
 

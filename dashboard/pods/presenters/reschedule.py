@@ -7,8 +7,7 @@ from dashboard.pods.schemas import Part, Versus
 from scheduler.engine.analysis.preview import preview_reschedule
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.cycle.schedule_one import Cycle
-from scheduler.engine.explain.anew import told_anew
-from scheduler.engine.explain.lead import ranking
+from scheduler.engine.explain.placement import describe_reschedule, rank_nodes
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.selectors.attempts import Attempt
 from scheduler.selectors.cycles import CycleRecord
@@ -56,7 +55,9 @@ def build_reschedule_preview(simulation: Simulation, key: str) -> RescheduleView
     assert decision is not None, "an attempt that has not ended"
     assert pod is not None, "an attempt of no pod"
     here = pod.node_name
-    return RescheduleView(told_anew(cycle, here), here, decision.node, _best(cycle, here), _against(cycle, key, here))
+    return RescheduleView(
+        describe_reschedule(cycle, here), here, decision.node, _best(cycle, here), _against(cycle, key, here)
+    )
 
 
 def _against(cycle: Cycle, key: str, here: str) -> Versus | None:
@@ -73,7 +74,7 @@ def _best(cycle: Cycle, here: str) -> list[tuple[str, int, int]]:
     scores, names = cycle.scores, cycle.trace.feasible
     if scores is None or not cycle.needs_scoring:
         return []
-    order, most = ranking(scores).tolist(), int(scores.totals.max())
+    order, most = rank_nodes(scores).tolist(), int(scores.totals.max())
     shown = order[:BEST]
     if here in names and (own := names.index(here)) not in shown:
         shown.append(own)

@@ -9,7 +9,7 @@ from dashboard.common.formatting import count, listed
 from dashboard.pods.presenters.evidence import Evidence
 from dashboard.queue.presenters.cards import PLACES, describe_retry_events, released_us
 from dashboard.queue.presenters.summary import before_others
-from scheduler.engine.explain.why import Cause
+from scheduler.engine.framework.failures import Cause
 from scheduler.engine.objects import Pod
 from scheduler.engine.queue.entry import GATED, IN_FLIGHT, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.simulation.simulation import Simulation

@@ -4,7 +4,7 @@ import math
 from typing import NamedTuple
 
 from dashboard.pods.schemas import Versus
-from scheduler.engine.explain.versus import signed
+from scheduler.engine.explain.placement import format_signed
 
 FULL = 100.0
 """The width of the figure that bars share, in per cent."""
@@ -63,7 +63,7 @@ def _steps(found: Versus) -> list[Step]:
     for one in sorted(found["parts"], key=lambda one: -one["points"]):
         if points := one["points"]:
             kind = "more" if points > 0 else "less"
-            steps.append(Step(one["algorithm"], signed(points), total, total + points, kind))
+            steps.append(Step(one["algorithm"], format_signed(points), total, total + points, kind))
             total += points
     return [*steps, Step(found["here"], str(total), 0, total, "total")]
 

@@ -1,7 +1,6 @@
 """A pod: where it stands and why, with the evidence; the same as JSON and CSV."""
 
 import json
-import re
 from collections.abc import Iterator
 from typing import Any, TextIO
 
@@ -39,6 +38,7 @@ from dashboard.pods.presenters.waterfall import waterfall
 from dashboard.pods.schemas import Versus
 from scheduler import store
 from scheduler.engine.errors import PluginError, Refused
+from scheduler.engine.framework.reasons import decode_fit_error
 from scheduler.engine.objects import Pod as TypedPod
 from scheduler.engine.objects import decode
 from scheduler.models import Cluster, Event, Pod
@@ -48,7 +48,6 @@ from scheduler.services.access import mask_for_user
 
 ATTEMPTS = 50
 CHOICES = 50
-COUNTS = re.compile(r"0/\d+ nodes are available: \d")
 TABS = {
     "nodes": "By node",
     "reasons": "By reason",
@@ -151,7 +150,7 @@ def _message(request: HttpRequest, one: Seen) -> dict[str, Any]:
     text = one.messages.get(form, "")
     differ = len(set(one.messages.values())) > 1
     forms = [(key, FORMS[key], each) for key, each in one.messages.items() if differ or key == form]
-    return {"form": form, "forms": forms, "text": text, "counts": bool(COUNTS.match(text))}
+    return {"form": form, "forms": forms, "text": text, "counts": bool(decode_fit_error(text).reasons)}
 
 
 def _tabs(one: Seen) -> list[tuple[str, str]]:

@@ -39,7 +39,7 @@ def decode(document: Any) -> Manifest:
 
 def _check_head(document: Any) -> None:
     if not isinstance(document, dict):
-        raise Invalid("Object 'Kind' is missing: the document is no mapping")
+        raise Invalid("Object 'Kind' is missing: the document is not a mapping")
     for field, shown in (("kind", "Kind"), ("apiVersion", "apiVersion")):
         if not isinstance(document.get(field), str) or not document[field]:
             raise Invalid(f"Object '{shown}' is missing")

@@ -59,7 +59,7 @@ def _repaired(document: Manifest) -> Recorded:
     except Invalid as problem:
         names = [profile.get("schedulerName", DEFAULT_SCHEDULER_NAME) for profile in profiles]
         plain = {**config.DEFAULT_DOCUMENT, "profiles": [{"schedulerName": name} for name in names]}
-        return Recorded(config.read(plain), tuple({"": f"it is not valid any more: {problem}"} for _ in names))
+        return Recorded(config.read(plain), tuple({"": f"it is no longer valid: {problem}"} for _ in names))
 
 
 def _faults_of(profile: Manifest) -> Faults:
@@ -69,10 +69,10 @@ def _faults_of(profile: Manifest) -> Faults:
             if name not in known_plugins():
                 found.setdefault(name, plugins.why_missing(name))
             elif point != "multiPoint" and point not in known_plugins()[name]:
-                found.setdefault(name, f"it has no {point} any more")
+                found.setdefault(name, f"it no longer implements {point}")
     for entry in profile.get("pluginConfig", ()):
         try:
             check_args("pluginConfig", entry)
         except Invalid as problem:
-            found.setdefault(entry["name"], f"its arguments are not valid any more: {problem}")
+            found.setdefault(entry["name"], f"its arguments are no longer valid: {problem}")
     return found

@@ -23,6 +23,7 @@ from scheduler.engine.cycle.trace import Trace
 from scheduler.engine.errors import PluginError
 from scheduler.engine.framework import Code, CycleContext, Int64Array, Plugin, PostFilterResult, Status, unresolvable
 from scheduler.engine.framework.profile import Profile
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.framework.results import ClaimBinding, Filtered
 from scheduler.engine.framework.sampling import feasible_nodes_to_find, search
 from scheduler.engine.objects import Pod
@@ -30,7 +31,7 @@ from scheduler.engine.runtime.diagnosis import Diagnosis, diagnose, fit_error
 from scheduler.engine.runtime.filtering import error_among, run_filters
 from scheduler.engine.runtime.unprepared import filters_without, scores_without
 
-NO_NODES = "no nodes available to schedule pods"
+NO_NODES = ReasonCode.NO_NODES.message
 
 
 class Cycle(CycleContext):

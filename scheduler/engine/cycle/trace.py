@@ -216,13 +216,13 @@ class Trace:
         if status.code is not Code.SUCCESS:
             return PhaseNote("PreFilter", "fail", status.message)
         if cycle.node_names is not None:
-            return PhaseNote("PreFilter", "done", count(len(cycle.node_names), "node named", "nodes named"))
-        return PhaseNote("PreFilter", "done", count(len(cycle.skipped_filters), "filter left out", "filters left out"))
+            return PhaseNote("PreFilter", "done", count(len(cycle.node_names), "node selected", "nodes selected"))
+        return PhaseNote("PreFilter", "done", count(len(cycle.skipped_filters), "filter skipped", "filters skipped"))
 
     def _score_notes(self) -> list[PhaseNote]:
         cycle = self.cycle
         if not cycle.needs_scoring and not cycle.error:
-            why = "only one node fits" if self.scoring_bypassed else "no algorithm scores"
+            why = "only one feasible node" if self.scoring_bypassed else "no score plugins"
             return [PhaseNote(name, "skip", why) for name in ("PreScore", "Map", "Reduce", "Sum", "Select")]
         done: PhaseState = "done" if cycle.scores is not None or cycle.error else "idle"
         rows = (
@@ -233,12 +233,12 @@ class Trace:
         ties = cycle.scores.tied if cycle.scores is not None else ()
         errors = cycle.score_errors
         cells, reduced = (errors.cell_count, len(errors.rows)) if errors else (0, 0)
-        left_out = count(len(cycle.skipped_scores), "row left out", "rows left out")
+        left_out = count(len(cycle.skipped_scores), "plugin skipped", "plugins skipped")
         scores = count(len(cycle.found.feasible), "score")
         return [
             PhaseNote("PreScore", "done" if cycle.scoring else "idle", left_out),
             PhaseNote("Map", done, f"{len(cycle.algorithms)} × {scores}{_failed(cells)}"),
-            PhaseNote("Reduce", done, f"{rows} of {count(len(cycle.algorithms), 'row')}{_failed(reduced)}"),
+            PhaseNote("Reduce", done, f"{rows} of {count(len(cycle.algorithms), 'plugin')}{_failed(reduced)}"),
             PhaseNote("Sum", done, ""),
             PhaseNote("Select", done, f"{len(ties)} tied" if len(ties) > 1 else "one best node"),
         ]

@@ -24,24 +24,24 @@ from scheduler.engine.state.moves import BIND, POP, POP_FROM_BACKOFF, REMOVE
 
 OWN = {
     POD_ADD: "a new pod",
-    POD_UPDATE: "the waiting pod was changed",
-    ATTEMPT_FAILURE: "no node fits, or an error",
-    BACKOFF_COMPLETE: "its backoff is over",
-    UNSCHEDULABLE_TIMEOUT.label: "the flush, after a long wait",
-    FORCE_ACTIVATE.label: "somebody asked for a retry",
-    POP: "its turn came",
-    POP_FROM_BACKOFF: "early, as ActiveQ was empty",
-    BIND: "it has a node",
-    REMOVE: "it no longer waits",
+    POD_UPDATE: "the Pending pod was updated",
+    ATTEMPT_FAILURE: "the scheduling attempt failed",
+    BACKOFF_COMPLETE: "its backoff expired",
+    UNSCHEDULABLE_TIMEOUT.label: "max time in the unschedulable queue reached",
+    FORCE_ACTIVATE.label: "a retry was requested",
+    POP: "next in queue",
+    POP_FROM_BACKOFF: "popped early because ActiveQ was empty",
+    BIND: "bound to a node",
+    REMOVE: "removed from the queue",
 }
 """Causes that are no change of an object."""
 
 OBJECTS = {
     POD: "a pod",
-    ASSIGNED_POD: "a placed pod",
-    UNSCHEDULABLE_POD: "the waiting pod",
+    ASSIGNED_POD: "a scheduled pod",
+    UNSCHEDULABLE_POD: "the Pending pod",
     NODE: "a node",
-    "CSINode": "a node's list of CSI drivers",
+    "CSINode": "a CSINode",
     "CSIDriver": "a CSI driver",
     "CSIStorageCapacity": "a storage capacity",
     "StorageClass": "a storage class",
@@ -56,18 +56,18 @@ OBJECTS = {
 HAPPENED = {
     Action.ADD: "{} was added",
     Action.DELETE: "{} was deleted",
-    Action.UPDATE: "{} was changed",
-    Action.ALL: "any change of {}",
-    Action.UPDATE_NODE_ALLOCATABLE: "{}'s allocatable amounts changed",
+    Action.UPDATE: "{} was updated",
+    Action.ALL: "any change to {}",
+    Action.UPDATE_NODE_ALLOCATABLE: "{}'s allocatable resources changed",
     Action.UPDATE_NODE_LABEL: "{}'s labels changed",
     Action.UPDATE_NODE_TAINT: "{}'s taints changed",
     Action.UPDATE_NODE_CONDITION: "{}'s conditions changed",
     Action.UPDATE_NODE_ANNOTATION: "{}'s annotations changed",
     Action.UPDATE_POD_LABEL: "{}'s labels changed",
-    Action.UPDATE_POD_SCALE_DOWN: "{} asks for less",
+    Action.UPDATE_POD_SCALE_DOWN: "{}'s requests were reduced",
     Action.UPDATE_POD_TOLERATION: "{}'s tolerations changed",
-    Action.UPDATE_POD_SCHEDULING_GATES_ELIMINATED: "the last gate of {} opened",
-    Action.UPDATE_POD_GENERATED_RESOURCE_CLAIM: "{}'s resource claims were made",
+    Action.UPDATE_POD_SCHEDULING_GATES_ELIMINATED: "the last scheduling gate of {} was removed",
+    Action.UPDATE_POD_GENERATED_RESOURCE_CLAIM: "{}'s ResourceClaims were created",
 }
 
 
@@ -79,9 +79,7 @@ def meaning(name: str) -> str:
 def meaning_for(name: str, plugin: str) -> str:
     """Of a label, and what it is to the plugin whose hint decided: one that is never asked says so."""
     means = meaning(name)
-    return (
-        f"{means}; {plugin} refused it, and gets its pods back at any such change" if unasked(name, plugin) else means
-    )
+    return f"{means}; pods rejected by {plugin} are retried on any such change" if unasked(name, plugin) else means
 
 
 def unasked(name: str, plugin: str) -> bool:

@@ -73,13 +73,13 @@ def _of_pre_filter(cycle: Cycle, row: int) -> FilterCell:
     status = cycle.pre_filter_status
     plugin = next((one for one in cycle.at("preFilter") if one.name == status.plugin), None)
     steps = plugin.explain_pre_filter(cycle) if plugin is not None else []
-    said_only = said(status.reasons, "PreFilter refused the pod before it looked at any node")
+    said_only = said(status.reasons, "PreFilter rejected the pod before any node was evaluated")
     return FilterCell(status.plugin, status, steps or said_only)
 
 
 def _left_out(cycle: Cycle, row: int, status: Status) -> FilterCell:
     """PreFilter narrowed the search to nodes that the pod names: this is none of them."""
     names = tuple(sorted(cycle.node_names or ()))
-    named = Step("named", "one_of", ((cycle.snapshot.names[row],), names), False, "nodes that the pod names")
+    named = Step("named", "one_of", ((cycle.snapshot.names[row],), names), False, "nodes selected by PreFilter")
     verdict = Step("verdict", "first_reason", ("named", *status.reasons), status.reasons)
     return FilterCell(" + ".join(sorted(cycle.narrowed_by)), status, [named, verdict])

@@ -53,8 +53,8 @@ def _sentence(happening: Happening, pod: str) -> str:
     if isinstance(happening, events.CycleFinished):
         return _finished(happening)
     if isinstance(happening, events.PodNominated):
-        return f"Nominated to node {happening.node}." if happening.node else "Its nomination was taken away."
-    return "Left the queue." if isinstance(happening, events.PodUnqueued) else ""
+        return f"Nominated to node {happening.node}." if happening.node else "Nomination cleared."
+    return "Removed from the queue." if isinstance(happening, events.PodUnqueued) else ""
 
 
 def _of_object(happening: events.ObjectAdded | events.ObjectUpdated | events.ObjectDeleted, pod: str) -> str:
@@ -65,12 +65,12 @@ def _of_object(happening: events.ObjectAdded | events.ObjectUpdated | events.Obj
     if isinstance(happening, events.ObjectUpdated):
         return "Updated."
     if happening.cause == "preempted":
-        return f"Evicted to make room for {happening.by}."
-    return "Ended: its lifetime was over." if happening.cause == "completed" else "Deleted."
+        return f"Preempted by {happening.by}."
+    return "Completed at the end of its lifetime." if happening.cause == "completed" else "Deleted."
 
 
 def _moved(move: events.PodMoved) -> str:
-    hint = f", on the hint of {move.hint}" if move.hint else ""
+    hint = f", queueing hint from {move.hint}" if move.hint else ""
     gate = f" by {move.entry.gating_plugin}" if move.entry.gating_plugin else ""
     return f"Moved to {_PLACES[move.target]}{gate} ({move.cause}{hint})."
 
@@ -78,5 +78,5 @@ def _moved(move: events.PodMoved) -> str:
 def _finished(cycle: events.CycleFinished) -> str:
     decision = cycle.decision
     if decision["outcome"] == "bound":
-        return f"Placed on node {decision['node']}."
+        return f"Scheduled to {decision['node']}."
     return decision.get("message") or "The attempt failed."

@@ -1,13 +1,197 @@
-"""What the operations of steps mean. Screens show the name; `evaluate` does the sum."""
+"""The operations that steps name, computed on plain values for one node.
+
+Literal text is always wrapped in a tuple, because a bare string refers to the step with that name.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any
+import math
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any, TypeAlias
 
-from scheduler.engine.explain.conditions import CONDITIONS
-from scheduler.engine.explain.formulas import FORMULAS
+from scheduler.engine.framework import MAX_NODE_SCORE
 from scheduler.engine.framework.scale import SCALES
+from scheduler.engine.labels import Requirement
+from scheduler.engine.objects import Taint, Toleration
+from scheduler.engine.uniteddeployment.numbers import part_of
+from scheduler.engine.values import go_math as golang
+from scheduler.engine.values.taints import is_tolerated
+
+Texts: TypeAlias = Sequence[str]
+
+
+def _least_allocated(requested: int, capacity: int) -> int:
+    return 0 if requested > capacity else (capacity - requested) * MAX_NODE_SCORE // capacity
+
+
+def _most_allocated(requested: int, capacity: int) -> int:
+    return min(requested, capacity) * MAX_NODE_SCORE // capacity
+
+
+def truncated(dividend: int, divisor: int) -> int:
+    """Go's integer division: towards zero."""
+    quotient = abs(dividend) // abs(divisor)
+    return quotient if (dividend < 0) is (divisor < 0) else -quotient
+
+
+def rounded(number: float) -> int:
+    """Go's math.Round: halves away from zero."""
+    whole = math.floor(abs(number))
+    whole += abs(number) - whole >= 0.5
+    return int(math.copysign(whole, number))
+
+
+def _broken_line(requested: int, capacity: int, shape: Sequence[Sequence[int]]) -> int:
+    used = MAX_NODE_SCORE if requested > capacity else requested * MAX_NODE_SCORE // capacity
+    for place, (utilization, score) in enumerate(shape):
+        if used <= utilization:
+            if place == 0:
+                return score
+            before, at_before = shape[place - 1]
+            return at_before + truncated((score - at_before) * (used - before), utilization - before)
+    return shape[-1][1]
+
+
+def _pairs(inputs: Sequence[int]) -> list[tuple[int, int]]:
+    """(score, weight) from a flat list."""
+    return list(zip(inputs[::2], inputs[1::2], strict=True))
+
+
+def _weighted_mean(*inputs: int) -> int:
+    pairs = _pairs(inputs)
+    return sum(score * weight for score, weight in pairs) // max(1, sum(weight for _, weight in pairs))
+
+
+def _ratio_mean(*inputs: int) -> int:
+    """Scores of 0 do not count."""
+    pairs = [(score, weight) for score, weight in _pairs(inputs) if score > 0]
+    if not pairs:
+        return 0
+    return rounded(float(sum(score * weight for score, weight in pairs)) / float(sum(weight for _, weight in pairs)))
+
+
+def _deviation(*fractions: float) -> float:
+    """Half the difference for two; the standard deviation for more; 0 for fewer."""
+    if len(fractions) == 2:
+        return abs((fractions[0] - fractions[1]) / 2)
+    if len(fractions) < 2:
+        return 0.0
+    mean = _sum(*fractions) / float(len(fractions))
+    return math.sqrt(_sum(*((fraction - mean) * (fraction - mean) for fraction in fractions)) / float(len(fractions)))
+
+
+def _sum(*numbers: Any) -> Any:
+    """In the given order; Python's own `sum` of floats compensates, Go's does not."""
+    total = numbers[0] if numbers else 0
+    for number in numbers[1:]:
+        total = total + number
+    return total
+
+
+FORMULAS: dict[str, Callable[..., Any]] = {
+    "value": lambda value: value,
+    "sum": _sum,
+    "multiply": lambda a, b: a * b,
+    "add": lambda a, b: a + b,
+    "subtract": lambda a, b: a - b,
+    "round": rounded,
+    "smaller": min,
+    "larger": max,
+    "beyond": lambda a, b: max(a - b, 0),
+    "percent": part_of,
+    "quotient": lambda a, b: a // b,
+    "remainder": lambda a, b: a % b,
+    "one_of_last": lambda place, count, last: int(place > count - last),
+    "clip": lambda value, low, high: max(min(value, high), low),
+    "share_of_range": lambda value, low, high: MAX_NODE_SCORE * (value - low) // (high - low),
+    "image_share": lambda size, nodes, total: int(float(size) * (float(nodes) / float(total))),
+    "least_allocated": _least_allocated,
+    "most_allocated": _most_allocated,
+    "broken_line": _broken_line,
+    "weighted_mean": _weighted_mean,
+    "ratio_mean": _ratio_mean,
+    "fraction": lambda requested, capacity: min(1.0, float(requested) / float(capacity)),
+    "deviation": _deviation,
+    "evenness": lambda deviation: int((1 - deviation) * float(MAX_NODE_SCORE)),
+    "domain_weight": lambda domains: golang.log(float(domains + 2)),
+    "spread_term": lambda pods, weight, max_skew: float(pods) * weight + float(max_skew - 1),
+}
+
+
+def _tolerated(taint: Texts, tolerations: Iterable[Texts]) -> bool:
+    """`taint`: (key, value, effect); `tolerations`: (key, operator, value, effect) each."""
+    key, value, effect = taint
+    stated = [Toleration(key=one[0], operator=one[1], value=one[2], effect=one[3]) for one in tolerations]
+    return is_tolerated(Taint(key=key, value=value, effect=effect), stated)
+
+
+def _selects(actual: Sequence[str | None], operator: str, values: Texts) -> bool:
+    """`actual`: the value of a label, None where the node lacks it."""
+    (value,) = actual
+    return Requirement("label", operator, tuple(values)).matches({} if value is None else {"label": value})
+
+
+def _is_free(wanted: Sequence[Any], used: Iterable[Sequence[Any]]) -> bool:
+    """(address, protocol, port) each; 0.0.0.0 is every address."""
+    address, protocol, port = wanted
+    taken = [one[0] for one in used if (one[1], one[2]) == (protocol, port)]
+    return not any(address == one or "0.0.0.0" in (address, one) for one in taken)
+
+
+def _is_shared(ours: Iterable[Sequence[Any]], theirs: Iterable[Sequence[Any]]) -> bool:
+    """Whether two volumes are one disk: the first kind of disk that both state decides.
+
+    A disk: (kind, what identifies it, its servers, whether it is only read); disks that both only read do no harm.
+    """
+    for kind, identity, servers, is_read in ours:
+        for other in theirs:
+            if other[0] == kind:
+                same_server = kind != "RBD" or bool(set(servers) & set(other[2]))
+                return identity == other[1] and same_server and not (is_read and other[3])
+    return False
+
+
+def _volume_for(prebound: Iterable[Sequence[Any]], free: Iterable[Sequence[Any]]) -> str | None:
+    """The volume that a claim takes on a node. A volume: (name, reached from the node, not taken by another claim).
+
+    The first that was made for this very claim and is not taken decides; else the first free one that is reached.
+    """
+    for name, is_reached, is_left in prebound:
+        if is_left:
+            return str(name) if is_reached else None
+    return next((str(name) for name, is_reached, is_left in free if is_reached and is_left), None)
+
+
+def _failed(pairs: Sequence[Any]) -> Iterable[str]:
+    """Reasons of what does not hold, from a flat list: condition, reason, condition, reason, …"""
+    return (reason for holds, reason in zip(pairs[::2], pairs[1::2], strict=True) if not holds)
+
+
+CONDITIONS: dict[str, Callable[..., Any]] = {
+    "fits": lambda asked, allocatable, requested: asked <= allocatable - requested,
+    "attachable": lambda new, limit, held: new + held <= limit,
+    "within_skew": lambda pods, itself, least, max_skew: pods + itself - least <= max_skew,
+    "equal": lambda pair: pair[0] == pair[1],
+    "at_most": lambda value, limit: value <= limit,
+    "at_least": lambda value, limit: value >= limit,
+    "exists": lambda actual: actual[0] is not None,
+    "none": lambda count: count <= 0,
+    "some": lambda count: count > 0,
+    "not": lambda holds: not holds,
+    "all": lambda *holds: all(holds),
+    "any": lambda *holds: any(holds),
+    "provisions": lambda actual: actual[0] not in ("", "kubernetes.io/no-provisioner"),
+    "one_of": lambda actual, values: actual[0] in values,
+    "selects": _selects,
+    "tolerated": _tolerated,
+    "port_free": _is_free,
+    "disk_free": lambda ours, others: not any(_is_shared(ours, theirs) for theirs in others),
+    "volume_for": _volume_for,
+    "room_for": lambda size, rooms: any(room >= size for room in rooms),
+    "first_reason": lambda *pairs: tuple(_failed(pairs))[:1],
+    "every_reason": lambda *pairs: tuple(_failed(pairs)),
+    "in_order": lambda order, *found: tuple(one for one in order if any(one in part for part in found)),
+}
 
 OPERATIONS: dict[str, Callable[..., Any]] = {**FORMULAS, **CONDITIONS, **SCALES}
 

@@ -49,9 +49,9 @@ class Answer(msgspec.Struct, frozen=True):
     @property
     def sentence(self) -> str:
         if self.helps is None:
-            return f"{self.plugin} does not listen to {self.event}."
-        verdict = "may help the pod" if self.helps else "does not help the pod"
-        return f"{self.plugin} says that {self.event} {verdict}."
+            return f"{self.plugin} is not registered for {self.event}."
+        verdict = "may make the pod schedulable" if self.helps else "does not make the pod schedulable"
+        return f"{self.plugin}: {self.event} {verdict}."
 
 
 class Reasoned(NamedTuple):
@@ -65,7 +65,7 @@ class Reasoned(NamedTuple):
     is_asked: bool = True
 
 
-UNASKED = "it is not asked: what hears of new nodes is retried at any change of a node's taints, and a cordon is one"
+UNASKED = "no hint runs: plugins registered for new nodes are retried on any taint change, including a cordon"
 
 
 def answers(before: Simulation, happening: Happening, pod: str) -> list[Answer]:
@@ -103,10 +103,10 @@ def _reasoned(hints: Hints, plugin: str, pod: Pod, change: Change) -> Reasoned:
     helps = hints.ask(plugin, pod, event, old, new)
     answer = Answer(event.label, plugin, helps)
     if not hints.enabled:
-        return Reasoned(answer, "queueing hints are off, so nobody is asked and any event of the cluster will do")
+        return Reasoned(answer, "queueing hints are disabled, so any cluster event triggers a retry")
     if helps is None:
         heard = listed(events_of(plugin)) or "nothing"
-        return Reasoned(answer, f"no such event can undo its refusal: it hears of {heard}")
+        return Reasoned(answer, f"pods that it rejects are retried only on {heard}")
     if hints.is_unasked(plugin, pod, event):
         return Reasoned(answer, UNASKED, is_asked=False)
     return Reasoned(answer, explain_hint(plugin, HintResult(pod, old, new, hints.context_of(pod), helps)))
@@ -177,5 +177,5 @@ def explain_hint(plugin: str, asked: HintResult) -> str:
 
 def _explain_generic_hint(asked: HintResult) -> str:
     if asked.helps:
-        return f"what happened to {asked.name} may be what the pod lacked"
-    return f"what happened to {asked.name} does not change what it refused the pod for"
+        return f"the change to {asked.name} may make the pod schedulable"
+    return f"the change to {asked.name} does not affect why the pod was rejected"

@@ -43,7 +43,7 @@ def _is_name(step: Step, place: int, one: Any) -> bool:
 def _computed(step: Step, inputs: Sequence[Any], names: Sequence[str]) -> Any:
     """`names`: of earlier steps, among the inputs."""
     if step.op not in OPERATIONS:
-        raise ValueError(f"{step.name}: there is no operation {step.op!r}; there are {', '.join(sorted(OPERATIONS))}")
+        raise ValueError(f"{step.name}: unknown operation {step.op!r}; expected one of {', '.join(sorted(OPERATIONS))}")
     try:
         result = OPERATIONS[step.op](*inputs)
     except TypeError as problem:
@@ -57,7 +57,9 @@ def _computed(step: Step, inputs: Sequence[Any], names: Sequence[str]) -> Any:
 
 def _names_told(names: Sequence[str]) -> str:
     """A text that is the name of a step stands for that step's result, meant or not."""
-    return "".join(f'; "{name}" is the step of that name: a text goes into a tuple, ("{name}",)' for name in names)
+    return "".join(
+        f'; "{name}" refers to the step with that name: wrap literal text in a tuple, ("{name}",)' for name in names
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,7 +76,7 @@ def explain_cell(cycle: Cycle, algorithm: str, row: int) -> Layers:
     scores, place = _place(cycle, algorithm, row)
     raw = scores.raw[algorithm]
     number, weight = int(scores.normalized[algorithm][place]), scores.weights[algorithm]
-    times = Step("weighted", "multiply", (number, weight), number * weight, "normalised × weight")
+    times = Step("weighted", "multiply", (number, weight), number * weight, "normalized × weight")
     return Layers(explain_score(cycle, algorithm, row), explain_normalize(cycle, algorithm, raw, place), [times])
 
 
@@ -100,7 +102,7 @@ def explain_normalize(cycle: Cycle, algorithm: str, raw: Int64Array, place: int)
     if cycle.scoring is not None and plugin is not None and plugin.implements("normalize"):
         return plugin.explain_normalize(cycle.scoring, raw, place)
     number = int(raw[place])
-    return [Step("normalised", "value", (number,), number, "is 0 … 100 already")]
+    return [Step("normalised", "value", (number,), number, "already in the range 0 to 100")]
 
 
 def _place(cycle: Cycle, algorithm: str, row: int) -> tuple[Scores, int]:

@@ -1,16 +1,20 @@
-"""Steps as lines that people read: each operation with its figures, the same on pages and on the command line."""
+"""Formats explanation steps as lines of text, for pages and the command line."""
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
-from scheduler.engine.explain.rounding import rounding
-from scheduler.engine.explain.saying import SAID
+from scheduler.engine.formatting import count, format_compared, format_in_unit, is_bytes, listed
 from scheduler.engine.framework import Step
-from scheduler.engine.values.quantity import is_bytes
+from scheduler.engine.values.requests import PODS
 
-_UNITS = (("Mi", 2**20), ("Ki", 2**10), ("", 1))
+Texts = Sequence[str]
+MAX_VALUES = 6
+
+
+Ratio = tuple[Any, Any]
 
 
 class Line(NamedTuple):
@@ -37,11 +41,11 @@ def _line(step: Step, known: dict[Any, Any]) -> Line:
     """Of a plain fact the note says it all."""
     if step.op == "value" and step.note:
         return Line(step.name, step.note, _answer(step), "", _holds(step))
-    if step.op in SAID:
-        return Line(step.name, SAID[step.op](*step.inputs), _answer(step), step.note, _holds(step))
+    if step.op in CONDITION_FORMATS:
+        return Line(step.name, CONDITION_FORMATS[step.op](*step.inputs), _answer(step), step.note, _holds(step))
     inputs = [known.get(one, one) if isinstance(one, str) else one for one in step.inputs]
     text, answer = SUMS.get(step.op, _call(step.op))(_figures(step.name, inputs)), _answer(step)
-    notes = (step.note, rounding(step.op, inputs, step.result, answer))
+    notes = (step.note, describe_rounding(step.op, inputs, step.result, answer))
     return Line(step.name, text, answer, ", ".join(filter(None, notes)), _holds(step))
 
 
@@ -73,12 +77,11 @@ def figure(value: Any) -> str:
 def _figures(name: str, inputs: Sequence[Any]) -> list[str]:
     """Bytes in the largest binary unit that writes all of them exactly; thousandths of a cpu with their m."""
     numbers = [one for one in inputs if isinstance(one, int) and not isinstance(one, bool)]
-    unit, size = "", 1
-    if name == "cpu":
-        unit = "m"
-    elif is_bytes(name):
-        unit, size = next((unit, size) for unit, size in _UNITS if all(one % size == 0 for one in numbers))
-    return [f"{one // size}{unit}" if one in numbers and unit else _written(one) for one in inputs]
+    texts = {one: f"{one}m" for one in numbers} if name == "cpu" else {}
+    if is_bytes(name):
+        power = max(power for power in range(3) if all(one % 1024**power == 0 for one in numbers))
+        texts = {one: format_in_unit(one, power) for one in numbers}
+    return [texts[one] if texts and one in numbers else _written(one) for one in inputs]
 
 
 def _written(one: Any) -> str:
@@ -109,19 +112,19 @@ SUMS: dict[str, Callable[[list[str]], str]] = {
     "subtract": "{0[0]} − {0[1]}".format,
     "multiply": "{0[0]} × {0[1]}".format,
     "round": "round {0[0]}".format,
-    "smaller": "the smaller of {0[0]} and {0[1]}".format,
-    "larger": "the larger of {0[0]} and {0[1]}".format,
+    "smaller": "min({0[0]}, {0[1]})".format,
+    "larger": "max({0[0]}, {0[1]})".format,
     "beyond": "{0[0]} − {0[1]}, at least 0".format,
     "percent": "{0[1]} % of {0[0]}".format,
     "quotient": "{0[0]} / {0[1]}, rounded down".format,
-    "remainder": "what {0[0]} / {0[1]} leaves over".format,
-    "one_of_last": "1 more for the last {0[2]} of {0[1]}: it is number {0[0]}".format,
-    "clip": "{0[0]}, kept within {0[1]} … {0[2]}".format,
+    "remainder": "{0[0]} mod {0[1]}".format,
+    "one_of_last": "1 extra for the last {0[2]} of {0[1]}; position {0[0]}".format,
+    "clip": "{0[0]}, clamped to {0[1]} … {0[2]}".format,
     "share_of_range": "100 × ({0[0]} − {0[1]}) / ({0[2]} − {0[1]})".format,
     "image_share": "{0[0]} × {0[1]} / {0[2]}".format,
     "least_allocated": "({0[1]} − {0[0]}) × 100 / {0[1]}".format,
     "most_allocated": "min({0[0]}, {0[1]}) × 100 / {0[1]}".format,
-    "broken_line": "{0[0]} of {0[1]} on the line {0[2]}".format,
+    "broken_line": "{0[0]} of {0[1]} on the curve {0[2]}".format,
     "weighted_mean": _mean,
     "ratio_mean": _mean,
     "fraction": "{0[0]} / {0[1]}".format,
@@ -141,3 +144,148 @@ SUMS: dict[str, Callable[[list[str]], str]] = {
     "none": "{0[0]} = 0".format,
     "some": "{0[0]} > 0".format,
 }
+
+
+def format_shortfall(step: Step) -> str:
+    """Say by how much a numeric condition fails. Return "" for other operations."""
+    if step.op == "attachable":
+        new, limit, attached = step.inputs
+        return f"{attached} of {count(limit, f'{step.name} volume')} attached, the pod adds {new}"
+    if step.op == "within_skew":
+        pods, itself, least, max_skew = step.inputs
+        skew = pods + itself - least
+        return f"{step.name}: {count(pods, 'pod')}, minimum {least}; skew {skew} exceeds maxSkew {max_skew}"
+    if step.op != "fits":
+        return ""
+    request, allocatable, requested = step.inputs
+    if step.name == PODS:
+        return f"runs {count(requested, 'pod')} (limit {allocatable})"
+    missing = request + requested - allocatable
+    if request <= allocatable:
+        return f"needs {format_compared(step.name, missing)[0]} more {step.name}"
+    more, total = format_compared(step.name, missing, allocatable)
+    return f"needs {more} more {step.name} (only {total} allocatable)"
+
+
+def _compute_mean_ratio(*inputs: Any) -> Ratio:
+    pairs = list(zip(inputs[::2], inputs[1::2], strict=True))
+    return sum(score * weight for score, weight in pairs), sum(weight for _, weight in pairs)
+
+
+EXACT: dict[str, Callable[..., Ratio]] = {
+    "share_of_range": lambda value, low, high: (100 * (value - low), high - low),
+    "min_max": lambda value, low, high: (100 * (value - low), high - low),
+    "image_share": lambda size, nodes, total: (size * nodes, total),
+    "least_allocated": lambda requested, capacity: ((capacity - requested) * 100, capacity),
+    "most_allocated": lambda requested, capacity: (min(requested, capacity) * 100, capacity),
+    "percent": lambda total, percent: (total * percent, 100),
+    "weighted_mean": _compute_mean_ratio,
+    "ratio_mean": _compute_mean_ratio,
+    "evenness": lambda deviation: ((1 - deviation) * 100, 1),
+    "share_of_highest": lambda value, highest: (value * 100, highest),
+    "fewest_first": lambda value, least, highest: (100 * (highest + least - value), highest),
+}
+"""Dividend and divisor of the sums that end in a whole number."""
+
+
+def describe_rounding(op: str, inputs: Sequence[Any], result: object, shown: str) -> str:
+    """`rounded down`, `rounded` or `` for an exact one. `shown`: the result as it is written."""
+    if isinstance(result, float) and math.isfinite(result):
+        written = float(shown.strip("()").replace("−", "-"))
+        return "" if written == result else "rounded to six digits"
+    if op not in EXACT or not isinstance(result, int):
+        return ""
+    above, below = EXACT[op](*inputs)
+    if not below:
+        return ""
+    left = round(above / below - result, 9)  # a fraction of a float's last digit is not seen
+    return "rounded down" if 0 < left < 1 else "rounded" if -1 < left < 0 else ""
+
+
+def _format_values(values: Sequence[Any]) -> str:
+    more = len(values) - MAX_VALUES
+    return ", ".join(map(str, values[:MAX_VALUES])) + (f" and {more} more" if more > 0 else "")
+
+
+def _format_value(value: object) -> str:
+    return "none" if value is None else str(value) or '""'
+
+
+def _format_selects(actual: Sequence[str | None], operator: str, values: Texts) -> str:
+    """`ssd in hdd, nvme`: the node's own value first."""
+    (value,) = actual
+    has = "label not set" if value is None else value or '""'
+    signs = {"in": "in", "=": "in", "==": "in", "notin": "not in", "!=": "not in", "gt": ">", "lt": "<"}
+    if operator in ("in", "=", "==", "notin", "!=") and len(values) == 1:
+        return f"{has} {'=' if signs[operator] == 'in' else '≠'} {values[0]}"
+    if operator in signs:
+        return f"{has} {signs[operator]} {_format_values(values)}"
+    return f"{has}, must {'exist' if operator == 'exists' else 'not exist'}"
+
+
+def _format_tolerated(taint: Texts, tolerations: Sequence[Texts]) -> str:
+    return (
+        f"by {_format_values([_format_toleration(*one) for one in tolerations])}"
+        if tolerations
+        else "the pod has no tolerations"
+    )
+
+
+def _format_toleration(key: str, operator: str, value: str, effect: str) -> str:
+    what = key or "any key"
+    if operator != "Exists":
+        what = f"{what}={value}"
+    return f"{what}:{effect}" if effect else what
+
+
+def _format_port_free(wanted: Sequence[Any], used: Sequence[Sequence[Any]]) -> str:
+    taken = ["{0}:{2}/{1}".format(*one) for one in used]
+    return f"in use: {_format_values(taken)}" if taken else "port not in use"
+
+
+def _format_disk_free(ours: Sequence[Sequence[Any]], others: Sequence[Sequence[Sequence[Any]]]) -> str:
+    disks = [f"{one[0]} {one[1]}" for volume in others for one in volume]
+    mine = listed([f"{one[0]} {one[1]}" for one in ours])
+    return f"{mine} against {_format_values(disks)}" if disks else f"{mine}: no disks on the node"
+
+
+def _format_volume_for(prebound: Sequence[Sequence[Any]], free: Sequence[Sequence[Any]]) -> str:
+    candidates = [_format_candidate(*one) for one in (*prebound, *free)]
+    return _format_values(candidates) if candidates else "no volume with a matching class and size"
+
+
+def _format_candidate(name: str, is_reached: bool, is_left: bool) -> str:
+    if not is_reached:
+        return f"{name} (not accessible)"
+    return name if is_left else f"{name} (already claimed)"
+
+
+def _format_room_for(size: int, rooms: Sequence[int]) -> str:
+    """Room of -1 is not known."""
+    wanted, *actual = format_compared("memory", size, *(room for room in rooms if room >= 0))
+    return f"{wanted} within {_format_values(actual)}" if actual else f"{wanted}: no storage capacity reported"
+
+
+def _format_reasons(*pairs: str) -> str:
+    return ", ".join(dict.fromkeys(pairs[::2])) or "no requirements"
+
+
+CONDITION_FORMATS: dict[str, Callable[..., str]] = {
+    "equal": lambda pair: f"{_format_value(pair[0])} = {_format_value(pair[1])}",
+    "exists": lambda actual: "not found" if actual[0] is None else _format_value(actual[0]),
+    "not": lambda name: f"not {name}",
+    "all": lambda *names: " and ".join(names) or "no requirements",
+    "any": lambda *names: " or ".join(names) or "no terms",
+    "provisions": lambda actual: f"by {actual[0]}" if actual[0] else "no provisioner",
+    "one_of": lambda actual, values: f"{_format_value(actual[0])} in {_format_values(values)}",
+    "selects": _format_selects,
+    "tolerated": _format_tolerated,
+    "port_free": _format_port_free,
+    "disk_free": _format_disk_free,
+    "volume_for": _format_volume_for,
+    "room_for": _format_room_for,
+    "first_reason": _format_reasons,
+    "every_reason": _format_reasons,
+    "in_order": lambda order, *names: " and ".join(names),
+}
+"""By operation, from the inputs as they stand in the step: names of earlier steps stay names."""

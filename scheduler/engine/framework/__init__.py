@@ -8,8 +8,10 @@ Source: kube-scheduler v1.34.1, framework/interface.go.
 from scheduler.engine.cluster.nodes import Nodes
 from scheduler.engine.framework.context import CycleContext, ScoreContext
 from scheduler.engine.framework.contract import faults_of
+from scheduler.engine.framework.failures import Cause, FilterFailure
 from scheduler.engine.framework.in_tree import IN_TREE
 from scheduler.engine.framework.plugin import Plugin
+from scheduler.engine.framework.reasons import Reason, ReasonCode
 from scheduler.engine.framework.results import PASSED, SKIPPED, PostFilterResult, PreFilterResult, Verdict
 from scheduler.engine.framework.scale import MAX_NODE_SCORE, default_normalize
 from scheduler.engine.framework.status import SKIP, SUCCESS, Code, Status, error, unresolvable, unschedulable
@@ -24,14 +26,18 @@ __all__ = [
     "SKIPPED",
     "SUCCESS",
     "BoolArray",
+    "Cause",
     "Code",
     "CycleContext",
+    "FilterFailure",
     "Int64Array",
     "Nodes",
     "Plugin",
     "PostFilterResult",
     "PreFilterResult",
     "Reads",
+    "Reason",
+    "ReasonCode",
     "ScoreContext",
     "Status",
     "Step",

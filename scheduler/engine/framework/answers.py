@@ -12,6 +12,7 @@ import numpy as np
 
 from scheduler.engine.errors import PluginError
 from scheduler.engine.formatting import count
+from scheduler.engine.framework.failures import Cause
 from scheduler.engine.framework.results import PostFilterResult, PreFilterResult, Verdict
 from scheduler.engine.framework.status import Status
 from scheduler.engine.values.step import Step
@@ -74,6 +75,10 @@ def _fixes(answer: Any, given: tuple[Any, ...]) -> list[Any]:
     return answer
 
 
+def _check_cause(answer: Any, given: tuple[Any, ...]) -> Any:
+    return None if answer is None else _a(Cause)(answer, given)
+
+
 def _nothing(answer: Any, given: tuple[Any, ...]) -> None:
     if answer is not None:
         raise PluginError(f"must return nothing, not {told(answer)}: it changes `cycle.state`")
@@ -112,6 +117,9 @@ CHECKS: dict[str, Check] = {
     "normalize": lambda answer, given: _row(answer, len(given[1])),
     "explain_pre_filter": _steps,
     "explain_filter": _steps,
+    "describe_failure": _a(str),
+    "diagnose_failure": _check_cause,
+    "diagnose_pre_filter": _check_cause,
     "fixes": _fixes,
     "explain": _steps,
     "explain_normalize": _steps,

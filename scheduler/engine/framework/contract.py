@@ -60,9 +60,9 @@ def _check_hints(plugin: type[Plugin]) -> Iterator[str]:
 def _stranger(plugin: type[Plugin], name: str, value: Any) -> Iterator[str]:
     """A method that nobody calls, or an attribute that is all but spelled like a known one."""
     if meant := _meant(name):
-        yield f"{name} is no hook: is {meant} meant? (Begin the name of a helper with an underscore.)"
+        yield f"{name} is not a hook: did you mean {meant}? (Prefix helper names with an underscore.)"
     elif isinstance(value, FunctionType) and name not in _called(plugin):
-        yield f"{name} is no hook, and nothing calls it (begin the name of a helper with an underscore)"
+        yield f"{name} is not a hook and is never called (prefix helper names with an underscore)"
 
 
 def _called(plugin: type[Plugin]) -> set[str]:
@@ -76,13 +76,13 @@ def _lonely(plugin: type[Plugin]) -> Iterator[str]:
         if getattr(plugin, hook) is getattr(Plugin, hook):
             for field in fields:
                 if field in vars(plugin):
-                    yield f"{field} says something of {hook}, which is not there"
+                    yield f"{field} requires {hook}, which is not implemented"
 
 
 def _attributes(plugin: type[Plugin]) -> Iterator[str]:
     weight: Any = plugin.weight
     if not isinstance(weight, int) or weight < 0:
-        yield f"weight must be a whole number, at least 0, not {weight!r}"
+        yield f"weight must be a non-negative integer, not {weight!r}"
     for field in ("filter_reads", "score_reads"):
         if (reads := getattr(plugin, field)) not in get_args(Reads):
             yield f"{field} must be one of {', '.join(get_args(Reads))}, not {reads!r}"
@@ -90,7 +90,7 @@ def _attributes(plugin: type[Plugin]) -> Iterator[str]:
     if not isinstance(whole, bool):
         yield f"whole_list must be True or False, not {whole!r}"
     elif whole and plugin.score_reads != "cluster":
-        yield f'score_reads must be "cluster" with whole_list, not {plugin.score_reads!r}: it follows from the list'
+        yield f'score_reads must be "cluster" with whole_list, not {plugin.score_reads!r}'
     if plugin.Args is not None:
         yield from _arguments(plugin.Args)
 
@@ -99,7 +99,7 @@ def _arguments(args: Any) -> Iterator[str]:
     if not isinstance(args, type) or not issubclass(args, msgspec.Struct):
         yield f"Args must be a msgspec.Struct, not {args!r}"
     elif required := [field.name for field in msgspec.structs.fields(args) if field.required]:
-        yield f"Args.{required[0]} must have a default: a profile may enable the algorithm without arguments"
+        yield f"Args.{required[0]} must have a default: a profile may enable the plugin without arguments"
 
 
 def _signature(hook: str, method: Any) -> Iterator[str]:

@@ -146,7 +146,7 @@ def _sentence(profile: Profile, faults: dict[str, str]) -> str:
     said = "; ".join(
         f"{name}, but {fault}" if name else f"a configuration, but {fault}" for name, fault in faults.items()
     )
-    return f"The profile {profile.scheduler_name} enables {said}. Switch it off in the profile, or put it right."
+    return f"The profile {profile.scheduler_name} enables {said}. Fix the plugin or disable it in the profile."
 
 
 def _at(profile: Profile, plugins: dict[str, Plugin], point: str, method: str) -> tuple[Plugin, ...]:

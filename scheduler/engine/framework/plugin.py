@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 
 from scheduler.engine.cluster.nodes import Nodes
 from scheduler.engine.framework.context import CycleContext, ScoreContext
+from scheduler.engine.framework.failures import Cause, FilterFailure
 from scheduler.engine.framework.hints import HintResult, Registration
 from scheduler.engine.framework.results import PostFilterResult, PreFilterResult, Verdict
 from scheduler.engine.framework.status import SUCCESS, Status
@@ -138,6 +139,18 @@ class Plugin:
         [] leaves the verdict unexplained.
         """
         return []
+
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        """Complete a sentence about the rejected nodes, such as "are cordoned". "" quotes the reason instead."""
+        return ""
+
+    def diagnose_failure(self, cycle: CycleContext, failure: FilterFailure) -> Cause | None:
+        """Explain a failure that rejects every eligible node. None builds a sentence from `describe_failure`."""
+        return None
+
+    def diagnose_pre_filter(self, cycle: CycleContext) -> Cause | None:
+        """Explain why PreFilter rejected the pod. None quotes the status message."""
+        return None
 
     def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """Changes that would let the pod onto one of these nodes, all of which this filter refuses; the best first.

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import IntEnum
 
+from scheduler.engine.framework.reasons import Reason, decode_reason
+
 
 class Code(IntEnum):
     """Status codes with kube-scheduler's numbers."""
@@ -42,6 +44,9 @@ class Status:
     @property
     def message(self) -> str:
         return ", ".join(self.reasons)
+
+    def decode_reasons(self) -> tuple[Reason, ...]:
+        return tuple(decode_reason(reason, self.plugin) for reason in self.reasons)
 
 
 SUCCESS = Status()

@@ -35,11 +35,13 @@ def register(modules: Iterable[ModuleType]) -> tuple[dict[str, type[Plugin]], Fa
     for module in modules:
         algorithms = dict.fromkeys(value for value in vars(module).values() if _is_own_plugin(value, module))
         if not algorithms:
-            faults[module.__name__] = ["no class in it is a Plugin"]
+            faults[module.__name__] = ["it defines no Plugin subclass"]
         for one in algorithms:
             found = [f"{one.__name__}: {fault}" for fault in faults_of(one)]
             if not found and one.name in known:
-                found = [f'{one.__name__}: "{one.name}" is the name of an algorithm in {known[one.name].__module__}']
+                found = [
+                    f'{one.__name__}: the plugin name "{one.name}" is already used in {known[one.name].__module__}'
+                ]
             if found:
                 faults.setdefault(module.__name__, []).extend(found)
             else:
@@ -85,7 +87,7 @@ def fault_of(name: str) -> str:
     for module, found in _discovered()[1].items():
         file = module.rpartition(".")[2]
         if file.replace("_", "") == wanted or found[0].startswith(f"{name}:"):
-            return f"its file {file}.py is at fault: {found[0]}"
+            return f"{file}.py failed to load: {found[0]}"
     return ""
 
 
@@ -132,7 +134,7 @@ def build(profile: Profile) -> tuple[dict[str, Plugin], dict[str, str]]:
         try:
             instances[name] = _instance(plugin, profile)
         except Exception as problem:  # whatever an algorithm does when it is made: it is named, and not used
-            missing[name] = f"it cannot be made: {type(problem).__name__}: {problem}"
+            missing[name] = f"it failed to initialize: {type(problem).__name__}: {problem}"
     return instances, missing
 
 

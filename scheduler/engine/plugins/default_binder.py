@@ -1,4 +1,4 @@
-"""Writes the chosen node into the pod. The simulation does it with the event that ends a successful cycle."""
+"""Binds the pod to the selected node."""
 
 from scheduler.engine.framework import Plugin
 from scheduler.engine.framework.hints import Registration

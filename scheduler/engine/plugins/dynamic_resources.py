@@ -1,4 +1,4 @@
-"""Devices by resource claims. Podium models pods without claims exactly; a pod with claims is refused and told so.
+"""Allocates devices for ResourceClaims. Not simulated: a pod with claims is rejected as unsupported.
 
 Source: v1.34.1 plugins/dynamicresources.
 """

@@ -1,4 +1,4 @@
-"""Nodes that have a pod's images start it sooner. Source: v1.34.1 plugins/imagelocality."""
+"""Prefers nodes that already have the pod's images. Source: v1.34.1 plugins/imagelocality."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ class ImageLocality(Plugin):
             *steps,
             Step("sum", "sum", tuple(step.name for step in steps), total),
             Step(
-                "clipped", "clip", ("sum", MIN_THRESHOLD, highest), clipped, "between 23 MiB and 1000 MiB a container"
+                "clipped", "clip", ("sum", MIN_THRESHOLD, highest), clipped, "between 23 MiB and 1000 MiB per container"
             ),
             Step("score", "share_of_range", ("clipped", MIN_THRESHOLD, highest), score),
         ]

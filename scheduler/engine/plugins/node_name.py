@@ -1,4 +1,4 @@
-"""A pod that names its node goes nowhere else. Source: v1.34.1 plugins/nodename."""
+"""Restricts a pod that sets nodeName to that node. Source: v1.34.1 plugins/nodename."""
 
 from __future__ import annotations
 
@@ -7,14 +7,16 @@ from typing import TYPE_CHECKING
 from scheduler.engine.framework import CycleContext, Nodes, Plugin, Step, Verdict, unresolvable
 from scheduler.engine.framework.checks import with_verdict
 from scheduler.engine.framework.cluster_event import NODE, Action
+from scheduler.engine.framework.failures import FilterFailure
 from scheduler.engine.framework.hints import HintResult, Registration, on_event
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.labels import NAME_FIELD
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
 
 
-_OTHER_NODE = unresolvable("node(s) didn't match the requested node name")
+_OTHER_NODE = unresolvable(ReasonCode.NODE_NAME.message)
 
 
 class NodeName(Plugin):
@@ -33,10 +35,13 @@ class NodeName(Plugin):
     def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         wanted, name = cycle.pod.node_name, cycle.snapshot.names[row]
         if not wanted:
-            return with_verdict([Step("node name", "value", (True,), True, "the pod names no node")], [])
+            return with_verdict([Step("node name", "value", (True,), True, "nodeName is not set")], [])
         return with_verdict(
             [Step("node name", "equal", ((name, wanted),), name == wanted)], [("node name", _OTHER_NODE.message)]
         )
+
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        return f"{failure.inflect('does', 'do')} not match its nodeName"
 
     @staticmethod
     def events_to_register() -> tuple[Registration, ...]:
@@ -45,4 +50,4 @@ class NodeName(Plugin):
     @staticmethod
     def explain_hint(asked: HintResult) -> str:
         wanted, node = asked.waiting.spec.node_name, asked.new
-        return f"the pod names its node{f' {wanted}' if wanted else ''}; node {node.name} may be it" if node else ""
+        return f"node {node.name} may match the pod's nodeName{f' {wanted}' if wanted else ''}" if node else ""

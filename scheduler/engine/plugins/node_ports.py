@@ -1,4 +1,4 @@
-"""A host port can be bound once per node and address. Source: v1.34.1 plugins/nodeports."""
+"""Rejects nodes where a requested host port is in use. Source: v1.34.1 plugins/nodeports."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from scheduler.engine.cluster.pod_info import HostPort
-from scheduler.engine.formatting import listed
+from scheduler.engine.formatting import list_names, listed
 from scheduler.engine.framework import (
     SKIP,
     CycleContext,
@@ -24,6 +24,7 @@ from scheduler.engine.framework import (
 )
 from scheduler.engine.framework.checks import with_verdict
 from scheduler.engine.framework.cluster_event import NODE, POD, Action
+from scheduler.engine.framework.failures import Cause, FilterFailure, describe_nodes
 from scheduler.engine.framework.fixes.change import Effort, Fix, Path, Put, pod_patch
 from scheduler.engine.framework.hints import (
     EventObject,
@@ -34,7 +35,9 @@ from scheduler.engine.framework.hints import (
     is_placed,
     on_event,
 )
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import ContainerPort, Node, Pod
+from scheduler.engine.values.arrays import BoolArray
 from scheduler.engine.values.requests import host_ports
 
 if TYPE_CHECKING:
@@ -45,7 +48,7 @@ LAST_PORT = 65535
 
 ANY_ADDRESS = "0.0.0.0"
 LOOKED_AT = 256
-_TAKEN = unschedulable("node(s) didn't have free ports for the requested pod ports")
+_TAKEN = unschedulable(ReasonCode.HOST_PORT.message)
 
 
 class NodePorts(Plugin):
@@ -89,6 +92,15 @@ class NodePorts(Plugin):
         ]
         return with_verdict(steps, [(step.name, _TAKEN.message) for step in steps])
 
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        ports, holders = _find_used_ports(cycle, failure.rows)
+        return f"{failure.inflect('has', 'have')} host port {listed(ports)} in use by {list_names(holders)}"
+
+    def diagnose_failure(self, cycle: CycleContext, failure: FilterFailure) -> Cause | None:
+        ports, holders = _find_used_ports(cycle, failure.rows)
+        subject = f"**host port {ports[0]}** is" if len(ports) == 1 else f"**host ports {listed(ports)}** are"
+        return Cause(f"{subject} in use on {describe_nodes(cycle, failure.rows)}", f"Used by {list_names(holders)}.")
+
     @staticmethod
     def events_to_register() -> tuple[Registration, ...]:
         return (on_event(POD, Action.DELETE, _may_fit_after_pod_deletion), on_event(NODE, Action.ADD))
@@ -97,9 +109,11 @@ class NodePorts(Plugin):
     def explain_hint(asked: HintResult) -> str:
         gone = asked.old
         if not isinstance(gone, Pod) or asked.new is not None:
-            return "a new node has all its ports free" if isinstance(asked.new, Node) and asked.old is None else ""
+            return "a new node has no host ports in use" if isinstance(asked.new, Node) and asked.old is None else ""
         wanted = listed([str(port) for _, _, port in host_ports(asked.waiting)])
-        return f"{asked.name} {'held' if asked.helps else 'held none of'} the host ports that the pod wants ({wanted})"
+        return (
+            f"{asked.name} {'used' if asked.helps else 'used none of'} the host ports that the pod requests ({wanted})"
+        )
 
 
 def conflicts(wanted: HostPort, used: Iterable[HostPort]) -> bool:
@@ -148,8 +162,8 @@ def _without(pod: Pod, found: list[tuple[Path, ContainerPort]], given: str, noun
     if pod.spec.host_network:
         return
     puts = [Put((*path, "hostPort")) for path, _ in found]
-    note = "A Service reaches the pod without one."
-    yield Fix("no-host-port", f"Do without host {nouns} {given}", pod_patch(pod, *puts), Effort.SETTING, 2, note=note)
+    note = "A Service can expose the pod without a host port."
+    yield Fix("no-host-port", f"Remove host {nouns} {given}", pod_patch(pod, *puts), Effort.SETTING, 2, note=note)
 
 
 def _may_fit_after_pod_deletion(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
@@ -169,3 +183,14 @@ def _list_ports(pod: Pod) -> Iterator[tuple[Path, ContainerPort]]:
         for place, container in enumerate(containers or ()):
             for number, one in enumerate(container.ports or ()):
                 yield ("spec", group, place, "ports", number), one
+
+
+def _find_used_ports(cycle: CycleContext, rows: BoolArray) -> tuple[list[str], list[str]]:
+    """Return the pod's host ports that are in use on any of these nodes, and the pods that hold them."""
+    ports, holders = dict[str, None](), dict[str, None]()
+    for row in np.flatnonzero(rows).tolist():
+        for other in cycle.snapshot.infos[row].pods:
+            if clash := [port for port in cycle.pod.ports if conflicts(port, other.ports)]:
+                ports.update(dict.fromkeys(str(port) for _, _, port in clash))
+                holders[other.key] = None
+    return list(ports), list(holders)

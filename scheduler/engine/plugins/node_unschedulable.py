@@ -1,4 +1,4 @@
-"""Keeps pods off cordoned nodes, unless they tolerate that. Source: v1.34.1 plugins/nodeunschedulable."""
+"""Rejects cordoned nodes, unless the pod tolerates the cordon. Source: v1.34.1 plugins/nodeunschedulable."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import msgspec
 from scheduler.engine.framework import CycleContext, Int64Array, Nodes, Plugin, Step, Verdict, unresolvable
 from scheduler.engine.framework.checks import combined, with_verdict
 from scheduler.engine.framework.cluster_event import NODE, POD, Action
+from scheduler.engine.framework.failures import FilterFailure
 from scheduler.engine.framework.fixes.change import Effort, Fix, Put, node_patch
 from scheduler.engine.framework.hints import (
     EventObject,
@@ -20,6 +21,7 @@ from scheduler.engine.framework.hints import (
     is_same_pod,
     on_event,
 )
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import Node, Pod, Taint
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT, first_untolerated, is_tolerated, plain
 
@@ -28,7 +30,7 @@ if TYPE_CHECKING:
 
 
 LOOKED_AT = 64
-_CORDONED = unresolvable("node(s) were unschedulable")
+_CORDONED = unresolvable(ReasonCode.NODE_UNSCHEDULABLE.message)
 
 
 class NodeUnschedulable(Plugin):
@@ -59,6 +61,9 @@ class NodeUnschedulable(Plugin):
         ]
         return with_verdict([*steps, combined("usable", "any", steps[1:])], [("usable", _CORDONED.message)])
 
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        return f"{failure.inflect('is', 'are')} cordoned"
+
     def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """Open one of the nodes again. Its taint goes as well, as the node controller sees to it."""
         nodes = [cycle.snapshot.columns.nodes[row] for row in rows[:LOOKED_AT].tolist()]
@@ -68,7 +73,7 @@ class NodeUnschedulable(Plugin):
         puts = [Put(("spec", "unschedulable"))]
         puts += [Put(("spec", "taints"), msgspec.to_builtins(kept) or None)] if len(kept) < len(node.taints) else []
         settles = () if first_untolerated(kept, tolerations) else ("TaintToleration",)
-        title, note = f"Uncordon `{node.name}`", "Ask first why it is cordoned."
+        title, note = f"Uncordon `{node.name}`", "Check why it was cordoned first."
         return [Fix("uncordon", title, node_patch(node.name, *puts), Effort.NODE, settles=settles, note=note)]
 
     @staticmethod

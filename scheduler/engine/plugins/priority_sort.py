@@ -1,4 +1,4 @@
-"""Higher priority first, then the earlier queue timestamp. The order itself is kept by the queue's heaps."""
+"""Sorts the queue by priority, then by the time a pod was queued."""
 
 from scheduler.engine.framework import Plugin
 from scheduler.engine.framework.hints import Registration

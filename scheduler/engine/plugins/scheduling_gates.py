@@ -1,4 +1,4 @@
-"""A pod with scheduling gates waits outside the queue. Source: v1.34.1 plugins/schedulinggates."""
+"""Keeps a pod out of ActiveQ until its scheduling gates are removed. Source: v1.34.1 plugins/schedulinggates."""
 
 from __future__ import annotations
 
@@ -26,5 +26,5 @@ class SchedulingGates(Plugin):
     @staticmethod
     def explain_hint(asked: HintResult) -> str:
         if not is_same_pod(asked.waiting, asked.new):
-            return f"the gates of {asked.name} are not this pod's"
-        return "all scheduling gates of the pod are gone"
+            return f"the scheduling gates of {asked.name} do not affect this pod"
+        return "all of the pod's scheduling gates were removed"

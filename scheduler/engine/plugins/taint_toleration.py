@@ -1,4 +1,4 @@
-"""Taints keep pods away that do not tolerate them, or put them off. Source: v1.34.1 plugins/tainttoleration."""
+"""Rejects or deprioritizes nodes with untolerated taints. Source: v1.34.1 plugins/tainttoleration."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import msgspec
 import numpy as np
 
-from scheduler.engine.formatting import count, listed
+from scheduler.engine.formatting import count, list_names, listed
 from scheduler.engine.framework import (
     SUCCESS,
     CycleContext,
@@ -25,6 +25,7 @@ from scheduler.engine.framework import (
 )
 from scheduler.engine.framework.checks import with_verdict
 from scheduler.engine.framework.cluster_event import NODE, POD, Action
+from scheduler.engine.framework.failures import FilterFailure
 from scheduler.engine.framework.fixes.change import Effort, Fix, Put, node_patch, pod_patch
 from scheduler.engine.framework.hints import (
     EventObject,
@@ -93,6 +94,12 @@ class TaintToleration(Plugin):
         ]
         return with_verdict(steps, [(_text(taint), _refusal(taint).message) for taint in hard])
 
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        taints = find_untolerated_taints(cycle)
+        found = (taints[number] for number in np.unique(cycle.snapshot.columns[("taints",)][failure.rows]).tolist())
+        names = list_names(f"{one.key}{f'={one.value}' if one.value else ''}:{one.effect}" for one in found if one)
+        return f"{failure.inflect('has', 'have')} an untolerated taint ({names or f'`{UNSCHEDULABLE_TAINT.key}`'})"
+
     def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """Tolerate the taints of the fewest and most common sort, or take them off a node."""
         columns, tolerations = cycle.snapshot.columns, _tolerations(cycle.pod)
@@ -129,7 +136,13 @@ class TaintToleration(Plugin):
     def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
         taints = cycle.columns.taint_sets.values[int(cycle.columns[("taints",)][row])]
         steps = [
-            Step(_text(taint), "value", (count,), count, "PreferNoSchedule, not tolerated" if count else "no matter")
+            Step(
+                _text(taint),
+                "value",
+                (count,),
+                count,
+                "PreferNoSchedule, not tolerated" if count else "does not affect filtering",
+            )
             for taint in taints
             for count in [prefer_no_schedule_untolerated([taint], _tolerations(cycle.pod))]
         ]
@@ -147,13 +160,13 @@ class TaintToleration(Plugin):
     def explain_hint(asked: HintResult) -> str:
         node, tolerations = asked.new, asked.waiting.spec.tolerations or ()
         if not isinstance(node, Node):
-            return "the pod itself tolerates other taints than before"
+            return "the pod's tolerations changed"
         taint = first_untolerated(node.taints, tolerations)
         if taint is not None:
             written = f"{taint.key}={taint.value}:{taint.effect}" if taint.value else f"{taint.key}:{taint.effect}"
             return f"the pod does not tolerate the taint {written} of node {node.name}"
         if not asked.helps:
-            return f"the pod tolerated all taints of node {node.name} before already"
+            return f"the pod already tolerated all taints of node {node.name}"
         return f"the pod tolerates every taint of node {node.name}" if node.taints else f"node {node.name} has no taint"
 
 
@@ -189,8 +202,8 @@ def _fixes(pod: Pod, taints: list[Taint], nodes: int, node: Node, has_others: bo
     texts = listed([f"`{text(taint)}`" for taint in taints])
     without = node_patch(node.name, _without(node, taints))
     if _is_condition(taints):
-        note = "The node's condition sets this taint: it goes when the node is well."
-        yield Fix("recover", f"Bring `{node.name}` back, so that {texts} goes", without, Effort.NODE, 1, note=note)
+        note = "A node condition sets this taint. It is removed when the node recovers."
+        yield Fix("recover", f"Recover `{node.name}` to clear {texts}", without, Effort.NODE, 1, note=note)
         return
     many = count(nodes, "node has", "nodes have")
     foreign = _is_foreign(pod, taints, node, has_others)
@@ -199,9 +212,9 @@ def _fixes(pod: Pod, taints: list[Taint], nodes: int, node: Node, has_others: bo
     tolerations += [_toleration(taint) for taint in dict.fromkeys(taints)]
     patch = pod_patch(pod, Put(("spec", "tolerations"), tolerations))
     effort = Effort.GIVE_UP if foreign else Effort.GROW if has_others else Effort.SETTING
-    yield Fix("tolerate", f"Tolerate {texts}", patch, effort, len(taints), note=note)
+    yield Fix("tolerate", f"Add a toleration for {texts}", patch, effort, len(taints), note=note)
     if not foreign and not has_others:
-        yield Fix("untaint", f"Take the taint {texts} off `{node.name}`", without, Effort.NODE, 1 + len(taints))
+        yield Fix("untaint", f"Remove taint {texts} from `{node.name}`", without, Effort.NODE, 1 + len(taints))
 
 
 def _toleration(taint: Taint) -> dict[str, str]:
@@ -237,3 +250,12 @@ def _may_fit_after_node_change(waiting: Pod, old: EventObject, new: EventObject,
     if after is None or first_untolerated(after.taints, tolerations) is not None:
         return False
     return before is None or first_untolerated(before.taints, tolerations) is not None
+
+
+def find_untolerated_taints(cycle: CycleContext) -> list[Taint | None]:
+    """Return the first untolerated taint of each taint set, ignoring the taint that a cordon adds."""
+    tolerations = cycle.pod.pod.spec.tolerations or []
+    return [
+        first_untolerated([taint for taint in taints if taint.key != UNSCHEDULABLE_TAINT.key], tolerations)
+        for taints in cycle.snapshot.columns.taint_sets.values
+    ]

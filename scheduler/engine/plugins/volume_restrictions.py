@@ -1,4 +1,4 @@
-"""Some volumes are for one pod alone: disks that a pod names itself, and ReadWriteOncePod claims.
+"""Prevents conflicting use of inline disks and ReadWriteOncePod claims.
 
 Source: v1.34.1 plugins/volumerestrictions.
 """
@@ -31,12 +31,15 @@ from scheduler.engine.framework import (
 )
 from scheduler.engine.framework.checks import with_verdict
 from scheduler.engine.framework.cluster_event import NODE, POD, Action
+from scheduler.engine.framework.failures import Cause, FilterFailure
 from scheduler.engine.framework.fixes.change import Edit, Effort, Fix, Patch, Put
 from scheduler.engine.framework.hints import EventObject, HintContext, Registration, as_pod, on_event
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import Pod, Volume
 from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.volumes.claims import claim_name, claim_not_found, claims_of
 from scheduler.engine.volumes.disks import conflict, is_disk, plain
+from scheduler.engine.volumes.explanation import diagnose_claims
 from scheduler.engine.volumes.fixes.claims import provide
 from scheduler.engine.volumes.fixes.storage_edits import VOLUME, claim_key
 from scheduler.engine.volumes.hints import get_claim_names, is_own_persistent_claim
@@ -46,10 +49,8 @@ MANY = "ReadWriteMany"
 _MODES = ("spec", "accessModes")
 
 ONE_POD = "ReadWriteOncePod"
-_DISK = unschedulable("node(s) had no available disk")
-_IN_USE = unschedulable(
-    "node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod"
-)
+_DISK = unschedulable(ReasonCode.DISK_CONFLICT.message)
+_IN_USE = unschedulable(ReasonCode.READ_WRITE_ONCE_POD.message)
 
 
 @dataclass(slots=True)
@@ -118,6 +119,12 @@ class VolumeRestrictions(Plugin):
         reasons = [(step.name, _DISK.message) for step in steps]
         return with_verdict([*steps, users], [*reasons, (users.name, _IN_USE.message)])
 
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        return "cannot mount its volume while another pod uses it"
+
+    def diagnose_pre_filter(self, cycle: CycleContext) -> Cause | None:
+        return diagnose_claims(cycle)
+
     def pods_changed(self, cycle: CycleContext, row: int, added: list[PodInfo], removed: list[PodInfo]) -> None:
         """As the original does, claims are told by their names alone here, whatever their namespaces."""
         state: _State = cycle.state[self.name]
@@ -178,8 +185,8 @@ def suggest_claim_fixes(cycle: CycleContext, names: Collection[str]) -> list[Fix
     if not edits:
         return []
     noun = "claim" if len(told) == 1 else "claims"
-    title = f"Let several pods share its {noun} {listed(told)} ({MANY} instead of ReadWriteOncePod)"
-    note = "If its storage can do that. A claim keeps its access modes: make it anew."
+    title = f"Change {noun} {listed(told)} from ReadWriteOncePod to {MANY}"
+    note = "The storage must support this mode. Access modes are immutable: recreate the claim."
     return [Fix("claim-modes", title, tuple(edits), Effort.SETTING, 3, note=note)]
 
 

@@ -1,4 +1,4 @@
-"""A volume of one zone or region can be used by nodes of that zone or region. Source: v1.34.1 plugins/volumezone."""
+"""Rejects nodes outside the zone or region of the pod's volumes. Source: v1.34.1 plugins/volumezone."""
 
 from __future__ import annotations
 
@@ -26,11 +26,14 @@ from scheduler.engine.framework import (
 )
 from scheduler.engine.framework.checks import combined, with_verdict
 from scheduler.engine.framework.cluster_event import NODE, Action
+from scheduler.engine.framework.failures import Cause, FilterFailure
 from scheduler.engine.framework.fixes.change import Fix
 from scheduler.engine.framework.hints import EventObject, HintContext, Registration, on_event
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import PersistentVolume, PersistentVolumeClaim, Pod, StorageClass
 from scheduler.engine.volumes import claims
 from scheduler.engine.volumes.claims import WAIT_FOR_FIRST_CONSUMER
+from scheduler.engine.volumes.explanation import diagnose_claims
 from scheduler.engine.volumes.fixes.claims import provide
 from scheduler.engine.volumes.fixes.storage import store
 from scheduler.engine.volumes.fixes.volumes import bring_together
@@ -44,7 +47,7 @@ if TYPE_CHECKING:
 Zones: TypeAlias = list[tuple[str, frozenset[str]]]
 """(label, values), of which a node must have one."""
 
-_ELSEWHERE = unresolvable("node(s) had no available volume zone")
+_ELSEWHERE = unresolvable(ReasonCode.VOLUME_ZONE.message)
 
 
 @dataclass
@@ -102,16 +105,22 @@ class VolumeZone(Plugin):
         state, labels = cycle.state[self.name], cycle.snapshot.columns.nodes[row].labels
         tells = any(label in labels for label in LABELS)
         told = [
-            Step("tells", "value", (tells,), tells, "whether the node has a label of a zone or region"),
-            Step("tells none", "not", ("tells",), not tells),
+            Step("tells", "value", (tells,), tells, "whether the node has a zone or region label"),
+            Step("no zone labels", "not", ("tells",), not tells),
         ]
         inside = [
             _is_inside(f"volume {number}", label, values, labels)
             for number, (label, values) in enumerate(state.zones, 1)
         ]
-        all_inside = combined("in all", "all", inside)
+        all_inside = combined("all volumes", "all", inside)
         reached = combined("reached", "any", [told[-1], all_inside])
         return with_verdict([*told, *inside, all_inside, reached], [("reached", _ELSEWHERE.message)])
+
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        return f"{failure.inflect('is', 'are')} outside the zone of its volume"
+
+    def diagnose_pre_filter(self, cycle: CycleContext) -> Cause | None:
+        return diagnose_claims(cycle)
 
     @staticmethod
     def events_to_register() -> tuple[Registration, ...]:

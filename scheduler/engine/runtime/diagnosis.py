@@ -12,6 +12,7 @@ import msgspec
 import numpy as np
 
 from scheduler.engine.framework import Code, CycleContext, Int64Array, Status
+from scheduler.engine.framework.reasons import Reason, decode_reason
 
 LISTED_NODES = 5
 
@@ -141,6 +142,9 @@ class Refusal(msgspec.Struct, frozen=True):
     code: str
     count: int
     nodes: tuple[str, ...] = ()
+
+    def decode_reason(self) -> Reason:
+        return decode_reason(self.reason, self.plugin)
 
 
 def merged(refusals: Iterable[Refusal]) -> list[Refusal]:

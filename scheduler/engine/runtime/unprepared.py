@@ -42,7 +42,7 @@ def explained_filter(cycle: CycleContext, plugin: Plugin, row: int) -> list[Step
     instead = cycle.instead_of_filter.get(plugin.name)
     if instead is None:
         return plugin.explain_filter(cycle, row)
-    return [Step("verdict", "value", (instead.reasons,), instead.reasons, "the profile leaves its PreFilter out")]
+    return [Step("verdict", "value", (instead.reasons,), instead.reasons, "its PreFilter is disabled in the profile")]
 
 
 def scores_without(cycle: CycleContext, scorers: dict[str, Plugin]) -> dict[str, str]:
@@ -75,4 +75,4 @@ def explained(scoring: ScoreContext, plugin: Plugin, row: int) -> list[Step]:
     """The arithmetic of the raw score of one node."""
     if plugin.name not in scoring.instead_of_score:
         return plugin.explain(scoring, row)
-    return [Step("score", "value", (0,), 0, "the profile leaves its PreScore out")]
+    return [Step("score", "value", (0,), 0, "its PreScore is disabled in the profile")]

@@ -38,7 +38,7 @@ def reach_phase(state: SimulationState, command: ReachPhase) -> None:
     """Note how far the open cycle is shown. Raises Refused for an unknown phase, or where no cycle is open."""
     opened = state.get_open_cycle()
     if command.phase not in PHASES and command.phase not in REFUSED_PHASES:
-        raise Refused(f"There is no phase {command.phase!r}.")
+        raise Refused(f"Unknown phase {command.phase!r}.")
     if opened.phase != command.phase:
         state.emit(PhaseReached(opened.number, command.phase))
 

@@ -21,7 +21,9 @@ def load(state: SimulationState, command: LoadScenario) -> None:
         if step.action not in ACTIONS:
             raise Invalid(f"must be one of {', '.join(ACTIONS)}", f"steps[{number}].action")
         if not state.now_us < step.at_us <= LATEST_US:
-            raise Refused(f"Step {number + 1} ({step.action} {step.object}) is not in the future of this cluster.")
+            raise Refused(
+                f"Step {number + 1} ({step.action} {step.object}) must be later than the cluster's current time."
+            )
         if step.action != "delete":
             simulation_objects.read(step.kind, step.manifest or {})
     if command.steps:
@@ -30,7 +32,7 @@ def load(state: SimulationState, command: LoadScenario) -> None:
 
 def cancel(state: SimulationState, command: CancelScenario) -> None:
     if not len(state.agenda):
-        raise Refused("No scenario is being played: there is no step to come.")
+        raise Refused("No scenario is running.")
     state.emit(ScenarioCancelled(len(state.agenda)))
 
 

@@ -69,7 +69,7 @@ class Simulation(SimulationState):
         plain = msgspec.to_builtins(settings) if isinstance(settings, Settings) else dict(settings or {})
         check_configuration(dict(configuration or {}), plain)
         if not -LATEST_US < start_us <= LATEST_US:
-            raise Invalid("must lie before the year 9999", "start_us")
+            raise Invalid("must be before the year 9999", "start_us")
         simulation.clock.now_us = start_us
         simulation.emit(ClusterCreated(name, seed, start_us, dict(configuration or {}), plain))
         return simulation, simulation._take_emitted()

@@ -22,9 +22,9 @@ MOST_MOMENTS, MOST_EVENTS = 10_000, 100_000
 def advance(state: SimulationState, command: AdvanceClock) -> None:
     """Let the clock run to a moment that has not passed yet. Raises Refused."""
     if command.to_us < state.now_us:
-        raise Refused("The clock cannot go back; go back to an earlier event instead.")
+        raise Refused("The clock cannot move backwards. Rewind to an earlier event instead.")
     if command.to_us > LATEST_US:
-        raise Refused("The clock ends with the year 9998: kube-scheduler's times have years of four digits.")
+        raise Refused("The clock cannot advance past the year 9998.")
     pass_time(state, command.to_us)
     if state.recorded_us < state.now_us:
         state.emit(ClockAdvanced())

@@ -34,7 +34,7 @@ _COMPARED: dict[str, Callable[[int, int], bool]] = {
     "=": operator.eq, ">=": operator.ge, "<=": operator.le, ">": operator.gt, "<": operator.lt,
 }  # fmt: skip
 _BOUNDS = {"=": "", ">=": "at least ", "<=": "at most ", ">": "more than ", "<": "fewer than "}
-_HAPPENED = {"bound": "was placed", "refused": "was refused", "deleted": "was deleted"}
+_HAPPENED = {"bound": "was scheduled", "refused": "was rejected", "deleted": "was deleted"}
 _REACHED = ("time", "cycle", "event")
 _PART = re.compile(r"(?P<what>[a-z]+)(?:(?P<sign>>=|<=|=|>|<|:)(?P<value>\S+))?")
 _USE = "use idle, scenario, bound:POD, refused:POD, deleted:POD, active=0, backoff>=5, time=90s, cycle=+10 or event=100"
@@ -66,9 +66,9 @@ class Condition(msgspec.Struct, frozen=True):
         if self.what in _HAPPENED:
             return f"{self.pod or 'a pod'} {_HAPPENED[self.what]}"
         if self.what in COUNTS:
-            return f"{COUNTS[self.what]} holds {_BOUNDS[self.sign]}{count(self.number, 'pod')}"
-        said = {"scenario": "every step of the scenario was played", "time": "the time is up"}
-        return said.get(self.what) or f"{self.what} {self.number} is over"
+            return f"{COUNTS[self.what]} has {_BOUNDS[self.sign]}{count(self.number, 'pod')}"
+        said = {"scenario": "the scenario finished", "time": "the time limit was reached"}
+        return said.get(self.what) or f"{self.what} {self.number} is complete"
 
     def aims(self) -> str:
         """What is to come true, as the end of a sentence."""
@@ -76,7 +76,7 @@ class Condition(msgspec.Struct, frozen=True):
             return self.says().replace(" was ", " is ")
         if self.what == "time":
             return f"it is {to_rfc3339(self.number)}"
-        said = {"idle": "nothing is left to do", "scenario": "every step of the scenario is played"}
+        said = {"idle": "the scheduler is idle", "scenario": "the scenario finishes"}
         return said.get(self.what) or self.says()
 
     def lacks(self, simulation: Simulation) -> str:
@@ -86,9 +86,9 @@ class Condition(msgspec.Struct, frozen=True):
         if self.what == "idle":
             return f"{count(len(simulation.queue), 'pod')} in the queues"
         if self.what == "scenario":
-            return f"{count(len(simulation.agenda), 'step')} to come"
+            return f"{count(len(simulation.agenda), 'step')} remaining"
         reached = {"cycle": _ended(simulation), "event": simulation.seq}.get(self.what)
-        return "" if reached is None else f"{max(0, self.number - reached):,} to go"
+        return "" if reached is None else f"{max(0, self.number - reached):,} remaining"
 
     def holds(self, simulation: Simulation, events: Iterable[Event]) -> bool:
         """Whether it is true now, or came true with these events. `idle` is for the runner to say."""
@@ -145,7 +145,7 @@ def _parsed(part: str, simulation: Simulation) -> Condition:
         return Condition(what, sign, int(value[:18]))
     if what in _REACHED and sign == "=" and (number := _reached(what, value, simulation)) is not None:
         return Condition(what, sign, number)
-    raise Invalid(f"{part[:60]!r} is no condition: {_USE}", "until")
+    raise Invalid(f"invalid condition {part[:60]!r}: {_USE}", "until")
 
 
 def _reached(what: str, value: str, simulation: Simulation) -> int | None:

@@ -158,7 +158,7 @@ def _remove(state: SimulationState, kind: str, namespace: str, name: str, cause:
 def activate(state: SimulationState, command: ActivatePods) -> None:
     unknown = [key for key in command.keys if key not in state.pods]
     if unknown:
-        raise Refused(f"There is no pod {unknown[0]}.")
+        raise Refused(f'Pod "{unknown[0]}" not found.')
     state.control.activate(state.pods[key] for key in command.keys)
 
 

@@ -176,7 +176,7 @@ class SimulationState(ABC):
     def get_open_cycle(self) -> OpenCycle:
         """Raises Refused if no cycle is open."""
         if self.open_cycle is None:
-            raise Refused("No cycle is open.")
+            raise Refused("No scheduling cycle is in progress.")
         return self.open_cycle
 
     def _build_cycle(

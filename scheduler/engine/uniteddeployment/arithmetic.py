@@ -65,9 +65,9 @@ def _written(name: str, given: int | str | None, ud: UnitedDeployment, note: str
     if percent is not None:
         yield Step(name, "percent", (total, percent), number, note)
     elif given is not None and not isinstance(given, int):
-        yield Step(name, "value", (0,), 0, f"{note} cannot be read, so they count as 0")
+        yield Step(name, "value", (0,), 0, f"{note}: invalid, counted as 0")
     else:
-        yield Step(name, "value", (number,), number, note if given is not None else f"{note}: none written")
+        yield Step(name, "value", (number,), number, note if given is not None else f"{note}: not set")
 
 
 class _Rest:
@@ -87,13 +87,13 @@ def _share(name: str, rest: _Rest, held: ExistingSubset | None) -> Iterator[Step
     share, over = divmod(left, count)
     extra = int(place > count - over)
     asked = held.spec_replicas if held is not None else 0
-    yield Step("to share", "subtract", (total, given), left, "replicas, without those that subsets ask for")
+    yield Step("to share", "subtract", (total, given), left, "replicas not assigned to a specific subset")
     if not over:
-        yield Step("planned", "quotient", ("to share", count), share, f"subsets that share: {count}")
+        yield Step("planned", "quotient", ("to share", count), share, f"subsets without fixed replicas: {count}")
         return
-    yield Step("each", "quotient", ("to share", count), share, f"subsets that share: {count}")
+    yield Step("each", "quotient", ("to share", count), share, f"subsets without fixed replicas: {count}")
     yield Step("over", "remainder", ("to share", count), over)
-    yield Step("place", "value", (place,), place, f"its place by replicas today ({asked}), then by name")
+    yield Step("place", "value", (place,), place, f"position by current replicas ({asked}), then by name")
     yield Step("one more", "one_of_last", ("place", count, "over"), extra)
     yield Step("planned", "add", ("each", "one more"), share + extra)
 
@@ -109,16 +109,16 @@ def _bounds(subset: Subset, ud: UnitedDeployment, held: ExistingSubset | None, u
     if held is None:
         return
     ready = held.ready_replicas
-    yield Step("ready", "value", (ready,), ready, "ready pods that it has")
+    yield Step("ready", "value", (ready,), ready, "current ready pods")
     if unschedulable:
-        yield Step("least", "larger", ("minimum", "ready"), max(ready, least), "unschedulable: ready pods stay")
+        yield Step("least", "larger", ("minimum", "ready"), max(ready, least), "unschedulable: ready pods are kept")
         most_of = ("maximum", "ready") if subset.max_replicas is not None else ("ready", "ready")
-        yield Step("most", "smaller", most_of, min(ready, most), "unschedulable: it gets no more than these")
+        yield Step("most", "smaller", most_of, min(ready, most), "unschedulable: limited to its ready pods")
         return
     if subset.max_replicas is not None:
-        yield Step("kept", "smaller", ("ready", "most"), min(ready, most), "of these no more than the most")
+        yield Step("kept", "smaller", ("ready", "most"), min(ready, most), "capped at the maximum")
     kept = "ready" if subset.max_replicas is None else "kept"
-    yield Step("least", "larger", ("minimum", kept), max(least, min(ready, most)), "ready pods are not moved away")
+    yield Step("least", "larger", ("minimum", kept), max(least, min(ready, most)), "ready pods are not moved")
 
 
 def _reserving(
@@ -127,7 +127,7 @@ def _reserving(
     """The bounds as they are written; an unschedulable subset is filled up to the replicas that it has."""
     yield from _written("least", subset.min_replicas, ud, "its minReplicas")
     if held is not None and state.unschedulable:
-        note = f"replicas that it has; its {state.reserved_pods} reserved take nothing from the others"
+        note = f"current replicas; the {state.reserved_pods} reserved do not reduce other subsets"
         yield Step("most", "value", (held.spec_replicas,), held.spec_replicas, note)
     elif subset.max_replicas is not None:
         yield from _written("most", subset.max_replicas, ud, "its maxReplicas")
@@ -140,20 +140,20 @@ def _within(bounds: list[Step], own: Own) -> list[Step]:
 def _filled(own: Own, bounds: list[Step]) -> Iterator[Step]:
     """Pass 1 gives the least, pass 2 up to the most, each as far as there is something left."""
     if "min" not in own:
-        yield Step("planned", "value", (0,), 0, "nothing was left when its turn came")
+        yield Step("planned", "value", (0,), 0, "no replicas remained")
         return
     first, left = own["min"]
-    yield Step("pass 1", "smaller", ("least", left), first.given, f"left when its turn comes: {left}")
+    yield Step("pass 1", "smaller", ("least", left), first.given, f"replicas remaining: {left}")
     if "max" not in own:
         yield Step("planned", "value", ("pass 1",), first.given)
         return
     second, left = own["max"]
     numbers = {step.name: step.result for step in bounds}
     if "most" not in numbers:
-        yield Step("pass 2", "value", (second.given,), second.given, "no maxReplicas, so all that is left")
+        yield Step("pass 2", "value", (second.given,), second.given, "no maxReplicas, so all remaining replicas")
     elif second.given < 0:
-        yield Step("pass 2", "subtract", ("most", "pass 1"), second.given, "it has fewer than its minReplicas")
+        yield Step("pass 2", "subtract", ("most", "pass 1"), second.given, "below its minReplicas")
     else:
         yield Step("room", "beyond", ("most", "pass 1"), max(numbers["most"] - first.given, 0))
-        yield Step("pass 2", "smaller", ("room", left), second.given, f"left when its turn comes: {left}")
+        yield Step("pass 2", "smaller", ("room", left), second.given, f"replicas remaining: {left}")
     yield Step("planned", "add", ("pass 1", "pass 2"), first.given + second.given)

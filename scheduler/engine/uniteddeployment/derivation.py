@@ -18,13 +18,13 @@ _NOTHING: Mapping[str, Any] = MappingProxyType({})
 
 _BOUNDED = "Every subset gets its `minReplicas` first; then each is filled up to its `maxReplicas`, in order"
 _ALLOCATORS = {
-    "specificAllocator": "Subsets with `replicas` get what they ask for; the others share the rest evenly.",
+    "specificAllocator": "Subsets with `replicas` get that number; the others share the rest evenly.",
     "minMaxAllocator": f"{_BOUNDED}.",
     "adaptiveAllocator": (
         "Every subset gets its `minReplicas` first, or its ready pods where these are more: they are not moved. Then "
         "each is filled up to its `maxReplicas`, in order; an unschedulable one gets no more than its ready pods."
     ),
-    "reservationAllocator": f"{_BOUNDED}; pods that wait in an unschedulable one stay, and others stand in for them.",
+    "reservationAllocator": f"{_BOUNDED}; Pending pods in an unschedulable subset are reserved and replaced elsewhere.",
 }
 
 
@@ -54,7 +54,7 @@ def why(
     held = existing.get(step.subset)
     state = detected.get(step.subset, Schedulability())
     if held is not None and ud.reserves and step.rule == "max" and state.unschedulable:
-        kept = f"the {count(held.spec_replicas, 'replica')} that it has"
+        kept = f"its current {count(held.spec_replicas, 'replica')}"
         return f"it is unschedulable and keeps {kept}, {state.reserved_pods} of them reserved"
     ready = held.ready_replicas if held is not None and ud.adaptive and not ud.reserves else None
     if ready is not None and (text := _adapted(step, subset, ready, total or 0, state.unschedulable)):
@@ -63,7 +63,7 @@ def why(
         least = parsed_or(subset.min_replicas, total or 0, 0)
         return f"its minimum is {written(subset.min_replicas or 0, total)}{_cut_short(step, least)}"
     if step.given == 0 and step.left == 0:
-        return "nothing was left"
+        return "no replicas remained"
     return (
         "it has no maximum" if subset.max_replicas is None else f"its maximum is {written(subset.max_replicas, total)}"
     )
@@ -81,9 +81,9 @@ def fresh(ud: UnitedDeployment, existing: Mapping[str, ExistingSubset], now: All
     except AllocationError:
         return ""
     if allocation.replicas == now.replicas:
-        return "Without pods to keep the split would be the same."
+        return "Existing pods do not affect the allocation."
     parts = [f"{number} to `{name}` ({_reasons(name, allocation, ud)})" for name, number in allocation.replicas.items()]
-    return f"Without pods to keep it would give {', '.join(parts)}."
+    return f"Ignoring existing pods, the allocation would be {', '.join(parts)}."
 
 
 def _reasons(name: str, allocation: Allocation, ud: UnitedDeployment) -> str:

@@ -55,13 +55,13 @@ def _adaptive(
     if ud.reserves:
         if not state.reserved_pods:
             return ""
-        keeps = f"keeps the {number} that it has" if number == held.spec_replicas else f"gets {number}"
-        return f"unschedulable: {keeps}, {state.reserved_pods} of them reserved while others stand in"
+        keeps = f"keeps its current {number}" if number == held.spec_replicas else f"gets {number}"
+        return f"unschedulable: {keeps}, {state.reserved_pods} of them reserved and temporarily replaced"
     if state.unschedulable and number != afresh.get(subset.name):
         ready = count(held.ready_replicas, "ready pod")
         if number > held.ready_replicas:
-            return f"unschedulable, yet its minimum is {number}"
-        return f"unschedulable: no more than its {ready}" if number == held.ready_replicas else ""
+            return f"unschedulable, but minReplicas is {number}"
+        return f"unschedulable: limited to its {ready}" if number == held.ready_replicas else ""
     kept = min(held.ready_replicas, parsed_or(subset.max_replicas, ud.spec.replicas or 0, UNLIMITED))
     if number == kept and number > afresh.get(subset.name, number):
         return f"keeps its {count(number, 'ready pod')}; without them it would get {afresh[subset.name]}"
@@ -74,7 +74,7 @@ def _as_many(subset: Subset, ud: UnitedDeployment, number: int) -> str:
     """How a number that ready pods decide stands to what is written."""
     if number == parsed_or(subset.max_replicas, ud.spec.replicas or 0, UNLIMITED):
         return "its maximum"
-    return "as many as a new split gives it"
+    return "the same as a new allocation"
 
 
 def _plain(
@@ -83,28 +83,28 @@ def _plain(
     """`own`: its steps by rule; `shares`: of all subsets that share the rest."""
     total = ud.spec.replicas or 0
     if "replicas" in own:
-        return f"asks for {subset.replicas if percent_of(subset.replicas) is None else written(subset.replicas, total)}"
+        return f"fixed at {subset.replicas if percent_of(subset.replicas) is None else written(subset.replicas, total)}"
     if "rest" in own:
         return _shared(number, shares)
     least = parsed_or(subset.min_replicas, total, 0)
     if subset.max_replicas is not None and number == parsed_or(subset.max_replicas, total, UNLIMITED):
-        return f"filled to its maximum, {subset.max_replicas}"
+        return f"at maxReplicas ({subset.max_replicas})"
     if not number:
-        return "nothing was left for it"
+        return "no replicas remained"
     if number < least:
-        return f"less than its minimum, {subset.min_replicas}: nothing more was left"
+        return f"below minReplicas ({subset.min_replicas}): no replicas remained"
     if number == least:
-        return f"its minimum, {subset.min_replicas}; nothing was left beyond it"
-    return "takes all that is left: it has no maximum" if subset.max_replicas is None else _last(subset)
+        return f"at minReplicas ({subset.min_replicas}): no replicas remained"
+    return "all remaining replicas (no maxReplicas)" if subset.max_replicas is None else _last(subset)
 
 
 def _last(subset: Subset) -> str:
-    return f"takes what is left, less than its maximum, {subset.max_replicas}"
+    return f"all remaining replicas, below maxReplicas ({subset.max_replicas})"
 
 
 def _shared(number: int, shares: Sequence[int]) -> str:
     if len(shares) == 1:
-        return "takes what the others leave"
+        return "all remaining replicas"
     each, over = divmod(sum(shares), len(shares))
     share = f"an even share of {sum(shares)} over {count(len(shares), 'subset')}"
     if number == each:

@@ -22,7 +22,7 @@ Map = dict[str, Any]
 def converted(manifest: Map, version: str) -> Map:
     """A new manifest in that version, without status. Raises Invalid where the version has no word for it."""
     if version not in VERSIONS:
-        raise Invalid(f"{version[:40]!r} is no version: use {' or '.join(VERSIONS)}", "apiVersion")
+        raise Invalid(f"unknown version {version[:40]!r}: use {' or '.join(VERSIONS)}", "apiVersion")
     made = {key: value for key, value in copy.deepcopy(manifest).items() if key != "status"}
     template = ((made.get("spec") or {}).get("template") or {}).get("cloneSetTemplate") or {}
     strategy = (template.get("spec") or {}).get("updateStrategy")
@@ -39,7 +39,7 @@ def _to_alpha(strategy: Map) -> Map:
     """`rollingUpdate` is lifted out; its policy becomes the type."""
     kind = strategy.get("type") or ""
     if kind == "OnDelete":
-        raise Invalid("OnDelete is there in v1beta1 only", f"{PATH}.type")
+        raise Invalid("OnDelete requires v1beta1", f"{PATH}.type")
     rolling = dict(strategy.get("rollingUpdate") or {})
     policy = rolling.pop("podUpdatePolicy", None) or (kind if kind in _POLICIES else None)
     return {

@@ -5,21 +5,18 @@ Source: apimachinery api/resource v0.34.1. Numbers beyond int64, where the origi
 
 from __future__ import annotations
 
-import math
 import re
 from fractions import Fraction
 from functools import lru_cache
 from typing import NamedTuple
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import BINARY_SHIFTS, BINARY_SUFFIXES, factor_out
 from scheduler.engine.objects import Quantity
 
 DECIMAL_SI, BINARY_SI, DECIMAL_EXPONENT = "DecimalSI", "BinarySI", "DecimalExponent"
 MAX_INT64 = 2**63 - 1
 _LONGEST = 1000
-_DIGITS, _LONG = 4, 10  # what can be read in a sentence: `6500Mi`, `≈1057.92Gi`
-_MILLI = 1000
-_GIBI, _FEW = 3, 8
 NANO = 10**9
 
 BAD_SHAPE = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
@@ -30,9 +27,7 @@ _SHAPE = re.compile(r"([+-]?)0*([0-9]*)(?:\.([0-9]*))?([eEinumkKMGTP]*[-+]?[0-9]
 _DIGIT = re.compile(r"[-+]?\.?[0-9]", re.ASCII)
 _EXPONENT = re.compile(r"[eE]([-+]?[0-9]+)", re.ASCII)
 _DECIMAL = {"n": -9, "u": -6, "m": -3, "": 0, "k": 3, "M": 6, "G": 9, "T": 12, "P": 15, "E": 18}
-_BINARY = {"Ki": 10, "Mi": 20, "Gi": 30, "Ti": 40, "Pi": 50, "Ei": 60}
 _DECIMAL_SUFFIX = {exponent: suffix for suffix, exponent in _DECIMAL.items()}
-_BINARY_SUFFIX = ("", *_BINARY)
 
 
 class UnsupportedQuantity(Invalid):
@@ -86,8 +81,8 @@ def _interpret(suffix: str) -> tuple[int, int, str]:
     """Base, exponent and format that a suffix stands for."""
     if suffix in _DECIMAL:
         return 10, _DECIMAL[suffix], DECIMAL_SI
-    if suffix in _BINARY:
-        return 2, _BINARY[suffix], BINARY_SI
+    if suffix in BINARY_SHIFTS:
+        return 2, BINARY_SHIFTS[suffix], BINARY_SI
     if power := _EXPONENT.fullmatch(suffix):
         return 10, int(power[1]), DECIMAL_EXPONENT
     raise Invalid(BAD_SUFFIX)
@@ -180,22 +175,13 @@ def canonical_form(exact: Fraction, format_: str) -> str:
     if not exact:
         return "0"
     if format_ == BINARY_SI and abs(exact) >= 1024 and exact.denominator == 1:
-        mantissa, power = _factor_out(int(exact), 1024, len(_BINARY_SUFFIX) - 1)
-        return f"{mantissa}{_BINARY_SUFFIX[power]}"
-    mantissa, power = _factor_out(int(exact * NANO), 1000, None)
+        mantissa, power = factor_out(int(exact), 1024, len(BINARY_SUFFIXES) - 1)
+        return f"{mantissa}{BINARY_SUFFIXES[power]}"
+    mantissa, power = factor_out(int(exact * NANO), 1000, None)
     exponent = power * 3 - 9
     if format_ == DECIMAL_EXPONENT or exponent not in _DECIMAL_SUFFIX:
         return f"{mantissa}e{exponent}" if exponent else str(mantissa)
     return f"{mantissa}{_DECIMAL_SUFFIX[exponent]}"
-
-
-def _factor_out(number: int, base: int, most: int | None) -> tuple[int, int]:
-    """`number` without its factors of `base`, and how many there were (at most `most`)."""
-    power = 0
-    while number % base == 0 and power != most:
-        number //= base
-        power += 1
-    return number, power
 
 
 @lru_cache(maxsize=65536, typed=True)
@@ -208,82 +194,6 @@ def round_up_to_milli(q: Quantity) -> Quantity:
     return canonical_form(Fraction(milli // 1 if milli < 0 else -(-milli // 1), 1000), amount.format)
 
 
-def format_cpu(milli: int) -> str:
-    """Millicores for people: `1500m`, `2`."""
-    return str(milli // 1000) if milli % 1000 == 0 else f"{milli}m"
-
-
 def format_bytes(count: int) -> str:
     """Bytes for people, exact: `1536Mi`, `512`."""
     return canonical_form(Fraction(count), BINARY_SI)
-
-
-def format_amount(resource: str, amount: int) -> str:
-    """An amount as the engine counts it (cpu in milli, all else in units), for people: `500m`, `2Gi`, `4`."""
-    return format_together(resource, amount)[0]
-
-
-def format_compared(resource: str, *amounts: int) -> list[str]:
-    """Amounts that people compare, in one unit: of cpu whole ones and parts of them, `48` and `7.86`, thousandths only
-    where all are less than one; bytes in the unit of the largest, or in Gi, if two digits are enough, else as whole
-    numbers of four digits, else rounded, `96Gi` and `≈14.9Gi`, but different amounts never look alike.
-
-    Amounts too far apart to share a unit each get their own (`8Gi`, `14Ei`), so that none is rounded to zero.
-    """
-    exact = format_together(resource, *amounts)
-    if resource == "cpu" and max(map(abs, amounts), default=0) >= _MILLI:
-        return [_cores(amount) for amount in amounts]
-    if not is_bytes(resource) or not any(amounts):
-        return exact
-    sizes = [abs(amount) for amount in amounts if amount]
-    least, most = _power(min(sizes)), _power(max(sizes))
-    for power in (most, min(most, _GIBI)):
-        told = [_about(amount, power) for amount in amounts]
-        if not any(one.startswith("≈") or len(one) > _LONG for one in told):
-            return told
-    if all(len(one.rstrip("KMGTPEi")) <= _DIGITS for one in exact):
-        return exact
-    powers = [power for power in (least, most, max(most - 1, 0)) if min(sizes) * 10 >= 1024**power]
-    candidates = [[_about(amount, power) for amount in amounts] for power in powers]
-    candidates.append([_about(amount, _power(abs(amount))) for amount in amounts])
-    for texts in candidates:
-        if max(map(len, texts)) <= _LONG and len({text.strip("≈") for text in texts}) == len(set(amounts)):
-            return texts
-    return exact
-
-
-def _cores(milli: int) -> str:
-    whole, parts = divmod(abs(milli), _MILLI)
-    return f"{'-' if milli < 0 else ''}{whole}.{parts:03d}".rstrip("0").removesuffix(".")
-
-
-def _power(size: int) -> int:
-    """Of 1024: of the largest unit in which this many bytes are one or more; a few Ti are told in Gi, as nodes are."""
-    power = min((size.bit_length() - 1) // 10, len(_BINARY_SUFFIX) - 1)
-    return power - 1 if power > _GIBI and size < _FEW << 10 * power else power
-
-
-def _about(amount: int, power: int) -> str:
-    if not amount:
-        return "0"
-    hundredths, rest = divmod(abs(amount) * 100, 1 << 10 * power)
-    whole, parts = divmod(hundredths + (rest >> 10 * power - 1 if power else 0), 100)
-    text = f"{whole}.{parts:02d}".rstrip("0").removesuffix(".")
-    return f"{'≈' if rest else ''}{'-' if amount < 0 else ''}{text}{_BINARY_SUFFIX[power]}"
-
-
-def is_bytes(resource: str) -> bool:
-    """Whether a resource is counted in bytes."""
-    return resource in ("memory", "ephemeral-storage") or resource.startswith("hugepages-")
-
-
-def format_together(resource: str, *amounts: int) -> list[str]:
-    """Amounts that stand side by side, all in the largest unit that leaves each a whole number: `7860m`, `48000m`."""
-    if resource == "cpu":
-        whole = not any(amount % 1000 for amount in amounts)
-        return [str(amount // 1000) if whole or not amount else f"{amount}m" for amount in amounts]
-    if is_bytes(resource):
-        common = math.gcd(*amounts)
-        _, power = _factor_out(common, 1024, len(_BINARY_SUFFIX) - 1) if common else (0, 0)
-        return [f"{amount >> 10 * power}{_BINARY_SUFFIX[power]}" if amount else "0" for amount in amounts]
-    return [str(amount) for amount in amounts]

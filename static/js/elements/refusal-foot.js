@@ -50,7 +50,7 @@ function refused(cycle, base) {
           title: `${one.plugin}: ${one.nodes.join(', ')}${one.count > one.nodes.length ? ' …' : ''}`,
         },
         icon('cross'),
-        h('span', {}, `${count(one.count)} ${short(one.reason)}`),
+        h('span', {}, `${count(one.count)} ${one.summary ?? one.reason}`),
       ),
     ),
     cycle.refusals.length > SHOWN
@@ -65,9 +65,6 @@ function unrefused(cycle) {
   if (cycle.evaluated) return 'No node was refused';
   return cycle.outcome === 'open' ? 'No node has been filtered yet' : 'No node was filtered';
 }
-
-// `node(s) had untolerated taint {dedicated: ml}` → `untolerated taint {dedicated: ml}`; the title has it whole.
-const short = (reason) => reason.replace(/^node\(s\) (had |were )?/, '');
 
 function legend(cycle, layer) {
   if (layer === 'total')

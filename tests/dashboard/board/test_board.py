@@ -65,7 +65,7 @@ def test_a_single_feasible_node_is_not_scored_and_that_is_said():
     services.cycle_step(cluster.pk)
     cycle = board(cluster)["cycle"]
     assert cycle["scoring_skipped"] == "only one node passed the filters, so nothing was scored"
-    assert cycle["sentence"] == "`default/web-0` went to `node-0`, the only node that passed the filters."
+    assert cycle["sentence"] == "`default/web-0` was scheduled to `node-0`, the only feasible node."
     assert {one["state"] for one in cycle["algorithms"]} == {"not_scored"}
     assert {one["name"]: one["state"] for one in cycle["phases"]}["Map"] == "skip"
     assert cycle["rows"]["totals"] is None
@@ -77,7 +77,10 @@ def test_a_refused_pod_names_what_refuses_and_how_often():
     state = board(cluster)
     cycle = state["cycle"]
     assert faults(state, BoardState) == []
-    assert cycle["sentence"] == "`default/big` fits on none of 3 nodes: each has 4 cpu free, the pod asks for 99."
+    assert (
+        cycle["sentence"]
+        == "`default/big` is unschedulable: no node has 99 cpu allocatable. Most allocatable: 4 cpu on `node-0`."
+    )
     assert [(one["plugin"], one["count"]) for one in cycle["refusals"]] == [("NodeResourcesFit", 3)]
     assert {tile["verdict"] for tile in tiles_of(state).values()} == {"cpu"}
     assert cycle["message"].startswith("0/3 nodes are available: 3 Insufficient cpu.")
@@ -227,18 +230,18 @@ def test_a_run_says_what_it_stops_at_and_how_far_that_is():
     state = board(cluster)
     assert faults(state, BoardState) == []
     assert [(one["aim"], one["missing"]) for one in state["cluster"]["until"][:3]] == [
-        ("cycle 10 is over", "10 to go"),
-        ("ActiveQ holds 0 pods", "3 now"),
-        ("default/web-0 is placed", ""),
+        ("cycle 10 is complete", "10 remaining"),
+        ("ActiveQ has 0 pods", "3 now"),
+        ("default/web-0 is scheduled", ""),
     ]
     assert state["cluster"]["until"][3]["at_us"] == ninety_us
     assert state["cluster"]["until"][4] == {
-        "aim": "nothing is left to do",
+        "aim": "the scheduler is idle",
         "missing": "3 pods in the queues",
         "at_us": None,
     }
     services.cycle_step(cluster.pk)
-    assert [one["missing"] for one in board(cluster)["cluster"]["until"][:2]] == ["9 to go", "2 now"]
+    assert [one["missing"] for one in board(cluster)["cluster"]["until"][:2]] == ["9 remaining", "2 now"]
     assert board(cluster, at=cluster.seq - 1)["cluster"]["until"] == []
     services.run_pause(cluster.pk, "Stopped: cycle 10 is over.")
     assert board(cluster)["cluster"]["until"] == []

@@ -2,19 +2,9 @@
 
 import pytest
 
-from dashboard.common.formatting import (
-    age,
-    clock,
-    cores_about,
-    count,
-    listed,
-    memory_about,
-    microseconds,
-    percent,
-    quantity,
-    readable,
-)
+from dashboard.common.formatting import age, clock, cores_about, count, listed, microseconds, percent, quantity
 from dashboard.templatetags.imports import column, marked
+from scheduler.engine.formatting import format_memory, format_readable
 
 SECOND = 1_000_000
 
@@ -63,12 +53,12 @@ def test_quantities_are_kubernetes_own(resource, amount, text):
 
 
 def test_large_memory_is_told_in_whole_units():
-    assert memory_about(212 * (1 << 30) + 12345) == "≈212Gi"
-    assert memory_about(17920 << 20) == "17.5Gi"
-    assert memory_about(-(17920 << 20)) == "-17.5Gi"
-    assert memory_about(700 << 20) == "700Mi"
-    assert memory_about(8 << 30) == "8Gi"
-    assert memory_about(17) == "17"
+    assert format_memory(212 * (1 << 30) + 12345) == "≈212Gi"
+    assert format_memory(17920 << 20) == "17.5Gi"
+    assert format_memory(-(17920 << 20)) == "-17.5Gi"
+    assert format_memory(700 << 20) == "700Mi"
+    assert format_memory(8 << 30) == "8Gi"
+    assert format_memory(17) == "17"
 
 
 @pytest.mark.parametrize(
@@ -84,7 +74,7 @@ def test_large_memory_is_told_in_whole_units():
     ],
 )
 def test_bytes_that_kubelets_count_in_kibibytes_are_told_in_mebibytes(resource, amount, text):
-    assert readable(resource, amount) == text
+    assert format_readable(resource, amount) == text
 
 
 def test_percent_is_rounded_down_and_silent_without_a_whole():

@@ -42,7 +42,7 @@ def test_several_taints_are_one_reason():
 
 @pytest.mark.django_db
 @pytest.mark.parametrize(
-    ("named", "words"), [("shut", "cordoned (1 of 3 nodes)"), ("gone", "node names in its affinity (all 3 nodes)")]
+    ("named", "words"), [("shut", "Cordoned on 1 of 3 nodes"), ("gone", "Excluded by NodeAffinity on all 3 nodes")]
 )
 def test_a_pod_that_names_its_node_is_told_by_that_node(named, words):
     term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [named]}]}
@@ -67,7 +67,7 @@ def test_rows_of_the_list_can_be_told_apart():
     for _ in range(2):
         services.cycle_step(pk)
     page = Client(SERVER_NAME="localhost").get("/c/demo/cycles/").content.decode()
-    assert "<b>1</b>&nbsp;insufficient cpu</span> <span" in page
+    assert "<b>1</b>&nbsp;Insufficient cpu</span> <span" in page
     assert "<b>1</b>&nbsp;untolerated taint {gpu: yes}" in page
     assert "the only one that fitted" in page
     assert page.count('title="0/2 nodes are available: ') == 1

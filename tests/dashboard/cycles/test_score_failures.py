@@ -82,8 +82,10 @@ def test_the_cycle_says_what_failed_and_reports_all_together(cluster):
     services.cycle_step(made.pk)
     cycle = seen(made)
     assert cycle["outcome"] == "error"
-    assert cycle["score_failures"] == "1 score failed (Fragile), and the reduce of NoReduce"
-    assert cycle["sentence"].endswith(" could not be scheduled: 1 score failed (Fragile), and the reduce of NoReduce.")
+    assert cycle["score_failures"] == "1 score failed (Fragile) and Reduce failed for NoReduce"
+    assert cycle["sentence"].endswith(
+        " could not be scheduled: 1 score failed (Fragile) and Reduce failed for NoReduce."
+    )
     assert cycle["message"].startswith("[Fragile.score raised LookupError: crack (line ")
     assert "NoReduce.normalize raised ArithmeticError: no scale" in cycle["message"]
     found = states(cycle)
@@ -132,7 +134,7 @@ def test_phase_by_phase_an_open_cycle_shows_the_errors_so_far(cluster):
     assert not any(shown["PreScore"]["rows"]["failed"])
     assert states(shown["Map"])["Map"] == ("fail", "1 failed")
     assert shown["Map"]["score_failures"] == "1 score failed (Fragile)"
-    assert shown["Reduce"]["score_failures"] == "1 score failed (Fragile), and the reduce of NoReduce"
+    assert shown["Reduce"]["score_failures"] == "1 score failed (Fragile) and Reduce failed for NoReduce"
     assert shown["Sum"]["rows"]["failed"] == shown["Reduce"]["rows"]["failed"] == shown["Map"]["rows"]["failed"]
     assert any(shown["Map"]["rows"]["failed"])
 

@@ -31,7 +31,7 @@ def told(browser, pod, query=""):
 
 def test_a_pod_that_came_with_its_node_is_told_where_it_would_go(browser, cluster):
     text = told(browser, "came")
-    assert "It would go to huge , not to small , which is " in text
+    assert "It would be scheduled to huge , not to small , which is " in text
     assert re.search(r"margin −\d+", text)  # its own node stands first, as in the table above, and is behind
     assert re.search(r"points here small there huge weight", text)
     assert "small is here" in text
@@ -40,8 +40,8 @@ def test_a_pod_that_came_with_its_node_is_told_where_it_would_go(browser, cluste
 
 def test_a_pod_of_this_scheduler_is_compared_with_the_next_best_where_it_stays(browser, cluster):
     text = told(browser, "waits", f"?at={cluster.seq - 1}")
-    assert "It would go to large again with " in text
-    assert "ahead of small" in text
+    assert "It would be scheduled to large again. Score " in text
+    assert "(next best 461 on small" in text
     assert "huge" not in text
 
 

@@ -67,7 +67,10 @@ def test_each_fix_comes_with_its_result_and_the_change(cluster, browser):
         ("request", "fits"), ("add-node", "fits"), ("move", "fits"),
     }  # fmt: skip
     best = min(found["fixes"], key=lambda one: one["rank"])
-    assert (best["title"], best["told"]) == ("Ask for **3** cpu instead of 4", "Lands on `n1`, one of 2 nodes that fit")
+    assert (best["title"], best["told"]) == (
+        "Reduce CPU request to **3**",
+        "Schedules to `n1`, one of 2 feasible nodes",
+    )
     assert [line for line in best["changes"][0]["diff"] if line[0] in "+-"] == [
         "-        cpu: '4'",
         "+        cpu: '3'",
@@ -92,7 +95,7 @@ def test_the_past_is_tried_as_it_was(cluster, browser):
     services.object_delete(cluster.pk, "Pod", "default", "p1")
     services.execute(cluster.pk, Schedule())
     now = tried(cluster, browser)
-    assert (now.status_code, now.json()["error"]) == (409, "Pod default/big does not wait: it is on n1.")
+    assert (now.status_code, now.json()["error"]) == (409, "Pod default/big is not Pending: it is on n1.")
     then = tried(cluster, browser, at=cluster.seq).json()
     assert then["seq"] == cluster.seq
     assert {one["kind"] for one in then["fixes"] if one["outcome"] == "fits"} >= {"request", "move"}

@@ -46,7 +46,7 @@ def test_a_node_that_is_too_small_leaves_the_pod_where_it_is():
     )
     assert [(one["plugin"], one["verdict"]) for one in event["answers"]] == [("NodeResourcesFit", "skip")]
     assert event["answers"][0]["because"] == (
-        "even empty, node worker-3 is too small: it has 4 cpu, the pod asks for 8 cpu"
+        "node worker-3 is too small: it has 4 cpu allocatable, the pod requests 8 cpu"
     )
     assert event["conclusion"].startswith(
         "It was not retried: `NodeResourcesFit`, which refused it, sees no help, so it stayed in Unschedulable."
@@ -74,7 +74,7 @@ def test_at_a_change_of_taints_whoever_hears_of_new_nodes_is_retried_unasked():
     event = newest(cluster)
     (told,) = [one for one in event["answers"] if one["plugin"] == "NodeResourcesFit"]  # of two such events, once
     assert (told["event"], told["verdict"]) == ("NodeUpdateNodeTaint", "queue")
-    assert told["because"].startswith("it is not asked: what hears of new nodes is retried")
+    assert told["because"].startswith("no hint runs: plugins registered for new nodes are retried")
     assert event["conclusion"].startswith(
         "`NodeResourcesFit` refused it and hears of new nodes, which is enough at a change of taints, so it was"
     )
@@ -125,7 +125,7 @@ def test_removing_the_gate_is_what_wakes_it():
     apply(cluster, a_pod("big"))
     event = newest(cluster)
     assert event["moved"] == "active"
-    assert [one["because"] for one in event["answers"]][:1] == ["all scheduling gates of the pod are gone"]
+    assert [one["because"] for one in event["answers"]][:1] == ["all of the pod's scheduling gates were removed"]
 
 
 def test_the_classic_scheduler_retries_at_any_event():
@@ -133,7 +133,7 @@ def test_the_classic_scheduler_retries_at_any_event():
     apply(cluster, a_node("tiny", cpu="1"))
     event = newest(cluster)
     assert event["moved"] == "backoff"
-    assert "queueing hints are off" in event["answers"][0]["because"]
+    assert "queueing hints are disabled" in event["answers"][0]["because"]
 
 
 def test_any_event_of_the_log_can_be_asked_about():
@@ -186,7 +186,7 @@ def test_the_flush_is_told_before_it_comes_and_once_it_came():
         "It had waited in Unschedulable for more than 5m: the flush, every 30s, takes such pods and asks no plugin. "
         "It was retried: it went to ActiveQ."
     )
-    assert event["means"] == "the flush, after a long wait"
+    assert event["means"] == "max time in the unschedulable queue reached"
     assert build_retry_history(cluster, KEY, cluster.seq)["flush_us"] is None
 
 
@@ -209,7 +209,7 @@ def test_a_retry_before_the_backoff_ended_is_told_as_that():
     assert (event["what"], event["moved"], event["means"]) == (
         "Taken early from BackoffQ",
         "in_flight",
-        "early, as ActiveQ was empty",
+        "popped early because ActiveQ was empty",
     )
     assert event["conclusion"].startswith("ActiveQ was empty, so it was taken from BackoffQ before its backoff ended")
 

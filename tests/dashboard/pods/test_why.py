@@ -12,7 +12,7 @@ from dashboard.pods.presenters.message import messages
 from dashboard.pods.schemas import Why
 from scheduler import services
 from scheduler.engine.cycle.decision import Decision
-from scheduler.engine.explain.why.room import Room
+from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity
 from scheduler.models import Cluster, Event
 from tests.dashboard.shapes import faults
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -48,8 +48,8 @@ def data(browser, query="", pod="big"):
 def test_the_sentence_tells_the_cause_and_the_facts_what_follows(browser, cluster):
     told = data(browser)
     assert told["sentence"] == (
-        "`default/big` waits because none of the 4 nodes that it may use has **9 cpu**, even empty. "
-        "The largest has **8 cpu** (`extra`) in all."
+        "`default/big` waits because none of the 4 eligible nodes has **9 cpu** allocatable. Most "
+        "allocatable: **8 cpu** on `extra`."
     )
     assert told["detail"].startswith("1 other node has room but has a taint that it does not tolerate")
     assert told["facts"][:1] == ["attempt 2, 0s ago"]
@@ -216,9 +216,9 @@ def test_headline_podium_table_and_comparison_have_the_same_rival(browser):
     found = data(browser, pod="p")
     cycle = browser.get("/c/why/cycles/1.json").json()
     rival = found["versus"]["there"]
-    assert f"ahead of `{rival}` and 2 others with the same total; " in found["sentence"]
+    assert "(next best 474 on 3 nodes)" in found["sentence"]
     most = max(found["versus"]["parts"], key=lambda one: one["points"])
-    assert cycle["sentence"].partition("; ")[2].startswith(most["algorithm"])
+    assert cycle["sentence"].partition("Deciding plugins: ")[2].startswith(most["algorithm"])
     assert cycle["podium"][1]["node"] == found["nodes"]["names"][1] == rival != "a"
 
 
@@ -272,7 +272,7 @@ def test_a_node_that_was_refused_says_why_and_that_no_weight_helps(browser, site
 def test_nodes_are_counted_by_what_is_free(resource, asked, free, expected):
     import numpy as np
 
-    room = Room(resource, asked, np.array(free, np.int64), np.array(free, np.int64))
+    room = FreeCapacity(resource, asked, np.array(free, np.int64), np.array(free, np.int64))
     chart = free_chart(room, np.ones(len(free), np.bool_))
     bars = {bar["label"]: bar["nodes"] for bar in chart["bars"]}
     assert bars.items() >= expected.items()
@@ -422,8 +422,8 @@ def test_what_a_pod_waits_for_after_preemption_is_told(browser):
     services.cycle_step(cluster.pk)
     told = data(browser, pod="high")
     assert told["sentence"] == (
-        "`default/high` is tried again when its backoff ends. `a` is kept free for it by preemption. No node took it "
-        "at attempt 1: no node has **4 cpu** free. The largest free block is **2**, on `b`."
+        "`default/high` is tried again when its backoff ends. `a` is kept free for it by preemption. No "
+        "node took it at attempt 1: no node has **4 cpu** free. Most free: **2 cpu** on `b`."
     )
     assert told["messages"]["1.37"].endswith("potential placement for pod on node a, preempting 2 victims")
     assert told["preemption"]["nominated"] == "a"
@@ -446,7 +446,7 @@ def test_what_an_attempt_would_find_now_is_told(browser, cluster):
     services.objects_apply(cluster.pk, more, actor="mira")
     assert data(browser, pod="gated")["now"] == "If it were tried now, 5 nodes would take it."
     assert data(browser, pod="vast")["now"] == (
-        "If it were tried now, no node would take it: none of the 5 nodes that it may use has **900 cpu**, even empty."
+        "If it were tried now, no node would take it: none of the 5 eligible nodes has **900 cpu** allocatable."
     )
 
 

@@ -138,7 +138,7 @@ def test_the_decisive_plugin_is_named_first_with_its_reason(browser):
         told = browser.get(address).json()
         cards = told["cards"] if "cards" in told else next(one for one in told["lanes"] if one["cards"])["cards"]
         assert cards[0]["plugins"] == ["NodeResourcesFit", "NodeUnschedulable"]
-        assert cards[0]["reason"] == "insufficient cpu, asks for 64 (4 of 5 nodes)"
+        assert cards[0]["reason"] == "Insufficient cpu on all 4 eligible nodes (requests 64 CPU)"
         assert cards[0]["wakes"] == "Pod/Delete and 5 more"
     ended = Event.objects.get(cluster=made, kind="CycleFinished")
     refused = get_last_rejections(made.pk, ["default/big"], ended.seq)["default/big"]
@@ -163,8 +163,11 @@ def test_what_keeps_few_nodes_closed_to_all_pods_does_not_hide_what_the_pod_lack
         services.cycle_step(made.pk)
     cards = browser.get("/c/mixed/lanes/unschedulable.json").json()["cards"]
     assert {one["key"]: (one["plugins"][0], one["reason"]) for one in cards} == {
-        "default/big": ("NodeResourcesFit", "insufficient cpu, asks for 64 (2 of 6 nodes)"),
-        "default/picky": ("NodeAffinity", "asks for pool=gpu (no match on 2 of 6 nodes; the rest are cordoned)"),
+        "default/big": ("NodeResourcesFit", "Insufficient cpu on all 2 eligible nodes (requests 64 CPU)"),
+        "default/picky": (
+            "NodeAffinity",
+            "Node affinity/selector mismatch on 2 of 6 nodes (requires pool=gpu; the rest are cordoned)",
+        ),
     }
 
 

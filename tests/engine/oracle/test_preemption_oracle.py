@@ -10,9 +10,9 @@ from scheduler.conformance import cluster_of, nominated_pods
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework import Code
 from scheduler.engine.objects import Node, Pod, PodDisruptionBudget
+from scheduler.engine.plugins.default_preemption import potential_rows
 from scheduler.engine.plugins.default_preemption.budgets import Budgets
 from scheduler.engine.plugins.default_preemption.dry_run import outcomes_of
-from scheduler.engine.plugins.default_preemption.eligibility import potential_rows
 from tests.engine.oracle import default_preemption as plain
 from tests.engine.oracle.drawing import clusters, pods
 from tests.engine.oracle.test_oracle import FILTERS, PROFILE, TWINS, world_of

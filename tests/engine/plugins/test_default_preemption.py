@@ -55,7 +55,7 @@ def nodes(*names: str) -> list[dict[str, Any]]:
         pytest.param(
             [low("a", "a", labels={"app": "kept"})],
             [low("b", "b")],
-            "fewest disruption budgets broken",
+            "fewest PodDisruptionBudget violations",
             id="no budget broken",
         ),
         pytest.param(

@@ -7,14 +7,17 @@ from itertools import islice
 
 import numpy as np
 
-from scheduler.engine.analysis.fixes.growing import one_node_more
 from scheduler.engine.analysis.fixes.moving import make_room
 from scheduler.engine.analysis.fixes.near_misses import Near
+from scheduler.engine.analysis.fixes.new_nodes import suggest_new_nodes
 from scheduler.engine.analysis.fixes.priority import higher_priority
-from scheduler.engine.explain.nearest import misses
+from scheduler.engine.explain.pending.nodes import measure_distances
+from scheduler.engine.formatting import listed
 from scheduler.engine.framework import Int64Array
-from scheduler.engine.framework.fixes.change import Candidate, Fix
+from scheduler.engine.framework.fixes.change import Candidate, Effort, Fix, Put, pod_patch
 from scheduler.engine.framework.fixes.combining import together
+from scheduler.engine.objects import Pod
+from scheduler.engine.profile import Profiles
 
 MOST, COMBINED, COMBINATIONS, OF_ONE_FILTER = 16, 3, 3, 6
 
@@ -25,7 +28,7 @@ def candidates(near: Near) -> list[Candidate]:
         return in_order(_distinct((fix,) for fix in _of_pre_filter(near)))
     single = [*_near_misses(near), *_settled_by_one(near)]
     proposed = [(fix,) for fix in single or _combined(near)]
-    found = _distinct([*proposed, *one_node_more(near), *make_room(near), *higher_priority(near)])
+    found = _distinct([*proposed, *suggest_new_nodes(near), *make_room(near), *higher_priority(near)])
     return in_order(found)
 
 
@@ -57,7 +60,7 @@ def _settled_by_one(near: Near) -> Iterator[Fix]:
 
 def _combined(near: Near) -> list[Fix]:
     """For nodes that several filters refuse: one change against each, on the nearest of them."""
-    distance = misses(near.cycle).distance
+    distance = measure_distances(near.cycle).distance
     nearest = ((names, int(rows[distance[rows].argmin()])) for names, rows in near.signatures(COMBINED))
     found = (_of_all(near, names, np.array([row], np.int64)) for names, row in nearest)
     return list(islice((one for one in found if one is not None), COMBINATIONS))
@@ -83,3 +86,17 @@ def _distinct(found: Iterable[Candidate]) -> list[Candidate]:
         if new:
             kept.append(new)
     return kept
+
+
+def suggest_enqueue_fixes(pod: Pod, profiles: Profiles) -> Iterator[Fix]:
+    """Suggest fixes for a pod that is gated or matches no scheduler profile."""
+    if pod.spec.scheduling_gates:
+        gates = listed([f"`{one.name}`" for one in pod.spec.scheduling_gates])
+        title = f"Remove scheduling {'gate' if len(pod.spec.scheduling_gates) == 1 else 'gates'} {gates}"
+        note = "The controller that added a gate normally removes it."
+        yield Fix("gate", title, pod_patch(pod, Put(("spec", "schedulingGates"))), Effort.SETTING, note=note)
+    if profiles.get(pod.spec.scheduler_name) is None:
+        name = profiles.first.scheduler_name
+        title = f"Change schedulerName from `{pod.spec.scheduler_name}` to `{name}`"
+        note = "No scheduler profile has the requested name."
+        yield Fix("scheduler", title, pod_patch(pod, Put(("spec", "schedulerName"), name)), Effort.SLIP, note=note)

@@ -196,11 +196,7 @@ def _moved(cycle: Cycle, way: _Way) -> Fix:
     name = cycle.snapshot.names[way.row]
     edits = tuple(Restart(pod_key(pod.pod)) for pod in way.pods)
     bare = [pod for pod in way.pods if not any(one.controller for one in pod.pod.metadata.owner_references or ())]
-    note = (
-        f"Nothing but you makes {_names(bare)} anew: no controller owns {'it' if len(bare) == 1 else 'them'}."
-        if bare
-        else ""
-    )
+    note = f"No controller will recreate {_names(bare)}." if bare else ""
     return Fix("move", f"Move {_names(way.pods)} off `{name}`", edits, Effort.MOVE, len(way.pods), note=note)
 
 
@@ -209,5 +205,5 @@ def _deleted(cycle: Cycle, way: _Way) -> Fix:
     edits = tuple(Delete(pod_key(pod.pod)) for pod in way.pods)
     owners = {owner[2]: owner[0] for pod in way.pods if (owner := controller_of(pod.pod)) is not None}
     whose = listed([f"{kind} `{owner}`" for owner, kind in owners.items()])
-    note = f"Scale {whose} down, or the pods come back." if owners else ""
+    note = f"Scale {whose} down, or the pods will be recreated." if owners else ""
     return Fix("delete", f"Delete {_names(way.pods)} on `{name}`", edits, Effort.EVICT, len(way.pods), note=note)

@@ -36,7 +36,7 @@ def _classes(near: Near) -> list[PriorityClass]:
 
 
 def _of_class(near: Near, one: PriorityClass) -> Fix:
-    title = f"Raise its priority to **{one.value:,}** (class `{one.name}`) instead of {near.cycle.pod.priority:,}"
+    title = f"Raise priority from {near.cycle.pod.priority:,} to **{one.value:,}** (PriorityClass `{one.name}`)"
     return _raised(near, one.name, one.value, title, ())
 
 
@@ -48,7 +48,7 @@ def _of_new_class(near: Near, value: int) -> Fix:
         "metadata": {"name": name},
         "value": value,
     }
-    title = f"Raise its priority to **{value:,}** (a new class) instead of {near.cycle.pod.priority:,}"
+    title = f"Raise priority from {near.cycle.pod.priority:,} to **{value:,}** (new PriorityClass)"
     return _raised(near, name, value, title, (Create(("PriorityClass", "", name), manifest),))
 
 
@@ -59,4 +59,4 @@ def _raised(near: Near, name: str, value: int, title: str, first: tuple[Edit, ..
 
 def _may_preempt(near: Near) -> Fix:
     patch = pod_patch(near.cycle.pod.pod, Put(("spec", "preemptionPolicy"), "PreemptLowerPriority"))
-    return Fix("preempt", "Let it preempt pods of lower priority (preemptionPolicy)", patch, Effort.EVICT)
+    return Fix("preempt", "Set preemptionPolicy to PreemptLowerPriority", patch, Effort.EVICT)

@@ -1,16 +1,27 @@
-"""A tried fix as plain data: what commands print and pages get."""
+"""Presents simulated fixes as text, manifest changes and JSON. Names are in backticks."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Any
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any, Literal, TypeAlias
 
 import msgspec
 
+from scheduler.engine.analysis.fixes.making import Lookup, Making
 from scheduler.engine.analysis.fixes.search import Tried, cost
-from scheduler.engine.analysis.fixes.told import advice, told
-from scheduler.engine.analysis.fixes.trial import Moved
-from scheduler.engine.objects import Pod
+from scheduler.engine.analysis.fixes.trial import Moved, Result
+from scheduler.engine.formatting import capitalize, count, list_names, list_some
+from scheduler.engine.framework.fixes.change import Arguments, Clone, Create, Edit, Patch, Restart, pod_key
+from scheduler.engine.framework.fixes.manifests import profile_of, with_arguments
+from scheduler.engine.framework.reasons import FitError, decode_fit_error
+from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.state.owners import controller_of
+
+Action: TypeAlias = Literal["change", "add", "delete", "restart"]
+
+
+MAX_MOVES = 3
 
 ORDER = {"fits": 0, "unfinished": 1, "no help": 2}
 
@@ -23,8 +34,8 @@ def fix_report(one: Tried, pod: Pod) -> dict[str, Any]:
         "kind": one.fix.kind,
         "outcome": result.outcome,
         "title": one.fix.title,
-        "told": told(one),
-        "note": advice(one, pod),
+        "told": describe_result(one),
+        "note": describe_caveats(one, pod),
         "rank": [ORDER[result.outcome], *cost(one), one.place],
         "node": result.node if result.fits else "",
         "feasible": result.feasible,
@@ -40,3 +51,108 @@ def fix_report(one: Tried, pod: Pod) -> dict[str, Any]:
 
 def _moved(pods: Sequence[Moved]) -> list[dict[str, Any]]:
     return [{"pod": one.pod, "from": one.before, "to": one.after} for one in pods]
+
+
+def describe_result(one: Tried) -> str:
+    """Say where the pod is scheduled and how other pods are affected, or why the fix fails."""
+    result = one.result
+    if result.outcome == "unfinished":
+        return "No result within the simulation limit."
+    if result.fits:
+        return describe_success(result)
+    return capitalize(_describe_failure(one))
+
+
+def describe_success(result: Result) -> str:
+    return capitalize(_describe_placement(result))
+
+
+def describe_caveats(one: Tried, pod: Pod) -> str:
+    patches_pod = any(isinstance(edit, Patch) and edit.key == pod_key(pod) for edit in one.fix.edits)
+    owner = controller_of(pod)
+    where = f"Also update the pod template of {owner[0]} `{owner[2]}`." if patches_pod and owner else ""
+    return " ".join(part for part in (one.fix.note, where) if part)
+
+
+def _describe_placement(result: Result) -> str:
+    parts = [f"schedules to `{result.node}`"]
+    if result.feasible > 1:
+        parts = [f"{parts[0]}, one of {count(result.feasible, 'feasible node')}"]
+    parts += [
+        part
+        for part in (_describe_moves(result.moved), _describe_victims(result.preempted), _describe_other_pods(result))
+        if part
+    ]
+    if result.ahead:
+        parts.append(f"{count(result.ahead, 'pod is', 'pods are')} ahead in the queue and may use the capacity")
+    return "; ".join(parts)
+
+
+def _describe_moves(moved: Sequence[Moved]) -> str:
+    if not moved:
+        return ""
+    shown = [f"`{one.pod}` → `{one.after}`" for one in moved[:MAX_MOVES]]
+    more = [f"{len(moved) - MAX_MOVES} more"] if len(moved) > MAX_MOVES else []
+    return f"{', '.join(shown + more)}; no PodDisruptionBudget is violated"
+
+
+def _describe_victims(preempted: Sequence[Moved]) -> str:
+    if not preempted:
+        return ""
+    return f"preempts {list_names([one.pod for one in preempted])}"
+
+
+def _describe_other_pods(result: Result) -> str:
+    if not result.also:
+        return ""
+    return f"{list_names([key for key, _ in result.also])} also {'fits' if len(result.also) == 1 else 'fit'}"
+
+
+def _describe_failure(one: Tried) -> str:
+    result = one.result
+    if result.also:
+        pods = list_names(key for key, _ in result.also)
+        return f"{pods} would be scheduled first and use this capacity"
+    error = decode_fit_error(result.message)
+    if one.fix.kind in ("priority", "preempt") and error.preemption:
+        return f"preemption: {_summarize_reasons(error.preemption)}"
+    if error.node_count is None:
+        return result.message or "the pod is not retried"
+    return f"still unschedulable: {_summarize_reasons(error)}"
+
+
+def _summarize_reasons(error: FitError) -> str:
+    if error.pod_reason:
+        return error.pod_reason.message
+    reasons = sorted(error.reasons, key=lambda item: -item[1])
+    return list_some(f"{reason.summary} on {count(nodes, 'node')}" for reason, nodes in reasons)
+
+
+@dataclass(frozen=True, slots=True)
+class Change:
+    """`before` and `after`: manifests, None where there is none to compare. Of an added object that is like another
+    one, `before` is that other one.
+    """
+
+    action: Action
+    key: ObjectKey
+    before: dict[str, Any] | None = None
+    after: dict[str, Any] | None = None
+
+
+def list_changes(edits: Iterable[Edit], look_up: Lookup) -> Iterator[Change]:
+    """The objects that these edits change, add, delete or restart, in order. `look_up`: manifests as they are now."""
+    making = Making(look_up)
+    for edit in edits:
+        if isinstance(edit, Patch):
+            yield Change("change", edit.key, making.present(edit.key), making.make(edit))
+        elif isinstance(edit, Clone):
+            yield Change("add", edit.made, making.present(edit.key), making.make(edit))
+        elif isinstance(edit, Create):
+            yield Change("add", edit.key, None, making.make(edit))
+        elif isinstance(edit, Arguments):
+            before = look_up(edit.key)
+            after = with_arguments({"profiles": [before]}, edit)
+            yield Change("change", edit.key, before, profile_of(after, edit.key[2]))
+        else:
+            yield Change("restart" if isinstance(edit, Restart) else "delete", edit.key)

@@ -6,10 +6,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from scheduler.engine.analysis.fixes.candidates import MOST, candidates, in_order
-from scheduler.engine.analysis.fixes.entry import before_the_queue
+from scheduler.engine.analysis.fixes.candidates import MOST, candidates, in_order, suggest_enqueue_fixes
 from scheduler.engine.analysis.fixes.near_misses import Near
-from scheduler.engine.analysis.fixes.roomier import roomier
+from scheduler.engine.analysis.fixes.new_nodes import enlarge_for_competitors
 from scheduler.engine.analysis.fixes.trial import Result, apply_edits, simulate_fix
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError, Refused
@@ -40,11 +39,11 @@ class Search:
     def __init__(self, simulation: Simulation, key: str) -> None:
         pod = simulation.pods.get(key)
         if pod is None:
-            raise Refused(f"There is no pod {key}.")
+            raise Refused(f'Pod "{key}" not found.')
         if pod.node_name or pod.is_finished:
-            raise Refused(f"Pod {key} does not wait{f': it is on {pod.node_name}' if pod.node_name else ''}.")
+            raise Refused(f"Pod {key} is not Pending{f': it is on {pod.node_name}' if pod.node_name else ''}.")
         if pod.is_terminating:
-            raise Refused(f"Pod {key} is being deleted: the scheduler passes it over.")
+            raise Refused(f"Pod {key} is terminating, so the scheduler skips it.")
         self.simulation, self.key, self.pod = simulation, key, pod
 
     @cached_property
@@ -82,7 +81,7 @@ class Search:
             if outcomes[-1].result.fits:
                 return outcomes[-1]
         first = outcomes[0]
-        for fix, result in roomier(self.simulation, self.key, first.fix, first.result):
+        for fix, result in enlarge_for_competitors(self.simulation, self.key, first.fix, first.result):
             if result.fits:
                 return Tried(place, fix, result)
         return first
@@ -98,7 +97,7 @@ class Search:
 
 def _candidates(simulation: Simulation, pod: Pod, cycle: Cycle, depth: int = 0) -> list[Candidate]:
     """What keeps the pod from being tried on any node goes first, together with what is needed besides."""
-    entry = list(before_the_queue(pod, simulation.profiles))
+    entry = list(suggest_enqueue_fixes(pod, simulation.profiles))
     if entry:
         return _with_more(simulation, pod, together(entry) if len(entry) > 1 else entry[0], depth)
     if cycle.error:
@@ -146,8 +145,8 @@ def _without_place(result: Result) -> Result:
     homeless = [f"`{one.pod}`" for one in result.moved if not one.after]
     if not result.fits or not homeless:
         return result
-    finds = "finds" if len(homeless) == 1 else "find"
-    return replace(result, outcome="no help", message=f"{listed(homeless)} then {finds} no other node.")
+
+    return replace(result, outcome="no help", message=f"{listed(homeless)} could not be rescheduled.")
 
 
 def ranked(found: list[Tried]) -> list[Tried]:

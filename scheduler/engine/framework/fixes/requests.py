@@ -7,11 +7,11 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.formatting import format_amount
 from scheduler.engine.framework.fixes.change import Path, Put
 from scheduler.engine.framework.fixes.manifests import put
 from scheduler.engine.objects import Container, Pod, ResourceRequirements
 from scheduler.engine.values import quantity
-from scheduler.engine.values.quantity import format_amount
 from scheduler.engine.values.requests import CPU, EPHEMERAL_STORAGE, MEMORY, is_pod_level_resource, pod_requests
 
 _MEBI = 2**20

@@ -48,8 +48,8 @@ def _slip(cycle: CycleContext, keys: tuple[str, ...], near: list[Node]) -> Itera
     new_key, new_value = meant
     puts = [Put(("spec", "nodeSelector", key))] if new_key != key else []
     puts.append(Put(("spec", "nodeSelector", new_key), new_value))
-    title = f"Ask for the label `{new_key}={new_value}` instead of `{value if new_key == key else f'{key}={value}'}`"
-    note = "No node has the label that it asks for: it may be misspelled."
+    title = f"Change nodeSelector from `{value if new_key == key else f'{key}={value}'}` to `{new_key}={new_value}`"
+    note = "No node has the required label. Check for a typo."
     yield Fix("selector-slip", title, pod_patch(pod, *puts), Effort.SLIP, note=note)
 
 
@@ -100,8 +100,8 @@ def _other_value(cycle: CycleContext, keys: tuple[str, ...], near: list[Node]) -
         (value, nodes), pod, key = values.most_common(1)[0], cycle.pod.pod, keys[0]
         old = (pod.spec.node_selector or {})[key]
         puts = Put(("spec", "nodeSelector", key), value)
-        title = f"Ask for `{key}={value}` instead of `{old}`"
-        note = f"Of the nodes that come closest, {count(nodes, 'has', 'have')} that label."
+        title = f"Change nodeSelector from `{old}` to `{key}={value}`"
+        note = f"Of the closest nodes, {count(nodes, 'has', 'have')} this label."
         yield Fix("selector-value", title, pod_patch(pod, puts), Effort.GIVE_UP, 0.5, note=note)
 
 
@@ -112,4 +112,4 @@ def _dropped(cycle: CycleContext, keys: tuple[str, ...]) -> Fix:
     puts = [Put(("spec", "nodeSelector", key)) for key in keys]
     everything = len(keys) == len(wanted)
     patch = pod_patch(pod, *([Put(("spec", "nodeSelector"))] if everything else puts))
-    return Fix("no-selector", f"Do without the node selector {texts}", patch, Effort.GIVE_UP, len(keys))
+    return Fix("no-selector", f"Remove nodeSelector {texts}", patch, Effort.GIVE_UP, len(keys))

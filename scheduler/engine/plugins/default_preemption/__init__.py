@@ -1,4 +1,4 @@
-"""Evicts pods of lower priority so that one that fits nowhere gets a node.
+"""Evicts lower-priority pods to make room for an unschedulable pod.
 
 Source: v1.34.1 plugins/defaultpreemption.
 """
@@ -6,19 +6,24 @@ Source: v1.34.1 plugins/defaultpreemption.
 from __future__ import annotations
 
 import msgspec
+import numpy as np
 
 from scheduler.engine.errors import aggregate
 from scheduler.engine.framework import SUCCESS, Code, CycleContext, Plugin, PostFilterResult, error, unschedulable
 from scheduler.engine.framework.cluster_event import POD, Action
 from scheduler.engine.framework.hints import HintResult, Registration, on_event
+from scheduler.engine.framework.reasons import ReasonCode
+from scheduler.engine.objects import Pod
 from scheduler.engine.plugins.default_preemption.choice import compare
 from scheduler.engine.plugins.default_preemption.dry_run import candidates_wanted, find_candidates
-from scheduler.engine.plugins.default_preemption.eligibility import ineligible_reason, potential_rows
 from scheduler.engine.plugins.default_preemption.record import DRAWN, ONLY_CANDIDATE, SMALLEST_NAME, Preemption
-from scheduler.engine.runtime.diagnosis import fit_error, histogram
+from scheduler.engine.runtime.diagnosis import diagnose, fit_error, histogram
 from scheduler.engine.values.draw import draw
 
-_NOT_HELPFUL = "Preemption is not helpful for scheduling"
+_NEVER = "not eligible due to preemptionPolicy=Never."
+_MADE_ROOM = "not eligible due to a terminating pod on the nominated node."
+
+_NOT_HELPFUL = ReasonCode.PREEMPTION_NOT_HELPFUL.message
 _OFFSET, _TIE = range(2)
 """Numbers of the draws."""
 
@@ -70,7 +75,7 @@ class DefaultPreemption(Plugin):
 
     @staticmethod
     def explain_hint(asked: HintResult) -> str:
-        return "it listens only so that its own gated pods are looked at, and always says no"
+        return "its hint always skips; it registers events only so that the pods it gates are checked again"
 
 
 def _decided(cycle: CycleContext, record: Preemption) -> Preemption:
@@ -106,3 +111,38 @@ def _message(cycle: CycleContext, record: Preemption) -> str:
 
 def _said(text: str) -> str:
     return f"preemption: {text}"
+
+
+def ineligible_reason(cycle: CycleContext) -> str:
+    """Why the pod may not preempt; "" if it may."""
+    if cycle.pod.pod.spec.preemption_policy == "Never":
+        return _NEVER
+    row = cycle.snapshot.row_of.get(cycle.pod.pod.nominated_node_name, -1)
+    if row < 0 or _code(cycle, row) is Code.UNSCHEDULABLE_AND_UNRESOLVABLE:
+        return ""
+    others = [pod for pod in cycle.snapshot.infos[row].pods if pod.priority < cycle.pod.priority]
+    return _MADE_ROOM if any(is_being_preempted(other.pod) for other in others) else ""
+
+
+def is_being_preempted(pod: Pod) -> bool:
+    """Terminating, and because of preemption: its first DisruptionTarget condition says so."""
+    conditions = pod.status.conditions if pod.status is not None else None
+    if not pod.is_terminating:
+        return False
+    target = next((one for one in conditions or () if one.type == "DisruptionTarget"), None)
+    return target is not None and target.status == "True" and target.reason == "PreemptionByScheduler"
+
+
+def potential_rows(cycle: CycleContext) -> list[int]:
+    """Nodes where the absence of pods could change the verdict, in the order of the snapshot."""
+    groups = [rows for status, rows in diagnose(cycle).all_groups() if status.code is Code.UNSCHEDULABLE]
+    rows: list[int] = np.sort(np.concatenate(groups)).tolist() if groups else []
+    return rows
+
+
+def _code(cycle: CycleContext, row: int) -> Code:
+    """How a node was refused. What no filter has looked at is hopeless unless PreFilter said otherwise."""
+    for status, rows in diagnose(cycle).all_groups():
+        if row in rows:
+            return status.code
+    return Code.UNSCHEDULABLE_AND_UNRESOLVABLE

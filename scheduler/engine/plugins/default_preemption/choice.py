@@ -29,7 +29,7 @@ class Comparison:
 
 
 RULES: tuple[tuple[str, Measure, bool], ...] = (
-    ("fewest disruption budgets broken", attrgetter("violations"), False),
+    ("fewest PodDisruptionBudget violations", attrgetter("violations"), False),
     ("lowest priority of the first victim", attrgetter("highest_priority"), False),
     ("smallest sum of priorities", attrgetter("sum_of_priorities"), False),
     ("fewest victims", lambda victims: len(victims.pods), False),

@@ -12,12 +12,13 @@ from itertools import takewhile
 from scheduler.engine.cluster.memo import facts
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.framework import CycleContext, Status, error, unresolvable
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.plugins.default_preemption.budgets import Budgets
 from scheduler.engine.plugins.default_preemption.trial import Trial
 from scheduler.engine.plugins.default_preemption.victims import Outcome, Victims, select_victims
 from scheduler.engine.runtime.filtering import filter_group, nominated_to
 
-_NO_VICTIMS = unresolvable("No preemption victims found for incoming pod")
+_NO_VICTIMS = unresolvable(ReasonCode.NO_VICTIMS.message)
 _PORTION = 128
 
 

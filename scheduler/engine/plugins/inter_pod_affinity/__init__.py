@@ -1,9 +1,10 @@
-"""Brings pods together or keeps them apart, by labels of the pods around. Source: v1.34.1 plugins/interpodaffinity."""
+"""Applies pod affinity and anti-affinity rules. Source: v1.34.1 plugins/interpodaffinity."""
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeAlias
 
 import msgspec
 import numpy as np
@@ -12,6 +13,7 @@ from numpy.typing import NDArray
 from scheduler.engine.cluster.affinity_terms import Terms, incoming_terms
 from scheduler.engine.cluster.pod_counters import role_of
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import list_names, list_some
 from scheduler.engine.framework import (
     MAX_NODE_SCORE,
     PASSED,
@@ -32,15 +34,16 @@ from scheduler.engine.framework import (
     unresolvable,
     unschedulable,
 )
-from scheduler.engine.framework.checks import with_verdict
+from scheduler.engine.framework.checks import combined, with_verdict
 from scheduler.engine.framework.cluster_event import NODE, POD, Action
+from scheduler.engine.framework.failures import Cause, FilterFailure, describe_nodes
 from scheduler.engine.framework.fixes.change import Fix
 from scheduler.engine.framework.hints import HintResult, Registration, on_event
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.framework.scale import between
-from scheduler.engine.plugins.inter_pod_affinity import conditions as company
 from scheduler.engine.plugins.inter_pod_affinity import hints
-from scheduler.engine.plugins.inter_pod_affinity.conditions import Met
 from scheduler.engine.plugins.inter_pod_affinity.domains import (
+    FILTER_STATE,
     Domains,
     RequiredState,
     add,
@@ -51,16 +54,21 @@ from scheduler.engine.plugins.inter_pod_affinity.domains import (
     required_state,
 )
 from scheduler.engine.plugins.inter_pod_affinity.fixes import prefer_only
+from scheduler.engine.plugins.inter_pod_affinity.topology import filtering_terms
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.keys import Key
     from scheduler.engine.cluster.pod_info import PodInfo
 
 
-_NOT_NEAR = unresolvable("node(s) didn't match pod affinity rules")
-_NEAR = unschedulable("node(s) didn't match pod anti-affinity rules")
-_NEAR_EXISTING = unschedulable("node(s) didn't satisfy existing pods anti-affinity rules")
-FILTER_STATE = "InterPodAffinity.filter"
+Met: TypeAlias = Mapping[str, tuple[str | None, int]]
+"""Topology key → (the node's value of it, None without the label; pods met at that value)."""
+HERE = "matching pods in the node's domain"
+
+
+_NOT_NEAR = unresolvable(ReasonCode.POD_AFFINITY.message)
+_NEAR = unschedulable(ReasonCode.POD_ANTI_AFFINITY.message)
+_NEAR_EXISTING = unschedulable(ReasonCode.EXISTING_ANTI_AFFINITY.message)
 
 
 class InterPodAffinityArgs(msgspec.Struct, frozen=True, rename="camel"):
@@ -125,12 +133,39 @@ class InterPodAffinity(Plugin):
         state: RequiredState = cycle.state[FILTER_STATE]
         anywhere = sum(int(np.count_nonzero(counts)) for counts in state.near.values())
         itself = state.matches_all(cycle.pod)
-        near = company.near(_met(cycle, row, state.near), anywhere, itself) if state.near else []
-        away = company.away("anti-affinity", _met(cycle, row, state.away))
-        existing = company.away("anti-affinity of placed pods", _met(cycle, row, state.existing))
+        near = explain_affinity(_met(cycle, row, state.near), anywhere, itself) if state.near else []
+        away = explain_anti_affinity("anti-affinity", _met(cycle, row, state.away))
+        existing = explain_anti_affinity("anti-affinity of existing pods", _met(cycle, row, state.existing))
         parts = ((near[-1:], _NOT_NEAR), (away, _NEAR), (existing, _NEAR_EXISTING))
         reasons = [(step.name, status.message) for steps, status in parts for step in steps]
         return with_verdict([*near, *away, *existing], reasons)
+
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        verb, terms = failure.inflect("violates", "violate"), filtering_terms(cycle)
+        avoided = list_names(term.term.selector for term in terms if term.effect == "refuses" and term.own)
+        required = list_names(term.term.selector for term in terms if term.effect == "needs")
+        return {
+            ReasonCode.EXISTING_ANTI_AFFINITY: f"{verb} the anti-affinity of an existing pod",
+            ReasonCode.POD_ANTI_AFFINITY: f"{verb} its pod anti-affinity ({avoided})",
+            ReasonCode.POD_AFFINITY: f"{failure.inflect('does', 'do')} not satisfy its pod affinity ({required})",
+        }.get(failure.reason.code, "")
+
+    def diagnose_failure(self, cycle: CycleContext, failure: FilterFailure) -> Cause | None:
+        if failure.reason.code is not ReasonCode.POD_AFFINITY:
+            return None
+        terms = [term for term in filtering_terms(cycle) if term.effect == "needs"]
+        unmatched = [term for term in terms if not term.values]
+        selectors = list_some(f"**`{term.term.selector}`**" for term in unmatched or terms)
+        if unmatched:
+            return Cause(
+                f"no pod matches {selectors}, which its pod affinity requires",
+                "Its own labels do not match either, so it cannot be the first pod of the group.",
+            )
+        keys, where = list_names(term.term.key for term in terms), describe_nodes(cycle, failure.rows)
+        return Cause(
+            f"its pod affinity to {selectors} by {keys} is not satisfied on {where}",
+            " ".join(f"Matching pods are in {list_names(term.values)}." for term in terms),
+        )
 
     def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """Demands that become preferences."""
@@ -198,7 +233,7 @@ class InterPodAffinity(Plugin):
     def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
         state: _Score = cycle.state[self.name]
         steps = [
-            Step(f"{key}={state.texts[key][number]}", "value", (weight,), weight, "weights of the terms met there")
+            Step(f"{key}={state.texts[key][number]}", "value", (weight,), weight, "weights of the matching terms")
             for key, weights in state.weights.items()
             if (number := int(state.values[key][row]))
             for weight in [int(weights[number])]
@@ -245,3 +280,25 @@ def _any_in(domains: Domains, nodes: Nodes) -> BoolArray:
     for key, counts in domains.items():
         found |= counts[nodes.take(nodes.columns.label(key)[0])] > 0
     return found
+
+
+def explain_affinity(met: Met, anywhere: int, matches_itself: bool) -> list[Step]:
+    """`affinity` holds if the node has every label and meets all terms, or the pod may be the first of its kind.
+
+    `anywhere`: domains of the cluster that meet a term.
+    """
+    labels = [Step(f"label {key}", "exists", ((value,),), value is not None) for key, (value, _) in met.items()]
+    pods = [Step(f"affinity by {key}", "some", (number,), number > 0, HERE) for key, (_, number) in met.items()]
+    alone = [
+        Step("no match anywhere", "none", (anywhere,), anywhere <= 0, "domains with matching pods"),
+        Step("matches itself", "value", (matches_itself,), matches_itself, "whether the pod matches its own terms"),
+    ]
+    has, together = combined("has the labels", "all", labels), combined("all terms match", "all", pods)
+    first = combined("first pod of its group", "all", alone)
+    company = combined("company", "any", [together, first])
+    return [*labels, *pods, *alone, has, together, first, company, combined("affinity", "all", [has, company])]
+
+
+def explain_anti_affinity(rule: str, met: Met) -> list[Step]:
+    """No pod that must be away is in a domain of the node."""
+    return [Step(f"{rule} by {key}", "none", (number,), number <= 0, HERE) for key, (_, number) in met.items()]

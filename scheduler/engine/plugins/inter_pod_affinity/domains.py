@@ -19,6 +19,8 @@ if TYPE_CHECKING:
     from scheduler.engine.cluster.keys import Key
     from scheduler.engine.cluster.pod_info import PodInfo
 
+FILTER_STATE = "InterPodAffinity.filter"
+
 
 Domains: TypeAlias = dict[str, Int64Array]
 """Topology key → pods (or weights) per number of the label's value; number 0, no label, is always 0."""

@@ -45,11 +45,11 @@ def _own_anti(cycle: CycleContext, state: RequiredState, rows: Int64Array) -> It
     edits = pod_patch(pod, _softened(pod, "podAntiAffinity", places))
     there = _repelling(cycle, state, int(rows[best]))[: MOST_REPELLING + 1]
     if not there:
-        title = f"Make its anti-affinity over {keys} a preference"
+        title = f"Change pod anti-affinity over {keys} to preferred"
         yield Fix("prefer-apart", title, edits, Effort.SETTING, 5)
     elif len(there) <= MOST_REPELLING:
         names = listed([f"`{one.key}`" for one, _ in there])
-        title = f"Make anti-affinity over {keys} a preference, its own and that of {names}"
+        title = f"Change pod anti-affinity over {keys} to preferred, here and in {names}"
         yield Fix("prefer-apart", title, (*edits, *_softer(there)), Effort.SETTING, 5 + len(there))
 
 
@@ -57,7 +57,7 @@ def _own_affinity(pod: Pod) -> Fix:
     terms = pod.spec.affinity.pod_affinity if pod.spec.affinity else None
     places = list(range(len((terms.required if terms else None) or ())))
     patch = pod_patch(pod, _softened(pod, "podAffinity", places))
-    return Fix("prefer-near", "Make its required pod affinity a preference", patch, Effort.GIVE_UP, 1)
+    return Fix("prefer-near", "Change required pod affinity to preferred", patch, Effort.GIVE_UP, 1)
 
 
 def _repelled(cycle: CycleContext, state: RequiredState, rows: Int64Array) -> Iterator[Fix]:
@@ -69,8 +69,8 @@ def _repelled(cycle: CycleContext, state: RequiredState, rows: Int64Array) -> It
     if len(pods) > MOST_REPELLING:
         return
     names = listed([f"`{one.key}`" for one, _ in pods])
-    title = f"Make the anti-affinity of {names} a preference"
-    note = f"{count(len(pods), 'pod keeps', 'pods keep')} it away."
+    title = f"Change the anti-affinity of {names} to preferred"
+    note = f"Blocked by {count(len(pods), 'pod')}."
     yield Fix("prefer-apart-there", title, _softer(pods), Effort.GIVE_UP, len(pods), note=note)
 
 

@@ -10,7 +10,7 @@ from scheduler.engine.objects import Node, Pod, PodAffinityTerm
 from scheduler.engine.objects.base import namespace_of
 
 _NOT_BETTER = "does not match the pod's required terms better than before"
-_NEEDS_ALL = "a deleted pod helps only if it matched every required anti-affinity term of the waiting pod"
+_NEEDS_ALL = "a deleted pod helps only if it matched every required anti-affinity term of the Pending pod"
 
 
 def may_fit_after_pod_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
@@ -78,7 +78,7 @@ def explain_hint(asked: HintResult) -> str:
         terms = "matched every required anti-affinity term of the pod"
         return f"{asked.name} {terms}" if asked.helps else f"{asked.name} did not match: {_NEEDS_ALL}"
     if asked.old is not None:
-        verb = "matches the pod's required terms otherwise than before, in its favour" if asked.helps else _NOT_BETTER
+        verb = "changed in a way that may satisfy the pod's required terms" if asked.helps else _NOT_BETTER
         return f"{asked.name} {verb}"
     verb = "matches" if asked.helps else "does not match"
     return f"{asked.name} {verb} every required affinity term of the pod"

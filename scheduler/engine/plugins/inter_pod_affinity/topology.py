@@ -11,8 +11,8 @@ import numpy as np
 from scheduler.engine.cluster.affinity_terms import Term, incoming_terms
 from scheduler.engine.cluster.pod_counters import role_of
 from scheduler.engine.framework import CycleContext, Int64Array
-from scheduler.engine.plugins import inter_pod_affinity as plugin
 from scheduler.engine.plugins.inter_pod_affinity.domains import (
+    FILTER_STATE,
     RequiredState,
     by_domain,
     meeting,
@@ -51,7 +51,7 @@ class FoundTerm:
 
 def filtering_terms(cycle: CycleContext) -> list[FoundTerm]:
     """The terms that Filter enforced: the pod's own, then those of placed pods that keep it away."""
-    state: RequiredState | None = cycle.state.get(plugin.FILTER_STATE)
+    state: RequiredState | None = cycle.state.get(FILTER_STATE)
     if state is None:
         return []
     together = meeting_all(cycle, state)
@@ -66,7 +66,7 @@ def filtering_terms(cycle: CycleContext) -> list[FoundTerm]:
 
 def scoring_terms(cycle: CycleContext) -> list[FoundTerm]:
     """The terms that PreScore weighed: the pod's own, then those of placed pods; none where it was left out."""
-    if plugin.InterPodAffinity.name not in cycle.state:
+    if "InterPodAffinity" not in cycle.state:
         return []
     terms = incoming_terms(cycle.pod, cycle.snapshot.kind("Namespace"))
     hard = _hard_weight(cycle)

@@ -1,4 +1,4 @@
-"""Pods ask for nodes by label: nodeSelector, required and preferred affinity. Source: v1.34.1 plugins/nodeaffinity."""
+"""Matches nodes against the pod's nodeSelector and node affinity. Source: v1.34.1 plugins/nodeaffinity."""
 
 from __future__ import annotations
 
@@ -29,21 +29,24 @@ from scheduler.engine.framework import (
 )
 from scheduler.engine.framework.checks import requirements, selector, with_verdict
 from scheduler.engine.framework.cluster_event import NODE, Action
+from scheduler.engine.framework.failures import Cause, FilterFailure
 from scheduler.engine.framework.fixes.change import Fix
 from scheduler.engine.framework.fixes.combining import together
 from scheduler.engine.framework.fixes.selectors import select_otherwise
 from scheduler.engine.framework.hints import HintResult, Registration, on_event
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.framework.scale import default_scale
 from scheduler.engine.labels import NAME_FIELD, PreferredTerms, node_selector, preferred_terms
 from scheduler.engine.plugins.node_affinity import hints
+from scheduler.engine.plugins.node_affinity.explanation import diagnose_selector
 from scheduler.engine.plugins.node_affinity.fixes import add_otherwise, require_otherwise
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
 
 
-_ENFORCED = unresolvable("node(s) didn't match scheduler-enforced node affinity")
-_MISMATCH = unresolvable("node(s) didn't match Pod's node affinity/selector")
+_ENFORCED = unresolvable(ReasonCode.ENFORCED_NODE_AFFINITY.message)
+_MISMATCH = unresolvable(ReasonCode.NODE_AFFINITY.message)
 _CONFLICT = unresolvable("pod affinity terms conflict")
 
 
@@ -96,6 +99,15 @@ class NodeAffinity(Plugin):
         parts = ((added[-1:], _ENFORCED), (labels, _MISMATCH), (own[-1:], _MISMATCH))
         reasons = [(step.name, status.message) for steps, status in parts for step in steps]
         return with_verdict([*added, *labels, *own], reasons)
+
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        is_own = failure.reason.code is ReasonCode.NODE_AFFINITY
+        rule = "its node selector" if is_own else "the profile's node affinity"
+        return f"{failure.inflect('does', 'do')} not match {rule}"
+
+    def diagnose_failure(self, cycle: CycleContext, failure: FilterFailure) -> Cause | None:
+        is_own = failure.reason.code is ReasonCode.NODE_AFFINITY
+        return Cause(*diagnose_selector(cycle)) if is_own and failure.rows.all() else None
 
     def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """The pod's own demands, and what its profile adds: nodes that meet one of them are nearer."""

@@ -41,7 +41,7 @@ class _Source(NamedTuple):
 
     @property
     def note(self) -> str:
-        return "It holds for every pod of the profile." if self.profile else ""
+        return "This affects every pod that uses the profile." if self.profile else ""
 
 
 class _Miss(NamedTuple):
@@ -111,15 +111,15 @@ def _accepted(
         return
     if meant is not None and meant[0] == one.key:
         right, wrong = f"`{one.key}={meant[1]}`", f"`{values[0]}`"
-        title = source.title(f"Require {right} instead of {wrong}", f"Let {{}} require {right} instead of {wrong}")
-        note = "No node has the label that it asks for: it may be misspelled."
+        title = source.title(f"Require {right} instead of {wrong}", f"Make {{}} require {right} instead of {wrong}")
+        note = "No node has the required label. Check for a typo."
         edits = source.edits(Put(source.expressions(miss.place, miss.missed[0], "values"), [meant[1]]))
         yield Fix("affinity-slip", title, edits, Effort.SLIP, note=note)
         return
     wanted = [*values, has] if one.operator == "In" else [value for value in values if value != has]
     if wanted:
         text = f"allow nodes with `{one.key}={has}` as well"
-        title = source.title(f"A{text[1:]}", f"Let {{}} {text}")
+        title = source.title(f"A{text[1:]}", f"Make {{}} {text}")
         edits = source.edits(Put(source.expressions(miss.place, miss.missed[0], "values"), wanted))
         yield Fix("affinity-value", title, edits, Effort.GIVE_UP, 0.5, note=source.note)
 
@@ -131,11 +131,13 @@ def _dropped(source: _Source, miss: _Miss, term: NodeSelectorTerm) -> Fix:
         return _without(source)
     kept = [msgspec.to_builtins(one) for at, one in enumerate(expressions) if at not in miss.missed]
     keys = listed([f"`{expressions[at].key}`" for at in miss.missed])
-    title = source.title(f"Do without what it requires of {keys}", f"Do without what {{}} requires of {keys}")
+    title = source.title(
+        f"Remove the node affinity requirement on {keys}", f"Remove the requirement on {keys} from {{}}"
+    )
     edits = source.edits(Put(source.expressions(miss.place), kept))
     return Fix("no-affinity", title, edits, Effort.GIVE_UP, len(miss.missed), note=source.note)
 
 
 def _without(source: _Source) -> Fix:
-    title = source.title("Do without its required node affinity", "Do without the node affinity that {} adds")
+    title = source.title("Remove required node affinity", "Remove addedAffinity from {}")
     return Fix("no-affinity", title, source.edits(Put(source.path())), Effort.GIVE_UP, 3, note=source.note)

@@ -30,11 +30,11 @@ def explain_hint(asked: HintResult) -> str:
     wanted = RequiredNodeAffinity.of(asked.waiting)
     is_matched = wanted.matches(node.name, node.labels)
     if asked.helps and not is_matched:
-        return f"a term of the pod's affinity cannot be read, and no other matches the labels of node {node.name}"
+        return f"one of the pod's affinity terms is invalid, and no other matches the labels of node {node.name}"
     if asked.helps:
         return f"the labels of node {node.name} match the pod's node selector and affinity"
     if not is_matched:
         return f"the labels of node {node.name} do not match the pod's node selector and affinity"
     if asked.old is None:
         return f"node {node.name} does not match the affinity that the profile adds to every pod"
-    return f"node {node.name} matched before already"
+    return f"node {node.name} already matched"

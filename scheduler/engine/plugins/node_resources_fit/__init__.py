@@ -1,4 +1,4 @@
-"""Does the pod fit into what is left of a node, and how full would it be? Source: v1.34.1 plugins/noderesources."""
+"""Checks that the pod's requests fit, and scores nodes by allocation. Source: v1.34.1 plugins/noderesources."""
 
 from __future__ import annotations
 
@@ -26,9 +26,16 @@ from scheduler.engine.framework import (
 from scheduler.engine.framework.allocation import DEFAULT_RESOURCES, Allocation, ResourceSpec, allocations
 from scheduler.engine.framework.checks import with_verdict
 from scheduler.engine.framework.cluster_event import NODE, POD, Action
+from scheduler.engine.framework.failures import Cause, FilterFailure
 from scheduler.engine.framework.fixes.change import Fix
 from scheduler.engine.framework.hints import HintResult, Registration, on_event
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.plugins.node_resources_fit import hints
+from scheduler.engine.plugins.node_resources_fit.explanation import (
+    describe_shortage,
+    diagnose_shortage,
+    measure_capacity,
+)
 from scheduler.engine.plugins.node_resources_fit.fixes import ask_for_less, less_on_more_pods, more_pods
 from scheduler.engine.plugins.node_resources_fit.strategies import (
     broken_line,
@@ -135,6 +142,17 @@ class NodeResourcesFit(Plugin):
         ]
         return with_verdict(steps, [(name, _reason(name)) for name, _ in asked], every=True)
 
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        resource = failure.reason.resource
+        requested = dict(self.checked(cycle.pod)).get(resource, 1)
+        return describe_shortage(measure_capacity(cycle, resource, requested), failure) if resource else ""
+
+    def diagnose_failure(self, cycle: CycleContext, failure: FilterFailure) -> Cause | None:
+        if failure.reason.code is not ReasonCode.INSUFFICIENT_RESOURCE:
+            return None
+        capacities = [measure_capacity(cycle, *request) for request in self.checked(cycle.pod)]
+        return diagnose_shortage(cycle, capacities, failure.rows)
+
     def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """Ask for as much as there is; or let a node hold one pod more; both where every node needs both."""
         columns = cycle.snapshot.columns
@@ -172,15 +190,16 @@ class NodeResourcesFit(Plugin):
 
     def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
         nodes = Nodes(cycle.columns, np.array([row], np.int64))
+        note = f"{'Free' if self.type == 'LeastAllocated' else 'Requested'}, % of allocatable"
+        if self.type == "RequestedToCapacityRatio":
+            note = "Score for the requested % of allocatable"
         steps, mean = list[Step](), list[object]()
         for one in allocations(nodes, self.resources, cycle.pod.shape.scoring_requests, nonzero=True):
             if not one.capacity[0]:
                 continue
             inputs: tuple[object, ...] = (int(one.requested[0]), int(one.capacity[0]))
             inputs += (self.shape,) if self.type == "RequestedToCapacityRatio" else ()
-            steps.append(
-                Step(one.name, _OPS[self.type], inputs, int(self._of_resource(one)[0]), "requested of allocatable")
-            )
+            steps.append(Step(one.name, _OPS[self.type], inputs, int(self._of_resource(one)[0]), note))
             mean += [one.name, one.weight]
         op = "ratio_mean" if self.type == "RequestedToCapacityRatio" else "weighted_mean"
         return [*steps, Step("score", op, tuple(mean), int(self.score(cycle, nodes)[0]))]

@@ -6,14 +6,14 @@ from collections.abc import Iterator, Mapping
 
 import numpy as np
 
-from scheduler.engine.formatting import listed
+from scheduler.engine.formatting import format_amount, listed
 from scheduler.engine.framework import BoolArray, CycleContext, Int64Array
 from scheduler.engine.framework.fixes.change import Effort, Fix, Put, node_patch, pod_patch
 from scheduler.engine.framework.fixes.combining import together
 from scheduler.engine.framework.fixes.requests import lowered
 from scheduler.engine.objects import Pod
-from scheduler.engine.values.quantity import format_compared
-from scheduler.engine.values.requests import PODS
+from scheduler.engine.plugins.node_resources_fit.explanation import short_name
+from scheduler.engine.values.requests import CPU, PODS
 
 WAYS = 2
 A_LITTLE = 0.5
@@ -52,11 +52,12 @@ def _ask(cycle: CycleContext, targets: Mapping[str, int], share: float) -> Itera
     if found is None:
         return
     puts, asks = found
-    told = {name: format_compared(name, amount, cycle.pod.requests[name]) for name, amount in asks.items()}
-    now = listed([f"**{less}** {_short(name)}" for name, (less, _) in told.items()])
-    before = listed([asked for _, asked in told.values()])
+    changes = [
+        f"{'CPU' if name == CPU else short_name(name)} request to **{format_amount(name, amount)}**"
+        for name, amount in asks.items()
+    ]
     effort = Effort.SETTING if share <= A_LITTLE else Effort.GIVE_UP
-    title, note = f"Ask for {now} instead of {before}", _whose(cycle.pod.pod, puts)
+    title, note = f"Reduce {listed(changes)}", _whose(cycle.pod.pod, puts)
     yield Fix("request", title, pod_patch(cycle.pod.pod, *puts), effort, share, note=note)
 
 
@@ -85,10 +86,6 @@ def less_on_more_pods(
     return [together([one, more]) for one in less[:1] for more in more_pods(cycle, row)]
 
 
-def _short(resource: str) -> str:
-    return resource.rpartition("/")[2]
-
-
 def more_pods(cycle: CycleContext, rows: Int64Array) -> Iterator[Fix]:
     """The node that is least over its limit."""
     if not len(rows):
@@ -102,6 +99,6 @@ def more_pods(cycle: CycleContext, rows: Int64Array) -> Iterator[Fix]:
     fields = ["allocatable"] if node.status is not None and node.status.allocatable is not None else []
     fields += ["capacity"] if node.status is not None and PODS in (node.status.capacity or {}) else []
     puts = [Put(("status", field, PODS), pods) for field in fields]
-    title = f"Let `{name}` hold **{pods}** pods instead of {limit}"
-    note = "A setting of its kubelet, maxPods; addresses for pods must suffice."
+    title = f"Raise the pod limit of `{name}` from {limit} to **{pods}**"
+    note = "Set maxPods on the kubelet. The node needs enough pod IP addresses."
     yield Fix("pod-limit", title, node_patch(name, *puts), Effort.NODE, note=note)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TypeAlias
 
-from scheduler.engine.formatting import listed
+from scheduler.engine.formatting import format_compared, listed
 from scheduler.engine.framework.hints import (
     EventObject,
     HintContext,
@@ -16,7 +16,6 @@ from scheduler.engine.framework.hints import (
     is_same_pod,
 )
 from scheduler.engine.objects import Node, Pod
-from scheduler.engine.values.quantity import format_compared
 from scheduler.engine.values.requests import PODS, node_allocatable, pod_requests
 
 Amounts: TypeAlias = Mapping[str, int]
@@ -61,11 +60,15 @@ def explain_hint(asked: HintResult) -> str:
     if isinstance(asked.new, Node):
         return _room(asked, asked.new)
     if asked.new is None and isinstance(asked.old, Pod):
-        freed = f"{asked.name} gave back what it had requested"
-        return f"{freed} on node {asked.old.node_name}" if is_placed(asked.old) else f"{asked.name} was on no node"
+        freed = f"{asked.name} released its resources"
+        return (
+            f"{freed} on node {asked.old.node_name}"
+            if is_placed(asked.old)
+            else f"{asked.name} was not bound to a node"
+        )
     if is_same_pod(asked.waiting, asked.new):
-        return "the pod itself asks for less than before"
-    return f"{asked.name} asks for {'less' if asked.helps else 'no less'} of what the pod wants"
+        return "the pod's own requests were reduced"
+    return f"{asked.name} {'reduced' if asked.helps else 'did not reduce'} a request for a resource that the pod needs"
 
 
 def _room(asked: HintResult, node: Node) -> str:
@@ -75,10 +78,10 @@ def _room(asked: HintResult, node: Node) -> str:
     if short := [(name, *format_compared(name, free, asked)) for name, free, asked in have if free < asked]:
         has = listed([f"{free} {name}" for name, free, _ in short])
         wants = listed([f"{asked} {name}" for name, _, asked in short])
-        return f"even empty, node {node.name} is too small: it has {has}, the pod asks for {wants}"
+        return f"node {node.name} is too small: it has {has} allocatable, the pod requests {wants}"
     if offered.get(PODS, 0) < 1:
-        return f"node {node.name} takes no pods at all"
+        return f"node {node.name} has a pod limit of 0"
     if isinstance(asked.old, Node) and not asked.helps:
-        return f"node {node.name} offers no more of what the pod asks for than before"
-    grew = "is new" if asked.old is None else "offers more than before"
-    return f"node {node.name} {grew}, and large enough when empty (what runs there is not looked at)"
+        return f"node {node.name} did not gain any resource that the pod requests"
+    grew = "is new" if asked.old is None else "has more allocatable resources"
+    return f"node {node.name} {grew} and is large enough (running pods are not considered)"

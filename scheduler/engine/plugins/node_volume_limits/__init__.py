@@ -1,4 +1,4 @@
-"""A CSI driver can attach only so many volumes to a node. Source: v1.34.1 plugins/nodevolumelimits/csi.go."""
+"""Enforces each CSI driver's limit on volumes per node. Source: v1.34.1 plugins/nodevolumelimits/csi.go."""
 
 from __future__ import annotations
 
@@ -25,12 +25,13 @@ from scheduler.engine.framework import (
 )
 from scheduler.engine.framework.checks import said, with_verdict
 from scheduler.engine.framework.cluster_event import POD, Action
+from scheduler.engine.framework.failures import FilterFailure
 from scheduler.engine.framework.hints import Registration, on_event
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import Pod
 from scheduler.engine.plugins.node_volume_limits import counting, hints
-from scheduler.engine.plugins.node_volume_limits.counting import Attached, Volumes
+from scheduler.engine.plugins.node_volume_limits.counting import Attached, Held, Volumes, attachments_of_rows
 from scheduler.engine.plugins.node_volume_limits.csi_nodes import NO_LIMIT, CSINodes
-from scheduler.engine.plugins.node_volume_limits.held import Held, attachments_of_rows
 from scheduler.engine.volumes.csi import COUNTED
 from scheduler.engine.volumes.hints import is_own_claim
 
@@ -38,7 +39,7 @@ if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
 
 
-_EXCEEDED = unschedulable("node(s) exceed max volume count")
+_EXCEEDED = unschedulable(ReasonCode.VOLUME_LIMIT.message)
 
 
 class _Demand(NamedTuple):
@@ -110,15 +111,19 @@ class NodeVolumeLimits(Plugin):
         new, alone = state.new[state.plugins[row]], Nodes(cycle.snapshot.columns, np.array([row], np.int64))
         attached = state.held(cycle.snapshot).on_nodes(alone)[0]
         if isinstance(new, Status):
-            return said(new.reasons, "the volumes of the pod cannot be told")
+            return said(new.reasons, "the pod's volumes cannot be resolved")
         if new and state.limited[row] and not attached.fault.is_success:
-            return said(attached.fault.reasons, "the volumes on the node cannot be told")
+            return said(attached.fault.reasons, "the node's volumes cannot be resolved")
         steps = [
             Step(one.driver, "attachable", (one.new, one.limit, one.held), one.new <= one.limit - one.held)
             for one in state.demand(row, attached)
             if one.limit != NO_LIMIT
         ]
         return with_verdict(steps, [(step.name, _EXCEEDED.message) for step in steps])
+
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        is_full = failure.reason.code is ReasonCode.VOLUME_LIMIT
+        return f"{failure.inflect('is', 'are')} at the volume limit" if is_full else ""
 
     @staticmethod
     def events_to_register() -> tuple[Registration, ...]:

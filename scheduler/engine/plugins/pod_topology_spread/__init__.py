@@ -1,4 +1,4 @@
-"""Spreads pods that belong together over zones, hosts or other domains. Source: v1.34.1 plugins/podtopologyspread."""
+"""Spreads matching pods across zones, nodes or other domains. Source: v1.34.1 plugins/podtopologyspread."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import msgspec
 import numpy as np
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import count, list_names, list_some, listed
 from scheduler.engine.framework import (
     PASSED,
     SKIP,
@@ -29,8 +30,10 @@ from scheduler.engine.framework import (
 )
 from scheduler.engine.framework.checks import with_verdict
 from scheduler.engine.framework.cluster_event import NODE, POD, Action
+from scheduler.engine.framework.failures import Cause, FilterFailure, describe_nodes
 from scheduler.engine.framework.fixes.change import Fix
 from scheduler.engine.framework.hints import HintResult, Registration, on_event
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.framework.scale import fewest_first
 from scheduler.engine.objects import TopologySpreadConstraint
 from scheduler.engine.plugins.pod_topology_spread import hints
@@ -43,18 +46,17 @@ from scheduler.engine.plugins.pod_topology_spread.constraints import (
     keys_of,
     own_constraints,
 )
-from scheduler.engine.plugins.pod_topology_spread.filtering import Hard, HardState, hard_state, matching
+from scheduler.engine.plugins.pod_topology_spread.filtering import HARD_STATE, Hard, HardState, hard_state, matching
 from scheduler.engine.plugins.pod_topology_spread.fixes import spread_otherwise
 from scheduler.engine.plugins.pod_topology_spread.scoring import Soft, SoftState, normalized, soft_state
+from scheduler.engine.plugins.pod_topology_spread.topology import HardSpread, hard_spread
 from scheduler.engine.values import go_math as golang
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
 
-
-HARD_STATE = "PodTopologySpread.filter"
-_TOO_SKEWED = unschedulable("node(s) didn't match pod topology spread constraints")
-_NO_LABEL = unresolvable("node(s) didn't match pod topology spread constraints (missing required label)")
+_TOO_SKEWED = unschedulable(ReasonCode.TOPOLOGY_SPREAD.message)
+_NO_LABEL = unresolvable(ReasonCode.MISSING_TOPOLOGY_LABEL.message)
 
 
 class PodTopologySpreadArgs(msgspec.Struct, frozen=True, rename="camel"):
@@ -129,6 +131,22 @@ class PodTopologySpread(Plugin):
                 steps, reasons = [*steps, skew], [*reasons, (skew.name, _TOO_SKEWED.message)]
         return with_verdict(steps, reasons)
 
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        keys = list_names(spread.rule.key for spread in hard_spread(cycle))
+        if failure.reason.code is ReasonCode.MISSING_TOPOLOGY_LABEL:
+            return f"{failure.inflect('is', 'are')} missing a topology label ({keys})"
+        return f"would violate its topology spread over {keys}"
+
+    def diagnose_failure(self, cycle: CycleContext, failure: FilterFailure) -> Cause | None:
+        if failure.reason.code is not ReasonCode.TOPOLOGY_SPREAD:
+            return None
+        violated = [spread for spread in hard_spread(cycle) if not spread.fits.all()]
+        keys = listed([f"`{spread.rule.key}` (maxSkew {spread.rule.max_skew})" for spread in violated])
+        return Cause(
+            f"its **topology spread** over {keys} would be violated on {describe_nodes(cycle, failure.rows)}",
+            " ".join(map(_describe_domains, violated)),
+        )
+
     def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """A larger skew over what the nodes have in common, or other domains and pods counted."""
         state: HardState = cycle.state[HARD_STATE]
@@ -174,13 +192,13 @@ class PodTopologySpread(Plugin):
         state: SoftState = cycle.state[self.name]
         counted = scores if state.ignored is None else scores[~cycle.nodes.take(state.ignored)]
         if state.ignored is not None and state.ignored[cycle.rows[place]]:
-            return [Step("normalised", "value", (0,), 0, "the node lacks a label")]
+            return [Step("normalised", "value", (0,), 0, "the node is missing a topology label")]
         return fewest_first(int(scores[place]), counted)
 
     def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
         state: SoftState = cycle.state[self.name]
         if state.ignored is not None and state.ignored[row]:
-            return [Step("score", "value", (0,), 0, "the node lacks a label")]
+            return [Step("score", "value", (0,), 0, "the node is missing a topology label")]
         steps: list[Step] = []
         for number, one in enumerate(state.constraints):
             if one.has_key is None or one.has_key[row]:
@@ -225,3 +243,14 @@ def _term(number: int, one: Soft, count: int) -> list[Step]:
         Step(weight, "domain_weight", (one.domains,), one.weight, f"{one.rule.key}: ln(domains + 2)"),
         Step(term, "spread_term", (count, weight, one.rule.max_skew), value, "pods × weight + maxSkew - 1"),
     ]
+
+
+def _describe_domains(spread: HardSpread) -> str:
+    domains = sorted(zip(spread.domains.values, spread.domains.pods.tolist(), spread.fits.tolist(), strict=True))
+    counts = list_some(f"`{value}` has {count(pods, 'pod')}" for value, pods, _ in domains)
+    minimum = f"the global minimum is {spread.least}"
+    if spread.size < spread.rule.min_domains:
+        minimum += f" because minDomains ({spread.rule.min_domains}) is not met"
+    available = list_names(value for value, _, fits in domains if fits)
+    subject = f"Only {available}" if available else "No domain"
+    return f"By `{spread.rule.key}`, {counts}; {minimum}. {subject} can take another pod."

@@ -20,6 +20,9 @@ if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
 
 
+HARD_STATE = "PodTopologySpread.filter"
+
+
 _MAX_INT32 = 2**31 - 1
 
 

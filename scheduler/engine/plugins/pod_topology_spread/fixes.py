@@ -45,7 +45,7 @@ def _fixes(
     pod, key = cycle.pod.pod, f"`{stated.topology_key}`"
     needed = int(one.counts[one.domains.numbers[rows]].min()) + one.matches_itself - one.least
     yield from _counted_otherwise(cycle, path, stated, one)
-    title = f"Allow a skew of **{needed}** over {key} instead of {stated.max_skew}"
+    title = f"Raise maxSkew for {key} from {stated.max_skew} to **{needed}**"
     put = Put((*path, "maxSkew"), needed)
     yield Fix("max-skew", title, pod_patch(pod, put), Effort.SETTING, needed - stated.max_skew)
     yield from _whatever_the_skew(cycle, path, stated, rows)
@@ -55,7 +55,7 @@ def _whatever_the_skew(
     cycle: CycleContext, path: Path, stated: TopologySpreadConstraint, rows: Int64Array
 ) -> Iterator[Fix]:
     """These also help where nodes lack the label."""
-    title = f"Only prefer the spread over `{stated.topology_key}` (ScheduleAnyway)"
+    title = f"Set whenUnsatisfiable to ScheduleAnyway for `{stated.topology_key}`"
     yield Fix("schedule-anyway", title, pod_patch(cycle.pod.pod, *_soft(path, stated)), Effort.SETTING, 10)
     if stated.topology_key != HOSTNAME:
         yield _domain_more(cycle, stated.topology_key, cycle.snapshot.columns.nodes[int(rows[0])])
@@ -66,7 +66,7 @@ def _domain_more(cycle: CycleContext, key: str, like: Node) -> Fix:
     put = Put(("metadata", "labels", key), _fresh_value(cycle, key))
     clone = Clone(("Node", "", like.name), fresh_node(cycle, like.name), (put,))
     title = f"Add one node like `{like.name}` in another domain of `{key}`"
-    return Fix("add-domain", title, (clone,), Effort.GROW, 0.5, note=f"Here it is called `{put.value}`.")
+    return Fix("add-domain", title, (clone,), Effort.GROW, 0.5, note=f"The simulation names it `{put.value}`.")
 
 
 def _fresh_value(cycle: CycleContext, key: str) -> str:
@@ -82,13 +82,13 @@ def _soft(path: Path, stated: TopologySpreadConstraint) -> list[Put]:
 def _counted_otherwise(cycle: CycleContext, path: Path, stated: TopologySpreadConstraint, one: Hard) -> Iterator[Fix]:
     pod, key = cycle.pod.pod, f"`{stated.topology_key}`"
     if one.domains.size < one.rule.min_domains:
-        title = f"Ask for **{one.domains.size}** domains of {key} instead of {one.rule.min_domains}"
+        title = f"Reduce minDomains for {key} from {one.rule.min_domains} to **{one.domains.size}**"
         note = "With fewer domains than minDomains, none may hold more than maxSkew pods."
         put = Put((*path, "minDomains"), max(one.domains.size, 1))
         yield Fix("min-domains", title, pod_patch(pod, put), Effort.SETTING, 0.5, note=note)
     if not one.rule.honors_taints and _is_low_for_taints(cycle, one):
-        title = f"Leave tainted nodes out of the spread over {key} (nodeTaintsPolicy: Honor)"
-        note = "A domain of nodes that it may not use is the one with the fewest pods."
+        title = f"Exclude tainted nodes from the spread over {key} (nodeTaintsPolicy: Honor)"
+        note = "The domain with the fewest pods has only ineligible nodes."
         put = Put((*path, "nodeTaintsPolicy"), "Honor")
         yield Fix("taints-policy", title, pod_patch(pod, put), Effort.SETTING, 0.25, note=note)
     if TEMPLATE_HASH in pod.labels and TEMPLATE_HASH not in (stated.match_label_keys or ()):

@@ -71,4 +71,4 @@ def explain_hint(asked: HintResult) -> str:
         return f"{asked.name} {verb} the domains that the pod's spread constraints count ({keys})"
     if asked.helps:
         return f"{asked.name} is counted by a spread constraint of the pod, so its skew has changed"
-    return f"{asked.name} is counted by no spread constraint of the pod, or its labels stayed as they were"
+    return f"{asked.name} matches none of the pod's spread constraints, or its labels did not change"

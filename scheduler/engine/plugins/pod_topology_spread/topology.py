@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import Any
 
 import numpy as np
 
 from scheduler.engine.cluster.domains import ALL, Counted
 from scheduler.engine.errors import Invalid
 from scheduler.engine.framework import BoolArray, CycleContext, Int64Array
-from scheduler.engine.plugins import pod_topology_spread as plugin
 from scheduler.engine.plugins.pod_topology_spread.constraints import (
     HOSTNAME,
     SOFT,
@@ -19,7 +19,7 @@ from scheduler.engine.plugins.pod_topology_spread.constraints import (
     counter_of,
     keys_of,
 )
-from scheduler.engine.plugins.pod_topology_spread.filtering import Hard
+from scheduler.engine.plugins.pod_topology_spread.filtering import HARD_STATE, Hard
 from scheduler.engine.plugins.pod_topology_spread.scoring import Soft
 
 
@@ -67,7 +67,7 @@ class Domains:
 
 def hard_spread(cycle: CycleContext) -> list[HardSpread]:
     """The constraints that Filter enforced; none where PreFilter left them out. To be called after Filter."""
-    state = cycle.state.get(plugin.HARD_STATE)
+    state = cycle.state.get(HARD_STATE)
     return [_hard(cycle, one) for one in state.constraints] if state is not None else []
 
 
@@ -80,7 +80,7 @@ def _hard(cycle: CycleContext, one: Hard) -> HardSpread:
 
 def soft_spread(cycle: CycleContext) -> list[SoftSpread]:
     """The constraints that only score. To be called after Filter; without PreScore there are no points."""
-    found = [one for one in cycle.at("score") if isinstance(one, plugin.PodTopologySpread)]
+    found: list[Any] = [one for one in cycle.at("score") if one.name == "PodTopologySpread"]
     if not found or cycle.pre_filter_status.is_rejected:
         return []
     try:
@@ -89,7 +89,7 @@ def soft_spread(cycle: CycleContext) -> list[SoftSpread]:
         return []
     requires_all = bool(cycle.pod.pod.spec.topology_spread_constraints) or found[0].is_list
     keys = keys_of(rules) if requires_all else ()
-    state = cycle.state.get(plugin.PodTopologySpread.name)
+    state = cycle.state.get("PodTopologySpread")
     scored: Sequence[Soft | None] = state.constraints if state is not None else [None] * len(rules)
     return [_soft(cycle, rule, keys, one) for rule, one in zip(rules, scored, strict=True)]
 

@@ -1,4 +1,4 @@
-"""Claims need volumes that the node can reach: bound ones, matching ones, or ones still to be made.
+"""Checks that each claim has, or can get, a volume that the node can access.
 
 Source: v1.34.1 plugins/volumebinding.
 """
@@ -13,6 +13,7 @@ import numpy as np
 
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import count
 from scheduler.engine.framework import (
     SKIP,
     Code,
@@ -29,8 +30,10 @@ from scheduler.engine.framework import (
 )
 from scheduler.engine.framework.checks import combined, said, with_verdict
 from scheduler.engine.framework.cluster_event import NODE, Action
+from scheduler.engine.framework.failures import Cause, FilterFailure, describe_nodes
 from scheduler.engine.framework.fixes.change import Fix
 from scheduler.engine.framework.hints import Registration, on_event
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.framework.results import ClaimBinding
 from scheduler.engine.objects import PersistentVolumeClaim, Pod
 from scheduler.engine.objects.base import namespace_of
@@ -47,6 +50,7 @@ from scheduler.engine.volumes.claims import (
     ownership_fault,
     storage_class,
 )
+from scheduler.engine.volumes.explanation import describe_unbound, describe_volumes, diagnose_claims
 from scheduler.engine.volumes.fixes.claims import provide
 from scheduler.engine.volumes.fixes.storage import store
 from scheduler.engine.volumes.fixes.volumes import bring_together
@@ -56,11 +60,11 @@ if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
 
 
-_UNBOUND = unresolvable("pod has unbound immediate PersistentVolumeClaims")
-_UNREACHABLE = "node(s) didn't match PersistentVolume's node affinity"
-_NO_VOLUME = "node(s) didn't find available persistent volumes to bind"
-_NO_ROOM = "node(s) did not have enough free storage"
-_GONE = "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)"
+_UNBOUND = unresolvable(ReasonCode.UNBOUND_CLAIM.message)
+_UNREACHABLE = ReasonCode.VOLUME_NODE_AFFINITY.message
+_NO_VOLUME = ReasonCode.NO_VOLUME.message
+_NO_ROOM = ReasonCode.INSUFFICIENT_STORAGE.message
+_GONE = ReasonCode.VOLUME_NOT_FOUND.message
 _REASONS = (_UNREACHABLE, _NO_VOLUME, _NO_ROOM, _GONE)
 _STATUSES = tuple(
     unresolvable(*(reason for reason in _REASONS if reason in (bound, waiting))) if bound or waiting else Status()
@@ -143,10 +147,31 @@ class VolumeBinding(Plugin):
         bound = explaining.of_bound(explaining.Explained(cycle.snapshot, row), state.bound, _UNREACHABLE, _GONE)
         waiting = explaining.of_waiting(explaining.Explained(cycle.snapshot, row), state.waiting, _NO_VOLUME, _NO_ROOM)
         steps = with_verdict(bound.steps, bound.refusals, name="bound claims")
-        steps += with_verdict(waiting.steps, waiting.refusals, name="waiting claims")
+        steps += with_verdict(waiting.steps, waiting.refusals, name="unbound claims")
         wrong = {reason for step in steps if step.op == "first_reason" for reason in step.result}
         reasons = tuple(reason for reason in _REASONS if reason in wrong)
-        return [*steps, Step("verdict", "in_order", (_REASONS, "bound claims", "waiting claims"), reasons)]
+        return [*steps, Step("verdict", "in_order", (_REASONS, "bound claims", "unbound claims"), reasons)]
+
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        return {
+            ReasonCode.VOLUME_NODE_AFFINITY: f"cannot access {describe_volumes(cycle)}",
+            ReasonCode.NO_VOLUME: f"{failure.inflect('has', 'have')} no PersistentVolume for {describe_unbound(cycle)}",
+            ReasonCode.INSUFFICIENT_STORAGE: f"cannot provision enough storage for {describe_unbound(cycle)}",
+            ReasonCode.VOLUME_NOT_FOUND: f"cannot mount {describe_volumes(cycle, gone=True)}, which does not exist",
+        }.get(failure.reason.code, "")
+
+    def diagnose_failure(self, cycle: CycleContext, failure: FilterFailure) -> Cause | None:
+        if failure.reason.code is not ReasonCode.NO_VOLUME:
+            return None
+        where = (
+            describe_nodes(cycle, failure.rows)
+            if failure.rows.all()
+            else count(failure.node_count, "otherwise eligible node")
+        )
+        return Cause(f"**no PersistentVolume is available** on {where} for {describe_unbound(cycle)}")
+
+    def diagnose_pre_filter(self, cycle: CycleContext) -> Cause | None:
+        return diagnose_claims(cycle)
 
     def reserve(self, cycle: CycleContext, row: int) -> tuple[ClaimBinding, ...]:
         """Which volumes the waiting claims take on the node: what Filter found there, worked out for this row alone."""

@@ -109,6 +109,6 @@ def _can_make(found: Explained, name: str, made_by: StorageClass) -> list[Step]:
 def _has_room(found: Explained, name: str, claim: PersistentVolumeClaim, made_by: StorageClass) -> Step:
     size = size_to_find(found.snapshot, claim, made_by)
     if size is None:
-        return Step(name, "value", (True,), True, "its driver does not tell how much room there is")
+        return Step(name, "value", (True,), True, "its driver does not report storage capacity")
     largest = rooms(found.snapshot, found.here, made_by)
-    return Step(name, "room_for", (size, largest), any(one >= size for one in largest), "bytes, of each storage")
+    return Step(name, "room_for", (size, largest), any(one >= size for one in largest), "bytes, per CSIStorageCapacity")

@@ -62,7 +62,7 @@ def event_head(event: Event) -> dict[str, Any]:
 def event_from_row(seq: int, at_us: int, version: int, kind: str, payload: dict[str, Any]) -> Event:
     """Raises ValueError for a kind or version that this code does not know, msgspec.ValidationError for bad payload."""
     if kind not in _KINDS or version != 1:
-        raise ValueError(f"event {seq}: {kind!r} version {version} is not known here")
+        raise ValueError(f"event {seq}: unknown {kind!r} version {version}")
     return Event(seq, at_us, msgspec.convert(payload, _KINDS[kind]), version)
 
 

@@ -1,38 +1,49 @@
-"""What could be done about a pod whose claims cannot be used at all: missing, unbound, lost or being deleted."""
+"""Fixes for claims that are missing, terminating, lost or unbound."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from difflib import get_close_matches
 
+import msgspec
+
 from scheduler.engine.framework import CycleContext
-from scheduler.engine.framework.fixes.change import Create, Effort, Fix
-from scheduler.engine.framework.fixes.combining import together
-from scheduler.engine.objects import PersistentVolumeClaim, StorageClass
+from scheduler.engine.framework.fixes.change import Create, Edit, Effort, Fix, Put, pod_patch
+from scheduler.engine.framework.fixes.combining import merged, together
+from scheduler.engine.objects import ObjectKey, PersistentVolumeClaim, Pod, StorageClass
+from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.volumes.claims import (
     WAIT_FOR_FIRST_CONSUMER,
     Claim,
+    claim_name,
     claims_of,
     class_name,
     is_bound,
     persistent_volume,
     storage_class,
 )
-from scheduler.engine.volumes.fixes.missing_claims import ALIKE, ephemeral, missing
 from scheduler.engine.volumes.fixes.near_volumes import mended, near
 from scheduler.engine.volumes.fixes.storage_edits import (
+    CLAIM,
     CLASS,
+    GUESS,
     VOLUME,
     anew,
     bound_claim,
+    bound_volume,
     claim_key,
     claim_spec,
     classes,
     fresh_volume,
     late_class,
+    new_claim,
     new_volume,
+    plain_spec,
     size_of,
 )
+
+ALIKE = 0.75
+_IN_DOUBT = f"The required size is unknown; {GUESS} is a guess."
 
 NEAREST = 2
 _EMPTY = "The volume is new and empty."
@@ -53,9 +64,11 @@ def _by_effort(one: Fix) -> tuple[int, float]:
 
 def _of(cycle: CycleContext, claim: Claim) -> Iterator[Fix]:
     if claim.found is None:
-        yield from ephemeral(cycle, claim) if claim.is_ephemeral else missing(cycle, claim)
+        yield from (
+            suggest_ephemeral_claim(cycle, claim) if claim.is_ephemeral else suggest_for_missing_claim(cycle, claim)
+        )
     elif claim.found.metadata.deletion_timestamp is not None:
-        yield _made_anew(cycle, claim.found, "once it is gone")
+        yield _made_anew(cycle, claim.found, "after it is deleted")
     elif claim.found.status is not None and claim.found.status.phase == "Lost":
         yield from lost(cycle, claim.found)
     elif not is_bound(claim.found):
@@ -70,7 +83,10 @@ def _of(cycle: CycleContext, claim: Claim) -> Iterator[Fix]:
 def lost(cycle: CycleContext, claim: PersistentVolumeClaim) -> Iterator[Fix]:
     """Its volume is not there any more."""
     name = claim.spec.volume_name or ""
-    title, note = f"Restore the volume `{name}` of its claim `{claim.name}`", "From a backup: the volume is not there."
+    title, note = (
+        f"Restore PersistentVolume `{name}` for claim `{claim.name}`",
+        "The volume does not exist. Restore it from a backup.",
+    )
     volume = new_volume(name, claim_spec(claim), driver=_driver(cycle, claim), claim=claim_key(claim))
     yield Fix("restore-volume", title, (bound_claim(claim, name), volume), Effort.GIVE_UP, 0.5, note=note)
     yield _made_anew(cycle, claim, "with a new volume")
@@ -82,7 +98,7 @@ def _driver(cycle: CycleContext, claim: PersistentVolumeClaim) -> str:
 
 
 def _made_anew(cycle: CycleContext, claim: PersistentVolumeClaim, how: str) -> Fix:
-    title, spec = f"Make its claim `{claim.name}` anew {how}", claim_spec(claim)
+    title, spec = f"Recreate claim `{claim.name}` {how}", claim_spec(claim)
     if _waits(cycle, claim):
         return Fix("claim-anew", title, anew(claim, spec), Effort.GIVE_UP, 1, note=_EMPTY)
     name = fresh_volume(cycle.snapshot, claim.name)
@@ -113,7 +129,9 @@ def _unbound(cycle: CycleContext, claim: PersistentVolumeClaim) -> Iterator[Fix]
         yield from _other_class(cycle, claim)
     late = late_class(cycle.snapshot, class_name(claim))
     if late is not None:
-        yield of_class(claim, late.name, Effort.SETTING, 2, "That class makes a volume once the pod has its node.")
+        yield of_class(
+            claim, late.name, Effort.SETTING, 2, "This class provisions a volume after the pod is scheduled."
+        )
     if not suitable or suitable[0].gaps:
         yield _provided(cycle, claim)
 
@@ -123,10 +141,10 @@ def _other_class(cycle: CycleContext, claim: PersistentVolumeClaim) -> Iterator[
     name = class_name(claim)
     late = [one for one in classes(cycle.snapshot) if one.volume_binding_mode == WAIT_FOR_FIRST_CONSUMER]
     for meant in get_close_matches(name, [one.name for one in late], 1, ALIKE):
-        note = "No class has the name that it asks for: it may be misspelled."
+        note = "The requested StorageClass does not exist. Check for a typo."
         yield of_class(claim, meant, Effort.SLIP, 0, note)
     for like in late[:1]:
-        title = f"Create the storage class `{name}`, like `{like.name}`"
+        title = f"Create StorageClass `{name}`, like `{like.name}`"
         yield Fix("class", title, (_class(name, like),), Effort.NODE, 2)
 
 
@@ -144,7 +162,7 @@ def _class(name: str, like: StorageClass) -> Create:
 def of_class(claim: PersistentVolumeClaim, name: str, effort: Effort, size: float, note: str) -> Fix:
     """The claim made anew with another class."""
     before = f" instead of `{class_name(claim)}`" if class_name(claim) else ""
-    title = f"Make its claim `{claim.name}` anew with class `{name}`{before}"
+    title = f"Recreate claim `{claim.name}` with class `{name}`{before}"
     return Fix(
         "claim-class", title, anew(claim, {**claim_spec(claim), "storageClassName": name}), effort, size, note=note
     )
@@ -155,7 +173,90 @@ def _provided(cycle: CycleContext, claim: PersistentVolumeClaim) -> Fix:
     driver, spec = _driver(cycle, claim), claim_spec(claim)
     makes = any(one.name == class_name(claim) for one in classes(cycle.snapshot))
     name = claim.spec.volume_name or fresh_volume(cycle.snapshot, claim.name)
-    title = f"Add a volume of **{size_of(claim)}** for its claim `{claim.name}`"
-    note = "Its class makes volumes at once: look why its provisioner has not." if makes else ""
+    title = f"Add a **{size_of(claim)}** PersistentVolume for claim `{claim.name}`"
+    note = "Its class uses Immediate binding. Check why the provisioner has not created a volume." if makes else ""
     volume = new_volume(name, spec, driver=driver if makes else "", claim=claim_key(claim))
     return Fix("volume", title, (bound_claim(claim, name), volume), Effort.GROW, 0.5, note=note)
+
+
+def suggest_for_missing_claim(cycle: CycleContext, claim: Claim) -> Iterator[Fix]:
+    """The pod names a claim that is not there."""
+    pod = cycle.pod.pod
+    namespace, mine = namespace_of(pod), {claim_name(pod, one) for one in pod.spec.volumes or ()}
+    others = (one for one in cycle.snapshot.kind(CLAIM).values() if namespace_of(one) == namespace)
+    meant = get_close_matches(claim.name, [one.name for one in others if one.name not in mine], 1, ALIKE)
+    if meant:
+        title = f"Use the claim `{meant[0]}` instead of `{claim.name}`"
+        edits = pod_patch(pod, *(_volume_put(pod, claim.name, {"claimName": meant[0]})))
+        yield Fix("claim-slip", title, edits, Effort.SLIP, note="The claim does not exist. Check for a typo.")
+    yield from _created(cycle, (CLAIM, namespace, claim.name))
+    title, note = f"Use an emptyDir instead of the claim `{claim.name}`", "Data in an emptyDir is deleted with the pod."
+    edits = pod_patch(pod, *(_volume_put(pod, claim.name, None)))
+    yield Fix("no-claim", title, edits, Effort.GIVE_UP, 2, note=note)
+
+
+def _volume_put(pod: Pod, name: str, source: dict[str, str] | None) -> Iterator[Put]:
+    """`source`: of the claim; None for an emptyDir in its place."""
+    for at, one in enumerate(pod.spec.volumes or ()):
+        if claim_name(pod, one) == name:
+            value = {"emptyDir": {}} if source is None else {"persistentVolumeClaim": source}
+            yield Put(("spec", "volumes", at), {"name": one.name, **value})
+
+
+def _created(cycle: CycleContext, key: ObjectKey) -> Iterator[Fix]:
+    """The claim with a class that makes its volume, or for a volume that nobody has, or with a volume of its own."""
+    late, name = late_class(cycle.snapshot), key[2]
+    if late is not None:
+        title = f"Create claim `{name}`, **{GUESS}** of class `{late.name}`"
+        yield Fix("claim", title, (new_claim(key, plain_spec(late.name)),), Effort.SETTING, note=_IN_DOUBT)
+    plain = new_claim(key, {**plain_spec(""), "resources": {}})
+    spare = [one for one in near(cycle, _as_claim(key), cycle.snapshot.columns.all_rows) if set(one.gaps) <= {"class"}]
+    for one in spare[:1]:
+        volume, wanted = one.volume.name, class_name(one.volume)
+        spec = {
+            **plain.manifest["spec"],
+            "storageClassName": wanted,
+            "resources": {"requests": one.volume.spec.capacity},
+        }
+        title = f"Create claim `{name}` for the unused volume `{volume}`"
+        edits = merged([new_claim(key, spec, volume), bound_volume(volume, key)])
+        yield Fix("claim", title, edits, Effort.SETTING, 1)
+    if late is None and not spare:
+        spec, driver = _spec_of_default(cycle)
+        volume = fresh_volume(cycle.snapshot, name)
+        title = f"Create claim `{name}` with a **{GUESS}** volume"
+        edits = (new_claim(key, spec, volume), new_volume(volume, spec, driver=driver, claim=key))
+        yield Fix("claim", title, edits, Effort.SETTING, 2, note=_IN_DOUBT)
+
+
+def _as_claim(key: ObjectKey) -> PersistentVolumeClaim:
+    """To ask which volumes it could have."""
+    return msgspec.convert(
+        {"metadata": {"namespace": key[1], "name": key[2]}, "spec": {"accessModes": ["ReadWriteOnce"]}},
+        PersistentVolumeClaim,
+    )
+
+
+def _spec_of_default(cycle: CycleContext) -> tuple[dict[str, object], str]:
+    """What a claim without more asks for, and the driver of its class, "" if there is none."""
+    default = next(classes(cycle.snapshot), None)
+    return plain_spec(default.name if default else ""), default.provisioner if default else ""
+
+
+def suggest_ephemeral_claim(cycle: CycleContext, claim: Claim) -> Iterator[Fix]:
+    """What the ephemeral volume controller would create; a template that says nothing gets what any claim gets."""
+    pod, late = cycle.pod.pod, late_class(cycle.snapshot)
+    owner = {"apiVersion": "v1", "kind": "Pod", "name": pod.name, "uid": pod.uid, "controller": True}
+    key, note = (
+        (CLAIM, namespace_of(pod), claim.name),
+        "The ephemeral volume controller creates it from the pod's template.",
+    )
+    title = f"Create claim `{claim.name}`"
+    if late is not None:
+        edits: tuple[Edit, ...] = (new_claim(key, plain_spec(late.name), ownerReferences=[owner]),)
+    else:
+        spec, driver = _spec_of_default(cycle)
+        volume = fresh_volume(cycle.snapshot, claim.name)
+        created = new_claim(key, spec, volume, ownerReferences=[owner])
+        edits = (created, new_volume(volume, spec, driver=driver, claim=key))
+    yield Fix("claim", title, edits, Effort.SETTING, note=note)

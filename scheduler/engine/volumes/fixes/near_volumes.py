@@ -29,7 +29,7 @@ from scheduler.engine.volumes.fixes.storage_edits import (
 from scheduler.engine.volumes.matching import STORAGE, is_reserved, requested
 
 Gap: TypeAlias = Literal["size", "class", "modes", "kind", "selector", "used"]
-_KEPT = "A claim keeps what it was made with: delete it and create it anew."
+_KEPT = "This field is immutable: delete and recreate the claim."
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,8 +97,8 @@ def mended(claim: PersistentVolumeClaim, one: Near, *, binds: bool) -> Iterator[
     ends = (bound_claim(claim, one.volume.name), bound_volume(one.volume.name, claim_key(claim))) if binds else ()
     fixes = _of_claim(claim, one), _of_volume(claim, one)
     if not one.gaps and binds:
-        note = "They suit each other: the volume controller should have bound them."
-        title = f"Bind its claim `{claim.name}` to the volume `{one.volume.name}`"
+        note = "They match, so the volume controller should have bound them."
+        title = f"Bind claim `{claim.name}` to volume `{one.volume.name}`"
         yield Fix("bind-claim", title, ends, Effort.SETTING, note=note)
     for fix in (fix for some in fixes for fix in some):
         yield Fix(fix.kind, fix.title, merged([*fix.edits, *ends]), fix.effort, fix.size, note=fix.note)
@@ -106,17 +106,17 @@ def mended(claim: PersistentVolumeClaim, one: Near, *, binds: bool) -> Iterator[
 
 def _of_claim(claim: PersistentVolumeClaim, one: Near) -> Iterator[Fix]:
     """What the claim may ask for instead."""
-    mine, volume = f"its claim `{claim.name}`", f"`{one.volume.name}`"
+    mine, volume = f"claim `{claim.name}`", f"`{one.volume.name}`"
 
     def changed(kind: str, title: str, path: Path, value: object, effort: Effort, size: float) -> Fix:
         edits: tuple[Edit, ...] = (Patch(claim_key(claim), (Put(path, value),)),)
-        return Fix(kind, f"{title}, as the volume {volume} has it", edits, effort, size, note=_KEPT)
+        return Fix(kind, f"{title} to match volume {volume}", edits, effort, size, note=_KEPT)
 
     if "size" in one.gaps and one.capacity:
         share = 1 - one.capacity / int(requested(claim))
         effort = Effort.SETTING if share <= 0.5 else Effort.GIVE_UP
         less, asked = sizes(one.capacity, int(requested(claim)))
-        title = f"Ask for **{less}** in {mine} instead of {asked}"
+        title = f"Reduce {mine} from {asked} to **{less}**"
         path: Path = ("spec", "resources", "requests", STORAGE)
         yield changed("claim-size", title, path, size_text(one.capacity), effort, share)
     if "class" in one.gaps:
@@ -125,17 +125,15 @@ def _of_claim(claim: PersistentVolumeClaim, one: Near) -> Iterator[Fix]:
         yield changed("claim-class", title, path, class_name(one.volume), Effort.SETTING, 1)
     if "modes" in one.gaps:
         modes = one.volume.spec.access_modes or []
-        title = f"Ask for {listed(modes)} in {mine} instead of {listed(claim.spec.access_modes or [])}"
+        title = f"Change the access modes of {mine} from {listed(claim.spec.access_modes or [])} to {listed(modes)}"
         yield changed("claim-modes", title, ("spec", "accessModes"), list(modes), Effort.SETTING, 2)
     if "kind" in one.gaps:
         kind = one.volume.spec.volume_mode or "Filesystem"
         yield changed(
-            "claim-mode", f"Ask for a {kind} volume in {mine}", ("spec", "volumeMode"), kind, Effort.SETTING, 3
+            "claim-mode", f"Set the volumeMode of {mine} to {kind}", ("spec", "volumeMode"), kind, Effort.SETTING, 3
         )
     if "selector" in one.gaps:
-        yield changed(
-            "claim-selector", f"Do without the selector of {mine}", ("spec", "selector"), None, Effort.SETTING, 3
-        )
+        yield changed("claim-selector", f"Remove the selector of {mine}", ("spec", "selector"), None, Effort.SETTING, 3)
 
 
 def _classes(claim: PersistentVolumeClaim, one: Near, *, of_claim: bool = False) -> str:
@@ -154,7 +152,7 @@ def _of_volume(claim: PersistentVolumeClaim, one: Near) -> Iterator[Fix]:
     if "size" in one.gaps:
         put = Put(("spec", "capacity", STORAGE), size_of(claim))
         before, after = sizes(one.capacity, int(requested(claim)))
-        title = f"Enlarge {who} to **{after}** from {before}"
+        title = f"Expand {who} from {before} to **{after}**"
         yield changed("volume-size", title, (put,), Effort.GROW, 1)
     if "class" in one.gaps:
         title = f"Give {who} {_classes(claim, one, of_claim=True)}"
@@ -162,7 +160,9 @@ def _of_volume(claim: PersistentVolumeClaim, one: Near) -> Iterator[Fix]:
     if "used" in one.gaps:
         reserved = one.volume.spec.claim_ref
         note = (
-            f"The claim `{reserved.namespace}/{reserved.name}` had it, and what it wrote is there." if reserved else ""
+            f"It was bound to claim `{reserved.namespace}/{reserved.name}` and still holds that data."
+            if reserved
+            else ""
         )
         puts = (Put(("spec", "claimRef")), Put(("status", "phase"), "Available"))
         yield changed("volume-free", f"Make {who} available again", puts, Effort.NODE, 1, note)

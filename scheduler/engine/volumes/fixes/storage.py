@@ -78,7 +78,7 @@ def _of_waiting(cycle: CycleContext, claim: PersistentVolumeClaim, rows: Int64Ar
     else:
         yield _added(cycle, claim, node)
     if (late := late_class(cycle.snapshot, class_name(claim))) is not None and can_provision(first, late)[0]:
-        yield of_class(claim, late.name, Effort.SETTING, 2, "That class can make a volume there.")
+        yield of_class(claim, late.name, Effort.SETTING, 2, "This class can provision a volume for the node.")
 
 
 def _fault(cycle: CycleContext, claim: PersistentVolumeClaim, node: Nodes) -> int:
@@ -95,16 +95,16 @@ def _less(cycle: CycleContext, claim: PersistentVolumeClaim, found: StorageClass
         return
     share = 1 - largest / size
     less, asked = sizes(largest, size)
-    title = f"Ask for **{less}** in its claim `{claim.name}` instead of {asked}"
+    title = f"Reduce claim `{claim.name}` from {asked} to **{less}**"
     put = Put(("spec", "resources", "requests", STORAGE), size_text(largest))
-    note = "No storage that a node reaches has more left. A claim can grow, but not shrink: make it anew."
+    note = "No accessible storage has more capacity. A claim cannot shrink: recreate it."
     effort = Effort.SETTING if share <= 0.5 else Effort.GIVE_UP
     yield Fix("claim-size", title, (Patch(claim_key(claim), (put,)),), effort, share, note=note)
 
 
 def _everywhere(found: StorageClass, node: Node) -> Fix:
-    title = f"Let the class `{found.name}` make volumes for `{node.name}` as well"
-    note = "Its allowedTopologies leave that node out; they are dropped here."
+    title = f"Allow StorageClass `{found.name}` to provision volumes for `{node.name}`"
+    note = "Its allowedTopologies exclude the node. This change removes them."
     put = Put(("allowedTopologies",))
     return Fix("class-topology", title, (Patch((CLASS, "", found.name), (put,)),), Effort.NODE, 2, note=note)
 
@@ -119,5 +119,5 @@ def _added(cycle: CycleContext, claim: PersistentVolumeClaim, node: Node) -> Fix
     there = f" in zone `{node.labels[ZONE]}`" if key == ZONE else f" on `{node.name}`" if key else ""
     of = f" of class `{class_name(claim)}`" if class_name(claim) else ""
     name = fresh_volume(cycle.snapshot, claim.name)
-    title = f"Add a volume of **{size_of(claim)}**{of}{there} for its claim `{claim.name}`"
+    title = f"Add a **{size_of(claim)}** PersistentVolume{of}{there} for claim `{claim.name}`"
     return Fix("volume", title, (new_volume(name, claim_spec(claim), **where),), Effort.GROW, 0.5)

@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, cast
 
 from scheduler.engine.cluster.snapshot import Snapshot
+from scheduler.engine.formatting import format_compared
 from scheduler.engine.framework.fixes.change import Create, Delete, Edit, Patch, Put
 from scheduler.engine.objects import ObjectKey, PersistentVolumeClaim, StorageClass
 from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.objects.storage import is_default
-from scheduler.engine.values.quantity import format_compared
 from scheduler.engine.volumes.claims import BIND_COMPLETED, WAIT_FOR_FIRST_CONSUMER, class_name
 from scheduler.engine.volumes.matching import STORAGE, requested
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER

@@ -1,25 +1,33 @@
-"""More hardware: one node more of the smallest sort that takes the pod, two, or one that is larger than any."""
+"""Fixes that add nodes: copies of an existing node, enlarged where necessary."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections import Counter
+from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING
 
 import numpy as np
 
 from scheduler.engine.analysis.fixes.near_misses import Near
+from scheduler.engine.analysis.fixes.trial import Result, build_lookup, simulate_fix
+from scheduler.engine.formatting import count, format_amount, format_compared, listed
 from scheduler.engine.framework import Int64Array
 from scheduler.engine.framework.fixes.change import Candidate, Clone, Effort, Fix, Put
-from scheduler.engine.framework.fixes.manifests import fresh_node
+from scheduler.engine.framework.fixes.manifests import fresh_node, put
+from scheduler.engine.framework.fixes.requests import amount_of
+from scheduler.engine.objects import Node, decode
 from scheduler.engine.runtime.filtering import find_eligible_nodes
-from scheduler.engine.values.quantity import format_amount, format_compared
-from scheduler.engine.values.requests import CPU, MEMORY
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable, pod_requests
 
 if TYPE_CHECKING:
     from scheduler.engine.cycle.schedule_one import Cycle
 
 
-def one_node_more(near: Near) -> list[Candidate]:
+ROUNDS, NAMED = 2, 3
+
+
+def suggest_new_nodes(near: Near) -> list[Candidate]:
     """A node like the smallest that is large enough, or two; where none is, one that is larger."""
     rows = np.flatnonzero(find_eligible_nodes(near.cycle)) if near.is_asked else near.times[:0]
     if not len(rows):
@@ -65,11 +73,11 @@ def _differs(cycle: Cycle, rows: Int64Array, row: int) -> np.ndarray[tuple[int],
 def _added(cycle: Cycle, row: int, nodes: int) -> Fix:
     name = cycle.snapshot.names[row]
     clones = tuple(Clone(("Node", "", name), fresh_node(cycle, name, turn)) for turn in range(1, nodes + 1))
-    title = f"Add {'one node' if nodes == 1 else f'**{nodes}** nodes'} like `{name}` ({_told(cycle, row)})"
+    title = f"Add {'one node' if nodes == 1 else f'**{nodes}** nodes'} like `{name}` ({_describe_node(cycle, row)})"
     return Fix("add-node", title, clones, Effort.GROW, nodes - 1)
 
 
-def _told(cycle: Cycle, row: int) -> str:
+def _describe_node(cycle: Cycle, row: int) -> str:
     names = [CPU, MEMORY, *(name for name in _asked(cycle) if name not in (CPU, MEMORY))]
     have = ((name, int(cycle.snapshot.columns[("allocatable", name)][row])) for name in names)
     return ", ".join(_size_of(name, amount) for name, amount in have)
@@ -93,6 +101,59 @@ def _larger(cycle: Cycle, rows: Int64Array) -> Fix:
     puts = tuple(Put(("status", field, one), format_amount(one, amount)) for one, amount in short.items())
     more = " and ".join(_size_of(one, amount, "**") for one, amount in short.items())
     clone = Clone(("Node", "", name), fresh_node(cycle, name), puts)
-    who = "No node of this cluster" if len(rows) == len(cycle.snapshot) else "None of the nodes that it may use"
-    note = f"{who} would be large enough, even empty."
+    who = "No node in this cluster" if len(rows) == len(cycle.snapshot) else "No eligible node"
+    note = f"{who} has enough allocatable capacity."
     return Fix("larger-node", f"Add one node like `{name}`, but with {more}", (clone,), Effort.GROW, 1, note=note)
+
+
+def enlarge_for_competitors(simulation: Simulation, key: str, fix: Fix, result: Result) -> Iterator[tuple[Fix, Result]]:
+    """Larger nodes in place of the one that `fix` adds, each tried, until the pod fits or nobody else comes first."""
+    rivals = set[str]()
+    for _ in range(ROUNDS):
+        more = _find_competitors(fix, result) - rivals
+        if result.fits or not more or key not in simulation.pods:
+            return
+        rivals |= more
+        fix = _add_capacity(simulation, key, fix, sorted(rivals))
+        result = simulate_fix(simulation, key, fix.edits)
+        yield fix, result
+
+
+def _find_competitors(fix: Fix, result: Result) -> set[str]:
+    """Waiting pods that take the one node that is new."""
+    if fix.kind not in ("add-node", "larger-node") or len(fix.edits) != 1:
+        return set()
+    (edit,) = fix.edits
+    return {pod for pod, node in result.rivals if isinstance(edit, Clone) and node == edit.name}
+
+
+def _add_capacity(simulation: Simulation, key: str, fix: Fix, rivals: list[str]) -> Fix:
+    (edit,) = fix.edits
+    assert isinstance(edit, Clone), "room on a node that is not new"
+    origin = build_lookup(simulation)(edit.key)
+    have = node_allocatable(_read_node(put(origin, edit.puts)))
+    needed: Counter[str] = Counter()
+    for pod in (key, *rivals):
+        needed.update(pod_requests(simulation.pods[pod]))
+    short = {name: amount for name, amount in needed.items() if amount > have.get(name, 0)}
+    status = origin.get("status") or {}
+    field = "allocatable" if status.get("allocatable") is not None else "capacity"
+    larger = tuple(Put(("status", field, name), format_amount(name, amount)) for name, amount in short.items())
+    puts = {one.path: one for one in (*edit.puts, *larger)}
+    own = pod_requests(simulation.pods[key])
+    sizes = {str(path[-1]): amount_of(one.value, str(path[-1])) for path, one in puts.items()}
+    told = {name: format_compared(name, amount, own.get(name, amount))[0] for name, amount in sizes.items()}
+    with_ = listed([f"**{text}** {name.rpartition('/')[2]}" for name, text in told.items()])
+    title = f"Add one node like `{edit.key[2]}`, but with {with_}"
+    shown = [f"`{one}`" for one in rivals[:NAMED]]
+    shown += [count(len(rivals) - NAMED, "other")] if len(rivals) > NAMED else []
+    note = f"{listed(shown)} {'is' if len(rivals) == 1 else 'are'} scheduled first: the node needs capacity for both."
+    if len(rivals) > 1:
+        note = note.replace("for both", "for all of them")
+    return Fix("larger-node", title, (Clone(edit.key, edit.name, tuple(puts.values())),), Effort.GROW, 1, note=note)
+
+
+def _read_node(manifest: dict[str, object]) -> Node:
+    node = decode("Node", manifest)
+    assert isinstance(node, Node), "a node that is none"
+    return node

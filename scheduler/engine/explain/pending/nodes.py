@@ -1,0 +1,92 @@
+"""How far each node is from accepting a pod. Sentences, tables and fixes all rank nodes by this measure."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+import numpy as np
+from numpy.typing import NDArray
+
+from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.explain.filters import with_nominated
+from scheduler.engine.explain.pending.diagnosis import (
+    NOMINATED,
+    SELECTOR_CODES,
+    find_failures,
+    list_capacities,
+    partition_failures,
+    union_rows,
+)
+from scheduler.engine.explain.wording import format_shortfall
+from scheduler.engine.formatting import list_names, list_some
+from scheduler.engine.framework.reasons import ReasonCode
+from scheduler.engine.runtime.filtering import waiting_for
+from scheduler.engine.runtime.unprepared import explained_filter
+from scheduler.engine.values.arrays import Int64Array
+from scheduler.engine.values.requests import PODS
+
+ELIGIBLE, INELIGIBLE, NOT_SELECTED = 0, 1, 2
+_DECIMALS = 9  # so that the order of addition does not break ties
+
+
+@dataclass(frozen=True, slots=True)
+class NodeDistances:
+    """For each row, its eligibility and the sum of the missing fractions of requests plus 1 per other failure."""
+
+    kind: Int64Array
+    distance: NDArray[np.float64]
+
+    def order(self, tiebreak: Int64Array) -> Int64Array:
+        """Return all rows, closest first."""
+        return np.lexsort((tiebreak, self.distance, self.kind))
+
+
+def measure_distances(cycle: Cycle) -> NodeDistances:
+    size, failures = len(cycle.snapshot), find_failures(cycle)
+    distance = np.zeros(size)
+    for failure in failures:
+        if failure.reason.code is not ReasonCode.INSUFFICIENT_RESOURCE:
+            distance += failure.rows
+    for capacity in list_capacities(cycle) if failures else ():
+        if capacity.resource != PODS:
+            distance += capacity.missing / capacity.asked
+    excluded = np.zeros(size, np.bool_)  # by PreFilter, with no failing filter
+    for _, rows in cycle.trace.diagnosis.all_groups():
+        excluded[rows] = distance[rows] == 0
+    kind = np.where(union_rows(partition_failures(failures)[0], size), INELIGIBLE, ELIGIBLE)
+    kind[excluded | union_rows([one for one in failures if one.reason.code in SELECTOR_CODES], size)] = NOT_SELECTED
+    return NodeDistances(kind.astype(np.int64), (distance + excluded).round(_DECIMALS))
+
+
+def find_closest_nodes(cycle: Cycle) -> list[str]:
+    """Return the sorted names of the nodes with the smallest distance."""
+    nodes = measure_distances(cycle)
+    distance = np.where(nodes.kind == nodes.kind.min(initial=NOT_SELECTED), nodes.distance, np.inf)
+    return sorted(cycle.snapshot.names[row] for row in np.flatnonzero(distance == distance.min(initial=np.inf)))
+
+
+def find_reservations(cycle: Cycle) -> dict[int, tuple[str, ...]]:
+    """Return the nominated pods of each row that would pass every filter without them."""
+    names = cycle.snapshot.names
+    rows = union_rows([one for one in find_failures(cycle) if one.plugin == NOMINATED], len(names))
+    return {row: tuple(pod.key for pod in waiting_for(cycle, names[row])) for row in np.flatnonzero(rows).tolist()}
+
+
+def describe_reservations(names: list[str], kept: dict[int, tuple[str, ...]]) -> str:
+    nodes, pods = list_names(names[row] for row in kept), list_names(key for keys in kept.values() for key in keys)
+    return f"Free capacity on {nodes} is reserved for {pods}, nominated by preemption." if kept else ""
+
+
+def describe_shortfalls(cycle: Cycle, row: int, plugin: str) -> list[str]:
+    """Quantify why a node fails a filter, counting nominated pods if it passes without them."""
+    if shortfalls := _list_shortfalls(cycle, row, plugin):
+        return shortfalls
+    fork = with_nominated(cycle, row)
+    pods = list_some(pod.key for pod in waiting_for(cycle, cycle.snapshot.names[row]))
+    return [f"{text} (counting nominated {pods})" for text in _list_shortfalls(fork, row, plugin)] if fork else []
+
+
+def _list_shortfalls(cycle: Cycle, row: int, name: str) -> list[str]:
+    plugin = next((one for one in cycle.active_filters if one.name == name), None)
+    steps = explained_filter(cycle, plugin, row) if plugin and cycle.filtered is not None else []
+    return [text for step in steps if step.result is False and (text := format_shortfall(step))]

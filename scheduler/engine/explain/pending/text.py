@@ -1,0 +1,243 @@
+"""Renders a diagnosis: in full for a pod's page, in short for the board and commands, and as a phrase for lists."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from itertools import compress
+from typing import Any
+
+from scheduler.engine.config.catalogue import DEFAULT_MULTI_POINT
+from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.errors import PluginError
+from scheduler.engine.explain.pending.diagnosis import (
+    INELIGIBLE_CODES,
+    NOMINATED,
+    PendingDiagnosis,
+    assign_nodes,
+    diagnose_pending,
+    find_failures,
+    list_capacities,
+    partition_failures,
+    union_rows,
+)
+from scheduler.engine.explain.pending.nodes import find_closest_nodes
+from scheduler.engine.formatting import (
+    capitalize,
+    count,
+    format_compared,
+    join_sentences,
+    list_names,
+    list_some,
+    listed,
+)
+from scheduler.engine.framework.failures import Cause, FilterFailure, describe_nodes
+from scheduler.engine.framework.reasons import ReasonCode
+from scheduler.engine.labels import RequiredNodeAffinity
+from scheduler.engine.objects import Pod
+from scheduler.engine.plugins.node_affinity.explanation import read_requirements
+from scheduler.engine.plugins.node_resources_fit.explanation import find_scarcest
+from scheduler.engine.runtime.diagnosis import Refusal, merged
+from scheduler.engine.runtime.filtering import waiting_for
+from scheduler.engine.values.arrays import BoolArray
+from scheduler.engine.values.requests import CPU, PODS, pod_requests
+
+_MAX_NAMED = 3
+_NODE_STATES = {ReasonCode.NODE_UNSCHEDULABLE: "cordoned", ReasonCode.UNTOLERATED_TAINT: "tainted"}
+# Nodes that PreFilter excluded have no plugin name. Out-of-tree plugins run last.
+_FILTER_ORDER = {name: index for index, name in enumerate(["", *DEFAULT_MULTI_POINT])}
+
+
+def explain_pending(cycle: Cycle) -> Cause:
+    """Explain in full why an attempt found no node. Call it after Filter."""
+    if not len(cycle.snapshot):
+        return Cause("the cluster has no nodes")
+    if message := cycle.trace.diagnosis.pre_filter_message:
+        cause: Cause | None = _call_hook(cycle, cycle.pre_filter_status.plugin, "diagnose_pre_filter")
+        return cause or Cause(f"it was rejected at PreFilter: {message.removesuffix('.')}")
+    diagnosis = diagnose_pending(cycle)
+    if diagnosis is None:
+        counts = [f"{text} ({nodes:,})" for text, nodes in count_reasons(cycle.trace.refusals).items()]
+        return Cause("no node passed the filters", f"Reasons: {list_some(counts)}." if counts else "")
+    return (_explain_eligible if diagnosis.has_eligible_nodes else _explain_ineligible)(cycle, diagnosis)
+
+
+def summarize_pending(cycle: Cycle) -> str:
+    """Return the cause without its details, and the closest nodes if a few stand out."""
+    cause, closest = explain_pending(cycle), find_closest_nodes(cycle)
+    text = join_sentences(f"`{cycle.pod.key}` is unschedulable: {cause.clause}.", cause.more).replace("**", "")
+    rows = [cycle.snapshot.row_of[name] for name in closest]
+    shared = [one.reason.summary or one.plugin for one in find_failures(cycle) if one.rows[rows].all()]
+    if len(shared) > 1:  # Resolving the cause alone would not be enough.
+        return f"{text} Closest: {list_names(closest)} ({', '.join(shared)})."
+    if len(closest) <= min(_MAX_NAMED, len(cycle.snapshot) - 1) and any(f"`{name}`" not in text for name in closest):
+        return f"{text} Closest: {list_names(closest)}."
+    return text
+
+
+def _call_hook(cycle: Cycle, name: str, hook: str, *args: FilterFailure) -> Any:
+    """Call an explanation hook. If it fails, the error is shown in place of its text."""
+    plugin = next((one for one in (*cycle.at("filter"), *cycle.at("preFilter")) if one.name == name), None)
+    try:
+        return getattr(plugin, hook)(cycle, *args) if plugin else None
+    except PluginError as error:
+        text = f"failed {name} ({error})"
+        return text if hook == "describe_failure" else Cause(f"it {text}")
+
+
+def _describe(cycle: Cycle, failure: FilterFailure) -> str:
+    """Complete a sentence whose subject is the rejected nodes."""
+    verb = failure.inflect("is", "are")
+    if failure.plugin == NOMINATED:
+        nodes = compress(cycle.snapshot.names, failure.rows)
+        pods = list_names(pod.key for node in nodes for pod in waiting_for(cycle, node))
+        return f"{verb} reserved for a nominated pod ({pods})"
+    quoted = f" ({failure.reason.message})" if failure.reason.message else ""
+    text: str | None = _call_hook(cycle, failure.plugin, "describe_failure", failure)
+    return text or f"{verb} rejected by {failure.plugin}{quoted}"
+
+
+def _describe_each(cycle: Cycle, parts: list[FilterFailure]) -> str:
+    return listed([f"{part.node_count:,} {_describe(cycle, part)}" for part in parts])
+
+
+def _explain_parts(cycle: Cycle, parts: list[FilterFailure], noun: str) -> Cause:
+    total = sum(part.node_count for part in parts)
+    if len(parts) > 1:
+        clause = f"of the {total:,} {noun}, {_describe_each(cycle, parts)}"
+    else:
+        subject = {1: describe_nodes(cycle, parts[0].rows), 2: f"both {noun}"}.get(total, f"all {total:,} {noun}")
+        clause = f"{subject} **{_describe(cycle, parts[0])}**"
+    return Cause(clause, detail=_explain_counts(cycle, parts))
+
+
+def _explain_eligible(cycle: Cycle, diagnosis: PendingDiagnosis) -> Cause:
+    rows = diagnosis.rows
+    parts = assign_nodes(diagnosis.deciding, rows)
+    first = parts[0]
+    cause = _call_hook(cycle, first.plugin, "diagnose_failure", first) if len(parts) == 1 else None
+    cause = cause or _explain_parts(cycle, parts, "nodes" if rows.all() else "eligible nodes")
+    others = [
+        _describe(cycle, one.restrict(rows))
+        for one in diagnosis.failures
+        if one.rows[rows].all() and (one.plugin, one.reason.code) != (first.plugin, first.reason.code)
+    ]
+    also = f"In addition, {first.inflect('it', 'all of them')} {listed(others)}." if others else ""
+    resources = {part.reason.resource for part in parts} - {PODS}
+    scarcest = find_scarcest([one for one in list_capacities(cycle) if one.resource in resources], rows)
+    detail = join_sentences(also, cause.detail, _describe_ineligible(cycle, diagnosis))
+    return Cause(cause.clause, cause.more, detail, cause.resource or scarcest)
+
+
+def _describe_ineligible(cycle: Cycle, diagnosis: PendingDiagnosis) -> str:
+    """Describe the ineligible nodes that have capacity for the pod or, if none has, all of them."""
+    if diagnosis.rows.all():
+        return ""
+    static, dynamic = partition_failures(diagnosis.failures)
+    spare = ~union_rows(dynamic, len(diagnosis.rows))
+    parts = assign_nodes(static, spare if spare.any() else ~diagnosis.rows)
+    nodes = sum(part.node_count for part in parts)
+    capacity = f"{'has' if nodes == 1 else 'have'} capacity but " if spare.any() else ""
+    why = _describe(cycle, parts[0]) if len(parts) == 1 else f"are not eligible: {_describe_each(cycle, parts)}"
+    return join_sentences(f"{count(nodes, 'other node')} {capacity}{why}.", _explain_counts(cycle, parts))
+
+
+def _explain_ineligible(cycle: Cycle, diagnosis: PendingDiagnosis) -> Cause:
+    rows, required = diagnosis.rows, read_requirements(cycle.pod.shape.required_node_affinity)
+    parts = assign_nodes(diagnosis.deciding, rows)
+    first, selector = parts[0], f"matching {required.text or 'its node selector'}"
+    others = [one for one in diagnosis.failures if one not in diagnosis.deciding]
+    detail = _describe_remaining(cycle, others, rows)
+    if first.reason.code is ReasonCode.NODE_AFFINITY:
+        if any(name not in cycle.snapshot.row_of for name in required.names):
+            detail = ""
+    elif rows.sum() == 1 and not rows.all():
+        node, why = cycle.snapshot.names[int(rows.argmax())], _describe(cycle, first)
+        subject = (
+            f"node affinity requires `{node}`, which" if required.names else f"the only node {selector} (`{node}`)"
+        )
+        return Cause(f"{subject} **{why}**", detail=detail)
+    elif (eligible := first.restrict(rows & ~union_rows(partition_failures(others)[0], len(rows)))).node_count:
+        first = eligible
+    cause = _call_hook(cycle, first.plugin, "diagnose_failure", first) if len(parts) == 1 else None
+    cause = cause or _explain_parts(cycle, parts, "nodes" if rows.all() else f"nodes {selector}")
+    return Cause(cause.clause, cause.more, join_sentences(cause.detail, detail))
+
+
+def _describe_remaining(cycle: Cycle, others: list[FilterFailure], rows: BoolArray) -> str:
+    """Say whether anything besides the deciding failures rejects these nodes."""
+    passing = rows & ~union_rows(others, len(rows))
+    nodes, total = int(passing.sum()), int(rows.sum())
+    if nodes == total:
+        return f"Nothing else rules out {'that node' if total == 1 else 'these nodes'}."
+    if nodes > _MAX_NAMED or (nodes and rows.all()):
+        return f"Nothing else rules out {nodes:,} of the {total:,} nodes."
+    if nodes:
+        return f"Nothing else rules out {list_names(compress(cycle.snapshot.names, passing))}."
+    parts = assign_nodes(others, rows)
+    if len(parts) == 1:
+        return f"In addition, {parts[0].inflect('it', 'all of them')} {_describe(cycle, parts[0])}."
+    return f"In addition, {_describe_each(cycle, parts)}."
+
+
+def _explain_counts(cycle: Cycle, parts: list[FilterFailure]) -> str:
+    """Explain why kube-scheduler's message has other counts for these nodes, if it does."""
+    groups = list(cycle.trace.diagnosis.all_groups())
+    reported = sum(
+        int(part.rows[rows].sum())
+        for part in parts
+        for status, rows in groups
+        if part.plugin in (status.plugin, NOMINATED)
+    )
+    earlier = sum(part.node_count for part in parts) - reported
+    if not earlier:
+        return ""
+    if len(parts) > 1 or not reported:
+        return "The scheduler's counts differ because only the first failing plugin is reported for each node."
+    return f"The scheduler reports this reason for only {reported:,} of them: {earlier:,} failed an earlier filter."
+
+
+def sort_rejections(refusals: Iterable[Refusal]) -> list[Refusal]:
+    """Sort the rejections of a stored decision: last filter first, then by number of nodes.
+
+    A decision holds only each node's first failure. The last filter rejected every node that reached it, while each
+    earlier one let some pass, so no other can be the sole cause.
+    """
+    return sorted(merged(refusals), key=lambda one: (-_FILTER_ORDER.get(one.plugin, len(_FILTER_ORDER)), -one.count))
+
+
+def count_reasons(refusals: Iterable[Refusal]) -> Counter[str]:
+    """Count nodes by reason summary, deciding reason first. Several taints count as one reason."""
+    reasons = [(one.decode_reason(), one.count) for one in sort_rejections(refusals)]
+    taints = {reason for reason, _ in reasons if reason.code is ReasonCode.UNTOLERATED_TAINT}
+    counts: Counter[str] = Counter()
+    for reason, nodes in reasons:
+        counts["untolerated taints" if len(taints) > 1 and reason in taints else reason.summary] += nodes
+    return counts
+
+
+def summarize_rejections(refusals: Sequence[Refusal], nodes: int, pod: Pod) -> str:
+    """Summarize sorted rejections: `Insufficient cpu on all 6 eligible nodes (requests 11 CPU)`."""
+    if not refusals:
+        return ""
+    first, *rest = refusals
+    reason, notes = first.decode_reason(), []
+    codes = dict.fromkeys(one.decode_reason().code for one in rest)
+    if reason.resource and (amount := pod_requests(pod).get(reason.resource)):
+        notes.append(
+            f"requests {format_compared(reason.resource, amount)[0]}{' CPU' if reason.resource == CPU else ''}"
+        )
+    if reason.code is ReasonCode.NODE_AFFINITY:
+        if required := read_requirements(RequiredNodeAffinity.of(pod)).text:
+            notes.append(f"requires {required.replace('`', '')}")
+        if codes and codes.keys() <= _NODE_STATES.keys():  # The selected nodes may be among these.
+            notes.append(f"the rest are {' or '.join(_NODE_STATES[code] for code in codes)}")
+    excluding = INELIGIBLE_CODES | {ReasonCode.EXCLUDED_BY_PRE_FILTER}
+    eligible = nodes - sum(one.count for one in rest if one.decode_reason().code in excluding)
+    if first.count == nodes:
+        where = f" on all {nodes:,} nodes" if nodes > 1 else ""
+    elif first.count == eligible and reason.code not in excluding:
+        where = f" on all {eligible:,} eligible nodes" if eligible > 1 else " on the only eligible node"
+    else:
+        where = f" on {first.count:,} of {nodes:,} nodes"
+    return capitalize(reason.summary) + where + (f" ({'; '.join(notes)})" if notes else "")

@@ -1,0 +1,172 @@
+"""Describes the outcome of an attempt and compares the selected node with others. Names are in backticks."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+import numpy as np
+
+from scheduler.engine.cycle.decision import Decision
+from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.cycle.score_errors import ScoreErrors
+from scheduler.engine.cycle.scores import Scores
+from scheduler.engine.explain.pending.nodes import describe_shortfalls
+from scheduler.engine.explain.pending.text import summarize_pending
+from scheduler.engine.formatting import count, list_some, listed
+from scheduler.engine.framework import Int64Array
+
+
+def describe_outcome(cycle: Cycle, went_to: str = "was scheduled to") -> str:
+    decision, pod = cycle.decision, f"`{cycle.pod.key}`"
+    if decision is None or decision.outcome == "error":
+        return f"{pod} could not be scheduled: {_describe_error(cycle)}."
+    if decision.outcome != "bound":
+        return summarize_pending(cycle) + describe_victims(decision)
+    return f"{pod} {went_to} `{decision.node}`{_describe_selection(cycle)}."
+
+
+def _describe_error(cycle: Cycle) -> str:
+    if cycle.decision is None:
+        return "the attempt did not finish"
+    return describe_score_errors(cycle.score_errors) if cycle.score_errors else cycle.decision.message.removesuffix(".")
+
+
+def describe_score_errors(errors: ScoreErrors) -> str:
+    parts = [f"{count(errors.cell_count, 'score')} failed ({', '.join(errors.cells)})"] if errors.cells else []
+    return listed([*parts, f"Reduce failed for {', '.join(errors.rows)}"] if errors.rows else parts)
+
+
+def describe_runner_up(names: list[str], scores: Scores) -> str:
+    """Return the second-highest total in parentheses, or "". `names` are the feasible nodes."""
+    places = find_runners_up(scores)
+    if not len(places):
+        return ""
+    where = f"`{names[places[0]]}`" if len(places) == 1 else count(len(places), "node")
+    return f" (next best {scores.totals[places[0]]} on {where})"
+
+
+def describe_victims(decision: Decision) -> str:
+    victims = count(len(decision.victims), "lower-priority pod")
+    return f" Preempting {victims} on `{decision.nominated_node}`." if decision.victims else ""
+
+
+def _describe_selection(cycle: Cycle) -> str:
+    scores, names = cycle.scores, cycle.trace.feasible
+    if len(names) == 1:
+        return ", the only feasible node"
+    if scores is None or not cycle.needs_scoring:
+        return ""
+    score = f". Score {scores.totals.max()}{describe_runner_up(names, scores)}"
+    if tied := [f"`{names[place]}`" for place in scores.tied.tolist() if place != scores.winner]:
+        return f"{score}. Random tie-break with {list_some(tied, 1)}"
+    return f"{score}. {describe_deciding_plugins(scores)}"
+
+
+def describe_reschedule(cycle: Cycle, here: str) -> str:
+    """Describe a finished reschedule preview. `here` is the current node of the pod."""
+    decision = cycle.decision
+    assert decision is not None, "the attempt has not finished"
+    if decision.outcome == "error":
+        return f"The attempt would fail with an error: {_describe_error(cycle)}."
+    if decision.outcome != "bound":
+        return f"It would stay Pending. {summarize_pending(cycle)}{describe_victims(decision)}"
+    if decision.node == here:
+        return f"It would be scheduled to **`{here}`** again{_describe_selection(cycle)}."
+    return f"It would be scheduled to **`{decision.node}`**, not to `{here}`{_describe_current_node(cycle, here)}"
+
+
+def _describe_current_node(cycle: Cycle, here: str) -> str:
+    names, scores, decision = cycle.trace.feasible, cycle.scores, cycle.decision
+    assert decision is not None
+    row = cycle.snapshot.row_of.get(here)
+    if row is None:
+        return ", which no longer exists."
+    if row in cycle.trace.first_failures:
+        status = cycle.trace.first_failures[row]
+        reasons = [*status.reasons, *describe_shortfalls(cycle, row, status.plugin)]
+        return f", which would be rejected: {'; '.join(reasons)}."
+    if here not in names or scores is None:
+        return ", which would not be evaluated: the search finds enough feasible nodes first."
+    behind = decision.total - int(scores.totals[names.index(here)])
+    if not behind:
+        return f": both score {decision.total} (random tie-break)."
+    return f", which is {count(behind, 'point')} behind."
+
+
+def find_runners_up(scores: Scores) -> Int64Array:
+    """Return the positions of the nodes with the second-highest total."""
+    rest = scores.totals[scores.totals < scores.totals.max()]
+    return np.flatnonzero(scores.totals == (rest.max() if len(rest) else -1))
+
+
+def rank_nodes(scores: Scores) -> Int64Array:
+    """Return all positions by descending total, with the winner first among ties."""
+    behind = np.ones(len(scores.totals), np.int8)
+    behind[scores.winner] = 0
+    return np.lexsort((behind, -scores.totals)).astype(np.int64)
+
+
+def find_rival(scores: Scores) -> int | None:
+    """Return the position of the first node tied with the winner, else of the first runner-up."""
+    tied = scores.tied[scores.tied != scores.winner]
+    return next((int(places[0]) for places in (tied, find_runners_up(scores)) if len(places)), None)
+
+
+def list_gains(scores: Scores) -> list[tuple[str, int]]:
+    """Return each plugin's weighted lead for the winner over its rival, largest first."""
+    other = find_rival(scores)
+    if other is None:
+        return []
+    rows = ((name, scores.weighted(name)) for name in scores.normalized)
+    found = [(name, int(row[scores.winner] - row[other])) for name, row in rows]
+    return sorted(((name, gain) for name, gain in found if gain > 0), key=lambda one: -one[1])
+
+
+def describe_deciding_plugins(scores: Scores) -> str:
+    """Name the plugins that account for most of the lead. The winner must not be tied."""
+    found = list_gains(scores)
+    names, most = [name for name, _ in found], found[0][1]
+    if 2 * most > sum(gain for _, gain in found):
+        return f"Deciding plugin: {names[0]}"
+    return f"Deciding plugins: {list_some(names, 2)}"
+
+
+@dataclass(frozen=True, slots=True)
+class Difference:
+    """One plugin's normalized scores for two nodes."""
+
+    algorithm: str
+    weight: int
+    here: int
+    there: int
+
+    @property
+    def points(self) -> int:
+        """By how many weighted points the first node is ahead; negative where it is behind."""
+        return (self.here - self.there) * self.weight
+
+
+def compare_scores(scores: Scores, here: int, there: int) -> list[Difference]:
+    """Compare two nodes plugin by plugin. The points add up to the difference in totals."""
+    return [
+        Difference(name, scores.weights[name], int(row[here]), int(row[there]))
+        for name, row in scores.normalized.items()
+    ]
+
+
+def describe_differences(found: list[Difference], here: str, there: str) -> str:
+    """`node-1` leads `node-2` by 6: NodeResourcesFit +4, ImageLocality +3, TaintToleration −1."""
+    margin = sum(one.points for one in found)
+    parts = sorted((one for one in found if one.points), key=lambda one: -abs(one.points))
+    if not parts:
+        return f"`{here}` and `{there}` have the same score from every plugin."
+    words = listed([f"{one.algorithm} {format_signed(one.points)}" for one in parts])
+    if not margin:
+        return f"`{here}` and `{there}` have the same total: {words}."
+    if margin > 0:
+        return f"`{here}` leads `{there}` by {count(margin, 'point')}: {words}."
+    return f"`{here}` is {count(-margin, 'point')} behind `{there}`: {words}."
+
+
+def format_signed(points: int) -> str:
+    return f"+{points}" if points > 0 else f"−{-points}" if points < 0 else "0"

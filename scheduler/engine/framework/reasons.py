@@ -1,0 +1,240 @@
+"""Structured failure reasons, and the only code that parses kube-scheduler's messages (1.31 to 1.36).
+
+Statuses and the event log hold plain messages, so scheduling pays nothing for this: readers decode them on demand.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from enum import Enum
+from functools import lru_cache
+from string import Template
+from types import MappingProxyType
+
+
+class ReasonCode(Enum):
+    """A kind of reason: (plugin, label for a node tile, summary, message of 1.34.1, messages of other versions)."""
+
+    NODE_UNSCHEDULABLE = ("NodeUnschedulable", "cordoned", "cordoned", "node(s) were unschedulable")
+    NODE_NAME = ("NodeName", "name", "nodeName mismatch", "node(s) didn't match the requested node name")
+    UNTOLERATED_TAINT = (
+        "TaintToleration",
+        "taint",
+        "untolerated taint $taint",
+        "node(s) had untolerated taint $taint",
+        "node(s) had untolerated taint(s)",
+    )
+    NODE_AFFINITY = (
+        "NodeAffinity",
+        "affinity",
+        "node affinity/selector mismatch",
+        "node(s) didn't match Pod's node affinity/selector",
+    )
+    ENFORCED_NODE_AFFINITY = (
+        "NodeAffinity",
+        "affinity",
+        "profile node affinity mismatch",
+        "node(s) didn't match scheduler-enforced node affinity",
+    )
+    HOST_PORT = ("NodePorts", "ports", "host port in use", "node(s) didn't have free ports for the requested pod ports")
+    TOO_MANY_PODS = ("NodeResourcesFit", "pod limit", "", "Too many pods")
+    INSUFFICIENT_RESOURCE = ("NodeResourcesFit", "", "", "Insufficient $resource")
+    DISK_CONFLICT = ("VolumeRestrictions", "volume", "disk in use", "node(s) had no available disk")
+    READ_WRITE_ONCE_POD = (
+        "VolumeRestrictions",
+        "volume",
+        "ReadWriteOncePod claim in use",
+        "node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode "
+        "already in-use by another pod",
+        "node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode",
+    )
+    VOLUME_LIMIT = ("NodeVolumeLimits", "volumes", "volume limit reached", "node(s) exceed max volume count")
+    VOLUME_NODE_AFFINITY = (
+        "VolumeBinding",
+        "volume",
+        "volume node affinity conflict",
+        "node(s) didn't match PersistentVolume's node affinity",
+        "node(s) had volume node affinity conflict",
+    )
+    NO_VOLUME = (
+        "VolumeBinding",
+        "volume",
+        "no PersistentVolume available",
+        "node(s) didn't find available persistent volumes to bind",
+    )
+    INSUFFICIENT_STORAGE = (
+        "VolumeBinding",
+        "volume",
+        "not enough free storage",
+        "node(s) did not have enough free storage",
+    )
+    VOLUME_NOT_FOUND = (
+        "VolumeBinding",
+        "volume",
+        "PersistentVolume not found",
+        "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)",
+    )
+    UNBOUND_CLAIM = ("VolumeBinding", "volume", "", "pod has unbound immediate PersistentVolumeClaims")
+    CLAIM_NOT_FOUND = ("", "volume", "", 'persistentvolumeclaim "$claim" not found')
+    CLAIM_DELETING = ("VolumeBinding", "volume", "", 'persistentvolumeclaim "$claim" is being deleted')
+    CLAIM_LOST = (
+        "VolumeBinding",
+        "volume",
+        "",
+        'persistentvolumeclaim "$claim" bound to non-existent persistentvolume "$volume"',
+    )
+    VOLUME_ZONE = ("VolumeZone", "volume zone", "volume zone conflict", "node(s) had no available volume zone")
+    TOPOLOGY_SPREAD = (
+        "PodTopologySpread",
+        "spread",
+        "topology spread violation",
+        "node(s) didn't match pod topology spread constraints",
+    )
+    MISSING_TOPOLOGY_LABEL = (
+        "PodTopologySpread",
+        "spread",
+        "missing topology label",
+        "node(s) didn't match pod topology spread constraints (missing required label)",
+    )
+    POD_AFFINITY = (
+        "InterPodAffinity",
+        "pod affinity",
+        "pod affinity mismatch",
+        "node(s) didn't match pod affinity rules",
+    )
+    POD_ANTI_AFFINITY = (
+        "InterPodAffinity",
+        "pod affinity",
+        "pod anti-affinity conflict",
+        "node(s) didn't match pod anti-affinity rules",
+    )
+    EXISTING_ANTI_AFFINITY = (
+        "InterPodAffinity",
+        "pod affinity",
+        "anti-affinity of existing pods",
+        "node(s) didn't satisfy existing pods anti-affinity rules",
+    )
+    CANNOT_ALLOCATE_CLAIMS = ("DynamicResources", "devices", "", "cannot allocate all claims")
+    REQUIRED_FEATURES = (
+        "NodeDeclaredFeatures",
+        "features",
+        "missing node features",
+        "node(s) didn't match Pod's required features",
+    )
+    EXCLUDED_BY_PRE_FILTER = ("", "", "excluded by $plugins", "node(s) didn't satisfy plugin(s) [$plugins]")
+    NO_NODES = ("", "", "", "no nodes available to schedule pods")
+    NO_VICTIMS = ("DefaultPreemption", "", "no preemption victims", "No preemption victims found for incoming pod")
+    PREEMPTION_NOT_HELPFUL = ("DefaultPreemption", "", "not helpful", "Preemption is not helpful for scheduling")
+    PREEMPTION_NOT_ELIGIBLE = ("DefaultPreemption", "", "", "not eligible due to $cause")
+    OTHER = ("", "", "")
+
+    def __init__(self, plugin: str, label: str, summary: str, *messages: str) -> None:
+        self.plugin, self.label, self.summary, self.messages = plugin, label, summary, messages
+
+    @property
+    def message(self) -> str:
+        """The message of a reason that has no parameters."""
+        return Template(self.messages[0]).substitute()
+
+
+@dataclass(frozen=True, slots=True)
+class Reason:
+    """A decoded message. An unknown message has the code OTHER and keeps its text."""
+
+    code: ReasonCode
+    params: Mapping[str, str] = field(compare=False)
+    message: str
+
+    @property
+    def resource(self) -> str:
+        """The resource that is insufficient, or ""."""
+        return "pods" if self.code is ReasonCode.TOO_MANY_PODS else self.params.get("resource", "")
+
+    @property
+    def summary(self) -> str:
+        """A short phrase for lists and table cells."""
+        template = Template(self.code.summary)
+        if self.code.summary and self.params.keys() >= set(template.get_identifiers()):
+            return template.substitute(self.params)
+        return re.sub(r"^node\(s\) (had |were )?", "", self.message)
+
+    @property
+    def label(self) -> str:
+        """A word or two for a node tile, or ""."""
+        return self.code.label or self.resource.rpartition("/")[2]
+
+
+@dataclass(frozen=True, slots=True)
+class FitError:
+    """A decoded PodScheduled or FailedScheduling message.
+
+    It has either `reasons`, each with its number of nodes, or one `pod_reason` that applies to the pod as a whole.
+    `node_count` is None if the text is not a FitError. `detail` is the text after the node count, and `post_filter`
+    is what plugins other than preemption appended. A `truncated` message may have lost reasons.
+    """
+
+    node_count: int | None
+    detail: str
+    reasons: tuple[tuple[Reason, int], ...] = ()
+    pod_reason: Reason | None = None
+    post_filter: str = ""
+    preemption: FitError | None = None
+    truncated: bool = False
+
+
+_PARAMETERS = {"taint": r"\{(?P<key>[^\s:]*): (?P<value>\S*)\}", "plugins": r"[^\]]+", "cause": ".+"}
+_HEADER = re.compile(r"0/([0-9]{1,9}) nodes are available: ?")
+_COUNTED = re.compile(r"(?:^|, )([0-9]{1,9}) ")
+
+
+def _compile_template(template: str) -> re.Pattern[str]:
+    def to_group(match: re.Match[str]) -> str:
+        return "(?P<{}>{})".format(match[1], _PARAMETERS.get(match[1], r'[^\s"]+'))
+
+    return re.compile(re.sub(r"\\\$(\w+)", to_group, re.escape(template)))
+
+
+_PATTERNS = [(code, _compile_template(message)) for code in ReasonCode for message in code.messages]
+
+
+@lru_cache(maxsize=1024)
+def decode_reason(message: str, plugin: str = "") -> Reason:
+    """Decode one reason. If `plugin` is given, the codes of other plugins are not considered."""
+    for code, pattern in _PATTERNS:
+        if (not plugin or code.plugin in ("", plugin)) and (match := pattern.fullmatch(message)):
+            return Reason(code, MappingProxyType(match.groupdict()), message)
+    return Reason(ReasonCode.OTHER, MappingProxyType({}), message)
+
+
+def decode_fit_error(message: str) -> FitError:
+    """Decode a whole scheduling failure message. Any text is accepted."""
+    message = message.strip()
+    truncated = message.endswith(" ...")
+    filters, found, rest = message.removesuffix(" ...").partition(" preemption: ")
+    if not found or not _HEADER.match(message):
+        return _decode_section(message.removesuffix(" ..."), message, None, truncated)
+    return _decode_section(filters, message, _decode_section(rest, rest, None, truncated), truncated)
+
+
+def _decode_section(text: str, whole: str, preemption: FitError | None, truncated: bool) -> FitError:
+    header = _HEADER.match(text)
+    if header is None:
+        reason = decode_reason(text.removesuffix(".")) if text else None
+        return FitError(None, whole, pod_reason=reason, truncated=truncated)
+    body, *appended = re.split(
+        r"\.(?:,? |$)" if preemption or not truncated else r"\.,? ", text[header.end() :], maxsplit=1
+    )
+    before, *parts = _COUNTED.split(body)
+    pairs = [] if before else list(zip(parts[::2], parts[1::2], strict=True))
+    is_cut = truncated and not appended  # the last reason is incomplete
+    return FitError(
+        node_count=int(header[1]),
+        detail=whole[header.end() :].lstrip(),
+        reasons=tuple((decode_reason(reason), int(nodes)) for nodes, reason in (pairs[:-1] if is_cut else pairs)),
+        pod_reason=decode_reason(body) if before and not is_cut else None,
+        post_filter="".join(appended).removesuffix(","),
+        preemption=preemption,
+        truncated=truncated,
+    )
