@@ -51,7 +51,7 @@ def _search(cycle: Cycle) -> Iterator[str]:
 
 def _reasons(cycle: Cycle) -> list[str]:
     refusals = merged(cycle.trace.refusals) if len(cycle.snapshot) else []
-    rows = [("nodes", "algorithm", "reason", "which")]
+    rows = [("nodes", "plugin", "reason", "which")]
     rows += [(f"{one.count:,}", one.plugin, one.reason, some(one.nodes, one.count)) for one in refusals]
     if len(rows) == 1:
         return []
@@ -110,7 +110,7 @@ def _ties(names: list[str], scores: Scores) -> Iterator[str]:
 
 
 def _layers(cycle: Cycle, scores: Scores, names: list[str], best: list[int]) -> list[str]:
-    rows = [["algorithm", "weight", *(names[at] for at in best)]]
+    rows = [["plugin", "weight", *(names[at] for at in best)]]
     for name in scores.raw:
         rows.append([name, str(scores.weights[name]), *(_cell(scores, name, at) for at in best)])
     rows.append(["total", "", *(str(scores.totals[at]) for at in best)])

@@ -62,16 +62,24 @@ def test_table_of_a_placed_pod(capsys, tmp_path):
     ran = run(capsys, "explain", *written(tmp_path, [*NODES, a_pod("busy", nodeName="c"), a_pod("web")]))
     # LeastAllocated of a: cpu (4 - 1) / 4 = 75, memory (8 - 1) / 8 = 87, mean 81; of c: 50 and 75, mean 62
     assert ran.out == (
-        "shop/web would be scheduled to a. Score 474 (next best 449 on c). Deciding plugin: "
-        "NodeResourcesFit.\n\nRanking of 3 feasible nodes\n      node  total  points behind, by plugin\n  1.  a "
-        "      474  chosen\n  2.  c       449  -25: NodeResourcesFit -19, NodeResourcesBalancedAllocation "
-        "-6\n  3.  b       174  -300: TaintToleration -300\n\nScores: raw → normalized → weighted\n  algorithm  "
-        "                      weight              a              c             b\n  TaintToleration         "
-        "              3  0 → 100 → 300  0 → 100 → 300     1 → 0 → 0\n  NodeResourcesFit                     "
-        " 1   81 → 81 → 81   62 → 62 → 62  81 → 81 → 81\n  NodeResourcesBalancedAllocation       1   93 → 93 "
-        "→ 93   87 → 87 → 87  93 → 93 → 93\n  ImageLocality                         1      0 → 0 → 0      0 "
-        "→ 0 → 0     0 → 0 → 0\n  total                                              474            449      "
-        "     174\n  Skipped for this pod: NodeAffinity, PodTopologySpread, InterPodAffinity.\n"
+        """\
+shop/web would be scheduled to a. Score 474 (next best 449 on c). Deciding plugin: NodeResourcesFit.
+
+Ranking of 3 feasible nodes
+      node  total  points behind, by plugin
+  1.  a       474  chosen
+  2.  c       449  -25: NodeResourcesFit -19, NodeResourcesBalancedAllocation -6
+  3.  b       174  -300: TaintToleration -300
+
+Scores: raw → normalized → weighted
+  plugin                           weight              a              c             b
+  TaintToleration                       3  0 → 100 → 300  0 → 100 → 300     1 → 0 → 0
+  NodeResourcesFit                      1   81 → 81 → 81   62 → 62 → 62  81 → 81 → 81
+  NodeResourcesBalancedAllocation       1   93 → 93 → 93   87 → 87 → 87  93 → 93 → 93
+  ImageLocality                         1      0 → 0 → 0      0 → 0 → 0     0 → 0 → 0
+  total                                              474            449           174
+  Skipped for this pod: NodeAffinity, PodTopologySpread, InterPodAffinity.
+"""
     )
 
 
@@ -122,7 +130,7 @@ def test_table_of_a_refused_pod_counts_nodes_by_reason(capsys, tmp_path):
     nodes = [*NODES[:1], NODES[1] | {"spec": {"unschedulable": True}}, NODES[2]]
     out = run(capsys, "explain", *written(tmp_path, [*nodes, *pods])).out
     assert out.startswith(
-        "shop/web fits on none of 3 nodes. a comes closest: out by node affinity/selector; the other 2"
+        "shop/web is unschedulable: no node has the label disk=ssd. No node has the label key disk. Closest: a."
     )
     assert "Scheduler message: 0/3 nodes are available: 1 node(s) were unschedulable, 2 node(s) didn't match" in out
     assert "      2  NodeAffinity       node(s) didn't match Pod's node affinity/selector  a, c" in out
@@ -138,21 +146,21 @@ def test_scoring_of_a_single_node_was_skipped(capsys, tmp_path):
 def test_who_would_be_evicted(capsys, tmp_path):
     pods = [a_pod("low", cpu="4", nodeName="a", priority=1), a_pod("high", cpu="4", priority=9)]
     out = run(capsys, "explain", *written(tmp_path, [NODES[0], *pods])).out
-    assert "To make room on a it would evict shop/low." in out
+    assert "Would preempt shop/low on a." in out
 
 
 def test_a_gated_pod_and_one_of_another_scheduler(capsys, tmp_path):
     pods = [a_pod("gated", schedulingGates=[{"name": "quota"}]), a_pod("other", schedulerName="volcano")]
     out = run(capsys, "explain", *written(tmp_path, [*NODES, *pods])).out
-    assert "shop/gated is gated and not in the queue yet: waiting for scheduling gates: [quota]" in out
-    assert "shop/other asks for the scheduler volcano, which is not among the profiles" in out
+    assert "shop/gated is SchedulingGated: waiting for scheduling gates: [quota]" in out
+    assert "shop/other stays Pending: no profile matches its schedulerName, volcano" in out
 
 
 def test_a_pod_that_is_being_deleted(capsys, tmp_path):
     pod = a_pod("web")
     pod["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
     out = run(capsys, "explain", *written(tmp_path, [*NODES, pod])).out
-    assert out.startswith("shop/web is being deleted: kube-scheduler passes it over.")
+    assert out.startswith("shop/web is terminating, so kube-scheduler skips it.")
 
 
 def test_a_sample_looks_at_as_many_nodes_as_the_profile_says(capsys, tmp_path):
@@ -163,7 +171,7 @@ def test_a_sample_looks_at_as_many_nodes_as_the_profile_says(capsys, tmp_path):
         for more in ((), ("--sample",))
     ]
     assert counts == [300, 300 * (50 - 300 // 125) // 100]
-    assert "of 300 nodes, from the first on." in run(capsys, "explain", *files, "--sample").out
+    assert "of 300 nodes, starting from the first." in run(capsys, "explain", *files, "--sample").out
 
 
 @pytest.mark.parametrize(

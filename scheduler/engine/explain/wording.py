@@ -6,7 +6,7 @@ import math
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
-from scheduler.engine.formatting import count, format_compared, format_in_unit, is_bytes, listed
+from scheduler.engine.formatting import BINARY_SUFFIXES, count, format_compared, format_in_unit, is_bytes, listed
 from scheduler.engine.framework import Step
 from scheduler.engine.values.requests import PODS
 
@@ -80,7 +80,7 @@ def _figures(name: str, inputs: Sequence[Any]) -> list[str]:
     texts = {one: f"{one}m" for one in numbers} if name == "cpu" else {}
     if is_bytes(name):
         power = max(power for power in range(3) if all(one % 1024**power == 0 for one in numbers))
-        texts = {one: format_in_unit(one, power) for one in numbers}
+        texts = {one: format_in_unit(one, power) if one else f"0{BINARY_SUFFIXES[power]}" for one in numbers}
     return [texts[one] if texts and one in numbers else _written(one) for one in inputs]
 
 

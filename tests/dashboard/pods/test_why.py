@@ -51,7 +51,7 @@ def test_the_sentence_tells_the_cause_and_the_facts_what_follows(browser, cluste
         "`default/big` waits because none of the 4 eligible nodes has **9 cpu** allocatable. Most "
         "allocatable: **8 cpu** on `extra`."
     )
-    assert told["detail"].startswith("1 other node has room but has a taint that it does not tolerate")
+    assert told["detail"].startswith("1 other node has capacity but has an untolerated taint")
     assert told["facts"][:1] == ["attempt 2, 0s ago"]
     assert any(re.fullmatch(r"flush in \w+", fact) for fact in told["facts"])
     assert any(fact.startswith("wakes on Pod/Delete, ") for fact in told["facts"])
@@ -86,7 +86,7 @@ def test_the_node_that_the_cycle_calls_closest_is_the_first_of_the_table(browser
     cluster = a_cluster(nodes=0, pods=0, bound=0, name="why", more=[*nodes, big])
     services.cycle_step(cluster.pk)
     assert data(browser)["nodes"]["names"] == ["tall", "wide", "less"]
-    assert "`tall` comes closest: it has" in browser.get("/c/why/cycles/1.json").json()["sentence"]
+    assert "Closest: `tall` (" in browser.get("/c/why/cycles/1.json").json()["sentence"]
 
 
 def test_what_changed_since_the_attempt_before_is_told(browser, cluster):
@@ -126,7 +126,7 @@ def test_figures_say_of_which_attempt_they_are_and_that_the_pod_was_changed_sinc
 def test_an_earlier_attempt_can_be_looked_at(browser, cluster):
     told = data(browser, "?attempt=1")
     assert (told["attempt"], told["nodes"]["before"]) == (1, None)
-    assert told["sentence"].startswith("At attempt 1 no node took `default/big`: no node has **9 cpu**, even empty.")
+    assert told["sentence"].startswith("At attempt 1 no node took `default/big`: no node has **9 cpu** allocatable.")
     assert "You look at attempt 1" in browser.get(f"{POD}?attempt=1").content.decode()
     assert browser.get(f"{POD}?attempt=7").status_code == 404
 
@@ -289,9 +289,9 @@ def test_room_that_is_kept_for_a_nominated_pod_is_told_as_that(browser):
     table = data(browser, pod="next")["nodes"]
     assert dict(zip(table["names"], table["kept"], strict=True)) == {"a": "default/high", "b": ""}
     page = browser.get("/c/why/pods/default/next/?tab=request").content.decode()
-    assert "What is free on <code>a</code> is kept for <code>default/high</code>, which preemption nominated" in page
+    assert "Free capacity on <code>a</code> is reserved for <code>default/high</code>, nominated" in page
     refused = browser.get("/c/why/cycles/2.json").json()["sentence"]
-    assert "`a` comes closest: it is kept free for `default/high`, nominated there by preemption" in refused
+    assert "(`a`) is reserved for a nominated pod (`default/high`)" in refused
     assert data(browser, pod="high")["nodes"]["kept"] is None
 
 
@@ -360,7 +360,7 @@ def test_no_name_leaks_into_the_text_for_an_issue(browser, secretive):
     assert all(secret in page for secret in ("rack-7", "topsecret", "payroll"))
     text = browser.get("/c/why/pods/prod-eu/payroll-batch/issue.md").content.decode()
     assert [secret for secret in SECRETS if secret in text] == []
-    assert "waits because the only node that it may use, `node-1`, has 2 cpu free; it asks for **4 cpu**." in text
+    assert "waits because the only eligible node (`node-1`) has 2 cpu free; the pod requests **4 cpu**." in text
     assert "| node-1 |" in text
     assert "{key-" in text
     assert re.search(r"\{key-\d+: value-\d+\}", text)
@@ -429,8 +429,8 @@ def test_what_a_pod_waits_for_after_preemption_is_told(browser):
     assert told["preemption"]["nominated"] == "a"
     services.clock_advance(cluster.pk, Cluster.objects.get(pk=cluster.pk).now_us + 60 * SECOND_US)
     services.cycle_step(cluster.pk)
-    assert data(browser, pod="high")["sentence"].startswith("`default/high` went to `a`")
-    assert data(browser, "?attempt=1", pod="high")["detail"].endswith("2 pods of lower priority leave `a` for it.")
+    assert data(browser, pod="high")["sentence"].startswith("`default/high` was scheduled to `a`")
+    assert data(browser, "?attempt=1", pod="high")["detail"].endswith("Preempting 2 lower-priority pods on `a`.")
 
 
 def test_what_an_attempt_would_find_now_is_told(browser, cluster):
