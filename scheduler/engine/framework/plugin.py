@@ -135,7 +135,7 @@ class Plugin:
     def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         """How this algorithm's verdict on one node came about: the last step's result are its reasons, () if it passes.
 
-        `explain.checks.with_verdict(conditions, reasons)` makes that of steps whose results are true or false.
+        `checks.with_verdict(conditions, reasons)` makes that of steps whose results are true or false.
         [] leaves the verdict unexplained.
         """
         return []
@@ -166,6 +166,6 @@ class Plugin:
     def explain_normalize(self, cycle: ScoreContext, scores: Int64Array, place: int) -> list[Step]:
         """The arithmetic of `normalize` for `scores[place]`; the last step's result is the normalised score.
 
-        `explain.scales` has the steps of the usual scales. [] leaves it unexplained.
+        `scale` has the steps of the usual scales. [] leaves it unexplained.
         """
         return []
