@@ -18,6 +18,7 @@ from scheduler.admin.origin import FILTERS
 from scheduler.admin.returning import ReturningAdmin, link
 from scheduler.admin.undoing import note, ways_back
 from scheduler.admin.viewing import Viewed, viewed
+from scheduler.engine.analysis.workloads import WORKLOAD_KINDS
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import age, count, listed
 from scheduler.engine.objects import ObjectKey, key_of
@@ -145,6 +146,8 @@ class ObjectAdmin(ServiceAdmin):
         cluster_id, actor = obj.cluster_id or form.cleaned_data["cluster"].pk, actor_of(request)
         if not change:
             note(request, cluster_id, object_create(cluster_id, form.result, actor))
+            if kind_of(form.result) in WORKLOAD_KINDS:
+                _warn_if_controllers_are_off(request, Cluster.objects.get(pk=cluster_id))
         elif form.result != form.stored:
             note(request, cluster_id, object_replace(cluster_id, form.result, form.stored, actor))
         obj.__dict__.update(self.row_of(cluster_id, key_of(kind_of(form.result), form.result)).__dict__)
@@ -266,3 +269,11 @@ def by_cluster(rows: models.QuerySet[Any]) -> dict[int, list[Any]]:
 def events_url(obj: Any, key: ObjectKey) -> str:
     """The log of one object."""
     return f"/admin/scheduler/event/?cluster__id__exact={obj.cluster_id}&q={'/'.join(key)}"
+
+
+def _warn_if_controllers_are_off(request: HttpRequest, cluster: Cluster) -> None:
+    with store.reading(cluster.pk) as simulation:
+        if simulation.settings.controllers:
+            return
+    text = 'Controllers are off, so this workload creates no pods. <a href="/c/{}/time/">Switch them on</a>.'
+    messages.warning(request, format_html(text, cluster.name))

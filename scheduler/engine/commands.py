@@ -41,6 +41,12 @@ class DeleteObject(_Command, tag="delete", frozen=True):
     by: str = ""
 
 
+class InitializeObjects(_Command, tag="initialize", frozen=True):
+    """For objects added from unapplied manifests: bind volumes and claims, compute budgets, run each CronJob once."""
+
+    keys: tuple[tuple[str, str, str], ...]
+
+
 class DrainNodes(_Command, tag="drain-nodes", frozen=True):
     """Cordon nodes and evict their pods, as `kubectl drain` does."""
 
@@ -118,6 +124,7 @@ Command: TypeAlias = (
     AddObject
     | UpdateObject
     | DeleteObject
+    | InitializeObjects
     | DrainNodes
     | DeleteNodes
     | PopPod

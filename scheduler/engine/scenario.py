@@ -8,6 +8,8 @@ from typing import Any
 import msgspec
 
 ACTIONS = ("add", "update", "delete")
+DRAIN = "drain"
+"""The action by which a drain retries evictions that a budget refused."""
 
 
 class ScenarioStep(msgspec.Struct, frozen=True, omit_defaults=True):

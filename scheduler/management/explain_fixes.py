@@ -7,18 +7,15 @@ from scheduler.engine.analysis.fixes.report import fix_report
 from scheduler.engine.analysis.fixes.search import Search, Tried, ranked
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.formatting import count, listed
-from scheduler.engine.simulation.batch import START_US, load_simulation
-from scheduler.management.offline import Input
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.management.text import aligned, plain, section
-from scheduler.manifests.order import newest_us
 
 
 class Fixes:
     """Of the pods of these files, all of them in the queue as the files have them."""
 
-    def __init__(self, given: Input) -> None:
-        start_us = newest_us(given.manifests) or START_US
-        self.simulation = load_simulation(given.manifests, given.configuration, start_us=start_us)
+    def __init__(self, simulation: Simulation) -> None:
+        self.simulation = simulation
 
     def of(self, key: str) -> tuple[Search, list[Tried]]:
         """Raises Refused, PluginError."""

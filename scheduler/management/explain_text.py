@@ -34,6 +34,9 @@ def told(explained: Explained, node: str = "") -> list[str]:
 def _passed_over(explained: Explained) -> Iterator[str]:
     """Why kube-scheduler never tries this pod, although an attempt can be computed."""
     pod = explained.pod
+    if explained.forbidden:
+        yield f"The API server would refuse {pod.key}: {explained.forbidden}"
+        yield "If it were admitted:"
     if not explained.is_ours:
         name = pod.spec.scheduler_name
         yield f"{pod.key} stays Pending: no profile matches its schedulerName, {name}."

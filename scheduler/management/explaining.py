@@ -5,16 +5,33 @@ from dataclasses import dataclass
 from difflib import get_close_matches
 from typing import Any
 
+from scheduler.engine.analysis.dry_run import DryRun
+from scheduler.engine.analysis.expansion import (
+    expand_workloads,
+    find_expandable,
+    initialize_unapplied,
+    list_unapplied,
+    wait_for_rollout,
+)
+from scheduler.engine.analysis.workloads import WorkloadSummary, report_workloads, summarize_workloads
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import cycle_report, gated_report
 from scheduler.engine.framework import Status
 from scheduler.engine.objects import Pod
-from scheduler.engine.simulation.batch import load_simulation
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.simulation.batch import START_US, load_simulation
+from scheduler.engine.simulation.driver import Budget
+from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import is_ours
 from scheduler.management.offline import Input, Unreadable
+from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import Progress
+
+MAX_ROLLOUT_STEPS = 200_000
 
 
 @dataclass
@@ -22,6 +39,7 @@ class Explained:
     """`held`: the PreEnqueue algorithm's word if the pod may not enter the queue; then there is no `cycle`.
 
     `is_ours`: whether a profile serves the pod's scheduler name; if none does, the first profile was taken.
+    `simulation`: the state in which the pod is pending. `forbidden`: why the API server would not create it.
     """
 
     pod: Pod
@@ -29,51 +47,91 @@ class Explained:
     held: Status | None
     cycle: Cycle | None
     is_ours: bool
+    simulation: Simulation | None = None
+    forbidden: str = ""
 
     def as_json(self) -> dict[str, Any]:
         """The keys and values of a reference vector's `expected`."""
+        extra = {"forbidden": self.forbidden} if self.forbidden else {}
         if self.cycle is None:
             assert self.held is not None
-            return gated_report(PodInfo(self.pod), self.held)
-        return cycle_report(self.cycle, self.cluster)
+            return gated_report(PodInfo(self.pod), self.held) | extra
+        return cycle_report(self.cycle, self.cluster) | extra
+
+
+class Explainer:
+    """The pods to explain: `key`, or else all pending pods and one replica of each workload that has no pods yet.
+
+    `workloads` reports the expanded workloads and those with missing pods. Raises Unreadable.
+    """
+
+    def __init__(self, given: Input, key: str | None, *, workloads: bool = True) -> None:
+        start_us = newest_us(given.manifests) or START_US
+        self.simulation = simulation = load_simulation(given.manifests, given.configuration, start_us=start_us)
+        pods = {pod.key: pod for pod in simulation.pods.values() if not pod.is_finished}
+        self.workloads: list[dict[str, Any]] = []
+        key = key if not key or "/" in key else f"default/{key}"
+        self.forbidden = initialize_unapplied(
+            simulation, list_unapplied(given.manifests), ephemeral_claims=workloads and key not in pods
+        )
+        if key in pods:
+            self.pods = [(simulation, _check_pending(pods[key]))]
+            return
+        self.pods = [] if key else [(simulation, pod) for pod in pods.values() if not pod.node_name]
+        self._add_replicas(find_expandable(simulation) if workloads else [], key)
+        if not self.pods and not self.workloads:
+            if key:
+                raise Unreadable([f'error: pod "{key}" not found{_did_you_mean(key, pods)}'])
+            raise Unreadable(["error: there is no pending pod in these files: every pod has a node"])
+
+    def _add_replicas(self, expandable: list[WorkloadSummary], key: str | None) -> None:
+        """Roll the workloads out. Of each, explain a replica that stays Pending or, if all fit, the first one."""
+        created = settled = self.simulation
+        owners = set()
+        if expandable:
+            created = fork(self.simulation)
+            expand_workloads(created, expandable)
+            run = DryRun(created)
+            run.run_until(budget=Budget(steps=MAX_ROLLOUT_STEPS), wait=wait_for_rollout(created))
+            settled = run.after
+            states = [(state, summarize_workloads(state)) for state in (settled, created)]
+            for workload in expandable:
+                name = "/".join(workload.key[1:])
+                found = [
+                    (state, pod)
+                    for state, summaries in states
+                    for pod in summaries[workload.key].pending
+                    if key in (None, name, pod.key)
+                ]
+                self.pods += found[:1]
+                owners |= {name} if found else set()
+        reports = report_workloads(settled, {one.key for one in expandable})
+        self.workloads = [one for one in reports if not key or f"{one['namespace']}/{one['name']}" in {key, *owners}]
+
+    def explain(self, *, sample: bool, node: str = "", progress: Progress) -> Iterator[Explained]:
+        _check_node(self.simulation.cluster, node)
+        for number, (state, pod) in enumerate(self.pods):
+            held, cycle = run_pre_enqueue(state.get_profile(pod), PodInfo(pod)), None
+            if held is None:
+                cycle = state.new_cycle(pod, snapshot=state.cluster.snapshot(), number=number, all_nodes=not sample)
+                cycle.run()
+            forbidden = self.forbidden.get(get_key("Pod", pod), "")
+            yield Explained(pod, state.cluster, held, cycle, is_ours(state, pod), state, forbidden)
+            progress("Explaining", number + 1, len(self.pods))
 
 
 def explain(
     given: Input, key: str | None, *, sample: bool, node: str = "", progress: Progress = lambda stage, done, total: None
 ) -> Iterator[Explained]:
-    """The pod `key`, or every pending pod in file order, each on the cluster as it is. Raises Unreadable.
-
-    All nodes are looked at from the first; with `sample` as many as the profile says. `node`: one that must be there.
-    """
-    simulation = load_simulation(given.manifests, given.configuration)
-    cluster = simulation.cluster
-    _check_node(cluster, node)
-    pods = [_pod(cluster, key)] if key else _pending(cluster)
-    for number, pod in enumerate(pods):
-        profile, is_ours = simulation.get_profile(pod), given.profiles.get(pod.spec.scheduler_name) is not None
-        held, cycle = run_pre_enqueue(profile, PodInfo(pod)), None
-        if held is None:
-            cycle = simulation.new_cycle(pod, snapshot=cluster.snapshot(), number=number, all_nodes=not sample)
-            cycle.run()
-        yield Explained(pod, cluster, held, cycle, is_ours)
-        progress("Explaining", number + 1, len(pods))
+    """Explain the pods that `Explainer` selects. `sample` searches as the profile says; `node` must exist."""
+    yield from Explainer(given, key).explain(sample=sample, node=node, progress=progress)
 
 
-def _pending(cluster: ClusterState) -> list[Pod]:
-    pods = [pod for pod in _pods(cluster).values() if not pod.node_name]
-    if not pods:
-        raise Unreadable(["error: there is no pending pod in these files: every pod has a node"])
-    return pods
-
-
-def _pod(cluster: ClusterState, key: str) -> Pod:
-    key = key if "/" in key else f"default/{key}"
-    pods = _pods(cluster)
-    pod = pods.get(key)
-    if pod is None:
-        raise Unreadable([f"error: there is no unfinished pod {key} in these files{_did_you_mean(key, pods)}"])
+def _check_pending(pod: Pod) -> Pod:
     if pod.node_name:
-        raise Unreadable([f"error: pod {key} is on node {pod.node_name} already; only a pending pod can be explained"])
+        raise Unreadable(
+            [f"error: pod {pod.key} is on node {pod.node_name} already; only a pending pod can be explained"]
+        )
     return pod
 
 
@@ -89,9 +147,3 @@ def _did_you_mean(key: str, known: Collection[str]) -> str:
     namesakes = [one for one in known if one.partition("/")[2] == key.partition("/")[2]]
     close = namesakes or get_close_matches(key, known, n=1)
     return f"; did you mean {close[0]}?" if close else ""
-
-
-def _pods(cluster: ClusterState) -> dict[str, Pod]:
-    return {
-        pod.key: pod for pod in cluster.objects.get("Pod", {}).values() if isinstance(pod, Pod) and not pod.is_finished
-    }

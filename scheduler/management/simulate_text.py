@@ -11,6 +11,7 @@ from scheduler.engine.runtime.diagnosis import merged
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.simulating import Run
 from scheduler.management.text import aligned, section, some
+from scheduler.management.workload_text import format_workloads
 
 NODES_TOLD, WAITING_TOLD, VICTIMS_TOLD = 20, 50, 3
 HEAD = ("pod", "attempt", "node", "total", "fits", "")
@@ -52,6 +53,7 @@ def told(run: Run, lines: list[Line]) -> list[str]:
     return [
         *section("Attempts", aligned([HEAD, *lines], right=(1, 3, 4)) if lines else []),
         *_waiting(run),
+        *format_workloads(run.report_workloads()),
         *_nodes(run),
         "",
         _summary(run),
@@ -67,7 +69,11 @@ def _summary(run: Run) -> str:
 
 
 def _waiting(run: Run) -> list[str]:
-    rows = [(key, why) for key in run.keys if (why := _why(run, key))]
+    rows = [
+        (key, why)
+        for key in dict.fromkeys([*run.keys, *run.forbidden])
+        if (why := run.forbidden.get(key) or _why(run, key))
+    ]
     shown = aligned(rows[:WAITING_TOLD]) if rows else []
     more = [f"  and {len(rows) - WAITING_TOLD:,} more"] if len(rows) > WAITING_TOLD else []
     return section("Not scheduled", shown + more)

@@ -5,11 +5,20 @@ from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 from scheduler.engine.admission.admission import admit_all
+from scheduler.engine.analysis.dry_run import DryRun
+from scheduler.engine.analysis.expansion import (
+    expand_workloads,
+    find_expandable,
+    initialize_unapplied,
+    list_unapplied,
+    wait_for_rollout,
+)
+from scheduler.engine.analysis.workloads import WORKLOAD_KINDS, WorkloadSummary, report_workloads, summarize_workloads
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.commands import AddObject, AdvanceClock, LoadScenario
+from scheduler.engine.commands import AddObject, AdvanceClock, DeleteObject, InitializeObjects, LoadScenario
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import node_sums
-from scheduler.engine.objects import key_of
+from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.queue.entry import GATED
 from scheduler.engine.simulation.batch import SETTINGS, START_US, iterate_attempts, list_queued_pods
 from scheduler.engine.simulation.simulation import Simulation
@@ -29,7 +38,8 @@ Told = TypeVar("Told")
 class Run:
     """`arriving`: keys of the pending pods in file order. `popped` and `evicted` grow with every attempt.
 
-    `scripted`: keys of the pods that a scenario adds.
+    `scripted`: keys of the pods that a scenario adds. `workloads`: those to expand, and `replicas` their pods.
+    `forbidden`: the API server's error for each new pod or claim that it would refuse.
     """
 
     simulation: Simulation
@@ -37,11 +47,15 @@ class Run:
     popped: list[str] = field(default_factory=list)
     evicted: list[str] = field(default_factory=list)
     scripted: list[str] = field(default_factory=list)
+    workloads: list[WorkloadSummary] = field(default_factory=list)
+    replicas: list[str] = field(default_factory=list)
+    unapplied: set[ObjectKey] = field(default_factory=set)
+    forbidden: dict[str, str] = field(default_factory=dict)
 
     @property
     def keys(self) -> list[str]:
         """Of all pods whose way is told, in the order of their coming."""
-        return [*self.arriving, *self.scripted]
+        return [*self.arriving, *self.replicas, *self.scripted]
 
     @property
     def now_ms(self) -> int:
@@ -58,6 +72,9 @@ class Run:
         queued = (self.simulation.queued(key) for key in self.keys)
         return [one.key for one in queued if one is not None and one.place == GATED]
 
+    def report_workloads(self) -> list[dict[str, Any]]:
+        return report_workloads(self.simulation, {one.key for one in self.workloads})
+
     def outcome(self) -> dict[str, Any]:
         """All keys of a sequence vector's `expected`, of both sorts, but for the attempts themselves."""
         return {
@@ -70,7 +87,7 @@ class Run:
         }
 
 
-def prepare(given: Input, seed: int, scenario: ScenarioFile | None = None) -> Run:
+def prepare(given: Input, seed: int, scenario: ScenarioFile | None = None, *, workloads: bool = True) -> Run:
     """Everything is there but the pending pods. The clock stands at a whole second, after all that the files tell.
 
     `scenario`: its steps are planned from there on. Raises Unreadable.
@@ -84,11 +101,32 @@ def prepare(given: Input, seed: int, scenario: ScenarioFile | None = None) -> Ru
             run.arriving["/".join(key_of(kind, manifest)[1:])] = manifest
         else:
             simulation.handle(AddObject(kind, manifest))
+    _apply_new_objects(run, given, workloads)
     if scenario is not None:
         _plan(run, scenario, given)
-    if not run.arriving and scenario is None:
+    if not run.arriving and scenario is None and not run.report_workloads():
         raise Unreadable(["error: there is no pending pod in these files: every pod has a node"])
     return run
+
+
+def _apply_new_objects(run: Run, given: Input, workloads: bool) -> None:
+    """Decide what admission refuses and which workloads lack pods. Both depend on the pods that have yet to arrive."""
+    simulation, keys = run.simulation, list_unapplied(given.manifests)
+    run.unapplied = set(keys)
+    if any(simulation.objects(kind) for kind in (*WORKLOAD_KINDS, "ResourceQuota", "LimitRange")):
+        complete = DryRun(simulation, [AddObject("Pod", manifest) for manifest in run.arriving.values()]).after
+        forbidden = initialize_unapplied(complete, keys)
+        expandable = {one.key for one in find_expandable(complete)} if workloads else set()
+        simulation.unseen_quota_usage = complete.unseen_quota_usage
+    else:
+        forbidden, expandable = {}, set()
+    for key, error in forbidden.items():
+        run.forbidden["/".join(key[1:] if key[0] == "Pod" else key)] = error
+        if key[0] != "Pod":
+            simulation.handle(DeleteObject(*key))
+    simulation.handle(InitializeObjects(tuple(keys)))
+    if expandable:
+        run.workloads = [one for key, one in summarize_workloads(simulation).items() if key in expandable]
 
 
 def attempts(
@@ -104,26 +142,40 @@ def attempts(
     `together`: all are queued before the first attempt; otherwise each has its attempts before the next one comes.
     """
     steps = run.simulation.agenda.steps()
-    most = MOST_ATTEMPTS_A_POD * (len(run.arriving) + len(steps))
-    for number, manifest in enumerate(run.arriving.values(), 1):
+    most = MOST_ATTEMPTS_A_POD * (len(run.arriving) + len(steps) + sum(one.desired for one in run.workloads))
+    for number, (key, manifest) in enumerate(run.arriving.items(), 1):
         _advance(run.simulation)
-        run.simulation.handle(AddObject("Pod", manifest))
+        if key not in run.forbidden:
+            run.simulation.handle(AddObject("Pod", manifest))
+            if manifest["spec"].get("volumes") and key_of("Pod", manifest) in run.unapplied:
+                run.simulation.handle(InitializeObjects((key_of("Pod", manifest),)))
         if together and number < len(run.arriving):
             continue
         if together:
             _advance(run.simulation)
+            expand_workloads(run.simulation, run.workloads)
         for told in _tried(run, look, smallest_name, most):
             yield told
             if progress:
                 progress("Scheduling", len(run.popped) if together else number, len(run.arriving))
+    if run.workloads and not run.simulation.settings.controllers:
+        expand_workloads(run.simulation, run.workloads)
+        for told in _tried(run, look, smallest_name, most):
+            yield told
+            if progress:
+                progress("Scheduling", len(run.popped), max(most // MOST_ATTEMPTS_A_POD, len(run.popped)))
     while (at_us := run.simulation.agenda.next_us()) is not None:
         run.simulation.handle(AdvanceClock(at_us))
         yield from _tried(run, look, smallest_name, most)
+    if run.workloads:
+        summaries = summarize_workloads(run.simulation)
+        run.replicas = [pod.key for one in run.workloads if one.key in summaries for pod in summaries[one.key].pods]
 
 
 def _tried(run: Run, look: Callable[[Cycle, OpenCycle], Told], smallest_name: bool, most: int) -> Iterator[Told]:
     """All attempts that can be made now."""
-    for attempt in iterate_attempts(run.simulation, look, smallest_name=smallest_name):
+    wait = wait_for_rollout(run.simulation) if run.simulation.settings.controllers else None
+    for attempt in iterate_attempts(run.simulation, look, smallest_name=smallest_name, wait=wait):
         run.popped.append(attempt.pod)
         run.evicted += attempt.decision.victims
         yield attempt.told

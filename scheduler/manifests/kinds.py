@@ -5,7 +5,7 @@ _STORED: dict[str, tuple[str, ...]] = {
         "Namespace", "Node", "PersistentVolume", "PersistentVolumeClaim", "Pod", "ReplicationController",
         "Service", "ResourceQuota", "LimitRange",
     ),
-    "apps": ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet"),
+    "apps": ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "ControllerRevision"),
     "batch": ("Job", "CronJob"),
     "policy": ("PodDisruptionBudget",),
     "scheduling.k8s.io": ("PriorityClass",),
@@ -25,7 +25,7 @@ _IGNORED = {
     "ConfigMap": _PRIVATE,
     **dict.fromkeys(
         (
-            "ControllerRevision", "Endpoints", "EndpointSlice", "Event", "HorizontalPodAutoscaler", "Ingress",
+            "Endpoints", "EndpointSlice", "Event", "HorizontalPodAutoscaler", "Ingress",
             "Lease", "NetworkPolicy", "ServiceAccount", "Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding",
             "CustomResourceDefinition", "APIService", "PodMetrics", "NodeMetrics",
         ),
@@ -51,7 +51,9 @@ API_VERSIONS = {
 }
 
 KUBECTL = (
-    "kubectl get no,po,ns,pv,pvc,sc,pc,pdb,svc,rc,rs,sts,deploy,ds,jobs,csinodes,csidrivers -A -o json > cluster.json"
+    "kubectl get no,po,ns,pv,pvc,sc,pc,pdb,svc,rc,rs,sts,deploy,ds,jobs,csinodes,csidrivers,"
+    "cj,quota,limits,controllerrevisions,runtimeclasses,csistoragecapacities,volumeattachments"
+    " -A -o json > cluster.json"
 )
 
 

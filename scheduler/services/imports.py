@@ -9,11 +9,16 @@ from typing import Any
 
 from django.db import OperationalError
 
+from scheduler.engine.analysis.dry_run import DryRun
+from scheduler.engine.analysis.expansion import find_expandable, list_unapplied
 from scheduler.engine.cluster.node_info import NodeInfo
+from scheduler.engine.commands import Command, DeleteObject, InitializeObjects
 from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.policies import find_forbidden
 from scheduler.engine.values.requests import PODS, node_allocatable
 from scheduler.manifests.anonymize import anonymise_objects
 from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME, demo_manifests, rollout_manifests
@@ -26,9 +31,10 @@ from scheduler.manifests.report import Notice, Report
 from scheduler.manifests.reschedule import reschedule_pods
 from scheduler.manifests.sensitive import has_sensitive_values, remove_values
 from scheduler.manifests.sources import Source
-from scheduler.manifests.warnings import ImportNotices, Notices, overfull
+from scheduler.manifests.warnings import ImportNotices, Names, Notices, overfull
 from scheduler.models import Cluster
 from scheduler.services.clusters import BeforeCommit, checked, cluster_create
+from scheduler.services.commit import execute
 
 ONE_CYCLE_A_SECOND = 0.01  # a cycle takes 10 ms of virtual time: the first run can be watched
 
@@ -106,6 +112,7 @@ def _import(
 
     def whole(stored: Cluster, simulation: Simulation) -> None:
         report.warnings += reader.unknown.told() + seen.told() + _overfull(simulation)
+        report.warnings += _initialize_unapplied(stored, simulation, supply.unapplied, actor)
         if before_commit is not None:
             before_commit(Imported(report, stored))
 
@@ -131,6 +138,7 @@ class Supply(Collection[dict[str, Any]]):
 
     def __init__(self, reader: Reader, seen: Notices) -> None:
         self._entries, self._seen = sorted(reader.entries.values(), key=lambda entry: entry.order), seen
+        self.unapplied: list[ObjectKey] = []
         self.newest_us = max((entry.newest_us for entry in self._entries if entry.newest_us is not None), default=None)
 
     def __len__(self) -> int:
@@ -140,6 +148,7 @@ class Supply(Collection[dict[str, Any]]):
         for entry in self._entries:
             manifest = entry.manifest
             self._seen.see(manifest)
+            self.unapplied += list_unapplied([manifest])
             yield manifest
 
     def __contains__(self, manifest: object) -> bool:
@@ -172,6 +181,28 @@ def _no_collections() -> Iterator[None]:
     finally:
         if enabled:
             gc.enable()
+
+
+def _initialize_unapplied(cluster: Cluster, simulation: Simulation, keys: list[ObjectKey], actor: str) -> list[Notice]:
+    """Do what a control plane would with manifests that were never applied, and report what is left undone."""
+    forbidden = find_forbidden(simulation, keys)
+    commands: list[Command] = [
+        *(DeleteObject(*key, cause="forbidden") for key in forbidden),
+        InitializeObjects(tuple(keys)),
+    ]
+    after = DryRun(simulation, commands).after if keys else simulation
+    if after.seq != simulation.seq:
+        execute(cluster.pk, *commands, actor=actor)
+        cluster.refresh_from_db()
+    refused, idle = Names(), Names()
+    for error in forbidden.values():
+        refused.add(error)
+    for workload in find_expandable(after):
+        idle.add(workload.title)
+    return [
+        *refused.notice("Objects that the API server would refuse", "They were not created."),
+        *idle.notice("Workloads without pods", "Controllers are off. Switch them on to create the pods."),
+    ]
 
 
 def _overfull(simulation: Simulation) -> list[Notice]:

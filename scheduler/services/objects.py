@@ -1,13 +1,19 @@
 """Creating, changing and deleting the objects of a cluster, as one would with kubectl."""
 
 from collections.abc import Callable, Iterable
-from typing import Any
+from itertools import chain
+from typing import Any, cast
 
-from scheduler.engine.commands import AddObject, DeleteNodes, DeleteObject, UpdateObject
+from scheduler.engine.admission.new_pods import is_unapplied
+from scheduler.engine.admission.quota import Consumer
+from scheduler.engine.commands import AddObject, DeleteNodes, DeleteObject, InitializeObjects, UpdateObject
+from scheduler.engine.controllers.unapplied import needs_initializing
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
-from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.events import ObjectAdded
+from scheduler.engine.objects import ObjectKey, decode, key_of
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.policies import CONSUMERS, Policies
 from scheduler.services.admit import Admission, kind_of
 from scheduler.services.commit import Committed, write
 from scheduler.services.projection.tables import load_manifest
@@ -31,7 +37,13 @@ def objects_apply(
     given = list(manifests)
 
     def decide(simulation: Simulation) -> list[Happened]:
-        return [event for index, one in enumerate(given) for event in _apply_one(simulation, index, one, on_invalid)]
+        applied = [_apply_one(simulation, index, one, on_invalid) for index, one in enumerate(given)]
+        keys = [
+            key_of(kind_of(one), one)
+            for one, events in zip(given, applied, strict=True)
+            if events and isinstance(events[0].happening, ObjectAdded) and needs_initializing(one)
+        ]
+        return [*chain.from_iterable(applied), *simulation.handle(InitializeObjects(tuple(keys)))]
 
     return write(cluster_id, decide, actor=actor)
 
@@ -41,6 +53,8 @@ def _apply_one(
 ) -> list[Happened]:
     try:
         kind, admitted, exists = Admission(simulation).apply(manifest)
+        if not exists:
+            _check_policies(simulation, kind, manifest, admitted)
     except Invalid as fault:
         if on_invalid is None:
             raise
@@ -49,12 +63,24 @@ def _apply_one(
     return simulation.handle(UpdateObject(kind, admitted) if exists else AddObject(kind, admitted))
 
 
+def _check_policies(simulation: Simulation, kind: str, manifest: dict[str, Any], admitted: dict[str, Any]) -> None:
+    """Raise Invalid if a ResourceQuota or LimitRange forbids a new pod or claim."""
+    if (
+        kind in CONSUMERS
+        and is_unapplied(manifest)
+        and (error := Policies(simulation).admit(cast(Consumer, decode(kind, admitted))))
+    ):
+        raise Invalid(error)
+
+
 def object_create(cluster_id: int, manifest: dict[str, Any], actor: str = "") -> Committed:
     """Create one object. Raises `Invalid`, also if there is one of that name already."""
 
     def decide(simulation: Simulation) -> list[Happened]:
         kind, admitted = Admission(simulation).create(manifest)
-        return simulation.handle(AddObject(kind, admitted))
+        _check_policies(simulation, kind, manifest, admitted)
+        keys = (key_of(kind, admitted),) if needs_initializing(manifest) else ()
+        return simulation.handle(AddObject(kind, admitted)) + simulation.handle(InitializeObjects(keys))
 
     return write(cluster_id, decide, actor=actor)
 

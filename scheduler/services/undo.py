@@ -7,6 +7,7 @@ from typing import Any
 
 from scheduler import store
 from scheduler.engine.errors import Refused
+from scheduler.engine.scenario import DRAIN
 from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.services.clusters import cluster_reset, grown
 from scheduler.services.commit import Committed
@@ -115,6 +116,8 @@ def _beginning_of_cycle(rows: list[Event], place: int) -> Event:
 
 
 def _begins(row: Event, earlier: Event | None, before: list[Event]) -> bool:
+    if _is_side_effect(row):
+        return False
     if row.kind in BEGINNINGS or row.kind == "ScenarioStepPlayed":
         return True
     if row.kind == "ObjectPatched":
@@ -127,6 +130,18 @@ def _begins(row: Event, earlier: Event | None, before: list[Event]) -> bool:
     if row.kind == "PodMoved" and row.payload["cause"] in BY_TIMER | BY_HAND:
         return earlier is None or not _alike(row, earlier)
     return row.kind == "ClockAdvanced"
+
+
+def _is_side_effect(row: Event) -> bool:
+    """Whether the engine emits this only as part of another action: volume binding, budget status, drain retries."""
+    kind = row.object_key.partition("/")[0]
+    if row.kind == "ScenarioLoaded":
+        return bool(row.payload["steps"][0]["action"] == DRAIN)
+    if row.kind == "ObjectAdded":
+        metadata = row.payload["manifest"]["metadata"]
+        owners = {owner.get("kind") for owner in metadata.get("ownerReferences") or ()}
+        return "CronJob" in owners or (kind in BINDING and not metadata.get("creationTimestamp"))
+    return row.kind == "ObjectPatched" and kind in (*BINDING, "PodDisruptionBudget")
 
 
 def _by_controller(row: Event, before: list[Event]) -> bool:

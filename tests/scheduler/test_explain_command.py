@@ -177,8 +177,8 @@ def test_a_sample_looks_at_as_many_nodes_as_the_profile_says(capsys, tmp_path):
 @pytest.mark.parametrize(
     ("pod", "message"),
     [
-        ("shop/wep", "error: there is no unfinished pod shop/wep in these files; did you mean shop/web?"),
-        ("web", "error: there is no unfinished pod default/web in these files; did you mean shop/web?"),
+        ("shop/wep", 'error: pod "shop/wep" not found; did you mean shop/web?'),
+        ("web", 'error: pod "default/web" not found; did you mean shop/web?'),
         ("shop/busy", "error: pod shop/busy is on node c already; only a pending pod can be explained"),
     ],
 )

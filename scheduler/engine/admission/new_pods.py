@@ -1,7 +1,7 @@
 """What LimitRanges and a RuntimeClass add to a pod that has not been in a cluster yet.
 
 Works on plain manifests without nulls and changes them in place. Source: v1.34.1 plugin/pkg/admission/{limitranger,
-runtimeclass}, pkg/apis/core/v1/defaults.go. Limits are not enforced: what a LimitRange forbids is not refused.
+runtimeclass}, pkg/apis/core/v1/defaults.go.
 """
 
 from __future__ import annotations
@@ -72,3 +72,14 @@ def _joined(own: dict[str, str], selector: dict[str, str]) -> dict[str, str]:
             conflict = f"conflict: runtimeClass.scheduling.nodeSelector[{key}] = {value}"
             raise Invalid(f"{conflict}; pod.spec.nodeSelector[{key}] = {own[key]}", "spec.nodeSelector")
     return own | selector
+
+
+def is_unapplied(manifest: Manifest) -> bool:
+    """Whether a manifest was written by hand or rendered, rather than read from a cluster."""
+    metadata, status = manifest.get("metadata"), manifest.get("status")
+    if not isinstance(metadata, dict) or metadata.get("creationTimestamp"):
+        return False
+    if not isinstance(status, dict):
+        return True
+    # `kubectl create --dry-run` prints a status full of zeros. A budget's lone zero is deliberate.
+    return not any(status.values()) and list(status) != ["disruptionsAllowed"]

@@ -8,18 +8,20 @@ from scheduler.engine.commands import Command
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.events import CycleFinished, Event, ObjectAdded, ObjectDeleted
 from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.scenario import DRAIN
 from scheduler.engine.simulation.driver import Budget, Driver, RunOutcome, StopCondition, Wait, is_controller_due
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import controller_of
 
 QUIET_US = 5 * SECOND_US
-DEFAULT_BUDGET = Budget(steps=3_000, virtual_us=120 * SECOND_US)
+DEFAULT_BUDGET = Budget(steps=3_000, virtual_us=600 * SECOND_US)
 
 
 def wait_until_settled(simulation: Simulation) -> int | None:
-    """Wait for pods in backoff and for controllers that are due soon, but not for periodic retries."""
+    """Wait for pods in backoff, drains and controllers that are due soon, but not for periodic retries."""
     is_busy = len(simulation.queue.backing_off) > 0 or is_controller_due(simulation, QUIET_US)
+    is_busy = is_busy or any(step.action == DRAIN for _, step in simulation.agenda.steps())
     return simulation.next_timer_us if is_busy else None
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 from typing import Any, cast
 
 from scheduler.engine.controllers import revisions
@@ -12,13 +12,12 @@ from scheduler.engine.controllers.writing import carry_out
 from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Node, ObjectKey, Pod, Workload
 from scheduler.engine.state.objects import read
+from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.values.taints import first_untolerated
+from scheduler.engine.values.taints import HARD_EFFECTS, first_untolerated
 from scheduler.engine.workloads.actions import NewPod
 from scheduler.engine.workloads.daemon_set import daemon_set
 from scheduler.engine.workloads.daemon_template import pod_template
-
-_ANY = ""
 
 
 def reconcile_daemon_set(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
@@ -28,11 +27,14 @@ def reconcile_daemon_set(state: SimulationState, key: ObjectKey, workload: Workl
     eligible = _eligible(state, key, template)
     pods = owned_pods(state, key)
     used = {updated, *pods.revisions}
-    wanted = daemon_set(spec_of(workload), pods, eligible, updated, state.now_us)
+    others = (state.cluster.get("Node", "", name) for name in {pod.meant_for for pod in pods}.difference(eligible))
+    may_stay = eligible_nodes(template, [node for node in others if isinstance(node, Node)], effects=("NoExecute",))
+    wanted = daemon_set(spec_of(workload), pods, eligible, updated, state.now_us, may_stay)
+    policies = Policies(state)
 
     def make(new: NewPod) -> None:
         name = drawn_name(state, f"{workload.name}-", "Pod", key[1])
-        make_pod(state, key, pod_template(template, new.node), name, {REVISION_HASH: new.revision})
+        make_pod(state, policies, key, pod_template(template, new.node), name, {REVISION_HASH: new.revision})
 
     waits = carry_out(state, key, wanted, make)
     revisions.clean(state, key, used, workload.spec.revision_history_limit)
@@ -48,18 +50,22 @@ def _eligible(state: SimulationState, key: ObjectKey, template: dict[str, Any]) 
     return kept[key][1]
 
 
-def eligible_nodes(template: dict[str, Any], nodes: Sequence[Node]) -> list[str]:
-    """Nodes that are to have a daemon's pod: name, labels and taints decide, resources do not.
-
-    The pods of all nodes differ by one name, so one pod, for a node of no name, is asked in place of them all.
-    """
-    pod = read("Pod", {**pod_template(template, _ANY), "metadata": {"name": "daemon"}})
+def eligible_nodes(
+    template: dict[str, Any], nodes: Sequence[Node], effects: Container[str] = HARD_EFFECTS
+) -> list[str]:
+    """Return the nodes that should run the pod. Names, labels and taints with these effects count; resources do not."""
+    if not nodes:
+        return []
+    tolerations = pod_template(template, "")["spec"]["tolerations"]
+    pod = read(
+        "Pod", {"metadata": {"name": "daemon"}, "spec": {**template.get("spec", {}), "tolerations": tolerations}}
+    )
     assert isinstance(pod, Pod)
-    wanted, tolerations = RequiredNodeAffinity.of(pod), pod.spec.tolerations or ()
+    affinity = RequiredNodeAffinity.of(pod)
     return [
         node.name
         for node in nodes
         if pod.node_name in ("", node.name)
-        and wanted.matches(_ANY, node.labels)
-        and first_untolerated(node.taints, tolerations) is None
+        and affinity.matches(node.name, node.labels)
+        and first_untolerated([one for one in node.taints if one.effect in effects], pod.spec.tolerations or ()) is None
     ]

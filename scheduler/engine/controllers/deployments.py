@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
 from typing import Any, cast
 
 from scheduler.engine.clock import from_rfc3339, to_rfc3339
 from scheduler.engine.controllers.look import owned_pods
 from scheduler.engine.controllers.making import add_checked, digest, owner_reference
-from scheduler.engine.controllers.writing import write_status
+from scheduler.engine.controllers.writing import write_counts
 from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload
 from scheduler.engine.state.objects import patch, remove
+from scheduler.engine.state.owners import controller_of, guess_deployment
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.deployment import Generation, limits, scaled
 from scheduler.engine.workloads.owned import OwnedPods
@@ -27,6 +29,8 @@ def reconcile_deployment(state: SimulationState, key: ObjectKey, workload: Workl
     """One pass over its ReplicaSets. Returns how long to wait before the next, µs, 0 if no time is known."""
     spec = workload.spec
     replicas, strategy = 1 if spec.replicas is None else spec.replicas, spec.strategy or {}
+    if not _replica_sets(state, key):
+        _restore_replica_sets(state, key, workload)
     name = _new_name(workload, _replica_sets(state, key))
     if state.cluster.get("ReplicaSet", key[1], name) is None:
         add_checked(state, "ReplicaSet", _manifest(state, key, workload, name))
@@ -42,8 +46,19 @@ def reconcile_deployment(state: SimulationState, key: ObjectKey, workload: Workl
     _clean(state, sets, pods, name, HISTORY if spec.revision_history_limit is None else spec.revision_history_limit)
     status = _status(pods, name, seconds, state.now_us)
     waits = [left for one in pods.values() if (left := one.wait_us(seconds, state.now_us))]
-    write_status(state, key, status)
+    write_counts(state, key, status)
     return min(waits, default=0)
+
+
+def _restore_replica_sets(state: SimulationState, key: ObjectKey, workload: Workload) -> None:
+    """Recreate the ReplicaSets of an import that has a Deployment's pods without them, so that no pod is doubled."""
+    pods = sorted(state.list_namespace("Pod", key[1]), key=lambda pod: pod.metadata.creation_timestamp or "")
+    sizes = Counter(owner for pod in pods if (owner := controller_of(pod)) and guess_deployment(owner) == key)
+    for owner, size in sizes.items():
+        if state.cluster.get(*owner) is None:
+            manifest = _manifest(state, key, workload, owner[2])
+            manifest["spec"]["replicas"] = size
+            add_checked(state, "ReplicaSet", manifest)
 
 
 def _new_name(workload: Workload, sets: dict[str, ReplicaSet]) -> str:

@@ -20,6 +20,7 @@ from scheduler.engine.controllers.writing import counted, status_of
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.events import Reconciled, ReconcilePlanned
 from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.state.disruption import list_budgets, sync_budgets
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
@@ -43,8 +44,12 @@ def run_due(state: SimulationState) -> None:
     """Pods first: what their controllers see then is up to date."""
     while (pod := state.work.readying.first(state.now_us)) is not None:
         become_ready(state, state.pods[pod])
+    namespaces = set()
     while (key := state.work.reconciles.first(state.now_us)) is not None:
         reconcile(state, key)
+        namespaces.add(key[1])
+    if namespaces:
+        sync_budgets(state, [one for one in list_budgets(state) if one.namespace in namespaces])
 
 
 def become_ready(state: SimulationState, pod: Pod) -> None:

@@ -5,20 +5,24 @@ from __future__ import annotations
 import copy
 import hashlib
 from collections.abc import Callable, Iterable
-from typing import Any
+from typing import Any, cast
 
 import msgspec
 
 from scheduler.engine.admission.admission import LOOKED_UP, Context, admit
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import AddObject
-from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.controllers.volumes import CLAIM, sync_claim
+from scheduler.engine.errors import Invalid
 from scheduler.engine.events import EventRecorded
-from scheduler.engine.objects import KubernetesObject, ObjectKey, api_kind
+from scheduler.engine.objects import KubernetesObject, ObjectKey, PersistentVolumeClaim, Pod, api_kind, decode, key_of
+from scheduler.engine.objects.base import get_key, namespace_of, read_field
 from scheduler.engine.state.objects import add
+from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation import validate
 from scheduler.engine.values.draw import draw
+from scheduler.engine.volumes.claims import claim_name
 from scheduler.engine.workloads.actions import NewPod
 
 MOST_PODS = 150_000
@@ -35,6 +39,8 @@ _API = {
     "AdvancedStatefulSet": "apps.kruise.io/v1beta1",
     "CloneSet": "apps.kruise.io/v1beta1",
     "Job": "batch/v1",
+    "CronJob": "batch/v1",
+    "Pod": "v1",
 }
 Map = dict[str, Any]
 
@@ -86,24 +92,74 @@ def owner_reference(kind: str, owner: KubernetesObject) -> Map:
     }
 
 
-def make_pod(state: SimulationState, owner: ObjectKey, template: Map, name: str, labels: dict[str, str]) -> None:
-    """Add a pod of the owner's. Raises PassFailed for one that cannot be, which is told as an event of its owner."""
-    manifest = _pod(state, owner, template, name, labels)
+def make_pod(
+    state: SimulationState, policies: Policies, owner: ObjectKey, template: Map, name: str, labels: dict[str, str]
+) -> None:
+    """Create a pod for a workload. If the API server would refuse it, record FailedCreate and raise PassFailed."""
+    try:
+        admitted = admit_pod(state, policies, build_pod(state, owner, template, name, labels))
+    except Invalid as error:
+        say(state, owner, "Warning", "FailedCreate", f"Error creating: {error}")
+        raise PassFailed(str(error)) from error
+    admitted["metadata"]["creationTimestamp"] = to_rfc3339(state.now_us)
+    add(state, AddObject("Pod", admitted))
+    create_ephemeral_claims(state, policies, state.pods[f"{owner[1]}/{name}"])
+
+
+def admit_pod(state: SimulationState, policies: Policies, manifest: Map) -> Map:
+    """Return the manifest as the API server would store it. Raises Invalid with the reason if it would not."""
+    name = manifest["metadata"]["name"]
+    if state.cluster.get(*key_of("Pod", manifest)) is not None:
+        raise Invalid(f"pods {name!r} already exists")
     try:
         if len(state.pods) >= MOST_PODS:
             raise Invalid(f"there are {MOST_PODS:,} pods already, and no more are made")
         if faults := validate("Pod", manifest):
             raise faults[0]
         admitted = admit("Pod", manifest, context_of(state))
-        admitted["metadata"]["creationTimestamp"] = to_rfc3339(state.now_us)
-        add(state, AddObject("Pod", admitted))
-    except (Invalid, Refused) as fault:
-        told = f"pods {name!r} already exists" if isinstance(fault, Refused) else f"Pod {name!r} is invalid: {fault}"
-        say(state, owner, "Warning", "FailedCreate", f"Error creating: {told}")
-        raise PassFailed(str(fault)) from fault
+    except Invalid as error:
+        raise Invalid(f"Pod {name!r} is invalid: {error}") from error
+    if forbidden := policies.admit(cast(Pod, decode("Pod", admitted))):
+        raise Invalid(forbidden)
+    return admitted
 
 
-def _pod(state: SimulationState, owner: ObjectKey, template: Map, name: str, labels: dict[str, str]) -> Map:
+def admit_claim(state: SimulationState, policies: Policies, template: Map, **metadata: Any) -> Map | None:
+    """Return the admitted claim for a template, or None if it exists. Raises Invalid."""
+    manifest: Map = {
+        "apiVersion": "v1",
+        "kind": CLAIM,
+        "metadata": read_field(template.get("metadata"), Map, {}) | metadata,
+    }
+    manifest["spec"] = template.get("spec") or {}
+    if state.cluster.get(*key_of(CLAIM, manifest)) is not None:
+        return None
+    if faults := validate(CLAIM, manifest):
+        raise faults[0]
+    admitted = admit(CLAIM, manifest, context_of(state))
+    if forbidden := policies.admit(cast(PersistentVolumeClaim, decode(CLAIM, admitted))):
+        raise Invalid(forbidden)
+    return admitted
+
+
+def create_claim(state: SimulationState, policies: Policies, template: Map, **metadata: Any) -> None:
+    if manifest := admit_claim(state, policies, template, **metadata):
+        add(state, AddObject(CLAIM, manifest))
+        sync_claim(state, key_of(CLAIM, manifest), is_new=True)
+
+
+def create_ephemeral_claims(state: SimulationState, policies: Policies, pod: Pod) -> None:
+    """Create the claims of a pod's generic ephemeral volumes. Without them the pod stays Pending."""
+    for volume in pod.spec.volumes or ():
+        if volume.ephemeral and (template := read_field(volume.ephemeral.get("volumeClaimTemplate"), Map, {})):
+            name, owners = claim_name(pod, volume), [owner_reference("Pod", pod)]
+            try:
+                create_claim(state, policies, template, name=name, namespace=namespace_of(pod), ownerReferences=owners)
+            except Invalid as error:
+                say(state, get_key("Pod", pod), "Warning", "FailedBinding", f"ephemeral volume {volume.name}: {error}")
+
+
+def build_pod(state: SimulationState, owner: ObjectKey, template: Map, name: str, labels: dict[str, str]) -> Map:
     """The manifest of a new pod, not admitted yet. `labels`: beside those of the template."""
     kind, namespace, _ = owner
     controller = state.cluster.get(*owner)

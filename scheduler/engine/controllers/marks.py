@@ -83,7 +83,7 @@ def _touched(state: SimulationState, kind: str, new: KubernetesObject, owner: Ob
 
 def _mark(state: SimulationState, key: ObjectKey | None) -> None:
     """Only what is there: the owner of an imported pod may not have been imported."""
-    if key is not None and state.cluster.get(*key) is not None:
+    if key is not None and key not in state.ignored_workloads and state.cluster.get(*key) is not None:
         state.work.reconciles.mark(key, state.now_us + max(state.settings.controller_us, 1))
 
 

@@ -6,8 +6,11 @@ from itertools import chain, count
 from typing import Any
 
 from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.controllers.look import owned_pods
 from scheduler.engine.controllers.making import add_checked, digest, owner_reference
+from scheduler.engine.controllers.writing import counted, status_of
 from scheduler.engine.objects import ControllerRevision, KubernetesObject, ObjectKey
+from scheduler.engine.objects.base import read_field
 from scheduler.engine.state.objects import patch, remove
 from scheduler.engine.state.state import SimulationState
 
@@ -29,6 +32,8 @@ def updated_revision(
 ) -> str:
     """The name of the template's revision, which is made if it is not there, and made the newest if it is."""
     known = histories(state, owner)
+    if (imported := _find_imported_revision(state, owner, workload, template, known)) is not None:
+        return imported
     name = _name(state, owner, workload, template, {one.name for one in known})
     newest = known[-1].revision if known else 0
     same = next((one for one in known if one.name == name), None)
@@ -37,6 +42,36 @@ def updated_revision(
     elif same.revision != newest:
         patch(state, KIND, same, {"revision": newest + 1})
     return name
+
+
+def _find_imported_revision(
+    state: SimulationState,
+    owner: ObjectKey,
+    workload: KubernetesObject,
+    template: dict[str, Any],
+    known: list[ControllerRevision],
+) -> str | None:
+    """Return the revision label that the real controller gave this template, so that its pods are not replaced."""
+    for revision in reversed(known):
+        if revision.is_imported and revision.template == template:
+            return _get_pod_label(owner, revision)
+    status = status_of(workload)
+    was_edited = (workload.metadata.generation or 1) > (counted(status, "observedGeneration") or 1)
+    if was_edited or not all(one.is_imported for one in known):
+        return None
+    pods = owned_pods(state, owner)
+    if name := read_field(status.get("updateRevision"), str, ""):
+        short_hash = name.rpartition("-")[2]  # what OpenKruise may put on pods
+        return short_hash if short_hash in pods.revisions else name
+    if known:
+        return _get_pod_label(owner, known[-1])
+    if not len(pods) or (counted(status, "observedGeneration") and not counted(status, "updatedNumberScheduled")):
+        return None
+    return max(pods, key=lambda pod: pod.created_us or 0).revision
+
+
+def _get_pod_label(owner: ObjectKey, revision: ControllerRevision) -> str:
+    return revision.name.rpartition("-")[2] if owner[0] == "DaemonSet" and revision.is_imported else revision.name
 
 
 def _name(
@@ -51,12 +86,12 @@ def _name(
 def template_of(state: SimulationState, owner: ObjectKey, revision: str) -> dict[str, Any] | None:
     """The template of a revision that is kept."""
     found = state.cluster.get(KIND, owner[1], revision)
-    return (found.data or {}).get("spec") if isinstance(found, ControllerRevision) else None
+    return found.template if isinstance(found, ControllerRevision) else None
 
 
 def clean(state: SimulationState, owner: ObjectKey, used: set[str], limit: int | None) -> None:
     """Of those that nobody uses only the newest stay."""
-    unused = [one for one in histories(state, owner) if one.name not in used]
+    unused = [one for one in histories(state, owner) if _get_pod_label(owner, one) not in used]
     keep = LIMIT if limit is None else limit
     for one in unused[: max(len(unused) - keep, 0)]:
         remove(state, KIND, one.namespace or "default", one.name, cause="history")

@@ -8,9 +8,10 @@ from typing import Any
 
 from scheduler.engine.controllers import revisions
 from scheduler.engine.controllers.look import REVISION_HASH, owned_pods
-from scheduler.engine.controllers.making import add_checked, context_of, drawn_name, make_pod, spec_of
+from scheduler.engine.controllers.making import create_claim, drawn_name, make_pod, spec_of
 from scheduler.engine.controllers.writing import carry_out, counted, status_of
 from scheduler.engine.objects import ObjectKey, Workload
+from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.actions import NewPod, Wanted
 from scheduler.engine.workloads.clone_set import Clones, clone_set
@@ -19,6 +20,7 @@ from scheduler.engine.workloads.replica_set import replica_set
 from scheduler.engine.workloads.stateful_set import Ordinals, stateful_set
 
 Map = dict[str, Any]
+JOB_NAME_LABELS = ("batch.kubernetes.io/job-name", "job-name")
 POD_INDEX, POD_NAME = "apps.kubernetes.io/pod-index", "statefulset.kubernetes.io/pod-name"
 
 
@@ -31,14 +33,16 @@ def reconcile_replica_set(state: SimulationState, key: ObjectKey, workload: Work
         state.now_us,
         min_ready_seconds=spec.min_ready_seconds or 0,
     )
-    return carry_out(state, key, wanted, partial(_make, state, key, workload))
+    return carry_out(state, key, wanted, partial(_make, state, Policies(state), key, workload))
 
 
 def reconcile_job(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
     """Pods that have run to their end are gone; the status remembers how many there were."""
+    if workload.is_finished:
+        return 0
     succeeded = counted(status_of(workload), "succeeded")
     wanted = job(spec_of(workload), owned_pods(state, key), succeeded, state.now_us)
-    return carry_out(state, key, wanted, partial(_make, state, key, workload))
+    return carry_out(state, key, wanted, partial(_make, state, Policies(state), key, workload))
 
 
 def reconcile_clone_set(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
@@ -62,7 +66,7 @@ def _reconcile_revised(
     pods = owned_pods(state, key)
     used = {current, updated, *pods.revisions}
     wanted = decide(pods, current, updated, state.now_us)
-    waits = carry_out(state, key, wanted, partial(_make_revised, state, key, workload))
+    waits = carry_out(state, key, wanted, partial(_make_revised, state, Policies(state), key, workload))
     revisions.clean(state, key, used, workload.spec.revision_history_limit)
     return waits
 
@@ -71,44 +75,34 @@ def _replicas(workload: Workload) -> int:
     return 1 if workload.spec.replicas is None else workload.spec.replicas
 
 
-def _make(state: SimulationState, key: ObjectKey, workload: Workload, new: NewPod) -> None:
+def _make(state: SimulationState, policies: Policies, key: ObjectKey, workload: Workload, new: NewPod) -> None:
     name = drawn_name(state, f"{workload.name}-", "Pod", key[1])
-    make_pod(state, key, workload.spec.template or {}, name, {})
+    labels = dict.fromkeys(JOB_NAME_LABELS, workload.name[:63].rstrip("-.")) if key[0] == "Job" else {}
+    make_pod(state, policies, key, workload.spec.template or {}, name, labels)
 
 
-def _make_revised(state: SimulationState, key: ObjectKey, workload: Workload, new: NewPod) -> None:
+def _make_revised(state: SimulationState, policies: Policies, key: ObjectKey, workload: Workload, new: NewPod) -> None:
     """A revision whose template was forgotten is made from today's."""
     template = revisions.template_of(state, key, new.revision) or workload.spec.template or {}
     name = new.name or drawn_name(state, f"{workload.name}-", "Pod", key[1])
     labels = {REVISION_HASH: new.revision}
     if new.name:
         labels |= {POD_NAME: name, POD_INDEX: name.rpartition("-")[2]}
-        template = _with_claims(state, key, workload, template, name)
-    make_pod(state, key, template, name, labels)
+        template = _with_claims(state, policies, key, workload, template, name)
+    make_pod(state, policies, key, template, name, labels)
 
 
-def _with_claims(state: SimulationState, key: ObjectKey, workload: Workload, template: Map, pod: str) -> Map:
+def _with_claims(
+    state: SimulationState, policies: Policies, key: ObjectKey, workload: Workload, template: Map, pod: str
+) -> Map:
     """Each claim template makes a claim of the pod's own, which outlives the pod."""
     given = workload.spec.volume_claim_templates or []
     names = {(one.get("metadata") or {}).get("name", ""): one for one in given}
     if not names:
         return template
     for name, claim in names.items():
-        _claim(state, key[1], f"{name}-{pod}", claim)
+        create_claim(state, policies, claim, name=f"{name}-{pod}", namespace=key[1])
     spec = dict(template.get("spec") or {})
     others = [one for one in spec.get("volumes") or () if one.get("name") not in names]
     own = [{"name": name, "persistentVolumeClaim": {"claimName": f"{name}-{pod}"}} for name in names]
     return {**template, "spec": {**spec, "volumes": [*others, *own]}}
-
-
-def _claim(state: SimulationState, namespace: str, name: str, template: Map) -> None:
-    if state.cluster.get("PersistentVolumeClaim", namespace, name) is None:
-        metadata = {**(template.get("metadata") or {}), "name": name, "namespace": namespace}
-        manifest = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata}
-        add_admitted(state, "PersistentVolumeClaim", {**manifest, "spec": template.get("spec") or {}})
-
-
-def add_admitted(state: SimulationState, kind: str, manifest: Map) -> None:
-    from scheduler.engine.admission.admission import admit
-
-    add_checked(state, kind, admit(kind, manifest, context_of(state)))

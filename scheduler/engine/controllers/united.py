@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 import msgspec
+from msgspec.json import encode
 
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import UpdateObject
@@ -116,7 +117,7 @@ def stored_revisions(state: SimulationState, key: ObjectKey, owners: Owners) -> 
     found = [state.cluster.get(*one) for one in owners.of(key, REVISION_KIND)]
     histories = [one for one in found if isinstance(one, ControllerRevision)]
     histories.sort(key=lambda one: (one.metadata.creation_timestamp or "", one.name))
-    return tuple(Revision(one.name, one.revision, (one.data or {}).get("text", ""), one.labels) for one in histories)
+    return tuple(Revision(one.name, one.revision, _read_revision_text(one), one.labels) for one in histories)
 
 
 def faults_of(annotations: dict[str, str]) -> Faults:
@@ -194,3 +195,8 @@ def _keep_revisions(state: SimulationState, key: ObjectKey, ud: united.UnitedDep
             patch(state, REVISION_KIND, held, {"revision": one.number})
     for name in [one for one in known if one not in kept]:
         remove(state, REVISION_KIND, key[1], name, cause="history")
+
+
+def _read_revision_text(revision: ControllerRevision) -> str:
+    """Podium stores the template as text; OpenKruise stores it as a patch."""
+    return str((revision.data or {}).get("text") or encode(revision.template, order="sorted").decode())

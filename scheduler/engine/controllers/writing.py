@@ -12,6 +12,8 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.rules import MAX_INT32
 from scheduler.engine.workloads.actions import NewPod, OldPod, Wanted
 
+_KRUISE_COUNTS = ("updatedReadyReplicas", "updatedAvailableReplicas")
+
 
 def carry_out(state: SimulationState, key: ObjectKey, wanted: Wanted, make: Callable[[NewPod], None]) -> int:
     """Returns how long to wait before the next look, µs. The status is written also where a pod could not be made.
@@ -20,7 +22,7 @@ def carry_out(state: SimulationState, key: ObjectKey, wanted: Wanted, make: Call
     """
     delete_pods(state, key, wanted.deletes)
     failure = made_until_refused(make, wanted.creates)
-    write_status(state, key, dict(wanted.status))
+    write_counts(state, key, dict(wanted.status))
     if failure is not None:
         raise failure
     return wanted.again_us
@@ -30,6 +32,17 @@ def delete_pods(state: SimulationState, owner: ObjectKey, pods: Iterable[OldPod]
     """`cause` of the deletion is the controller's reason, `by` its workload."""
     for pod in pods:
         remove(state, "Pod", owner[1], pod.name, cause=pod.why, by=f"{owner[0]}/{owner[2]}")
+
+
+def write_counts(state: SimulationState, key: ObjectKey, status: dict[str, Any]) -> None:
+    """Write a workload's status. One that a real controller wrote stays as it is while its counts are right."""
+    workload = state.cluster.get(*key)
+    old = status_of(workload) if workload is not None else {}
+    is_imported = not old.keys().isdisjoint(("observedGeneration", "conditions", "startTime"))
+    if not is_imported or any(
+        old.get(field, 0) != value for field, value in status.items() if field in old or field not in _KRUISE_COUNTS
+    ):
+        write_status(state, key, status | {field: old[field] for field in old.keys() & {"observedGeneration"}})
 
 
 def write_status(state: SimulationState, key: ObjectKey, status: dict[str, Any]) -> None:

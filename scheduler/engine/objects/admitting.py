@@ -1,6 +1,8 @@
-"""Kinds that tell what the API server adds to a new pod."""
+"""Kinds that the API server consults when it admits a new pod."""
 
 from __future__ import annotations
+
+from typing import Any
 
 from scheduler.engine.objects.base import KubernetesObject, ResourceList, Value
 from scheduler.engine.objects.pods import Toleration
@@ -14,6 +16,7 @@ class LimitRangeItem(Value, frozen=True):
     default_request: ResourceList | None = None
     max: ResourceList | None = None
     min: ResourceList | None = None
+    max_limit_request_ratio: Any = None
 
 
 class LimitRangeSpec(Value, frozen=True):
@@ -36,3 +39,24 @@ class Scheduling(Value, frozen=True):
 class RuntimeClass(KubernetesObject, frozen=True):
     overhead: Overhead | None = None
     scheduling: Scheduling | None = None
+
+
+class ScopeRequirement(Value, frozen=True):
+    scope_name: str = ""
+    operator: str = "Exists"
+    values: tuple[str, ...] = ()
+
+
+class ScopeSelector(Value, frozen=True):
+    match_expressions: tuple[ScopeRequirement, ...] = ()
+
+
+class ResourceQuotaSpec(Value, frozen=True):
+    hard: ResourceList = {}
+    scopes: tuple[str, ...] = ()
+    scope_selector: ScopeSelector = ScopeSelector()
+
+
+class ResourceQuota(KubernetesObject, frozen=True):
+    spec: Any = None
+    status: Any = None

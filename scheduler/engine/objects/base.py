@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TypeAlias
+from typing import Any, TypeAlias, TypeVar
 
 import msgspec
 
+T = TypeVar("T")
 Quantity: TypeAlias = str | int | float
 ResourceList: TypeAlias = dict[str, Quantity]
 ObjectKey: TypeAlias = tuple[str, str, str]
@@ -65,3 +66,19 @@ class KubernetesObject(Value, frozen=True):
 
 def namespace_of(one: KubernetesObject) -> str:
     return one.namespace or "default"
+
+
+def get_key(kind: str, one: KubernetesObject) -> ObjectKey:
+    """Return the key of a namespaced object."""
+    return kind, namespace_of(one), one.name
+
+
+def read_field(value: Any, schema: type[T], default: T) -> T:
+    """Convert a field that is declared as `Any`, or return the default if it has another type.
+
+    A field that an earlier release did not read must be `Any`: stored logs may hold anything there.
+    """
+    try:
+        return msgspec.convert(value, schema)
+    except msgspec.ValidationError:
+        return default

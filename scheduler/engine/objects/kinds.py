@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from scheduler.engine.objects.admitting import LimitRange, RuntimeClass
+from scheduler.engine.objects.admitting import LimitRange, ResourceQuota, RuntimeClass
 from scheduler.engine.objects.base import KubernetesObject, ObjectKey
 from scheduler.engine.objects.nodes import Node
 from scheduler.engine.objects.pods import Pod
@@ -23,6 +23,7 @@ from scheduler.engine.objects.workloads import (
     AdvancedStatefulSet,
     CloneSet,
     ControllerRevision,
+    CronJob,
     DaemonSet,
     Deployment,
     Job,
@@ -50,6 +51,7 @@ KINDS: dict[str, type[KubernetesObject]] = {
         CSIStorageCapacity,
         CloneSet,
         ControllerRevision,
+        CronJob,
         DaemonSet,
         Deployment,
         Job,
@@ -63,6 +65,7 @@ KINDS: dict[str, type[KubernetesObject]] = {
         PriorityClass,
         ReplicaSet,
         ReplicationController,
+        ResourceQuota,
         RuntimeClass,
         Service,
         StatefulSet,

@@ -65,6 +65,7 @@ class Volume(Value, frozen=True):
     rbd: dict[str, Any] | None = None
     portworx_volume: dict[str, Any] | None = None
     vsphere_volume: dict[str, Any] | None = None
+    empty_dir: Any = None
 
 
 class PodResourceClaim(Value, frozen=True):
@@ -92,6 +93,7 @@ class PodSpec(Value, frozen=True):
     host_network: bool | None = None
     restart_policy: str | None = None
     resource_claims: list[PodResourceClaim] | None = None
+    active_deadline_seconds: Any = None
 
 
 class PodCondition(Value, frozen=True):

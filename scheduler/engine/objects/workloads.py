@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from scheduler.engine.objects.base import KubernetesObject, Value
+from scheduler.engine.objects.base import KubernetesObject, Value, read_field
 from scheduler.engine.objects.selectors import LabelSelector
 
 
@@ -58,6 +58,16 @@ class Workload(KubernetesObject, frozen=True):
     spec: WorkloadSpec = WorkloadSpec()
     status: dict[str, Any] | None = None
 
+    def find_condition(self, *types: str) -> dict[str, Any] | None:
+        """Return the first true condition of one of these types."""
+        conditions = read_field((self.status or {}).get("conditions"), list[dict[str, Any]], [])
+        return next((one for one in conditions if one.get("type") in types and one.get("status") == "True"), None)
+
+    @property
+    def is_finished(self) -> bool:
+        """Whether a Job has ended, or is about to."""
+        return self.find_condition("Complete", "Failed", "FailureTarget", "SuccessCriteriaMet") is not None
+
 
 class ReplicaSet(Workload, frozen=True):
     pass
@@ -87,11 +97,26 @@ class Job(Workload, frozen=True):
     pass
 
 
+class CronJob(KubernetesObject, frozen=True):
+    spec: Any = None
+
+
 class ControllerRevision(KubernetesObject, frozen=True):
-    """A template that was in use. `data`: the template, under `spec`."""
+    """A template that was in use: under `data.spec` if Podium wrote it, under `data.spec.template` if imported."""
 
     revision: int = 0
     data: dict[str, Any] | None = None
+
+    @property
+    def is_imported(self) -> bool:
+        return "spec" not in read_field((self.data or {}).get("spec"), dict, {})
+
+    @property
+    def template(self) -> dict[str, Any]:
+        template = read_field((self.data or {}).get("spec"), dict[str, Any], {})
+        if self.is_imported:
+            template = read_field(template.get("template"), dict[str, Any], {})
+        return {field: value for field, value in template.items() if field != "$patch"}
 
 
 class UnitedDeployment(KubernetesObject, frozen=True):
@@ -104,11 +129,17 @@ class UnitedDeployment(KubernetesObject, frozen=True):
 
 class PodDisruptionBudgetSpec(Value, frozen=True):
     selector: LabelSelector | None = None
+    min_available: Any = None
+    max_unavailable: Any = None
+    unhealthy_pod_eviction_policy: Any = None
 
 
 class PodDisruptionBudgetStatus(Value, frozen=True):
     disruptions_allowed: int = 0
     disrupted_pods: dict[str, Any] | None = None
+    current_healthy: Any = None
+    desired_healthy: Any = None
+    expected_pods: Any = None
 
 
 class PodDisruptionBudget(KubernetesObject, frozen=True):

@@ -12,7 +12,7 @@ from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle, build_bound_decision
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, UNSCHEDULABLE
 from scheduler.engine.settings import Settings
-from scheduler.engine.simulation.driver import Driver
+from scheduler.engine.simulation.driver import Driver, Wait
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.parts import OpenCycle
 
@@ -40,7 +40,7 @@ class Attempt(NamedTuple, Generic[Report]):
 
 
 def iterate_attempts(
-    simulation: Simulation, look: Callable[[Cycle, OpenCycle], Report], *, smallest_name: bool
+    simulation: Simulation, look: Callable[[Cycle, OpenCycle], Report], *, smallest_name: bool, wait: Wait | None = None
 ) -> Iterator[Attempt[Report]]:
     """Attempt after attempt. `look` sees the finished cycle before its decision takes effect.
 
@@ -55,7 +55,7 @@ def iterate_attempts(
         finished.append(Attempt(cycle.pod.key, look(cycle, simulation.get_open_cycle()), decision))
         return decision
 
-    for _ in Driver(simulation, decide=decide).iterate_steps():
+    for _ in Driver(simulation, wait=wait, decide=decide).iterate_steps():
         if finished:
             yield finished.pop()
 

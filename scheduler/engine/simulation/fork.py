@@ -29,6 +29,7 @@ def fork(of: Simulation) -> Simulation:
     copy.cluster = of.cluster.fork()
     copy.owners = None if of.owners is None else of.owners.copy()
     copy.work = _work(of)
+    copy.ignored_workloads, copy.unseen_quota_usage = of.ignored_workloads, dict(of.unseen_quota_usage)
     copy.open_cycle = None if of.open_cycle is None else replace(of.open_cycle)
     copy.take_changes()
     return copy

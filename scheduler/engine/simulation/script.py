@@ -8,10 +8,10 @@ from scheduler.engine.clock import LATEST_US
 from scheduler.engine.commands import AddObject, CancelScenario, DeleteNodes, LoadScenario, UpdateObject
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import ScenarioCancelled, ScenarioLoaded, ScenarioStepPlayed
-from scheduler.engine.objects import KubernetesObject, Pod
-from scheduler.engine.scenario import ACTIONS, ScenarioStep
+from scheduler.engine.objects import KubernetesObject, Node, Pod
+from scheduler.engine.scenario import ACTIONS, DRAIN, ScenarioStep
 from scheduler.engine.state import objects as simulation_objects
-from scheduler.engine.state.nodes import delete_nodes
+from scheduler.engine.state.nodes import delete_nodes, evict_from_node
 from scheduler.engine.state.state import SimulationState
 
 
@@ -50,6 +50,8 @@ def play_due(state: SimulationState) -> None:
             simulation_objects.add(state, AddObject(step.kind, manifest))
         elif step.action == "update":
             simulation_objects.update(state, UpdateObject(step.kind, manifest))
+        elif step.action == DRAIN:
+            evict_from_node(state, step.name)
         elif step.kind == "Node":
             delete_nodes(state, DeleteNodes((step.name,)))
         else:
@@ -64,6 +66,8 @@ def _resolved(state: SimulationState, step: ScenarioStep) -> tuple[dict[str, Any
         return manifest, f"{step.object} exists already" if old is not None else ""
     if old is None:
         return manifest, f"{step.object} does not exist"
+    if step.action == DRAIN:
+        return manifest, "" if isinstance(old, Node) and old.spec.unschedulable else f"{step.object} was uncordoned"
     if step.action == "delete":
         return manifest, ""
     return _same_object(manifest, old)

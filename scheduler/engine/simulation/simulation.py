@@ -24,6 +24,7 @@ from scheduler.engine.commands import (
     DeleteObject,
     DrainNodes,
     FinishCycle,
+    InitializeObjects,
     LoadScenario,
     PopPod,
     ReachPhase,
@@ -31,6 +32,8 @@ from scheduler.engine.commands import (
     UpdateObject,
 )
 from scheduler.engine.controllers import marks
+from scheduler.engine.controllers.unapplied import initialize_objects
+from scheduler.engine.controllers.volumes import CLAIM, VOLUME, sync_claims
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import ClusterCreated, Event, ProfileChanged, ResetDone
 from scheduler.engine.plugins import line_up
@@ -151,6 +154,12 @@ def check_configuration(configuration: dict[str, Any], settings: dict[str, Any] 
             raise Invalid(str(problem), "settings") from problem
 
 
+def _update_object(simulation: Simulation, command: UpdateObject) -> None:
+    simulation_objects.update(simulation, command)
+    if simulation.settings.controllers and command.kind in (CLAIM, VOLUME, "StorageClass"):
+        sync_claims(simulation)
+
+
 def _change_profile(simulation: Simulation, command: ChangeProfile) -> None:
     check_configuration(command.configuration, command.settings)
     simulation.emit(ProfileChanged(command.configuration, command.settings))
@@ -159,9 +168,10 @@ def _change_profile(simulation: Simulation, command: ChangeProfile) -> None:
 
 _HANDLERS: dict[type, Callable[[Simulation, Any], None]] = {
     AddObject: simulation_objects.add,
-    UpdateObject: simulation_objects.update,
+    UpdateObject: _update_object,
     DeleteObject: simulation_objects.delete,
     ActivatePods: simulation_objects.activate,
+    InitializeObjects: initialize_objects,
     DrainNodes: drain_nodes,
     DeleteNodes: delete_nodes,
     PopPod: simulation_cycles.pop,

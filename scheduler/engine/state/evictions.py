@@ -8,10 +8,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal
 
-from scheduler.engine.errors import Invalid
-from scheduler.engine.labels import Selector, label_selector
-from scheduler.engine.objects import Pod, PodDisruptionBudget
+from msgspec.structs import replace
+
+from scheduler.engine.objects import Pod, PodDisruptionBudgetStatus
+from scheduler.engine.objects.base import namespace_of, read_field
 from scheduler.engine.objects.pods import MIRROR
+from scheduler.engine.state.disruption import compile_selector, get_current_status, is_ready, list_budgets, write_status
 from scheduler.engine.state.objects import has_active_controller
 from scheduler.engine.state.state import SimulationState
 
@@ -32,14 +34,21 @@ class PodEviction:
     why: str = ""
 
     @property
+    def loses_local_data(self) -> bool:
+        """Whether `kubectl drain` refuses the node because of this pod, unless given --delete-emptydir-data."""
+        return self.fate != "stays" and any(volume.empty_dir is not None for volume in self.pod.spec.volumes or ())
+
+    @property
     def goes(self) -> bool:
         return self.fate in ("replaced", "requeued", "lost")
 
 
-def plan_drain(simulation: SimulationState, node: str, *, ignore_budgets: bool = False) -> list[PodEviction]:
+def plan_drain(
+    simulation: SimulationState, node: str, *, ignore_budgets: bool = False, api: EvictionApi | None = None
+) -> list[PodEviction]:
     """What an eviction of each pod would do, in the scheduler's order; each counts against the budgets."""
-    budgets = [] if ignore_budgets else _load_budgets(simulation)
-    return [_plan_eviction(simulation, info.pod, budgets) for info in simulation.cluster.pods_on(node)]
+    api = None if ignore_budgets else api or EvictionApi(simulation)
+    return [_plan_eviction(simulation, info.pod, api) for info in simulation.cluster.pods_on(node)]
 
 
 def plan_node_deletion(simulation: SimulationState, node: str) -> list[PodEviction]:
@@ -47,12 +56,12 @@ def plan_node_deletion(simulation: SimulationState, node: str) -> list[PodEvicti
     return [_plan_deletion(simulation, info.pod) for info in simulation.cluster.pods_on(node)]
 
 
-def _plan_eviction(simulation: SimulationState, pod: Pod, budgets: list[_Budget]) -> PodEviction:
+def _plan_eviction(simulation: SimulationState, pod: Pod, api: EvictionApi | None) -> PodEviction:
     if MIRROR in pod.annotations:
         return PodEviction(pod, "stays", STATIC)
     if _is_daemon(pod):
         return PodEviction(pod, "stays", DAEMON)
-    if why := _consume_budget(pod, budgets):
+    if api is not None and (why := api.evict(pod)):
         return PodEviction(pod, "blocked", why)
     return _plan_replacement(simulation, pod)
 
@@ -73,41 +82,39 @@ def _is_daemon(pod: Pod) -> bool:
     return any(one.controller and one.kind == "DaemonSet" for one in pod.metadata.owner_references or ())
 
 
-# --- budgets ----------------------------------------------------------------------------------------------------------
+class EvictionApi:
+    """Decides a series of evictions. `statuses` holds the budgets that they have used, until `save()`."""
 
+    def __init__(self, state: SimulationState) -> None:
+        self._state = state
+        self._budgets = [(budget, compile_selector(budget)) for budget in list_budgets(state)]
+        self.statuses: dict[int, PodDisruptionBudgetStatus] = {}
 
-@dataclass(slots=True)
-class _Budget:
-    namespace: str
-    name: str
-    selector: Selector
-    left: int
-
-
-def _load_budgets(simulation: SimulationState) -> list[_Budget]:
-    """With the disruptions that their status allows: no controller keeps these up here."""
-    found = []
-    for one in simulation.objects("PodDisruptionBudget"):
-        if isinstance(one, PodDisruptionBudget):
-            try:
-                selector = label_selector(one.spec.selector)
-            except Invalid:
-                continue
-            left = one.status.disruptions_allowed if one.status else 0
-            found.append(_Budget(one.namespace or "default", one.name, selector, left))
-    return found
-
-
-def _consume_budget(pod: Pod, budgets: list[_Budget]) -> str:
-    """Why the eviction API would refuse; "" if it would not, and then the budget has one disruption less."""
-    namespace = pod.namespace or "default"
-    own = [one for one in budgets if one.namespace == namespace and one.selector.matches(pod.labels)]
-    if len(own) > 1:
-        names = ", ".join(one.name for one in own)
-        return f"more than one budget protects it ({names}), which evictions do not support"
-    if not own:
+    def evict(self, pod: Pod) -> str:
+        """Return why the eviction is refused, or "" after counting it against the pod's budget."""
+        if pod.is_finished or pod.is_terminating or (pod.status and pod.status.phase == "Pending"):
+            return ""
+        covering = {
+            index: budget
+            for index, (budget, selector) in enumerate(self._budgets)
+            if namespace_of(budget) == namespace_of(pod) and selector.matches(pod.labels)
+        }
+        if not covering:
+            return ""
+        if len(covering) > 1:
+            names = ", ".join(budget.name for budget in covering.values())
+            return f"covered by more than one PodDisruptionBudget ({names}), which eviction does not support"
+        ((index, budget),) = covering.items()
+        status = self.statuses[index] = self.statuses.get(index) or get_current_status(self._state, budget)
+        if not is_ready(self._state, pod):
+            is_healthy = read_field(status.current_healthy, int, 0) >= read_field(status.desired_healthy, int, 0) > 0
+            if is_healthy or budget.spec.unhealthy_pod_eviction_policy == "AlwaysAllow":
+                return ""
+        if status.disruptions_allowed <= 0:
+            return f"PodDisruptionBudget {budget.name} allows no disruptions"
+        self.statuses[index] = replace(status, disruptions_allowed=status.disruptions_allowed - 1)
         return ""
-    if own[0].left <= 0:
-        return f"budget {own[0].name} allows no disruption now"
-    own[0].left -= 1
-    return ""
+
+    def save(self) -> None:
+        for index, status in self.statuses.items():
+            write_status(self._state, self._budgets[index][0], status)

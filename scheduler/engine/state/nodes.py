@@ -3,18 +3,23 @@
 from typing import Any
 
 from scheduler.engine.admission.admission import assign_identity
-from scheduler.engine.clock import SECOND_US, to_rfc3339
+from scheduler.engine.clock import LATEST_US, SECOND_US, to_rfc3339
 from scheduler.engine.commands import AddObject, DeleteNodes, DrainNodes, UpdateObject
 from scheduler.engine.errors import Refused
+from scheduler.engine.events import ScenarioLoaded
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.objects.patch import reset_pod
+from scheduler.engine.scenario import DRAIN, ScenarioStep
 from scheduler.engine.state import objects
-from scheduler.engine.state.evictions import PodEviction, plan_drain, plan_node_deletion
+from scheduler.engine.state.evictions import EvictionApi, PodEviction, plan_drain, plan_node_deletion
 from scheduler.engine.state.state import SimulationState
 
 CORDON = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
 """The taint of a node that is cordoned; no controller runs here, so cordoning itself sets and removes it."""
+
+
+RETRY_US, PATIENCE_US = 5 * SECOND_US, 120 * SECOND_US
 
 
 def drain_nodes(state: SimulationState, command: DrainNodes) -> None:
@@ -23,7 +28,19 @@ def drain_nodes(state: SimulationState, command: DrainNodes) -> None:
     for name in names:
         objects.update(state, UpdateObject("Node", with_cordon(state.get_manifest(("Node", "", name)), True)))
     for name in names:
-        _evict_pods(state, plan_drain(state, name, ignore_budgets=command.ignore_budgets), name)
+        evict_from_node(state, name, ignore_budgets=command.ignore_budgets)
+
+
+def evict_from_node(state: SimulationState, name: str, *, ignore_budgets: bool = False) -> None:
+    """Evict what the budgets allow. Like kubectl, retry the rest in five seconds, but only while they may recover."""
+    api = EvictionApi(state)
+    evictions = plan_drain(state, name, ignore_budgets=ignore_budgets, api=api)
+    _evict_pods(state, evictions, name)
+    api.save()
+    due_us = state.work.next_us()
+    is_busy = state.can_schedule or len(state.queue.backing_off) or (due_us or LATEST_US) < state.now_us + PATIENCE_US
+    if is_busy and any(one.fate == "blocked" for one in evictions):
+        state.emit(ScenarioLoaded(f"drain {name}", [ScenarioStep(state.now_us + RETRY_US, DRAIN, "Node", "", name)]))
 
 
 def delete_nodes(state: SimulationState, command: DeleteNodes) -> None:

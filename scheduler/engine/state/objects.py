@@ -23,6 +23,7 @@ from scheduler.engine.framework.cluster_event import (
 from scheduler.engine.hints.changes import node_changes, pod_changes
 from scheduler.engine.objects import (
     CLUSTER_SCOPED,
+    ControllerRevision,
     KubernetesObject,
     Node,
     ObjectKey,
@@ -32,11 +33,13 @@ from scheduler.engine.objects import (
     decode,
     key_of,
 )
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
 from scheduler.engine.state.owners import Owners, controller_of
 from scheduler.engine.state.state import SimulationState
 
+_REVISED_KINDS = ("StatefulSet", "AdvancedStatefulSet", "CloneSet", "DaemonSet")
 _IMMORTAL = ("default", "kube-system", "kube-public")
 _NODE_ADD, _NODE_DELETE = event_of(NODE, Action.ADD), event_of(NODE, Action.DELETE)
 
@@ -71,9 +74,24 @@ def update(state: SimulationState, command: UpdateObject) -> None:
         state.emit(ObjectUpdated(kind, manifest))
         pod_updated(state, old, new)
         return
+    if kind in _REVISED_KINDS and isinstance(old, Workload) and isinstance(new, Workload):
+        manifest = _track_generation(state, get_key(kind, old), manifest, old, new)
     state.emit(ObjectUpdated(kind, _with_status(manifest, old)))
     for event in _update_events(kind, old, new):
         state.control.move_all(event, old, new)
+
+
+def _track_generation(
+    state: SimulationState, key: ObjectKey, manifest: dict[str, Any], old: Workload, new: Workload
+) -> dict[str, Any]:
+    """Until a workload has a revision written by Podium, only its generation shows that its template was edited."""
+    generation = old.metadata.generation or 1
+    if old.spec.template != new.spec.template:
+        revisions = [one for one in state.list_namespace("ControllerRevision", key[1]) if controller_of(one) == key]
+        generation += all(isinstance(one, ControllerRevision) and one.is_imported for one in revisions)
+    if generation <= (new.metadata.generation or 1):
+        return manifest
+    return {**manifest, "metadata": {**manifest["metadata"], "generation": generation}}
 
 
 def _with_status(manifest: dict[str, Any], old: KubernetesObject) -> dict[str, Any]:
@@ -280,4 +298,6 @@ def owners_of(state: SimulationState) -> Owners:
 def has_active_controller(simulation: SimulationState, pod: Pod) -> bool:
     """Whether a simulated controller would replace this pod."""
     owner = controller_of(pod)
-    return simulation.settings.controllers and owner is not None and simulation.cluster.get(*owner) is not None
+    if not simulation.settings.controllers or owner is None or owner in simulation.ignored_workloads:
+        return False
+    return simulation.cluster.get(*owner) is not None

@@ -39,6 +39,11 @@ def controller_of(value: KubernetesObject) -> ObjectKey | None:
     return None
 
 
+def guess_deployment(key: ObjectKey) -> ObjectKey | None:
+    """Return the Deployment that a ReplicaSet is named after."""
+    return ("Deployment", key[1], key[2].rpartition("-")[0]) if key[0] == "ReplicaSet" else None
+
+
 def is_orphan(value: KubernetesObject) -> bool:
     return not any(one.controller for one in value.metadata.owner_references or ())
 

@@ -16,7 +16,7 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event, Happening
 from scheduler.engine.framework.profile import Profile
-from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
+from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, ResourceList
 from scheduler.engine.profile import Profiles
 from scheduler.engine.queue.backoff import Backoff
 from scheduler.engine.queue.control import QueueControl
@@ -57,6 +57,9 @@ class SimulationState(ABC):
         self._emitted: list[Event] = []
         self.owners: Owners | None = None
         self.work = Work()
+        # Only simulations of files set these two; they are not part of the log.
+        self.ignored_workloads: frozenset[ObjectKey] = frozenset()
+        self.unseen_quota_usage: dict[tuple[str, str], ResourceList] = {}
         self._load_manifest: ManifestLoader | None = None
         self.settings = Settings()
         self.queue = SchedulingQueue(self.settings, Backoff())
@@ -84,6 +87,10 @@ class SimulationState(ABC):
     def objects(self, kind: str) -> Iterable[KubernetesObject]:
         """All objects of a kind, in the order in which they came."""
         return self.cluster.objects.get(kind, {}).values()
+
+    def list_namespace(self, kind: str, namespace: str) -> list[KubernetesObject]:
+        prefix = f"{namespace}/"
+        return [one for key, one in self.cluster.objects.get(kind, {}).items() if key.startswith(prefix)]
 
     def queued(self, key: str) -> QueuedPod | None:
         """The queue entry of a waiting or in-flight pod."""

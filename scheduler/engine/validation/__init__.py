@@ -19,12 +19,14 @@ __all__ = ["validate", "validate_null_free", "wrong_type"]
 
 _POD_MAKERS = ("AdvancedStatefulSet", "CloneSet", "DaemonSet", "Deployment", "Job", "ReplicaSet", "StatefulSet")
 _RULES: dict[str, Callable[[Any], Iterator[Invalid]]] = {
+    "CronJob": pod_makers.validate_cron_job,
     "Node": nodes.node,
     "PersistentVolume": workloads.persistent_volume,
     "PersistentVolumeClaim": workloads.persistent_volume_claim,
     "Pod": pods.pod,
     "PodDisruptionBudget": workloads.selecting,
     "PriorityClass": workloads.priority_class,
+    "ResourceQuota": workloads.validate_quota,
     "UnitedDeployment": united_shape.united_deployment,
     **dict.fromkeys(_POD_MAKERS, pod_makers.workload),
 }

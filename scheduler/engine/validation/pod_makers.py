@@ -12,7 +12,8 @@ import msgspec
 
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import ObjectMeta, PersistentVolumeClaim, PodSpec, Workload
-from scheduler.engine.objects.base import Value
+from scheduler.engine.objects.base import Value, read_field
+from scheduler.engine.objects.workloads import CronJob
 from scheduler.engine.validation.affinity import label_selector
 from scheduler.engine.validation.rules import in_range, wrong_type
 
@@ -88,3 +89,12 @@ def _rolling(given: Rolling) -> Iterator[Invalid]:
         if isinstance(value, int):
             yield from in_range(f"spec.updateStrategy.rollingUpdate.{name}", value, 0)
     yield from in_range("spec.updateStrategy.rollingUpdate.minReadySeconds", given.min_ready_seconds, 0)
+
+
+def validate_cron_job(given: CronJob) -> Iterator[Invalid]:
+    try:
+        job = msgspec.convert(read_field(given.spec, dict, {}).get("jobTemplate", {}), Workload)
+    except msgspec.ValidationError as error:
+        yield wrong_type(error).under("spec.jobTemplate")
+    else:
+        yield from (fault.under("spec.jobTemplate") for fault in workload(job))

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+import msgspec
+
 from scheduler.engine import labels
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import (
@@ -12,9 +14,10 @@ from scheduler.engine.objects import (
     PodDisruptionBudget,
     PriorityClass,
 )
+from scheduler.engine.objects.admitting import ResourceQuota, ResourceQuotaSpec
 from scheduler.engine.validation import resources
 from scheduler.engine.validation.affinity import label_selector
-from scheduler.engine.validation.rules import MAX_INT32, fault, forbidden, one_of
+from scheduler.engine.validation.rules import MAX_INT32, fault, forbidden, one_of, wrong_type
 
 HIGHEST_USER_PRIORITY = 10**9
 PREEMPTION_POLICIES = ("Never", "PreemptLowerPriority")
@@ -49,3 +52,12 @@ def persistent_volume_claim(given: PersistentVolumeClaim) -> Iterator[Invalid]:
         path = "spec.resources.requests"
         yield from resources.resource_list(path, given.spec.resources.requests, resources.any_name)
     yield from label_selector("spec.selector", given.spec.selector)
+
+
+def validate_quota(given: ResourceQuota) -> Iterator[Invalid]:
+    try:
+        spec = msgspec.convert(given.spec or {}, ResourceQuotaSpec)
+    except msgspec.ValidationError as error:
+        yield wrong_type(error).under("spec")
+    else:
+        yield from resources.resource_list("spec.hard", spec.hard, resources.any_name)

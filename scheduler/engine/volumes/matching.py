@@ -92,8 +92,8 @@ def candidates(snapshot: Snapshot, claim: PersistentVolumeClaim) -> _Candidates:
         is_ours = is_reserved(volume, claim)
         if (volume.spec.claim_ref is not None and not is_ours) or class_name(volume) != wanted:
             continue
-        capacity = _capacity(volume)
-        if capacity < size or not _is_alike(claim, volume):
+        capacity = get_capacity(volume)
+        if capacity < size or not is_compatible(claim, volume):
             continue
         if is_ours:
             prebound.append(volume)
@@ -102,11 +102,11 @@ def candidates(snapshot: Snapshot, claim: PersistentVolumeClaim) -> _Candidates:
     return _Candidates(prebound, [volume for _, volume in sorted(free, key=lambda one: one[0])])
 
 
-def _capacity(volume: PersistentVolume) -> Fraction:
+def get_capacity(volume: PersistentVolume) -> Fraction:
     return quantity.parse((volume.spec.capacity or {}).get(STORAGE))
 
 
-def _is_alike(claim: PersistentVolumeClaim, volume: PersistentVolume) -> bool:
+def is_compatible(claim: PersistentVolumeClaim, volume: PersistentVolume) -> bool:
     modes = [spec.volume_mode or "Filesystem" for spec in (claim.spec, volume.spec)]
     attributes = [spec.volume_attributes_class_name or "" for spec in (claim.spec, volume.spec)]
     return modes[0] == modes[1] and attributes[0] == attributes[1] and volume.metadata.deletion_timestamp is None

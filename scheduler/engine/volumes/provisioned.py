@@ -63,14 +63,14 @@ def _topology_keys(driver: str, storage_class: StorageClass, node: Node, csi_nod
         if one.name == driver and one.topology_keys:
             return one.topology_keys
     terms = storage_class.allowed_topologies or ()
-    return next((_keys(term) for term in terms if _holds(term, node)), [])
+    return next((_keys(term) for term in terms if matches_topology(term, node)), [])
 
 
 def _keys(term: TopologySelectorTerm) -> list[str]:
     return [one.key for one in term.match_label_expressions or ()]
 
 
-def _holds(term: TopologySelectorTerm, node: Node) -> bool:
+def matches_topology(term: TopologySelectorTerm, node: Node) -> bool:
     return all(node.labels.get(one.key) in (one.values or ()) for one in term.match_label_expressions or ())
 
 

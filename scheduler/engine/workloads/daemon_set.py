@@ -47,9 +47,14 @@ class DaemonPods(OwnedPods):
 
 
 def daemon_set(
-    spec: dict[str, Any], pods: Iterable[OwnedPod], eligible: Sequence[str], updated: str, now_us: int
+    spec: dict[str, Any],
+    pods: Iterable[OwnedPod],
+    eligible: Sequence[str],
+    updated: str,
+    now_us: int,
+    may_stay: Sequence[str] = (),
 ) -> Wanted:
-    """`eligible`: nodes that are to have a pod."""
+    """`eligible`: nodes that should run a pod. `may_stay`: others that keep theirs, despite a NoSchedule taint."""
     everyone = pods if isinstance(pods, DaemonPods) else DaemonPods(pods)
     seconds = spec.get("minReadySeconds") or 0
     wanted, deletes, kept = set(eligible), list[OldPod](), dict[str, OwnedPod]()
@@ -58,7 +63,7 @@ def daemon_set(
     alive = {node: [pod for pod in given if pod.is_active] for node, given in everyone.by_node().items()}
     for node, given in alive.items():
         if node not in wanted:
-            deletes += [OldPod(pod.name, "no longer meant for its node") for pod in given]
+            deletes += [OldPod(pod.name, "no longer meant for its node") for pod in given if node not in may_stay]
         elif given:
             *extra, kept[node] = in_deletion_order(given, now_us) if len(given) > 1 else given
             if surge and extra:

@@ -15,7 +15,7 @@ def job(spec: dict[str, Any], pods: Iterable[OwnedPod], succeeded: int, now_us: 
     """`succeeded`: pods that have run to their end so far. Without `completions` the first success ends the work."""
     given = counted(pods)
     active = len(given.active)
-    wanted = 0 if spec.get("suspend") else _wanted(spec, active, succeeded)
+    wanted = 0 if spec.get("suspend") else count_wanted_pods(spec, active, succeeded)
     missing = wanted - active
     surplus = in_deletion_order(given.active.values(), now_us, -missing) if missing < 0 else []
     status: dict[str, int | str] = {"active": active, "ready": given.ready, "succeeded": succeeded}
@@ -24,7 +24,7 @@ def job(spec: dict[str, Any], pods: Iterable[OwnedPod], succeeded: int, now_us: 
     )
 
 
-def _wanted(spec: dict[str, Any], active: int, succeeded: int) -> int:
+def count_wanted_pods(spec: dict[str, Any], active: int, succeeded: int) -> int:
     parallelism: int = 1 if spec.get("parallelism") is None else spec["parallelism"]
     completions: int | None = spec.get("completions")
     if completions is None and spec.get("parallelism") is None:

@@ -3,16 +3,20 @@
 import sys
 from argparse import ArgumentParser
 from collections.abc import Iterator
+from itertools import islice
 from typing import Any
 
 import msgspec
 
+from scheduler.engine.analysis.workloads import find_top_owner
+from scheduler.engine.objects.base import get_key
 from scheduler.management.explain_fixes import Fixes
 from scheduler.management.explain_text import told
-from scheduler.management.explaining import Explained, explain
+from scheduler.management.explaining import Explained, Explainer
 from scheduler.management.offline import Input
 from scheduler.management.offline_command import OfflineCommand
 from scheduler.management.progress import told_on
+from scheduler.management.workload_text import describe_workload, format_workloads
 
 WIDTH, WRONG_USE = 80, 2
 
@@ -37,6 +41,9 @@ exit codes: 0 explained, 1 something in the files is wrong (told as error: FILE:
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         super().add_arguments(parser)
+        parser.add_argument(
+            "--no-workloads", action="store_true", help="do not create pods for workloads that have none"
+        )
         parser.add_argument("--pod", metavar="NS/NAME", help="only this pending pod")
         parser.add_argument(
             "--sample", action="store_true",
@@ -55,25 +62,44 @@ exit codes: 0 explained, 1 something in the files is wrong (told as error: FILE:
         super().handle(*args, **options)
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:
-        self.node, self.fixes = options["node"], Fixes(given) if options["fixes"] else None
-        write = self._write_json if options["output"] == "json" else self._write_table
+        self.node, self.wants_fixes = options["node"], options["fixes"]
+        explainer = Explainer(given, options["pod"] or None, workloads=not options["no_workloads"])
+        self._note(f"warning: {error}" for key, error in explainer.forbidden.items() if key[0] != "Pod")
         with told_on(self.stderr) as progress:
-            found = explain(given, options["pod"], node=self.node, sample=options["sample"], progress=progress)
-            write(found, bool(options["pod"]))
+            found = explainer.explain(node=self.node, sample=options["sample"], progress=progress)
+            if options["output"] == "json":
+                self._write_json(self._build_reports(found, explainer), bool(options["pod"]))
+            else:
+                self._write_table(found, explainer)
 
-    def _write_json(self, explained: Iterator[Explained], is_single: bool) -> None:
-        """Pods are written as they come: those of a large cluster need not lie in memory together."""
-        before = "" if is_single else "["
+    def _get_fixes(self, one: Explained) -> Fixes | None:
+        return Fixes(one.simulation) if self.wants_fixes and one.simulation and not one.forbidden else None
+
+    def _build_reports(self, explained: Iterator[Explained], explainer: Explainer) -> Iterator[dict[str, Any]]:
+        """Workloads without a pod go to standard error, so that a list never mixes two shapes."""
+        workloads = {(one["kind"], one["namespace"], one["name"]): one for one in explainer.workloads}
         for one in explained:
-            more = self.fixes.as_json(one.pod.key) if self.fixes is not None else {}
-            report = msgspec.json.format(msgspec.json.encode(one.as_json() | more)).decode()
-            self.stdout.write(before + report, ending="")
+            report = one.as_json() | (fixes.as_json(one.pod.key) if (fixes := self._get_fixes(one)) else {})
+            owner = find_top_owner(one.simulation or explainer.simulation, get_key("Pod", one.pod))
+            yield report | ({"workload": workloads.pop(owner)} if owner in workloads else {})
+        if explainer.pods:
+            self._note("warning: " + "\n".join(describe_workload(one)) for one in workloads.values())
+        else:
+            yield from ({"workload": one} for one in workloads.values())
+
+    def _write_json(self, reports: Iterator[dict[str, Any]], is_single: bool) -> None:
+        """Write each report as it comes, so that those of a large cluster are not in memory together."""
+        before = "" if is_single else "["
+        for report in islice(reports, 1 if is_single else None):
+            self.stdout.write(before + msgspec.json.format(msgspec.json.encode(report)).decode(), ending="")
             before = ",\n"
         self.stdout.write("" if is_single else "]")
 
-    def _write_table(self, explained: Iterator[Explained], is_single: bool) -> None:
+    def _write_table(self, explained: Iterator[Explained], explainer: Explainer) -> None:
+        if explainer.workloads:
+            self.stdout.write("\n".join(format_workloads(explainer.workloads)[1:]))
         for number, one in enumerate(explained):
-            if number:
+            if number or explainer.workloads:
                 self.stdout.write("\n" + "─" * WIDTH)
-            fixes = self.fixes.told(one.pod.key) if self.fixes is not None else []
-            self.stdout.write("\n".join([*told(one, self.node), *fixes]))
+            lines = fixes.told(one.pod.key) if (fixes := self._get_fixes(one)) else []
+            self.stdout.write("\n".join([*told(one, self.node), *lines]))

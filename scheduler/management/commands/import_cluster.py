@@ -50,12 +50,13 @@ class Command(BaseCommand):
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
 
     def handle(self, *args: Any, **options: Any) -> None:
-        initialize_empty_database()
         try:
+            sources = _sources(options["filename"], options["kubeconfig"], options["context"])
+            initialize_empty_database()
             with told_on(self.stderr) as progress:
                 imported = cluster_import(
                     options["name"],
-                    _sources(options["filename"], options["kubeconfig"], options["context"]),
+                    sources,
                     skip_invalid=options["skip_invalid"],
                     replace=options["replace"],
                     reschedule=options["pods"] == "reschedule",

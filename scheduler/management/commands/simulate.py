@@ -27,6 +27,7 @@ class Command(OfflineCommand):
 examples:
   %(prog)s -f cluster.json                        each pod is placed before the next one comes
   %(prog)s -f cluster.json --arrive together      all are queued first; priority decides who begins
+  helm template app | %(prog)s -f cluster.json -f -    create and schedule the pods of a chart
   %(prog)s -f nodes.yaml app.yaml --seed 7        other draws among nodes with equal totals
   %(prog)s -f c.json --tie-break first -o json    no draws: the node whose name comes first
 
@@ -38,6 +39,9 @@ exit codes: 0 simulated, 1 something in the files is wrong (told as error: FILE:
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         super().add_arguments(parser)
+        parser.add_argument(
+            "--no-workloads", action="store_true", help="do not create pods for workloads that have none"
+        )
         parser.add_argument("--seed", type=int, default=1, metavar="N", help="of all draws: same seed, same run")
         parser.add_argument(
             "--tie-break", choices=("random", "first"), default="random",
@@ -56,7 +60,7 @@ exit codes: 0 simulated, 1 something in the files is wrong (told as error: FILE:
             scenario = scenario_of(options["scenario"]) if options["scenario"] else None
         except ScenarioError as error:
             raise Unreadable(error.faults) from None
-        run = prepare(given, options["seed"], scenario)
+        run = prepare(given, options["seed"], scenario, workloads=not options["no_workloads"])
         if options["output"] == "json":
             self._write_json(run, options)
         else:
@@ -85,7 +89,9 @@ exit codes: 0 simulated, 1 something in the files is wrong (told as error: FILE:
             steps.append(_json(step | {"now_ms": run.now_ms}))
             opening = ","
         self.stdout.write(("" if steps else opening) + '\n],\n"steps": [\n' + ",\n".join(steps) + "\n],")
-        rest = [f"{_json(key)}: {_json(value)}" for key, value in run.outcome().items()]
+        extra = {"workloads": run.report_workloads(), "forbidden": run.forbidden}
+        outcome = run.outcome() | {key: value for key, value in extra.items() if value}
+        rest = [f"{_json(key)}: {_json(value)}" for key, value in outcome.items()]
         self.stdout.write(",\n".join(rest) + "}")
 
 

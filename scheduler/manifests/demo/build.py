@@ -72,5 +72,10 @@ def _budget(work: Workload) -> Iterator[Manifest]:
             "kind": "PodDisruptionBudget",
             "metadata": {"name": work.name, "namespace": work.namespace, "creationTimestamp": timestamp(86_400)},
             "spec": {"maxUnavailable": 1, "selector": {"matchLabels": {"app.kubernetes.io/name": work.name}}},
-            "status": {"disruptionsAllowed": 1},
+            "status": {
+                "disruptionsAllowed": 1,
+                "expectedPods": work.replicas,
+                "currentHealthy": work.replicas,
+                "desiredHealthy": work.replicas - 1,
+            },
         }

@@ -51,7 +51,7 @@ def controllers(work: Workload, count: int) -> Iterator[dict[str, Any]]:
 
 
 def _replica_set(work: Workload, count: int, meta: dict[str, Any], created: str) -> dict[str, Any]:
-    owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": work.name, "controller": True}
+    owner = _build_reference(work, "Deployment", work.name)
     return {
         "apiVersion": "apps/v1",
         "kind": "ReplicaSet",
@@ -110,13 +110,19 @@ def _owner(work: Workload) -> dict[str, Any]:
     kind, name = work.kind, work.name
     if kind == "Deployment":
         kind, name = "ReplicaSet", f"{work.name}-{_hash(work)}"
-    return {"apiVersion": GROUPS[work.kind], "kind": kind, "name": name, "controller": True}
+    return _build_reference(work, kind, name)
+
+
+def _build_reference(work: Workload, kind: str, name: str) -> dict[str, Any]:
+    uid = f"uid-{work.namespace}-{name}"  # as admission assigns it
+    return {"apiVersion": GROUPS[work.kind], "kind": kind, "name": name, "uid": uid, "controller": True}
 
 
 def spec_of(work: Workload) -> dict[str, Any]:
     spec: dict[str, Any] = {"containers": [container(work)]}
     optional = {
         "priorityClassName": work.priority_class,
+        "restartPolicy": "Never" if work.kind == "Job" else None,
         "nodeSelector": {"example.com/pool": work.pools[0]} if work.pin else None,
         "tolerations": [dict(toleration) for toleration in work.tolerations],
         "hostNetwork": work.host_network,

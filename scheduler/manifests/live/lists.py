@@ -20,10 +20,10 @@ REQUIRED = ("nodes", "pods")
 RESOURCES = {
     "": (
         *REQUIRED, "namespaces", "persistentvolumes", "persistentvolumeclaims", "services", "replicationcontrollers",
-        "limitranges",
+        "limitranges", "resourcequotas",
     ),
-    "apps": ("deployments", "replicasets", "statefulsets", "daemonsets"),
-    "batch": ("jobs",),
+    "apps": ("deployments", "replicasets", "statefulsets", "daemonsets", "controllerrevisions"),
+    "batch": ("jobs", "cronjobs"),
     "policy": ("poddisruptionbudgets",),
     "scheduling.k8s.io": ("priorityclasses",),
     "node.k8s.io": ("runtimeclasses",),

@@ -282,15 +282,15 @@ def test_two_budgets_on_one_pod_forbid_its_eviction(lab):
     blocked = next(part for part in preview_of(lab, ignore_budgets=False).parts if "blocked" in part.title)
     notes = {line.pod: line.note for line in blocked.lines}
     assert {pod for pod in notes if "web" in pod} == {"default/web-0", "default/web-1", "default/web-2"}
-    assert notes["default/web-0"].startswith("more than one budget protects it (all, more)")
+    assert notes["default/web-0"].startswith("covered by more than one PodDisruptionBudget (all, more)")
 
 
 def test_what_is_true_of_each_of_several_is_said_once(mira, lab):
     parts = {part.fate[1]: part for part in preview_of(lab, ignore_budgets=False).parts}
-    assert parts[BLOCKED[1]].note == "budget db allows no disruption now"
+    assert parts[BLOCKED[1]].note == "PodDisruptionBudget db allows no disruptions"
     assert (parts["are lost"].note, parts["find another node"].note) == ("", "")
     page = mira.get("/c/lab/nodes/node-0/drain/").content.decode()
-    assert page.count("budget db allows no disruption now") == 1
+    assert page.count("PodDisruptionBudget db allows no disruptions") == 1
 
 
 def test_a_form_of_the_past_says_so_and_leads_to_the_node(mira, lab):

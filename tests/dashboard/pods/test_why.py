@@ -11,6 +11,7 @@ from dashboard.pods.presenters.evidence import _kept, free_chart
 from dashboard.pods.presenters.message import messages
 from dashboard.pods.schemas import Why
 from scheduler import services
+from scheduler.engine.commands import DeleteObject
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity
 from scheduler.models import Cluster, Event
@@ -473,7 +474,7 @@ def test_a_node_that_is_gone_is_told_so(browser):
     assert data(browser, pod="ghost")["sentence"] == (
         "`default/ghost` was added with its node already set: it is on `nowhere`. The cluster has no such node now."
     )
-    services.object_delete(cluster.pk, "Node", "", "node-0")
+    services.execute(cluster.pk, DeleteObject("Node", "", "node-0"))
     assert data(browser, pod="x")["sentence"].endswith("passed the filters. The cluster has no such node now.")
 
 

@@ -23,7 +23,8 @@ from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.work import Work
 
-CHECKPOINT_FORMAT = 4
+CHECKPOINT_FORMAT = 5
+"""Format 4 has the same layout but fewer fields of objects, so the store replays the log instead of using it."""
 
 
 class QueuedData(msgspec.Struct, array_like=True):
@@ -130,7 +131,7 @@ def take(state: Simulation) -> Checkpoint:
 
 def restore(data: Checkpoint) -> Simulation:
     """The inverse of `take`. Raises ValueError for another format."""
-    if data.format != CHECKPOINT_FORMAT:
+    if data.format not in (4, CHECKPOINT_FORMAT):
         raise ValueError(f"checkpoint format {data.format} is not {CHECKPOINT_FORMAT}")
     state = Simulation()
     state.seq, state.clock.now_us, state.recorded_us = data.seq, data.now_us, data.recorded_us

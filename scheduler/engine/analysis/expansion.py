@@ -1,0 +1,88 @@
+"""Applies unapplied manifests to a simulation of files: admission, volume binding, and pods for workloads."""
+
+from collections.abc import Iterable
+from typing import Any
+
+from msgspec import to_builtins
+
+from scheduler.engine.analysis.workloads import WorkloadSummary, summarize_workloads
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.commands import AdvanceClock, ChangeProfile, DeleteObject, InitializeObjects
+from scheduler.engine.controllers.unapplied import needs_initializing
+from scheduler.engine.controllers.writing import counted, status_of
+from scheduler.engine.labels import label_selector
+from scheduler.engine.objects import ObjectKey, Workload, key_of, kind_of
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.simulation.driver import Wait
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.owners import MANAGED, is_orphan
+from scheduler.engine.state.policies import Policies, find_forbidden
+
+ROLLOUT_US = 1800 * SECOND_US
+_OWNER_LEVELS = 4  # UnitedDeployment, Deployment, ReplicaSet, and one reconcile to spare
+
+
+def list_unapplied(manifests: Iterable[dict[str, Any]]) -> list[ObjectKey]:
+    """Return the keys of the objects that `initialize_unapplied` takes."""
+    return [
+        key_of(kind_of(one.get("apiVersion") or "", one["kind"]), one) for one in manifests if needs_initializing(one)
+    ]
+
+
+def initialize_unapplied(
+    simulation: Simulation, keys: list[ObjectKey], *, ephemeral_claims: bool = True
+) -> dict[ObjectKey, str]:
+    """Initialize these objects of the simulation, and delete and return those that the API server would refuse."""
+    Policies(simulation, set(keys)).keep_reported_usage()
+    forbidden = find_forbidden(simulation, keys)
+    for key in forbidden:
+        simulation.handle(DeleteObject(*key))
+    simulation.handle(InitializeObjects(tuple(key for key in keys if ephemeral_claims or key[0] != "Pod")))
+    return forbidden
+
+
+def is_expandable(simulation: Simulation, summary: WorkloadSummary) -> bool:
+    """Whether a workload has no pods in the input, and no status saying that its controller created none."""
+    if summary.pods or not summary.desired or not summary.has_template or summary.reported_failure:
+        return False
+    status = status_of(summary.members[summary.key]) if summary.key in summary.members else {}
+    if any(status.values()) and not any(
+        counted(status, name) for name in ("replicas", "active", "currentNumberScheduled")
+    ):
+        return False
+    for workload in summary.members.values():
+        if isinstance(workload, Workload):
+            selector = label_selector(workload.spec.selector)
+            pods = simulation.list_namespace("Pod", summary.key[1])
+            if any(is_orphan(pod) and selector.matches(pod.labels) for pod in pods):
+                return False
+    return True
+
+
+def find_expandable(simulation: Simulation) -> list[WorkloadSummary]:
+    return [one for one in summarize_workloads(simulation).values() if is_expandable(simulation, one)]
+
+
+def expand_workloads(simulation: Simulation, workloads: list[WorkloadSummary]) -> None:
+    """Start the controllers of these workloads only, and let them create their first pods. Nothing is scheduled."""
+    if not workloads:
+        return
+    everything = {get_key(kind, one) for kind in MANAGED for one in simulation.objects(kind)}
+    simulation.ignored_workloads = frozenset(everything.difference(*(one.members for one in workloads)))
+    simulation.handle(ChangeProfile(simulation.configuration, to_builtins(simulation.settings) | {"controllers": True}))
+    simulation.handle(AdvanceClock(simulation.now_us + _OWNER_LEVELS * simulation.settings.controller_us))
+
+
+def wait_for_rollout(simulation: Simulation) -> Wait:
+    """Wait up to `ROLLOUT_US` for backoffs, for pods to become ready, and for controllers that do not keep failing."""
+    deadline_us = simulation.now_us + ROLLOUT_US
+
+    def wait(state: Simulation) -> int | None:
+        work, soon_us = state.work, state.now_us + SECOND_US
+        is_due = any(
+            key not in work.failures or (work.reconciles.moment_of(key) or 0) <= soon_us for key in work.reconciles
+        )
+        is_busy = is_due or len(work.readying) or len(state.queue.backing_off)
+        return state.next_timer_us if is_busy and state.now_us < deadline_us else None
+
+    return wait

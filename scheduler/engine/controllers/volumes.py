@@ -1,0 +1,133 @@
+"""Binds claims to volumes. Source: v1.34.1 pkg/controller/volume/persistentvolume."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any, cast
+
+from scheduler.engine.admission.default_class import default_class
+from scheduler.engine.commands import AddObject
+from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import CSINode, Node, ObjectKey, PersistentVolume, PersistentVolumeClaim, StorageClass
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.storage import CLASS
+from scheduler.engine.state.objects import add, patch
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.values.draw import draw
+from scheduler.engine.volumes.claims import BIND_COMPLETED, SELECTED_NODE, WAIT_FOR_FIRST_CONSUMER, class_name, is_bound
+from scheduler.engine.volumes.csi import BY_PLUGIN
+from scheduler.engine.volumes.matching import candidates, get_capacity, is_compatible, is_reserved, requested
+from scheduler.engine.volumes.provisioned import (
+    PROVISIONED_BY,
+    claim_reference,
+    matches_topology,
+    volume_for,
+    volume_name,
+)
+
+BOUND_BY_CONTROLLER = "pv.kubernetes.io/bound-by-controller"
+PROVISIONER = "volume.kubernetes.io/storage-provisioner"
+CLAIM, VOLUME = "PersistentVolumeClaim", "PersistentVolume"
+
+
+def _provision(state: SimulationState, claim: PersistentVolumeClaim, node_name: str) -> dict[str, str]:
+    """Add the volume; returns the annotations by which a claim tells that it was asked for and of whom."""
+    storage_class = cast(StorageClass, state.cluster.get("StorageClass", "", class_name(claim)))
+    node = cast(Node, state.cluster.get("Node", "", node_name))
+    csi_node = cast(CSINode | None, state.cluster.get("CSINode", "", node_name))
+    add(state, AddObject(VOLUME, volume_for(claim, storage_class, node, csi_node)))
+    return {SELECTED_NODE: node_name, PROVISIONER: storage_class.provisioner}
+
+
+def _volume_patch(volume: PersistentVolume, claim: PersistentVolumeClaim) -> dict[str, Any]:
+    """A volume that somebody reserved for the claim beforehand does not say that the controller bound it."""
+    patched: dict[str, Any] = {"spec": {"claimRef": claim_reference(claim)}, "status": {"phase": "Bound"}}
+    if volume.spec.claim_ref is None:
+        patched["metadata"] = {"annotations": {BOUND_BY_CONTROLLER: "yes"}}
+    return patched
+
+
+def _claim_patch(volume: PersistentVolume, annotations: dict[str, str]) -> dict[str, Any]:
+    bound = {BIND_COMPLETED: "yes", BOUND_BY_CONTROLLER: "yes"}
+    status = {"accessModes": list(volume.spec.access_modes or ()), "capacity": dict(volume.spec.capacity or {})}
+    return {
+        "metadata": {"annotations": {**annotations, **bound}},
+        "spec": {"volumeName": volume.name},
+        "status": {"phase": "Bound", **status},
+    }
+
+
+def get_volume(state: SimulationState, name: str) -> PersistentVolume | None:
+    return cast(PersistentVolume | None, state.cluster.get(VOLUME, "", name))
+
+
+def bind_claim(state: SimulationState, claim: PersistentVolumeClaim, name: str, node: str = "") -> None:
+    """Bind the claim to the named volume or, without a name, to a new one provisioned for the node."""
+    annotations = {} if name else _provision(state, claim, node)
+    volume = get_volume(state, name or volume_name(claim))
+    assert volume is not None
+    if name:
+        patch(state, VOLUME, volume, _volume_patch(volume, claim))
+    patch(state, CLAIM, claim, _claim_patch(volume, annotations))
+
+
+def sync_claims(state: SimulationState) -> None:
+    for claim in list(state.objects(CLAIM)):
+        sync_claim(state, get_key(CLAIM, claim))
+
+
+def sync_claim(state: SimulationState, key: ObjectKey, *, is_new: bool = False) -> None:
+    """Give an unbound claim the default class, then bind it unless it waits for its first consumer.
+
+    Only a new claim is provisioned: one that its cluster left Pending shows that the provisioner does not work.
+    """
+    claim = cast(PersistentVolumeClaim, state.cluster.get(*key))
+    if is_bound(claim) or claim.metadata.deletion_timestamp:
+        return
+    if name := claim.spec.volume_name:
+        if (volume := get_volume(state, name)) is not None and _can_bind(claim, volume):
+            bind_claim(state, claim, name)
+        return
+    has_class = claim.spec.storage_class_name is not None or CLASS in claim.annotations
+    if not has_class and (name := default_class(cast(Iterable[StorageClass], state.objects("StorageClass")))):
+        patch(state, CLAIM, claim, {"spec": {"storageClassName": name}})
+        claim, is_new = cast(PersistentVolumeClaim, state.cluster.get(*key)), True
+    storage_class = cast(StorageClass | None, state.cluster.get("StorageClass", "", class_name(claim)))
+    is_delayed = storage_class is not None and storage_class.volume_binding_mode == WAIT_FOR_FIRST_CONSUMER
+    try:
+        prebound, free = candidates(state.cluster.glance(), claim)
+    except Invalid:  # an invalid selector
+        return
+    if volumes := prebound or ([] if is_delayed else free):
+        bind_claim(state, claim, min(volumes, key=lambda one: len(one.spec.access_modes or ())).name)
+    elif (
+        is_new and storage_class and not is_delayed and (node := _choose_provisioning_node(state, claim, storage_class))
+    ):
+        bind_claim(state, claim, "", node)
+
+
+def _can_bind(claim: PersistentVolumeClaim, volume: PersistentVolume) -> bool:
+    if volume.spec.claim_ref is not None:
+        return is_reserved(volume, claim)
+    return (
+        get_capacity(volume) >= requested(claim)
+        and class_name(volume) == class_name(claim)
+        and is_compatible(claim, volume)
+        and set(claim.spec.access_modes or ()) <= set(volume.spec.access_modes or ())
+    )
+
+
+def _choose_provisioning_node(state: SimulationState, claim: PersistentVolumeClaim, storage_class: StorageClass) -> str:
+    """Return a random node whose topology the volume gets, or "" if nothing shows that the provisioner exists."""
+    provisioner, terms = storage_class.provisioner, storage_class.allowed_topologies
+    driver = BY_PLUGIN[provisioner].driver if provisioner in BY_PLUGIN else provisioner
+    has_provisioned = any(one.annotations.get(PROVISIONED_BY) == provisioner for one in state.objects(VOLUME))
+    is_installed = has_provisioned or state.cluster.get("CSIDriver", "", driver) is not None
+    if not is_installed or claim.spec.selector is not None or get_volume(state, volume_name(claim)) is not None:
+        return ""
+    nodes = [
+        node.name
+        for node in cast(Iterable[Node], state.objects("Node"))
+        if not terms or any(matches_topology(term, node) for term in terms)
+    ]
+    return nodes[draw(state.seed, state.seq + 1, 0, len(nodes))] if nodes else ""

@@ -1,0 +1,98 @@
+"""The status of PodDisruptionBudgets. Source: v1.34.1 pkg/controller/disruption."""
+
+from collections import Counter
+from collections.abc import Iterable
+from functools import cache
+from typing import cast
+
+from msgspec import to_builtins
+from msgspec.structs import replace
+
+from scheduler.engine.errors import Invalid
+from scheduler.engine.labels import NOTHING, Selector, label_selector
+from scheduler.engine.objects import ObjectKey, Pod, PodDisruptionBudget, PodDisruptionBudgetStatus, Workload
+from scheduler.engine.objects.base import namespace_of, read_field
+from scheduler.engine.state.objects import patch
+from scheduler.engine.state.owners import controller_of, is_orphan
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.workloads.amounts import amount
+
+KIND = "PodDisruptionBudget"
+
+
+def list_budgets(state: SimulationState) -> list[PodDisruptionBudget]:
+    return cast(list[PodDisruptionBudget], list(state.objects(KIND)))
+
+
+def compile_selector(budget: PodDisruptionBudget) -> Selector:
+    try:
+        return label_selector(budget.spec.selector)
+    except Invalid:
+        return NOTHING
+
+
+def is_ready(state: SimulationState, pod: Pod) -> bool:
+    """Without a Ready condition a pod on a node counts as ready, unless it is Pending or has only just been bound."""
+    if not pod.node_name or pod.is_finished or pod.is_terminating:
+        return False
+    for condition in (pod.status and pod.status.conditions) or ():
+        if condition.type == "Ready":
+            return condition.status == "True"
+    return not (pod.status and pod.status.phase == "Pending") and state.work.readying.moment_of(pod.key) is None
+
+
+def get_current_status(state: SimulationState, budget: PodDisruptionBudget) -> PodDisruptionBudgetStatus:
+    """Return the supplied status, unless controllers run or Podium has written it (see `write_status`)."""
+    if budget.status is not None and budget.status.disrupted_pods != {} and not state.settings.controllers:
+        return budget.status
+    return _compute_status(state, budget, cast(list[Pod], state.list_namespace("Pod", namespace_of(budget))))
+
+
+def sync_budgets(state: SimulationState, budgets: Iterable[PodDisruptionBudget]) -> None:
+    list_pods = cache(lambda namespace: cast(list[Pod], state.list_namespace("Pod", namespace)))
+    for budget in budgets:
+        write_status(state, budget, _compute_status(state, budget, list_pods(namespace_of(budget))))
+
+
+def write_status(state: SimulationState, budget: PodDisruptionBudget, status: PodDisruptionBudgetStatus) -> None:
+    """Store a changed status. Its empty `disruptedPods`, which an API server omits, marks it as no longer supplied."""
+    if status != budget.status:
+        evicted = dict.fromkeys(status.disrupted_pods or ())
+        fields = {"disruptionsAllowed": status.disruptions_allowed, "disruptedPods": evicted, "conditions": None}
+        patch(state, KIND, budget, {"status": to_builtins(status) | fields})
+
+
+def _compute_status(state: SimulationState, budget: PodDisruptionBudget, pods: list[Pod]) -> PodDisruptionBudgetStatus:
+    old, spec, selector = budget.status or PodDisruptionBudgetStatus(), budget.spec, compile_selector(budget)
+    pods = [pod for pod in pods if selector.matches(pod.labels)]
+    if isinstance(spec.max_unavailable, int | str):
+        expected = _count_expected(state, pods, old)
+        desired = max(expected - amount(spec.max_unavailable, expected, up=True), 0)
+    elif isinstance(spec.min_available, int | str):
+        expected = len(pods) if isinstance(spec.min_available, int) else _count_expected(state, pods, old)
+        desired = amount(spec.min_available, expected, up=True)
+    else:
+        return old
+    healthy = sum(is_ready(state, pod) for pod in pods)
+    allowed = max(healthy - desired, 0) if expected else 0
+    return replace(
+        old, disruptions_allowed=allowed, current_healthy=healthy, desired_healthy=desired, expected_pods=expected
+    )
+
+
+def _count_expected(state: SimulationState, pods: list[Pod], old: PodDisruptionBudgetStatus) -> int:
+    """Sum the replicas of the pods' controllers. One without a scale subresource makes the budget allow nothing."""
+    replicas: dict[ObjectKey, int] = {}
+    unknown = 0
+    for key, count in Counter(controller_of(pod) for pod in pods if not is_orphan(pod)).items():
+        if key is not None and key[0] in ("DaemonSet", "Job"):
+            return 0
+        owner = state.cluster.get(*key) if key else None
+        if owner and (parent := controller_of(owner)) and parent[0] == "Deployment" and state.cluster.get(*parent):
+            key, owner = parent, state.cluster.get(*parent)
+        if key and isinstance(owner, Workload):
+            replicas[key] = 1 if owner.spec.replicas is None else owner.spec.replicas
+        else:
+            unknown += count
+    total = sum(replicas.values()) + unknown
+    return max(total, read_field(old.expected_pods, int, 0)) if unknown else total

@@ -1,0 +1,87 @@
+"""Checks new pods and claims against the LimitRanges and ResourceQuotas of a cluster."""
+
+from collections.abc import Collection, Iterable
+from typing import cast
+
+from scheduler.engine.admission.limit_ranges import check_limit_range, get_resources
+from scheduler.engine.admission.quota import Consumer, Quota
+from scheduler.engine.errors import aggregate
+from scheduler.engine.objects import LimitRange, ObjectKey, Pod
+from scheduler.engine.objects.admitting import ResourceQuota
+from scheduler.engine.objects.base import get_key, namespace_of
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.values.quantity import canonical, parse
+from scheduler.engine.values.requests import add_requests
+
+CONSUMERS = ("Pod", "PersistentVolumeClaim")
+
+
+class Policies:
+    """Admits a batch of objects. Usage is counted once per namespace, so make a new one after any deletion."""
+
+    def __init__(self, state: SimulationState, ignored: Collection[ObjectKey] = ()) -> None:
+        """`ignored`: objects that the state holds although they have not been admitted yet."""
+        self._state, self._ignored = state, ignored
+        self._quotas: dict[str, list[Quota]] = {}
+
+    def admit(self, new: Consumer) -> str:
+        """Return the API server's error, or "" after charging the object to its quotas."""
+        namespace = namespace_of(new)
+        ranges = [cast(LimitRange, one) for one in self._state.list_namespace("LimitRange", namespace)]
+        if ranges and isinstance(new, Pod) and (error := _check_defaulted_limits(new)):
+            return error
+        if namespace not in self._quotas:
+            self._quotas[namespace] = self._load_quotas(namespace)
+        quotas = self._quotas[namespace]
+        errors = [aggregate(found) for one in ranges if (found := list(check_limit_range(one, new)))]
+        errors += [quota.check_required(new) for quota in quotas] + [quota.check_capacity(new) for quota in quotas]
+        if error := next(filter(None, errors), ""):
+            return f'{type(new).__name__.lower()}s "{new.name}" is forbidden: {error}'
+        for quota in quotas:
+            quota.charge(new)
+        return ""
+
+    def keep_reported_usage(self) -> None:
+        """Remember usage by objects that are missing from the input, so that it still counts as the state changes."""
+        for namespace in {namespace_of(one) for one in self._state.objects("ResourceQuota")}:
+            for quota in self._count_usage(namespace):
+                self._state.unseen_quota_usage[namespace, quota.name] = quota.find_unseen_usage()
+
+    def _load_quotas(self, namespace: str) -> list[Quota]:
+        state, quotas = self._state, self._count_usage(namespace)
+        for quota in quotas:
+            unseen = {} if state.settings.controllers else quota.find_unseen_usage()
+            quota.used = add_requests(quota.used, state.unseen_quota_usage.get((namespace, quota.name), unseen))
+        return quotas
+
+    def _count_usage(self, namespace: str) -> list[Quota]:
+        quotas = [Quota(cast(ResourceQuota, one)) for one in self._state.list_namespace("ResourceQuota", namespace)]
+        for kind in CONSUMERS if quotas else ():
+            for one in self._state.list_namespace(kind, namespace):
+                for quota in quotas if get_key(kind, one) not in self._ignored else ():
+                    quota.charge(cast(Consumer, one))
+        return quotas
+
+
+def find_forbidden(state: SimulationState, unapplied: Iterable[ObjectKey]) -> dict[ObjectKey, str]:
+    """Return the API server's error for each of these objects of the state that it would not have created.
+
+    A pod that names its node describes what is running already, and is not checked.
+    """
+    found = {key: cast(Consumer, state.cluster.get(*key)) for key in unapplied if key[0] in CONSUMERS}
+    new = {key: one for key, one in found.items() if not (isinstance(one, Pod) and one.node_name)}
+    policies = Policies(state, new)
+    return {key: error for key, one in new.items() if (error := policies.admit(one))}
+
+
+def _check_defaulted_limits(pod: Pod) -> str:
+    """A LimitRange's default limit can be lower than the request, which makes the pod invalid."""
+    errors = [
+        f'spec.{field}[{index}].resources.requests: Invalid value: "{canonical(request)}": '
+        f"must be less than or equal to {name} limit of {canonical(limit)}"
+        for field, containers in (("containers", pod.spec.containers), ("initContainers", pod.spec.init_containers))
+        for index, container in enumerate(containers or ())
+        for name, limit in get_resources(container.resources, "limits").items()
+        if parse(request := get_resources(container.resources, "requests").get(name)) > parse(limit)
+    ]
+    return f'Pod "{pod.name}" is invalid: {aggregate(errors)}' if errors else ""

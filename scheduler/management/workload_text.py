@@ -1,0 +1,26 @@
+"""The workloads section of `explain` and `simulate`."""
+
+from typing import Any
+
+from scheduler.management.text import section
+
+
+def describe_workload(report: dict[str, Any]) -> list[str]:
+    counts = [f"{report['scheduled']:,} of {report['desired']:,} replicas scheduled"]
+    counts += [
+        f"{report[key]:,} {label}"
+        for key, label in (("pending", "Pending"), ("not_created", "not created"))
+        if report[key]
+    ]
+    lines = [f"{report['kind']} {report['namespace']}/{report['name']}: {', '.join(counts)}"]
+    if report["reported"]:
+        lines.append(f"  Reported by the cluster: {report['reported']}")
+    elif report["reason"]:
+        lines.append(f"  Not created: {report['reason']}")
+    elif report["not_created"]:
+        lines.append("  The missing replicas were not simulated, and may or may not fit.")
+    return lines
+
+
+def format_workloads(reports: list[dict[str, Any]]) -> list[str]:
+    return section("Workloads", [f"  {line}" for report in reports for line in describe_workload(report)])
