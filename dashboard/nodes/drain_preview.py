@@ -5,11 +5,11 @@ from typing import Any
 
 from dashboard.common.formatting import count
 from dashboard.common.previews import check_preview_limits, describe_pending_reason
-from scheduler.engine.analysis.dry_run import dry_run
-from scheduler.engine.commands import Command, DeleteNodes, DrainNodes
+from scheduler.engine.analysis.drain import plan_evictions, simulate_drain
+from scheduler.engine.commands import DeleteNodes, DrainNodes
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.evictions import PodEviction, plan_drain, plan_node_deletion
+from scheduler.engine.state.evictions import DAEMON, PodEviction
 from scheduler.selectors.cache import LRUCache
 
 SHOWN = 200
@@ -22,7 +22,7 @@ _kept: LRUCache[Any, "EvictionPreview"] = LRUCache(KEPT)
 
 @dataclass(frozen=True)
 class Landing:
-    """A pod that was made anew: on `node`, or waiting ("") and why. `key`: its name then."""
+    """A replacement pod: on `node`, or Pending with a `message`."""
 
     key: str
     node: str
@@ -31,36 +31,30 @@ class Landing:
 
 @dataclass
 class EvictionPreview:
-    """`landings`: by the key of the pod that left. `others`: pods that were preempted to make room.
+    """`landings`: by the key of the evicted pod. `others`: preempted pods. `why_not`: why there was no dry run."""
 
-    `why_not`: why nothing was rehearsed.
-    """
-
+    evictions: list[PodEviction]
     landings: dict[str, Landing] = field(default_factory=dict)
     others: list[str] = field(default_factory=list)
     is_over: bool = True
     why_not: str = ""
 
 
-def preview_evictions(
-    simulation: Simulation, command: Command, evictions: list[PodEviction], cache_key: Any
-) -> EvictionPreview:
-    """Dry-run a drain or a node deletion and return where the evicted pods go."""
+def preview_evictions(simulation: Simulation, cluster_id: int, command: DrainNodes | DeleteNodes) -> EvictionPreview:
     if why_not := check_preview_limits(simulation, OBJECTS):
-        return EvictionPreview(why_not=why_not)
-    return _kept.of(cache_key, lambda: _simulate_evictions(simulation, command, evictions))
+        return EvictionPreview(plan_evictions(simulation, command), why_not=why_not)
+    return _kept.of((cluster_id, simulation.seq, command), lambda: _simulate_evictions(simulation, command))
 
 
-def _simulate_evictions(simulation: Simulation, command: Command, evictions: list[PodEviction]) -> EvictionPreview:
+def _simulate_evictions(simulation: Simulation, command: DrainNodes | DeleteNodes) -> EvictionPreview:
     try:
-        run = dry_run(simulation, [command])
+        result = simulate_drain(simulation, command)
     except PodiumError as error:
-        return EvictionPreview(why_not=str(error))
-    replacements = run.find_replacements(one.pod.key for one in evictions if one.fate in ("replaced", "requeued"))
-    pods = {old: run.after.pods[new] for old, new in replacements.items()}
+        return EvictionPreview(plan_evictions(simulation, command), why_not=str(error))
+    run, pods = result.run, result.replacements
     landings = {old: Landing(pod.key, pod.node_name, describe_pending_reason(run, pod)) for old, pod in pods.items()}
     victims = sorted(key for key in run.preempted if key in simulation.pods)
-    return EvictionPreview(landings, victims, not run.is_exhausted)
+    return EvictionPreview(result.evictions, landings, victims, not run.is_exhausted)
 
 
 @dataclass(frozen=True)
@@ -115,64 +109,57 @@ class Preview:
 
 
 def drain_preview(simulation: Simulation, cluster_id: int, node: str, *, ignore_budgets: bool) -> Preview:
-    """What a drain of the node would do to the newest state, which is lent for reading."""
-    leaving = plan_drain(simulation, node, ignore_budgets=ignore_budgets)
-    act = DrainNodes((node,), ignore_budgets)
-    made = preview_evictions(simulation, act, leaving, (cluster_id, simulation.seq, node, ignore_budgets))
-    return _preview(simulation.seq, leaving, made, f"Draining `{node}` would evict")
+    result = preview_evictions(simulation, cluster_id, DrainNodes((node,), ignore_budgets))
+    subject = "Draining"
+    if with_data := sum(one.loses_local_data for one in result.evictions):
+        subject = (
+            f"kubectl drain would evict nothing: {count(with_data, 'pod has', 'pods have')} local storage (emptyDir). "
+            "With `--delete-emptydir-data`, as here, that data is lost and draining"
+        )
+    return _build_preview(simulation.seq, result, f"{subject} `{node}` would evict")
 
 
 def delete_preview(simulation: Simulation, cluster_id: int, node: str) -> Preview:
-    """What a deletion of the node would do to the newest state, which is lent for reading."""
-    leaving = plan_node_deletion(simulation, node)
-    made = preview_evictions(simulation, DeleteNodes((node,)), leaving, (cluster_id, simulation.seq, node, "gone"))
-    return _preview(simulation.seq, leaving, made, f"Deleting `{node}` would take away")
+    result = preview_evictions(simulation, cluster_id, DeleteNodes((node,)))
+    return _build_preview(simulation.seq, result, f"Deleting `{node}` would delete")
 
 
-def _preview(seq: int, leaving: list[PodEviction], made: EvictionPreview, beginning: str) -> Preview:
-    back = [one for one in leaving if one.fate in ("replaced", "requeued")]
-    lost, blocked, stay = (_of(leaving, fate) for fate in ("lost", "blocked", "stays"))
-    landed = [_landing(one, made) for one in back]
-    wait = [line for line in landed if line.op == "wait"]
+def _build_preview(seq: int, result: EvictionPreview, beginning: str) -> Preview:
+    def list_pods(fate: str, op: str, icon: str) -> list[Line]:
+        return [Line(op, one.pod.key, one.why, icon) for one in result.evictions if one.fate == fate]
+
+    recreated = [_describe_replacement(one, result) for one in result.evictions if one.fate in ("replaced", "requeued")]
+    pending = [line for line in recreated if line.op == "wait"]
+    lost, blocked = list_pods("lost", "del", "cross"), list_pods("blocked", "skip", "lock")
     parts = [
-        Part(("finds another node", "find another node"), [line for line in landed if line.op == "add"]),
-        Part(("would stay Pending",) * 2, wait),
-        Part(("returns to the queue", "return to the queue"), [line for line in landed if line.op == "back"]),
-        Part(("is lost", "are lost"), [Line("del", one.pod.key, one.why, "cross") for one in lost]),
-        Part(BLOCKED, [Line("skip", one.pod.key, one.why, "lock") for one in blocked]),
-        Part(("stays", "stay"), [Line("skip", one.pod.key, one.why, "minus") for one in stay]),
+        Part(("is rescheduled", "are rescheduled"), [line for line in recreated if line.op == "add"]),
+        Part(("would stay Pending",) * 2, pending),
+        Part(("has an unknown outcome", "have an unknown outcome"), [line for line in recreated if line.op == "back"]),
+        Part(("is not recreated", "are not recreated"), lost),
+        Part(BLOCKED, blocked),
+        Part(("is ignored", "are ignored"), list_pods("stays", "skip", "minus")),
     ]
-    goes = len(back) + len(lost)
-    said = [f"{beginning} {count(goes, 'pod') if goes else 'no pod'}"]
-    if back and lost:
-        said.append(f"{len(lost)} would be lost and {len(back)} would return to the queue")
-    elif goes:
-        they = "it" if goes == 1 else "they"
-        said.append(f"{they} would {'return to the queue' if back else 'be lost'}")
-    if wait:
-        said.append(_none_for(len(wait), len(back)))
-    if blocked or stay:
-        said.append(f"{count(len(blocked) + len(stay), 'pod')} would stay")
-    others = made.others
-    return Preview(seq, "; ".join(said) + ".", [part for part in parts if part.lines], made, len(blocked), others)
+    clauses = [f"{beginning} {count(len(recreated) + len(lost), 'pod')}"]
+    for lines, text in (
+        (lost, "not be recreated"),
+        (pending, "stay Pending"),
+        (blocked, "be blocked by a PodDisruptionBudget"),
+    ):
+        clauses += [f"{len(lines):,} would {text}"] if lines else []
+    sentence = "; ".join(clauses) + "."
+    if daemons := sum(one.fate == "stays" and one.why == DAEMON for one in result.evictions):
+        sentence += f" Ignoring {count(daemons, 'DaemonSet-managed pod')}."
+    return Preview(seq, sentence, [part for part in parts if part.lines], result, len(blocked), result.others)
 
 
-def _none_for(waiting: int, back: int) -> str:
-    if waiting < back:
-        return f"{waiting} of the {back} would find no node"
-    return "it would find no node" if back == 1 else "none of them would find a node"
-
-
-def _of(leaving: list[PodEviction], fate: str) -> list[PodEviction]:
-    return [one for one in leaving if one.fate == fate]
-
-
-def _landing(one: PodEviction, made: EvictionPreview) -> Line:
-    found = made.landings.get(one.pod.key)
+def _describe_replacement(one: PodEviction, result: EvictionPreview) -> Line:
+    found = result.landings.get(one.pod.key)
+    loss = "loses its emptyDir data; " if one.loses_local_data else ""
     if found is None:
-        note = "made anew by its controller" if one.fate == "replaced" else "made anew under its name"
-        return Line("back", one.pod.key, note, "cycle")
-    who = "" if found.key == one.pod.key else "its successor "
+        return Line(
+            "back", one.pod.key, loss + ("not simulated" if result.why_not else "no replacement was created"), "cycle"
+        )
+    prefix = loss + ("" if found.key == one.pod.key else "replacement ")
     if found.node:
-        return Line("add", one.pod.key, f"{who}on ", "tick", found.node)
-    return Line("wait", one.pod.key, f"{who}waits: {found.message}", "wait")
+        return Line("add", one.pod.key, f"{prefix}on ", "tick", found.node)
+    return Line("wait", one.pod.key, f"{prefix}Pending: {found.message}", "wait")

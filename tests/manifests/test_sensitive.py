@@ -104,7 +104,8 @@ def run_import(db, tmp_path):
 def test_an_import_reports_values_and_the_export_command_keeps_them(run_import, capsys):
     assert "last-applied-configuration): 5." in run_import(build_objects())
     call_command("export_cluster", "mine")
-    assert capsys.readouterr().out.count(CANARY) == json.dumps(build_objects()).count(CANARY)
+    jobs = [one["spec"]["jobTemplate"] for one in build_objects() if one["kind"] == "CronJob"]  # each runs once
+    assert capsys.readouterr().out.count(CANARY) == json.dumps(build_objects() + jobs).count(CANARY)
 
 
 def test_importing_masked_objects_warns(run_import):

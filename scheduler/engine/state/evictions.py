@@ -63,16 +63,16 @@ def _plan_eviction(simulation: SimulationState, pod: Pod, api: EvictionApi | Non
         return PodEviction(pod, "stays", DAEMON)
     if api is not None and (why := api.evict(pod)):
         return PodEviction(pod, "blocked", why)
-    return _plan_replacement(simulation, pod)
+    return plan_replacement(simulation, pod)
 
 
 def _plan_deletion(simulation: SimulationState, pod: Pod) -> PodEviction:
     if MIRROR in pod.annotations or _is_daemon(pod):
         return PodEviction(pod, "lost", "belongs to this node alone")
-    return _plan_replacement(simulation, pod)
+    return plan_replacement(simulation, pod)
 
 
-def _plan_replacement(simulation: SimulationState, pod: Pod) -> PodEviction:
+def plan_replacement(simulation: SimulationState, pod: Pod) -> PodEviction:
     if not any(one.controller for one in pod.metadata.owner_references or ()):
         return PodEviction(pod, "lost", BARE)
     return PodEviction(pod, "replaced" if has_active_controller(simulation, pod) else "requeued")

@@ -94,8 +94,8 @@ def where(cluster):
 @pytest.mark.parametrize("ignore", [False, True], ids=["budgets respected", "budgets ignored"])
 def test_a_drain_does_what_its_preview_says(lab, ignore):
     told = lines(preview_of(lab, ignore_budgets=ignore))
-    assert "default/log-1" in told["stay"]
-    assert set(told["are lost"]) == {"default/bare-1"}
+    assert "default/log-1" in told["are ignored"]
+    assert set(told["are not recreated"]) == {"default/bare-1"}
     assert set(told["would stay Pending"]) == {"default/huge-1"}
     assert len(told.get(BLOCKED[1], ())) == (0 if ignore else 2)
     services.nodes_drain(lab.pk, ["node-0"], "mira", ignore_budgets=ignore)
@@ -104,7 +104,7 @@ def test_a_drain_does_what_its_preview_says(lab, ignore):
     assert "bare-1" not in now
     assert now["huge-1"] == ""
     assert now["log-1"] == "node-0"
-    for key, node in told["find another node"].items():
+    for key, node in told["are rescheduled"].items():
         assert node in ("node-1", "node-2")
         assert now[key.partition("/")[2]] == node
     for key in told.get(BLOCKED[1], ()):
@@ -118,12 +118,12 @@ def test_a_preview_of_no_pod_and_of_one_speaks_of_no_pod_and_of_one(lab):
             found = drain_preview(simulation, lab.pk, node, ignore_budgets=False)
         return found.sentence, [part.title for part in found.parts]
 
-    assert sentence("node-1") == ("Draining `node-1` would evict no pod.", [])
+    assert sentence("node-1") == ("Draining `node-1` would evict 0 pods.", [])
     services.objects_apply(lab.pk, [owned("solo-1", cpu="100m", nodeName="node-1")])
-    said = "Draining `node-1` would evict 1 pod; it would return to the queue."
-    assert sentence("node-1") == (said, ["1 pod finds another node"])
+    said = "Draining `node-1` would evict 1 pod."
+    assert sentence("node-1") == (said, ["1 pod is rescheduled"])
     services.objects_apply(lab.pk, [a_node("node-3", cpu="16"), owned("vast-1", cpu="15", nodeName="node-3")])
-    said = "Draining `node-3` would evict 1 pod; it would return to the queue; it would find no node."
+    said = "Draining `node-3` would evict 1 pod; 1 would stay Pending."
     assert sentence("node-3") == (said, ["1 pod would stay Pending"])
 
 
@@ -144,12 +144,12 @@ def test_what_is_only_foretold_is_called_so(lab, mira):
 def test_a_deletion_does_what_its_preview_says(lab):
     with store.reading(lab.pk) as simulation:
         told = lines(delete_preview(simulation, lab.pk, "node-0"))
-    assert set(told["are lost"]) == {"default/bare-1", "default/log-1"}
+    assert set(told["are not recreated"]) == {"default/bare-1", "default/log-1"}
     services.node_delete(lab.pk, "node-0")
     settle(lab)
     now = where(lab)
     assert not Node.objects.filter(cluster=lab, name="node-0").exists()
-    assert {key.partition("/")[2]: node for key, node in told["find another node"].items()} == {
+    assert {key.partition("/")[2]: node for key, node in told["are rescheduled"].items()} == {
         name: node for name, node in now.items() if node
     }
     assert {name for name, node in now.items() if not node} == {"huge-1"}
@@ -288,7 +288,7 @@ def test_two_budgets_on_one_pod_forbid_its_eviction(lab):
 def test_what_is_true_of_each_of_several_is_said_once(mira, lab):
     parts = {part.fate[1]: part for part in preview_of(lab, ignore_budgets=False).parts}
     assert parts[BLOCKED[1]].note == "PodDisruptionBudget db allows no disruptions"
-    assert (parts["are lost"].note, parts["find another node"].note) == ("", "")
+    assert (parts["are not recreated"].note, parts["are rescheduled"].note) == ("", "")
     page = mira.get("/c/lab/nodes/node-0/drain/").content.decode()
     assert page.count("PodDisruptionBudget db allows no disruptions") == 1
 
@@ -321,3 +321,9 @@ def test_a_node_that_is_not_there_is_refused():
         services.node_delete(cluster.pk, "ghost")
     with pytest.raises(Refused, match="There is no Node ghost"):
         services.node_clone(cluster.pk, "ghost", 1)
+
+
+def test_the_preview_says_that_kubectl_refuses_local_storage():
+    cluster = a_cluster(more=[a_pod("cache", nodeName="node-2", volumes=[{"name": "tmp", "emptyDir": {}}])])
+    sentence = drain_preview(store.state_at(cluster.pk), cluster.pk, "node-2", ignore_budgets=False).sentence
+    assert sentence.startswith("kubectl drain would evict nothing: 1 pod has local storage (emptyDir).")
