@@ -5,6 +5,7 @@ from typing import Any
 
 from dashboard.common.formatting import count
 from dashboard.common.previews import check_preview_limits, describe_pending_reason
+from scheduler import store
 from scheduler.engine.analysis.drain import plan_evictions, simulate_drain
 from scheduler.engine.commands import DeleteNodes, DrainNodes
 from scheduler.engine.errors import PodiumError
@@ -43,7 +44,8 @@ class EvictionPreview:
 def preview_evictions(simulation: Simulation, cluster_id: int, command: DrainNodes | DeleteNodes) -> EvictionPreview:
     if why_not := check_preview_limits(simulation, OBJECTS):
         return EvictionPreview(plan_evictions(simulation, command), why_not=why_not)
-    return _kept.of((cluster_id, simulation.seq, command), lambda: _simulate_evictions(simulation, command))
+    identity, _ = store.identity_of(cluster_id)
+    return _kept.of((identity, simulation.seq, command), lambda: _simulate_evictions(simulation, command))
 
 
 def _simulate_evictions(simulation: Simulation, command: DrainNodes | DeleteNodes) -> EvictionPreview:

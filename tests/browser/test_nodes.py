@@ -123,7 +123,9 @@ def test_the_page_follows_the_news_and_finds_what_is_searched_for(visit, cluster
 def test_a_drain_is_shown_before_it_is_done(visit, cluster):
     page = visit().log_in().open("/c/demo/nodes/spot-0/")
     page.get_by_role("link", name="Drain…").click()
-    expect(page.get_by_role("heading", level=1)).to_have_text("Draining spot-0 would evict 1 pod; it would be lost.")
+    expect(page.get_by_role("heading", level=1)).to_have_text(
+        "Draining spot-0 would evict 1 pod; 1 would not be recreated."
+    )
     expect(page.locator(".plan")).to_contain_text("no controller owns it")
     page.get_by_role("button", name="Drain spot-0").click()
     expect(page.get_by_role("heading", level=1)).to_contain_text("holds 0 pods and takes no more: it is cordoned")
