@@ -40,16 +40,16 @@ def last(cluster: Cluster, kind: str) -> Event:
 @pytest.mark.parametrize(
     ("until", "reason"),
     [
-        ("cycle=3", "Stopped: cycle 3 is over."),
-        ("cycle=+2", "Stopped: cycle 2 is over."),
-        ("bound", "Stopped: a pod was placed."),
-        ("bound:web-4", "Stopped: default/web-4 was placed."),
-        ("refused:default/huge-0", "Stopped: default/huge-0 was refused."),
-        ("unschedulable=1", "Stopped: Unschedulable holds 1 pod."),
-        ("active<=2", "Stopped: ActiveQ holds at most 2 pods."),
-        ("idle", "Nothing left to do: 1 pod waits for an event."),
-        ("idle, cycle=+1", "Stopped: cycle 1 is over."),
-        ("scenario", "Stopped: every step of the scenario was played."),
+        ("cycle=3", "Stopped: cycle 3 is complete."),
+        ("cycle=+2", "Stopped: cycle 2 is complete."),
+        ("bound", "Stopped: a pod was scheduled."),
+        ("bound:web-4", "Stopped: default/web-4 was scheduled."),
+        ("refused:default/huge-0", "Stopped: default/huge-0 was rejected."),
+        ("unschedulable=1", "Stopped: Unschedulable has 1 pod."),
+        ("active<=2", "Stopped: ActiveQ has at most 2 pods."),
+        ("idle", "Simulation finished: 1 Unschedulable."),
+        ("idle, cycle=+1", "Stopped: cycle 1 is complete."),
+        ("scenario", "Stopped: the scenario finished."),
     ],
 )
 def test_a_run_says_what_stopped_it(until, reason):
@@ -103,7 +103,7 @@ def test_a_pod_that_comes_later_is_waited_for():
         one._sleep_until = 0.0
     runner.turn()
     cluster.refresh_from_db()
-    assert cluster.wanted_reason == "Stopped: default/late was placed."
+    assert cluster.wanted_reason == "Stopped: default/late was scheduled."
 
 
 @pytest.mark.parametrize(

@@ -40,7 +40,7 @@ def test_a_run_places_every_pod_and_pauses_itself(runner):
     run_start(cluster.pk, speed=0)
     turns(runner, cluster)
     assert Pod.objects.filter(cluster=cluster, name__startswith="web", node_name="").count() == 0
-    assert cluster.wanted_reason == "Nothing left to do: 1 pod waits for an event."
+    assert cluster.wanted_reason == "Simulation finished: 1 Unschedulable."
     assert cluster.lease_holder == ""
     assert seqs(cluster) == list(range(1, cluster.seq + 1))
 
@@ -247,7 +247,7 @@ def test_a_run_at_a_speed_ends_when_every_pod_has_failed_again_and_again(runner)
         at_speed(runner, cluster, 340)
         at_speed(runner, cluster, 1)
     assert cluster.wanted == Cluster.Wanted.PAUSED
-    assert cluster.wanted_reason == "Nothing left to do: 1 pod waits for an event."
+    assert cluster.wanted_reason == "Simulation finished: 1 Unschedulable."
     assert Event.objects.filter(cluster=cluster, kind="CycleFinished").count() == 3
 
 
@@ -262,7 +262,7 @@ def test_the_clock_does_not_go_on_after_the_last_deed_of_a_slow_run(runner):
     assert last._pace.target_us() <= cluster.now_us  # no wait for the next flush has begun
     assert runner.seconds_to_sleep() == 0
     at_speed(runner, cluster, 0)
-    assert cluster.wanted_reason == "Nothing left to do: 1 pod waits for an event."
+    assert cluster.wanted_reason == "Simulation finished: 1 Unschedulable."
 
 
 def test_a_run_without_waiting_pods_sleeps_until_one_comes(runner):
@@ -296,7 +296,7 @@ def test_a_new_node_during_a_run_is_used(runner):
     run_start(cluster.pk)
     turns(runner, cluster)
     assert Pod.objects.get(cluster=cluster, name="huge-0").node_name == "giant"
-    assert cluster.wanted_reason == "Nothing left to do: no pod waits."
+    assert cluster.wanted_reason == "Simulation finished: no Pending pods."
 
 
 def test_an_error_of_one_cluster_stops_that_run_alone(runner, monkeypatch):
@@ -314,7 +314,7 @@ def test_an_error_of_one_cluster_stops_that_run_alone(runner, monkeypatch):
     turns(runner, sound)
     broken.refresh_from_db()
     assert broken.wanted_reason == "Stopped by an internal error: ZeroDivisionError: integer division"
-    assert sound.wanted_reason == "Nothing left to do: no pod waits."
+    assert sound.wanted_reason == "Simulation finished: no Pending pods."
 
 
 def test_a_busy_database_costs_a_pause_and_nothing_else(runner, monkeypatch):

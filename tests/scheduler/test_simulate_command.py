@@ -97,8 +97,8 @@ def test_pods_that_are_never_tried(capsys, tmp_path):
     assert (outcome["gated"], outcome["pop_order"]) == (["shop/gated"], [])
     table = run(capsys, "simulate", *written(tmp_path, [*NODES, *pods])).out
     assert "shop/gated    gated by SchedulingGates" in table
-    assert "shop/other    not ours: no profile is named volcano" in table
-    assert "shop/leaving  is being deleted: never tried" in table
+    assert "shop/other    no profile matches schedulerName volcano" in table
+    assert "shop/leaving  terminating: not attempted" in table
 
 
 def test_table(capsys, tmp_path):
@@ -109,19 +109,19 @@ def test_table(capsys, tmp_path):
     assert lines == [
         "Attempts",
         "  pod        attempt  node  total    fits",
-        "  shop/low         1  a            1 of 1  the only node that fits: scoring was skipped",
-        "  shop/high        1  –            0 of 1  evicts shop/low from a",
-        "  shop/high        2  a            1 of 1  the only node that fits: scoring was skipped",
+        "  shop/low         1  a            1 of 1  only feasible node; scoring skipped",
+        "  shop/high        1  –            0 of 1  preempts shop/low on a",
+        "  shop/high        2  a            1 of 1  only feasible node; scoring skipped",
         "  shop/big         1  –            0 of 1  1 Insufficient cpu",
         "",
-        "Not placed",
+        "Not scheduled",
         "  shop/low  evicted",
         "",
-        "Nodes that took pods (requested of allocatable)",
+        "Nodes with new pods (requested of allocatable)",
         "  node  new pods      pods     cpu      memory",
         "  a            1  1 of 110  3 of 4  1Gi of 8Gi",
         "",
-        "3 pods arrived, 1 placed, 2 not placed, 4 attempts, 1 pod evicted.",
+        "3 pods submitted, 1 scheduled, 2 not scheduled, 4 attempts, 1 pod evicted.",
     ]
 
 
@@ -129,7 +129,7 @@ def test_a_thousand_pods_fill_the_cluster_and_the_rest_waits(capsys, tmp_path):
     nodes = [NODES[0] | {"metadata": {"name": f"n{number:03}"}} for number in range(200)]
     pods = [a_pod(f"p{number:04}") for number in range(1000)]
     table = run(capsys, "simulate", *written(tmp_path, [*nodes, *pods])).out
-    assert "1,000 pods arrived, 800 placed, 200 not placed" in table.splitlines()[-1]
+    assert "1,000 pods submitted, 800 scheduled, 200 not scheduled" in table.splitlines()[-1]
     assert (
         Counter(line.split()[1:2] == ["1"] for line in table.splitlines() if line.startswith("  shop/"))[True] >= 1000
     )

@@ -18,10 +18,10 @@ def told(capsys, *arguments: str) -> str:
 def test_a_run_without_a_runner_is_driven_here_until_its_condition(capsys):
     cluster = a_cluster(pods=4)
     assert told(capsys, "run", cluster.name, "--until", "bound:web-1").startswith(
-        "Stopped: default/web-1 was placed.\n"
+        "Stopped: default/web-1 was scheduled.\n"
     )
-    assert told(capsys, "run", cluster.name, "--max-cycles", "1").startswith("Stopped: cycle 3 is over.")
-    assert told(capsys, "run", cluster.name).startswith("Nothing left to do: no pod waits.")
+    assert told(capsys, "run", cluster.name, "--max-cycles", "1").startswith("Stopped: cycle 3 is complete.")
+    assert told(capsys, "run", cluster.name).startswith("Simulation finished: no Pending pods.")
     cluster.refresh_from_db()
     assert (cluster.wanted, cluster.lease_holder) == (Cluster.Wanted.PAUSED, "")
 
@@ -46,7 +46,7 @@ def test_a_scenario_is_planned_played_and_cancelled(capsys, tmp_path):
     cluster, file = a_cluster(pods=0), tmp_path / "rush.yaml"
     file.write_text(STEP)
     assert told(capsys, "scenario", cluster.name, "-f", str(file)).startswith("Planned 1 step of rush with event")
-    assert told(capsys, "run", cluster.name, "--until", "bound:late").startswith("Stopped: default/late was placed.")
+    assert told(capsys, "run", cluster.name, "--until", "bound:late").startswith("Stopped: default/late was scheduled.")
     with pytest.raises(CommandError, match="No scenario"):
         call_command("scenario", cluster.name, "--cancel")
 

@@ -14,83 +14,87 @@ from scheduler.manifests.demo import demo_manifests
 from tests.scheduler.cases import TESTS
 
 SPREAD = "its **spread** over `topology.kubernetes.io/zone` (at most 1 apart)"
-EIGHT = ("no node has **8 gpu** free", "The largest free block is **7**, on `node-081`.")
-NO_GPU = ("none of the 16 nodes that it may use has **1 gpu** free", "No gpu is free there at all.")
+EIGHT = ("no node has **8 gpu** free", "Most free: **7 gpu** on `node-081`.")
+NO_GPU = ("none of the 16 eligible nodes has **1 gpu** free", "All gpu is already requested.")
 EXPECTED = {
-    "cases/01-fragmented-cpu": {
-        "default/wants-two": ("no node has **2 cpu** free", "The largest free block is **1**, on `n1`.")
-    },
+    "cases/01-fragmented-cpu": {"default/wants-two": ("no node has **2 cpu** free", "Most free: **1 cpu** on `n1`.")},
     "cases/02-one-node-two-reasons": {
-        "default/replica": ("no node has **400m cpu** free", "The largest free block is **240m**, on `n1`.")
+        "default/replica": ("no node has **400m cpu** free", "Most free: **240m cpu** on `n1`.")
     },
     "cases/03-control-plane-and-memory": {
         "default/small": (
-            "none of the 3 nodes that it may use has **500Mi memory** free",
-            "The largest free block is **292Mi**, on `w-1`.",
+            "none of the 3 eligible nodes has **500Mi memory** free",
+            "Most free: **292Mi memory** on `w-1`.",
         )
     },
     "cases/07-init-container-dominates": {
-        "default/job": ("the only node, `n1`, has 500m cpu free; it asks for **800m cpu**", "")
+        "default/job": ("the only node (`n1`) has 500m cpu free; the pod requests **800m cpu**", "")
     },
-    "cases/13-cordoned-node": {"default/needs-ssd": ("the only node with `disk=ssd`, `n1`, **is cordoned**", "")},
+    "cases/13-cordoned-node": {"default/needs-ssd": ("the only node matching `disk=ssd` (`n1`) **is cordoned**", "")},
     "cases/22-spread-rollout-matchlabelkeys": {
         "default/new-3": (
-            "of the 2 nodes, one has 50m of 100m cpu free and the other one would break its spread over "
-            "`topology.kubernetes.io/zone`",
+            (
+                "of the 2 nodes, 1 has 50m of the requested 100m cpu free and 1 would violate its topology spread "
+                "over `topology.kubernetes.io/zone`"
+            ),
             "",
         )
     },
     "cases/25-spread-min-domains": {
         "default/web-3": (
             f"{SPREAD} would be broken on both nodes",
-            "By `topology.kubernetes.io/zone`, `zone-a` has 1 pod and `zone-b` has 1 pod; fewer than 3 domains count, "
-            "so the least is taken as 0. No domain takes one more.",
+            (
+                "By `topology.kubernetes.io/zone`, `zone-a` has 1 pod and `zone-b` has 1 pod; the global minimum is "
+                "0 because minDomains (3) is not met. No domain can take another pod."
+            ),
         )
     },
     "cases/27-antiaffinity-rollout-deadlock": {
-        "default/surge": ("all 3 nodes **are near a pod that its anti-affinity avoids (`app=db`)**", "")
+        "default/surge": ("all 3 nodes **violate its pod anti-affinity (`app=db`)**", "")
     },
     "cases/30-affinity-cycle": {
         f"default/{name}": (
             f"no pod matches **`app={other}`**, which its affinity asks for",
-            "Its own labels do not match either, so it may not be the first.",
+            "Its own labels do not match either, so it cannot be the first pod of the group.",
         )
         for name, other in (("left", "right"), ("right", "left"))
     },
     "cases/39-preemption-not-helpful": {
-        "default/vip": ("no node has the label **`disk=ssd`**", "No node has a label `disk` at all.")
+        "default/vip": ("no node has the label **`disk=ssd`**", "No node has the label key `disk`.")
     },
     "cases/45-volume-in-other-zone": {
-        "default/db-0": ("the only node that it may use, `c`, has 0 cpu free; it asks for **500m cpu**", "")
+        "default/db-0": ("the only eligible node (`c`) has 0 cpu free; the pod requests **500m cpu**", "")
     },
     "data/golden/openb-slice-90-nodes": {
         **dict.fromkeys(("default/new-09", "default/new-10", "default/new-12"), EIGHT),
         **dict.fromkeys(("default/new-07", "default/new-08"), NO_GPU),
         "default/new-11": (
-            "none of the 8 nodes that it may use has **120 cpu** or **720Gi memory**, even empty",
-            "The largest, `node-010`, has **96 cpu** and **384Gi memory** in all.",
+            "none of the 8 eligible nodes has **120 cpu** or **720Gi memory** allocatable",
+            "Most allocatable: **96 cpu** on `node-010` and **384Gi memory** on `node-010`.",
         ),
     },
 }
 DEMO = {
     "data/warehouse-load": (
-        "none of the 51 nodes that it may use has **6.5 cpu** free",
-        "The largest free block is **4.62**, on `memory-a-02`.",
+        "none of the 51 eligible nodes has **6.5 cpu** free",
+        "Most free: **4.62 cpu** on `memory-a-02`.",
     ),
     "ml/embed-catalog": (
-        "all 6 nodes with `example.com/pool=gpu` **have a taint that it does not tolerate "
-        "(`nvidia.com/gpu=present:NoSchedule`)**",
+        (
+            "all 6 nodes matching `example.com/pool=gpu` **have an untolerated taint "
+            "(`nvidia.com/gpu=present:NoSchedule`)**"
+        ),
         "",
     ),
     "ml/pretrain": (
-        "of the 57 nodes that it may use, 6 have gpu, and none of these has **4 gpu** free",
-        "The largest free block is **3**, on `gpu-b-04`.",
+        "none of the 57 eligible nodes has **4 gpu** free (only 6 nodes provide this resource)",
+        "Most free: **3 gpu** on `gpu-b-04`.",
     ),
     "shop/storefront-canary": (
         "no node has the label **`topology.kubernetes.io/zone=north-1d`**",
-        "Nodes have `north-1a`, `north-1b` and `north-1c`.",
+        "Existing values: `north-1a`, `north-1b` and `north-1c`.",
     ),
-    "data/disk-benchmark": ("the only node with `example.com/local-disk=nvme`, `nvme-c-01`, **is cordoned**", ""),
+    "data/disk-benchmark": ("the only node matching `example.com/local-disk=nvme` (`nvme-c-01`) **is cordoned**", ""),
 }
 
 
@@ -133,10 +137,7 @@ def test_the_causes_in_the_demo_cluster(tmp_path):
     file.write_text(json.dumps({"kind": "List", "apiVersion": "v1", "items": list(demo_manifests())}))
     found = told(file)
     assert {key: found[key] for key in DEMO} == DEMO
-    assert found["ops/ingress-canary"][0] == "**host port 443** is taken on both nodes that it may use"
-    assert (
-        found["shop/year-report"][0]
-        == "none of the 51 nodes that it may use has **48 cpu** or **96Gi memory**, even empty"
-    )
+    assert found["ops/ingress-canary"][0] == "**host port 443** is in use on both eligible nodes"
+    assert found["shop/year-report"][0] == "none of the 51 eligible nodes has **48 cpu** or **96Gi memory** allocatable"
     assert found["shop/year-report"][1].startswith("The largest have **7.86 cpu** (")
     assert len(found) == len(DEMO) + 2
