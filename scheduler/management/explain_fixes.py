@@ -37,7 +37,9 @@ class Fixes:
         if not found:
             fits = not search.cycle.error and len(search.cycle.feasible) > 0
             none = "  The pod is already schedulable." if fits else "  No suggested fixes."
-            return section("Suggested fixes", [none, *_untried(search, found)])
+            if search.silent:
+                none = f"  No suggested fixes: {_describe_unsupported(search)}."
+            return section("Suggested fixes", [none])
         return section(f"Suggested fixes ({_heading(found)})", [*self._rows(search, found), *_untried(search, found)])
 
     def _rows(self, search: Search, found: list[Tried]) -> Iterator[str]:
@@ -51,7 +53,11 @@ class Fixes:
 
 def _untried(search: Search, found: list[Tried]) -> Iterator[str]:
     if search.silent and not any(one.result.fits for one in found):
-        yield f"  No fixes are available for {listed(search.silent)}."
+        yield f"  Some fixes may be missing: {_describe_unsupported(search)}."
+
+
+def _describe_unsupported(search: Search) -> str:
+    return f"{listed(search.silent)} {'is' if len(search.silent) == 1 else 'are'} unsupported"
 
 
 def _heading(found: list[Tried]) -> str:

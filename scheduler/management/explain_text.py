@@ -54,7 +54,7 @@ def _search(cycle: Cycle) -> Iterator[str]:
 
 def _reasons(cycle: Cycle) -> list[str]:
     refusals = merged(cycle.trace.refusals) if len(cycle.snapshot) else []
-    rows = [("nodes", "plugin", "reason", "which")]
+    rows = [("nodes", "plugin", "reason", "examples")]
     rows += [(f"{one.count:,}", one.plugin, one.reason, some(one.nodes, one.count)) for one in refusals]
     if len(rows) == 1:
         return []

@@ -40,7 +40,7 @@ class Rejection:
         return sorted(plugins, key=lambda plugin: told.index(plugin) if plugin in told else len(told))
 
     def words(self, pod: Pod) -> str:
-        """`insufficient cpu, asks for 64 (4 of 5 nodes)`; "" where no node was looked at."""
+        """`Insufficient cpu on all 5 nodes (requests 64 CPU)`; "" where no node was looked at."""
         worded = self._worded
         if worded is None or worded[0] is not pod:
             worded = self._worded = pod, summarize_rejections(self.refusals, self.nodes, pod)

@@ -39,7 +39,7 @@ def test_step_and_see(visit, cluster, writer):
     page = board(visit().log_in())
     expect(lane(page, "active")).to_have_text("4")
     page.get_by_role("button", name="Step one cycle").click()
-    expect(page.locator("cycle-says")).to_contain_text("default/web-0 went to node-")
+    expect(page.locator("cycle-says")).to_contain_text("default/web-0 was scheduled to node-")
     expect(page.locator(PAINTED).first).to_be_visible()
     expect(lane(page, "active")).to_have_text("3")
     cluster.refresh_from_db()
@@ -67,7 +67,7 @@ def test_phase_by_phase_nothing_is_told_too_early(visit, cluster, writer):
     expect(figures.first).to_be_visible()
     expect(page.locator("cycle-says")).not_to_contain_text("leads")
     page.get_by_role("button", name="Step one cycle").click()
-    expect(page.locator("cycle-says")).to_contain_text("went to node-")
+    expect(page.locator("cycle-says")).to_contain_text("was scheduled to node-")
 
 
 def test_map_cells_appear_range_by_range_as_the_workers_returned_them(visit, cluster, writer, start_worker):

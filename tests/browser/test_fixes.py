@@ -28,8 +28,8 @@ def test_a_fix_is_tried_looked_at_and_opened_as_a_branch_by_keys_alone(visit, wr
     tried = page.locator("fix-list")
     expect(tried.locator(".fix-says")).to_contain_text("changes tried")
     first = tried.get_by_role("listitem").first
-    expect(first).to_contain_text("Ask for 3 cpu instead of 4")
-    expect(first).to_contain_text("Lands on n1, one of 2 nodes that fit")
+    expect(first).to_contain_text("Reduce CPU request to 3")
+    expect(first).to_contain_text("Schedules to n1, one of 2 feasible nodes")
     move = tried.get_by_role("listitem").filter(has_text="Move")
     expect(move).to_contain_text("default/p1 → n2")
     page.get_by_label("Kubernetes version of the message").focus()

@@ -35,7 +35,7 @@ def test_a_step_its_arithmetic_and_a_moment_of_the_past_by_keys_alone(visit, clu
     page = visit().log_in().open("/c/demo/")
     expect(page.locator("connection-chip")).to_contain_text("live")
     page.keyboard.press("s")
-    expect(page.locator(".cyc-say")).to_contain_text("went to")
+    expect(page.locator(".cyc-say")).to_contain_text("was scheduled to")
     words = page.locator(".cyc-say").inner_text()
     expect(page.locator("#live")).to_contain_text(words)
     assert page.evaluate(TOLD).count(words) == 1

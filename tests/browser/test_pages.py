@@ -93,5 +93,5 @@ def test_a_phone_shows_what_became_of_each_cycle_and_why(visit, cluster):
     refused = page.locator(".cycle-rows tbody tr").last
     expect(refused.locator(".chip-no")).to_be_in_viewport(ratio=1)
     expect(refused.locator(".reason")).to_be_in_viewport(ratio=1)
-    expect(refused.locator(".reason")).to_have_text("6\u00a0insufficient cpu")
+    expect(refused.locator(".reason")).to_have_text("6\u00a0Insufficient cpu")
     assert page.evaluate("document.querySelector('.data-table-wrap').scrollWidth <= innerWidth")

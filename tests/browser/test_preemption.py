@@ -47,5 +47,5 @@ def test_where_it_helps_nowhere_the_reasons_are_shown(visit):
 def test_a_pod_that_fits_has_no_such_section(visit):
     preempting()
     page = visit().open("/c/demo/cycles/1/")
-    expect(page.locator("cycle-verdict h1")).to_contain_text("went to")
+    expect(page.locator("cycle-verdict h1")).to_contain_text("was scheduled to")
     expect(page.locator("#preemption")).to_be_hidden()

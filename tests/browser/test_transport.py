@@ -78,7 +78,7 @@ def test_phases_of_a_cycle_are_turned_back_and_forth(visit, cluster, writer):
     page = visit().log_in().open("/c/demo/")
     page.keyboard.press("s")
     says, painted = page.locator("cycle-says"), page.locator("score-matrix .heatmaplayer image")
-    expect(says).to_contain_text("went to node-")
+    expect(says).to_contain_text("was scheduled to node-")
     expect(painted.first).to_be_visible()
     for _ in range(7):  # from Bind to Filter
         page.keyboard.press("[")
@@ -87,4 +87,4 @@ def test_phases_of_a_cycle_are_turned_back_and_forth(visit, cluster, writer):
     for _ in range(7):
         page.keyboard.press("]")
     expect(page.locator("cycle-head")).to_contain_text("placed")
-    expect(says).to_contain_text("went to node-")
+    expect(says).to_contain_text("was scheduled to node-")

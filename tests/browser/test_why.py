@@ -40,7 +40,7 @@ def no_faults(page: Page) -> None:
 
 def test_a_pod_that_waits_is_explained_down_to_every_node(visit, pods):
     page = visit().open(WAITING)
-    expect(page.get_by_role("heading", level=1)).to_contain_text("waits because no node has 3 cpu, even empty.")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("waits because no node has 3 cpu allocatable.")
     rows = page.get_by_role("region", name="Table of every node").locator("[data-node]")
     expect(rows).to_have_count(100)
     page.get_by_role("button", name="Show 30 more").click()
@@ -108,7 +108,7 @@ def test_a_placed_pod_is_compared_with_any_other_node(visit, pods):
     again.get_by_role("button", name="Try it").click()
     expect(again).to_contain_text("It could not be tried: the server did not tell.")
     again.get_by_role("button", name="Try again").click()
-    expect(again).to_contain_text("It would go to ")
+    expect(again).to_contain_text("It would be scheduled to ")
     expect(again.get_by_role("region", name="Best nodes now").locator("tbody tr").first).to_have_attribute(
         "data-state", "win"
     )
@@ -129,11 +129,11 @@ def test_the_page_of_a_pod_that_stands_open_follows_its_attempts(visit, site):
     expect(row).to_contain_text("0/1")
     expect(row).to_contain_text("Pending")
     elsewhere(services.cycle_step, cluster.pk)
-    expect(page.get_by_role("heading", level=1)).to_contain_text("went to n-0")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("was scheduled to n-0")
     expect(page.locator("#p-facts")).to_contain_text("Running")
     expect(page.locator("fix-list")).to_have_count(0)
     expect(page.get_by_role("heading", name="Why here and not there?")).to_be_visible()
-    expect(page.locator("#live")).to_contain_text("went to n-0")
+    expect(page.locator("#live")).to_contain_text("was scheduled to n-0")
     expect(page.get_by_role("tab", name="Request")).to_have_attribute("aria-selected", "true")
     expect(page.get_by_role("button", name="Copy", exact=True)).to_be_focused()
     page.get_by_role("tab", name="By node").click()

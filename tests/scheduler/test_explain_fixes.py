@@ -15,12 +15,12 @@ def explained(capsys, tmp_path, *objects, json_of=""):
 def test_the_table_tells_each_change_with_what_came_of_it(capsys, tmp_path):
     ran = explained(capsys, tmp_path, a_pod("big", cpu="5"), a_pod("fine"))
     big, fine = ran.out.split("─" * 80)
-    told = big.split("What would make it fit")[1].splitlines()
-    assert told[0] == " (2 changes tried by simulated runs, 2 help)"
-    assert told[1] == "  fits  Ask for 4 cpu instead of 5"
+    told = big.split("Suggested fixes")[1].splitlines()
+    assert told[0] == " (2 changes simulated, 2 effective)"
+    assert told[1] == "  fits  Reduce CPU request to 4"
     assert re.fullmatch("        Lands on [abc], one of 3 nodes that fit", told[2])
     assert told[3:5] == ["  fits  Add one node like a, but with 5 cpu", "        Lands on a-copy"]
-    assert fine.endswith("What would make it fit\n  It fits as it is.\n")
+    assert fine.endswith("Suggested fixes\n  It fits as it is.\n")
 
 
 def test_none_found_is_said(capsys, tmp_path):

@@ -138,7 +138,7 @@ def test_what_is_not_modelled_is_said(capsys, tmp_path, command):
         "extenders": [{"urlPrefix": "http://example.com", "filterVerb": "filter"}],
     }
     ran = run(capsys, command, *written(tmp_path, [*NODES, a_pod("web")], config))
-    assert "warning: Extender http://example.com is not modelled" in ran.err
+    assert "warning: Extender http://example.com is not simulated" in ran.err
 
 
 @both

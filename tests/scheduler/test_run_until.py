@@ -90,7 +90,7 @@ def test_a_pause_forgets_the_condition():
     run_pause(cluster.pk)
     run_start(cluster.pk, 0)
     driven(cluster)
-    assert cluster.wanted_reason.startswith("Nothing left to do")
+    assert cluster.wanted_reason.startswith("Simulation finished")
 
 
 def test_a_pod_that_comes_later_is_waited_for():

@@ -169,4 +169,4 @@ def test_what_cannot_be_played_is_told_in_a_line(capsys, tmp_path):
     pod["metadata"]["creationTimestamp"] = "9999-12-31T23:59:59Z"
     ran = run(capsys, "simulate", *written(tmp_path, [*NODES, pod]))
     assert ran.status == 1
-    assert "error: The clock ends with the year 9998: kube-scheduler's times" in ran.err
+    assert "error: The clock cannot advance past the year 9998." in ran.err

@@ -13,7 +13,7 @@ from scheduler.management.simulating import attempts, prepare
 from scheduler.manifests.demo import demo_manifests
 from tests.scheduler.cases import TESTS
 
-SPREAD = "its **spread** over `topology.kubernetes.io/zone` (at most 1 apart)"
+SPREAD = "its **topology spread** over `topology.kubernetes.io/zone` (at most 1 apart)"
 EIGHT = ("no node has **8 gpu** free", "Most free: **7 gpu** on `node-081`.")
 NO_GPU = ("none of the 16 eligible nodes has **1 gpu** free", "All gpu is already requested.")
 EXPECTED = {
@@ -54,7 +54,7 @@ EXPECTED = {
     },
     "cases/30-affinity-cycle": {
         f"default/{name}": (
-            f"no pod matches **`app={other}`**, which its affinity asks for",
+            f"no pod matches **`app={other}`**, which its pod affinity requires",
             "Its own labels do not match either, so it cannot be the first pod of the group.",
         )
         for name, other in (("left", "right"), ("right", "left"))
@@ -139,5 +139,5 @@ def test_the_causes_in_the_demo_cluster(tmp_path):
     assert {key: found[key] for key in DEMO} == DEMO
     assert found["ops/ingress-canary"][0] == "**host port 443** is in use on both eligible nodes"
     assert found["shop/year-report"][0] == "none of the 51 eligible nodes has **48 cpu** or **96Gi memory** allocatable"
-    assert found["shop/year-report"][1].startswith("The largest have **7.86 cpu** (")
+    assert found["shop/year-report"][1].startswith("Most allocatable: **7.86 cpu** on ")
     assert len(found) == len(DEMO) + 2

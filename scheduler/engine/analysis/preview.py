@@ -23,7 +23,7 @@ def preview_reschedule(state: Simulation, key: str) -> Cycle:
     """
     pod = state.pod(key)
     if pod is None:
-        raise Refused(f"There is no pod {key} now.")
+        raise Refused(f'Pod "{key}" not found.')
     _check_reschedulable(state, pod)
     without = state.cluster.fork()
     without.delete("Pod", *key.split("/", 1))
@@ -35,14 +35,14 @@ def preview_reschedule(state: Simulation, key: str) -> Cycle:
 def _check_reschedulable(state: Simulation, pod: Pod) -> None:
     """Raise Refused if no profile would schedule the pod."""
     if pod.is_finished:
-        raise Refused("It has ended, so nobody would schedule it.")
+        raise Refused("The pod has terminated and would not be scheduled.")
     if not pod.node_name:
-        raise Refused("It has no node: it waits, and its page says for what.")
+        raise Refused("The pod is Pending. See its page for the reason.")
     if pod.is_terminating:
-        raise Refused("It is being deleted, so nobody would schedule it.")
+        raise Refused("The pod is terminating and would not be scheduled.")
     name = pod.spec.scheduler_name or ""
     if state.profiles.get(name) is None:
-        raise Refused(f"It asks for the scheduler {name}, and no profile here has that name.")
+        raise Refused(f"No scheduler profile matches its schedulerName, {name}.")
 
 
 def _unbind_pod(pod: Pod) -> Pod:

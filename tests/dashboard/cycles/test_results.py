@@ -22,8 +22,8 @@ def test_what_is_of_this_pod_comes_before_what_closes_nodes_to_most():
     ports = a_refusal("NodePorts", "node(s) didn't have free ports for the requested pod ports", 2)
     cpu = a_refusal("NodeResourcesFit", "Insufficient cpu", 30)
     assert summarize_reasons(Decision("unschedulable", refusals=(taint, ports, cpu))) == [
-        (30, "insufficient cpu"),
-        (2, "didn't have free ports for the requested pod ports"),
+        (30, "Insufficient cpu"),
+        (2, "host port in use"),
         (50, "untolerated taint {dedicated: infra}"),
     ]
 
@@ -32,7 +32,7 @@ def test_what_is_of_this_pod_comes_before_what_closes_nodes_to_most():
 def test_what_refuses_all_nodes_that_reach_it_comes_before_what_lets_some_pass(plugin):
     earlier = a_refusal("NodeAffinity", "selector", 30), a_refusal("NodeResourcesFit", "Too many pods", 9)
     told = summarize_reasons(Decision("unschedulable", refusals=(*earlier, a_refusal(plugin, "last", 2))))
-    assert told == [(2, "last"), (9, "too many pods"), (30, "selector")]
+    assert told == [(2, "last"), (9, "Too many pods"), (30, "selector")]
 
 
 def test_several_taints_are_one_reason():

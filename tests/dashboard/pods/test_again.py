@@ -46,9 +46,7 @@ def test_a_pod_of_this_scheduler_is_compared_with_the_next_best_where_it_stays(b
 
 
 def test_what_cannot_be_told_says_why(browser, cluster):
-    assert told(browser, "stranger") == (
-        "It cannot be told. It asks for the scheduler other, and no profile here has that name."
-    )
+    assert told(browser, "stranger") == ("It cannot be told. No scheduler profile matches its schedulerName, other.")
     assert browser.get("/c/now/pods/default/nobody/again/").status_code == 404
 
 

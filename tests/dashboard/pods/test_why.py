@@ -475,7 +475,7 @@ def test_a_node_that_is_gone_is_told_so(browser):
         "`default/ghost` was added with its node already set: it is on `nowhere`. The cluster has no such node now."
     )
     services.execute(cluster.pk, DeleteObject("Node", "", "node-0"))
-    assert data(browser, pod="x")["sentence"].endswith("passed the filters. The cluster has no such node now.")
+    assert data(browser, pod="x")["sentence"].endswith("the only feasible node. The cluster has no such node now.")
 
 
 def test_a_pod_whose_attempt_is_open_leads_to_its_cycle(browser):

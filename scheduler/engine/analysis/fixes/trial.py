@@ -111,7 +111,7 @@ class _Trial:
             return self._build_result("unfinished" if run.is_exhausted else "no help", seconds, ahead)
         self._settle(pod.priority)
         if preemptor := run.preempted.get(self.key):
-            message = f"It lands on `{pod.node_name}`, and is preempted there by `{preemptor}`."
+            message = f"It is scheduled to `{pod.node_name}`, then preempted by `{preemptor}`."
             return Result(
                 "no help", message=message, preempted=self._list_victims(), rivals=((preemptor, pod.node_name),)
             )

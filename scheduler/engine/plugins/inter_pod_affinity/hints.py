@@ -72,7 +72,7 @@ def _anti_affinity(one: Pod) -> Sequence[PodAffinityTerm]:
 
 def explain_hint(asked: HintResult) -> str:
     if isinstance(asked.new, Node):
-        verb = "brings" if asked.helps else "brings no"
+        verb = "adds a" if asked.helps else "adds no"
         return f"node {asked.new.name} {verb} new topology domain for a term of the pod's affinity or anti-affinity"
     if asked.new is None:
         terms = "matched every required anti-affinity term of the pod"
