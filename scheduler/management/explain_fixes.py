@@ -37,7 +37,7 @@ class Fixes:
         if not found:
             fits = not search.cycle.error and len(search.cycle.feasible) > 0
             none = "  The pod is already schedulable." if fits else "  No suggested fixes."
-            if search.silent:
+            if search.silent and not fits:
                 none = f"  No suggested fixes: {_describe_unsupported(search)}."
             return section("Suggested fixes", [none])
         return section(f"Suggested fixes ({_heading(found)})", [*self._rows(search, found), *_untried(search, found)])

@@ -26,11 +26,11 @@ def cluster(site: Any) -> Any:
 
 def test_the_graph_counts_and_follows_the_log(visit, cluster):
     page = visit().open("/c/demo/queue/")
-    popped = page.get_by_role("link", name="ActiveQ to In flight, 1 move: Pop (its turn came) 1")
+    popped = page.get_by_role("link", name="ActiveQ to In flight, 1 move: Pop (next in queue) 1")
     expect(popped).to_be_visible()
     expect(page.get_by_role("link", name="Unschedulable: 1 pod")).to_be_visible()
     elsewhere(services.cycle_step, cluster.pk)
-    expect(page.get_by_role("link", name="ActiveQ to In flight, 2 moves: Pop (its turn came) 2")).to_be_visible()
+    expect(page.get_by_role("link", name="ActiveQ to In flight, 2 moves: Pop (next in queue) 2")).to_be_visible()
     expect(page.get_by_role("link", name="Placed: 2 pods")).to_be_visible()
     counts = page.locator("#q-over")
     expect(counts).to_contain_text("ActiveQ 1 peak 3")
@@ -114,7 +114,7 @@ def test_the_table_says_what_the_graph_says(visit, cluster):
     page = visit().open("/c/demo/queue/")
     page.get_by_role("button", name="Table").first.click()
     table = page.get_by_role("table", name="Moves between the lanes, by event and hint")
-    expect(table.get_by_role("row", name="ActiveQ In flight Pop its turn came <none> 1")).to_be_visible()
+    expect(table.get_by_role("row", name="ActiveQ In flight Pop next in queue <none> 1")).to_be_visible()
     expect(page.locator(".queue-graph")).to_be_hidden()
     page.keyboard.press("t")
     expect(page.locator(".queue-graph")).to_be_visible()

@@ -87,16 +87,16 @@ def test_preemption_is_told():
 @pytest.mark.parametrize(
     ("pod", "why"),
     [
-        pytest.param(a_pod("mine"), "It has no node", id="pending"),
-        pytest.param(a_pod("mine", nodeName="n0") | {"status": {"phase": "Succeeded"}}, "It has ended", id="ended"),
+        pytest.param(a_pod("mine"), "is Pending", id="pending"),
+        pytest.param(a_pod("mine", nodeName="n0") | {"status": {"phase": "Succeeded"}}, "has terminated", id="ended"),
         pytest.param(
             with_metadata(a_pod("mine", nodeName="n0"), deletionTimestamp="2025-01-01T00:00:00Z"),
-            "deleted",
+            "terminating",
             id="leaving",
         ),
         pytest.param(
             a_pod("mine", nodeName="n0", schedulerName="other"),
-            "the scheduler other, and no profile",
+            "matches its schedulerName, other",
             id="other scheduler",
         ),
     ],

@@ -52,9 +52,9 @@ def test_the_words_say_what_happened(name, words):
         (
             "NodeUpdateNodeTaint",
             "NodeResourcesFit",
-            "; pods rejected by NodeResourcesFit are retried on any such",
+            "; a pod that NodeResourcesFit rejected is retried on any such",
         ),
-        ("NodeUpdateNodeTaint", "NodeAffinity", "; pods rejected by NodeAffinity"),
+        ("NodeUpdateNodeTaint", "NodeAffinity", "; a pod that NodeAffinity rejected"),
         ("NodeUpdateNodeTaint", "TaintToleration", ""),
         ("NodeUpdateNodeTaint", "PodTopologySpread", ""),
         ("NodeUpdateNodeTaint", "", ""),

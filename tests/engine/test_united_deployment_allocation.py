@@ -159,7 +159,7 @@ ADAPTIVE = {"scheduleStrategy": {"type": "Adaptive"}}
             {},
             (0, 0, 0),
             "",
-            ["filled to its maximum, 4", 'all remaining replicas, below maxReplicas (9)', 'no replicas remained'],
+            ["at maxReplicas (4)", 'all remaining replicas, below maxReplicas (9)', 'no replicas remained'],
         ),
         ([{"minReplicas": 5}, {"minReplicas": 5}], {}, (0, 0), "",
          ['at minReplicas (5): no replicas remained', 'below minReplicas (5): no replicas remained']),

@@ -43,7 +43,7 @@ def test_the_steps_of_every_recorded_number_come_to_it(data):
 def test_recordings_of_all_four_allocators_are_among_them():
     told = {step.note or step.op for data in READ for _, steps in numbers(data) for step in steps}
     assert {"unschedulable: ready pods are kept", "its maxReplicas", "its replicas", "one_of_last"} <= told
-    assert any("reserved take nothing" in one for one in told)
+    assert any("reserved do not reduce" in one for one in told)
 
 
 def test_a_percentage_and_a_cut_minimum_are_written_as_sums():

@@ -18,9 +18,9 @@ def test_the_table_tells_each_change_with_what_came_of_it(capsys, tmp_path):
     told = big.split("Suggested fixes")[1].splitlines()
     assert told[0] == " (2 changes simulated, 2 effective)"
     assert told[1] == "  fits  Reduce CPU request to 4"
-    assert re.fullmatch("        Lands on [abc], one of 3 nodes that fit", told[2])
-    assert told[3:5] == ["  fits  Add one node like a, but with 5 cpu", "        Lands on a-copy"]
-    assert fine.endswith("Suggested fixes\n  It fits as it is.\n")
+    assert re.fullmatch("        Schedules to [abc], one of 3 feasible nodes", told[2])
+    assert told[3:5] == ["  fits  Add one node like a, but with 5 cpu", "        Schedules to a-copy"]
+    assert fine.endswith("Suggested fixes\n  The pod is already schedulable.\n")
 
 
 def test_none_found_is_said(capsys, tmp_path):

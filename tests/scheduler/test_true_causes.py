@@ -13,7 +13,7 @@ from scheduler.management.simulating import attempts, prepare
 from scheduler.manifests.demo import demo_manifests
 from tests.scheduler.cases import TESTS
 
-SPREAD = "its **topology spread** over `topology.kubernetes.io/zone` (at most 1 apart)"
+SPREAD = "its **topology spread** over `topology.kubernetes.io/zone` (maxSkew 1)"
 EIGHT = ("no node has **8 gpu** free", "Most free: **7 gpu** on `node-081`.")
 NO_GPU = ("none of the 16 eligible nodes has **1 gpu** free", "All gpu is already requested.")
 EXPECTED = {
@@ -42,7 +42,7 @@ EXPECTED = {
     },
     "cases/25-spread-min-domains": {
         "default/web-3": (
-            f"{SPREAD} would be broken on both nodes",
+            f"{SPREAD} would be violated on both nodes",
             (
                 "By `topology.kubernetes.io/zone`, `zone-a` has 1 pod and `zone-b` has 1 pod; the global minimum is "
                 "0 because minDomains (3) is not met. No domain can take another pod."

@@ -198,7 +198,7 @@ def test_a_pod_is_stepped_through_the_workers_and_the_rest_is_run(up):
     assert stepped["cycle"] == 1
     assert browser.cluster()["executor"] == "celery"
     browser.command(command="run", speed=0)
-    wait_until(lambda: browser.cluster()["wanted_reason"].startswith("Nothing left to do: "), 60)
+    wait_until(lambda: browser.cluster()["wanted_reason"].startswith("Simulation finished: "), 60)
     assert browser.cluster()["seq"] > stepped["seq"]
 
 

@@ -79,7 +79,7 @@ def meaning(name: str) -> str:
 def meaning_for(name: str, plugin: str) -> str:
     """Of a label, and what it is to the plugin whose hint decided: one that is never asked says so."""
     means = meaning(name)
-    return f"{means}; pods rejected by {plugin} are retried on any such change" if unasked(name, plugin) else means
+    return f"{means}; a pod that {plugin} rejected is retried on any such change" if unasked(name, plugin) else means
 
 
 def unasked(name: str, plugin: str) -> bool:

@@ -221,7 +221,7 @@ def test_a_condition_that_cannot_be_read_is_told(admin_client, monkeypatch):
     monkeypatch.setattr("scheduler.execution.alive", lambda role: True)
     cluster = a_cluster()
     answer = order(admin_client, cluster, "run", until="soon")
-    assert (answer.status_code, "is no condition" in answer.json()["error"]) == (400, True)
+    assert (answer.status_code, "invalid condition" in answer.json()["error"]) == (400, True)
     page = post(admin_client, cluster, "run", until="soon", cap="7").content.decode()  # what was typed stays
     assert 'value="soon"' in page
     assert 'value="7"' in page

@@ -124,7 +124,7 @@ def test_a_refused_node_has_all_that_speaks_against_it_and_how_much_is_missing()
 
 def test_a_node_too_small_even_when_empty_is_said_to_be():
     (node,) = list_rejected_nodes(attempted(a_pod("web-9", cpu="6"), a_node("a1")))["nodes"]
-    assert node["failures"][0]["missing"] == ["needs 2 more cpu, and has only 4 in all"]
+    assert node["failures"][0]["missing"] == ["needs 2 more cpu (only 4 allocatable)"]
 
 
 @pytest.mark.django_db

@@ -139,9 +139,9 @@ def test_every_number_of_a_subset_opens_its_arithmetic(browser, cluster):
     (row,) = [one for one in answer.context["rows"] if one["name"] == "b"]
     told = {line.name: (line.text, line.answer) for _, lines in row["sums"] for line in lines}
     assert told["to share"] == ("7 − 0", "7")
-    assert (told["one more"], told["planned"]) == (("1 more for the last 1 of 2: it is number 2", "1"), ("3 + 1", "4"))
+    assert (told["one more"], told["planned"]) == (("1 extra for the last 1 of 2; position 2", "1"), ("3 + 1", "4"))
     assert (told["asked"][1], told["change"]) == ("2", ("4 − 2", "2"))
-    assert told["partition"] == ("the smaller of 9 and 4", "4")
+    assert told["partition"] == ("min(9, 4)", "4")
     columns = {
         "planned",
         "asked",

@@ -171,7 +171,7 @@ def _describe_remaining(cycle: Cycle, others: list[FilterFailure], rows: BoolArr
     if nodes == total:
         return f"Nothing else rules out {'that node' if total == 1 else 'these nodes'}."
     if nodes > _MAX_NAMED or (nodes and rows.all()):
-        return f"Nothing else rules out {nodes:,} of the {total:,} nodes."
+        return f"Nothing else rules out {nodes:,} of the {count(total, 'node')}."
     if nodes:
         return f"Nothing else rules out {list_names(compress(cycle.snapshot.names, passing))}."
     parts = assign_nodes(others, rows)
@@ -235,9 +235,9 @@ def summarize_rejections(refusals: Sequence[Refusal], nodes: int, pod: Pod) -> s
     excluding = INELIGIBLE_CODES | {ReasonCode.EXCLUDED_BY_PRE_FILTER}
     eligible = nodes - sum(one.count for one in rest if one.decode_reason().code in excluding)
     if first.count == nodes:
-        where = f" on all {nodes:,} nodes" if nodes > 1 else ""
+        where = f" on all {count(nodes, 'node')}" if nodes > 1 else ""
     elif first.count == eligible and reason.code not in excluding:
         where = f" on all {eligible:,} eligible nodes" if eligible > 1 else " on the only eligible node"
     else:
-        where = f" on {first.count:,} of {nodes:,} nodes"
+        where = f" on {first.count:,} of {count(nodes, 'node')}"
     return capitalize(reason.summary) + where + (f" ({'; '.join(notes)})" if notes else "")
