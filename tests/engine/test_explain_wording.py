@@ -39,7 +39,7 @@ def test_every_operation_has_its_words():
     ("step", "text", "answer"),
     [
         (Step("cpu", "fits", (500, 4000, 3900), False), "500m ≤ 4000m − 3900m", "no"),
-        (Step("memory", "fits", (GIB, 2 * GIB, 0), True), '1024Mi ≤ 2048Mi − 0', "yes"),
+        (Step("memory", "fits", (GIB, 2 * GIB, 0), True), '1024Mi ≤ 2048Mi − 0Mi', "yes"),
         (Step("memory", "fits", (GIB, 2 * GIB, 1), True), f"{GIB} ≤ {2 * GIB} − 1", "yes"),
         (Step("memory", "least_allocated", (GIB, 4 * GIB), 75), "(4096Mi − 1024Mi) × 100 / 4096Mi", "75"),
         (Step("score", "weighted_mean", (75, 1), 75), "75", "75"),
