@@ -73,7 +73,7 @@ def test_the_other_cells_and_algorithms_go_on():
 def test_the_phases_go_on_to_the_sum_and_say_how_many_failed():
     notes = {one.name: (one.state, one.note) for one in scored("Fragile", "NoReduce").trace.phases}
     assert notes["Map"][1].endswith("scores, 2 failed")
-    assert notes["Reduce"][1].endswith("rows, 1 failed")
+    assert notes["Reduce"][1].endswith("plugins, 1 failed")
     assert notes["Sum"][0] == "fail"
     assert "Select" not in notes
 

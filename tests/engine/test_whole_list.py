@@ -99,7 +99,7 @@ def test_a_row_of_the_wrong_length_is_an_error_that_says_what_was_expected(enabl
     [
         ({"whole_list": "yes"}, "whole_list must be True or False, not 'yes'"),
         ({"whole_list": True, "score_reads": "pods"}, 'score_reads must be "cluster" with whole_list'),
-        ({"wholelist": True}, "is whole_list meant?"),
+        ({"wholelist": True}, "did you mean whole_list?"),
     ],
 )
 def test_a_class_that_says_it_wrong_is_told(members, words):

@@ -18,9 +18,9 @@ from scheduler.engine.state.objects import has_active_controller
 from scheduler.engine.state.state import SimulationState
 
 Fate = Literal["replaced", "requeued", "lost", "stays", "blocked"]
-BARE = "no controller owns it, so nothing makes it anew"
-DAEMON = "its DaemonSet ignores cordons and would start it again at once"
-STATIC = "a static pod: the kubelet itself runs it"
+BARE = "not managed by a controller, so it will not be recreated"
+DAEMON = "managed by a DaemonSet"
+STATIC = "a static pod, managed by the kubelet"
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +68,7 @@ def _plan_eviction(simulation: SimulationState, pod: Pod, api: EvictionApi | Non
 
 def _plan_deletion(simulation: SimulationState, pod: Pod) -> PodEviction:
     if MIRROR in pod.annotations or _is_daemon(pod):
-        return PodEviction(pod, "lost", "belongs to this node alone")
+        return PodEviction(pod, "lost", "runs only on this node")
     return plan_replacement(simulation, pod)
 
 
