@@ -28,7 +28,7 @@ class PodiumAdminSite(AdminSite):
     def login(self, request: HttpRequest, extra_context: Any = None) -> HttpResponse:
         """There is one page to log in; whoever is logged in and comes here all the same may not look at the admin."""
         if request.user.is_authenticated and not self.has_permission(request):
-            raise PermissionDenied("The Admin is for people of the staff.")
+            raise PermissionDenied("The admin site requires staff status.")
         return redirect_to_login(request.GET.get(REDIRECT_FIELD_NAME) or reverse("admin:index"))
 
     def get_app_list(self, request: HttpRequest, app_label: str | None = None) -> list[Any]:

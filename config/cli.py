@@ -16,7 +16,7 @@ VERSION = f"podium {__version__}"
 # These run without a database or a data directory.
 OFFLINE_GROUPS = {
     "Analyse files (no server or database)": {
-        "explain": "Show why a pod is pending, or where it would go",
+        "explain": "Show why a pod is pending, or where it would be scheduled",
         "simulate": "Schedule all pending pods",
         "plan": "Show how a UnitedDeployment would distribute its replicas",
     },
@@ -112,7 +112,11 @@ def run_command(argv: list[str]) -> None:
 
 def format_help(program: str) -> str:
     width = max(map(len, COMMANDS))
-    lines = [f"usage: {program} COMMAND [OPTIONS]", "", "See why a Kubernetes pod is pending, or why it went there."]
+    lines = [
+        f"usage: {program} COMMAND [OPTIONS]",
+        "",
+        "See why a Kubernetes pod is pending, or why it was scheduled to a node.",
+    ]
     for title, group in GROUPS.items():
         lines += ["", f"{title}:", *(f"  {name:<{width}}  {summary}" for name, summary in group.items())]
     lines += ["", f"`{program} COMMAND --help` describes a command. `{program} --version` prints the version."]

@@ -30,9 +30,9 @@ def env_int(name: str, default: int, low: int = 0, high: int = 2**31 - 1) -> int
     try:
         value = int(raw)
     except ValueError:
-        raise ImproperlyConfigured(f"{name}={raw!r} is not a whole number.") from None
+        raise ImproperlyConfigured(f"{name}={raw!r} is not an integer.") from None
     if not low <= value <= high:
-        raise ImproperlyConfigured(f"{name}={raw} must lie between {low} and {high}.")
+        raise ImproperlyConfigured(f"{name}={raw} must be between {low} and {high}.")
     return value
 
 
@@ -56,9 +56,9 @@ def env_directory(name: str, default: Path, create: bool = True) -> Path:
     try:
         directory.mkdir(mode=0o700, parents=True, exist_ok=True)
     except OSError as fault:
-        raise ImproperlyConfigured(f"{name}: the directory {directory} cannot be made: {fault.strerror}.") from None
+        raise ImproperlyConfigured(f"{name}: cannot create directory {directory}: {fault.strerror}.") from None
     if not os.access(directory, os.W_OK):
-        raise ImproperlyConfigured(f"{name}: the directory {directory} cannot be written to.")
+        raise ImproperlyConfigured(f"{name}: directory {directory} is not writable.")
     return directory
 
 
@@ -75,11 +75,11 @@ def env_database(name: str, default_file: Path) -> dict[str, Any]:
     if url.scheme == "sqlite":
         path = unquote(url.path)
         if url.netloc or len(path) < 2:
-            raise ImproperlyConfigured(f"{name}: write sqlite:///relative/file or sqlite:////absolute/file.")
+            raise ImproperlyConfigured(f"{name}: use sqlite:///relative/file or sqlite:////absolute/file.")
         return sqlite(Path(path[1:]))
     if url.scheme in ("postgres", "postgresql"):
         if len(url.path) < 2:
-            raise ImproperlyConfigured(f"{name} names no database: write postgresql://USER:PASSWORD@HOST:PORT/NAME.")
+            raise ImproperlyConfigured(f"{name} has no database name: use postgresql://USER:PASSWORD@HOST:PORT/NAME.")
         return _postgresql(url, port)
     raise ImproperlyConfigured(f"{name} must begin with sqlite:// or postgresql://, not {url.scheme or raw!r}.")
 

@@ -39,7 +39,7 @@ def test_a_socket_directory_is_a_host(monkeypatch):
     ("url", "message"),
     [
         pytest.param("mysql://x/y", "must begin with sqlite:// or postgresql://", id="scheme"),
-        pytest.param("postgresql://host/", "names no database", id="no name"),
+        pytest.param("postgresql://host/", "has no database name", id="no name"),
         pytest.param("postgresql://host:port/x", "not a valid URL", id="port"),
         pytest.param("sqlite://file", "write sqlite:///", id="slashes"),
     ],

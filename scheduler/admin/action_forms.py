@@ -13,7 +13,7 @@ MOST_COPIES = 500
 
 
 class TaintForm(forms.Form):
-    taints = TaintRows(help_text="A taint of the same key and effect is replaced.", initial=Rows())
+    taints = TaintRows(help_text="Replaces a taint with the same key and effect.", initial=Rows())
 
     def clean_taints(self) -> list[dict[str, Any]]:
         field = self.fields["taints"]
@@ -24,12 +24,14 @@ class TaintForm(forms.Form):
             faults.mark(field.widget, fault)
             raise
         if not made:
-            raise ValidationError("Required value: write one taint at least.")
+            raise ValidationError("Required value: enter at least one taint.")
         return made
 
 
 class CopiesForm(forms.Form):
-    copies = forms.IntegerField(min_value=1, max_value=MOST_COPIES, initial=1, help_text="New ones of each.")
+    copies = forms.IntegerField(
+        min_value=1, max_value=MOST_COPIES, initial=1, help_text="Number of copies of each object."
+    )
 
 
 class ReplicasForm(forms.Form):
@@ -40,5 +42,5 @@ class DrainForm(forms.Form):
     ignore_budgets = forms.BooleanField(
         required=False,
         label="Ignore disruption budgets",
-        help_text="Delete also pods that a PodDisruptionBudget protects, as kubectl drain --disable-eviction does.",
+        help_text="Also delete pods protected by a PodDisruptionBudget, like kubectl drain --disable-eviction.",
     )

@@ -13,7 +13,7 @@ from scheduler.engine.errors import Invalid, Refused
 
 CONFIRMED = "_confirmed"
 MOST_LISTED = 100
-SENTENCE = "What happens"
+SENTENCE = "Effect"
 
 
 class NoQuestion(forms.Form):

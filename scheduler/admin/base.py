@@ -185,7 +185,7 @@ class ObjectAdmin(ServiceAdmin):
             with store.reading(cluster_id) as simulation:
                 found += going_with(simulation, keys)
         told = [count(number, kind) for kind, number in counts(found)]
-        return [f"Deleted along with it: {listed(told)}."] if told else []
+        return [f"Also deleted: {listed(told)}."] if told else []
 
     @admin.display(description="Age", ordering="-created_us")
     def age(self, obj: Any) -> str:
@@ -241,7 +241,7 @@ class ObjectAdmin(ServiceAdmin):
         try:
             number = int(seq) if seq.isascii() and seq.isdigit() and len(seq) < 19 else 0
             note(request, obj.cluster_id, edit_undo(obj.cluster_id, self.key_of(obj), number, actor_of(request)))
-            self.told(request, f"The edit of event {seq} is taken back.")
+            self.told(request, f"Reverted the edit at event {seq}.")
         except PodiumError as fault:
             self.message_user(request, str(fault), messages.ERROR)
         return HttpResponseRedirect(request.get_full_path())

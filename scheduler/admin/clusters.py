@@ -27,7 +27,7 @@ SLOWEST = 0.01  # a cycle takes 10 ms of virtual time
 
 
 class ClusterForm(ModelForm):
-    seed = forms.IntegerField(initial=1, min_value=0, help_text="Decides the draws among equally good nodes.")
+    seed = forms.IntegerField(initial=1, min_value=0, help_text="Random seed for breaking ties between nodes.")
     configuration = YamlField(
         required=False,
         label="Scheduler configuration",
@@ -80,7 +80,9 @@ class ClusterAdmin(ServiceAdmin):
 
     def get_deleted_objects(self, objs: Any, request: HttpRequest) -> Any:
         """Counted, not listed: a cluster may hold a hundred thousand rows."""
-        listed = [says(f"{one} goes with its {count(one.seq, 'event')} and all its objects.") for one in objs]
+        listed = [
+            says(f"{one} will be deleted with its {count(one.seq, 'event')} and all its objects.") for one in objs
+        ]
         missing = set() if self.has_delete_permission(request) else {"cluster"}
         return listed, {"clusters": len(listed)}, missing, []
 
@@ -104,19 +106,19 @@ class ClusterAdmin(ServiceAdmin):
     def state(self, cluster: Cluster) -> str:
         return cluster.get_wanted_display()
 
-    @admin.display(description="Why it stopped")
+    @admin.display(description="Stop reason")
     def why(self, cluster: Cluster) -> str:
         return cluster.wanted_reason
 
-    @admin.display(description="Driven by")
+    @admin.display(description="Runner")
     def driver(self, cluster: Cluster) -> str:
-        return cluster.lease_holder or "nobody, as it does not run"
+        return cluster.lease_holder or "none (not running)"
 
     @admin.display(description="Speed")
     def pace(self, cluster: Cluster) -> str:
         if cluster.speed == SLOWEST:
             return "1 cycle/s"
-        return f"{cluster.speed:g}× (virtual seconds a second)" if cluster.speed else "flat out"
+        return f"{cluster.speed:g}× (simulated seconds per second)" if cluster.speed else "maximum"
 
     @admin.display(description="Events", ordering="seq")
     def events(self, cluster: Cluster) -> str:

@@ -131,7 +131,7 @@ def set_or_drop(place: dict[str, Any], name: str, value: Any) -> None:
 
 def number(place: int, label: str, text: str) -> int:
     if not text.isascii() or not text.removeprefix("-").isdigit() or len(text) > 18:
-        raise fault_at(place, f'Row {place + 1}: {label}: Invalid value: "{text}": must be a whole number')
+        raise fault_at(place, f'Row {place + 1}: {label}: Invalid value: "{text}": must be an integer')
     return int(text)
 
 

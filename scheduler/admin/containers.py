@@ -53,7 +53,9 @@ def _others(place: int, text: str) -> dict[str, str]:
     for part in filter(None, (one.strip() for one in text.split(","))):
         name, equals, amount = (one.strip() for one in part.partition("="))
         if not equals or not name or not amount:
-            raise fault_at(place, f"Row {place + 1}: other requests: write nvidia.com/gpu=1, not “{part}”")
+            raise fault_at(
+                place, f"Row {place + 1}: other requests: expected a value such as nvidia.com/gpu=1, got “{part}”"
+            )
         if name in found or name in OWN.values():
             raise fault_at(place, f'Row {place + 1}: other requests: Duplicate value: "{name}"')
         found[name] = amount

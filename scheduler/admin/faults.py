@@ -54,11 +54,11 @@ def _row_of(rows: Sequence[Row], rest: str, message: str) -> int | None:
 def overtaken(theirs: Sequence[str], clashes: Sequence[str]) -> str:
     """What somebody must know whose form is older than the object."""
     if set(theirs) == set(clashes):
-        return f"Somebody changed {_listed(theirs)} as well: what stands below is yours. Look, then save again."
-    text = f"Somebody changed this object while you edited it: {_listed(theirs)}. "
+        return f"Another user also changed {_listed(theirs)}. Your values are shown below. Review them and save again."
+    text = f"This object was modified while you were editing it: {_listed(theirs)}. "
     if clashes:
-        return f"{text}You both changed {_listed(clashes)}: what stands below is yours. Look, then save again."
-    return f"{text}Below are both changes together. Look, then save again."
+        return f"{text}Conflicting fields: {_listed(clashes)}. Your values are shown below. Review them and save again."
+    return f"{text}Both changes are merged below. Review them and save again."
 
 
 def _listed(paths: Sequence[str]) -> str:

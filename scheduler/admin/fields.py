@@ -30,13 +30,13 @@ class YamlField(forms.Field):
         if not text:
             return {}
         if len(text) > LIMITS.yaml_bytes:
-            raise ValidationError("This is longer than 1 MiB.")
+            raise ValidationError("Must be no larger than 1 MiB.")
         try:
             items = list(read_yaml("manifest", text, LIMITS))
         except FileError as fault:
             raise ValidationError(f"Line {fault.fault.line}: {fault.fault.message}") from None
         if len(items) != 1 or not isinstance(items[0].value, dict):
-            raise ValidationError("Write exactly one object here.")
+            raise ValidationError("Enter exactly one object.")
         for line, message in items[0].faults:
             raise ValidationError(f"Line {line}: {message}")
         return dict(items[0].value)

@@ -37,8 +37,8 @@ if TYPE_CHECKING:  # Django's own class takes no type argument when it runs
 else:
     ModelForm = forms.ModelForm
 
-TWICE = "This was changed here and in the YAML, and not to the same. Take one of the changes back."
-DAMAGED = "This form did not arrive whole. Reload the page and repeat your change."
+TWICE = "This field and the YAML were changed to different values. Revert one of the changes."
+DAMAGED = "The submitted form is incomplete. Reload the page and repeat your change."
 OTHER_NAME = "Kind, namespace and name cannot be changed; add a new object instead."
 
 
@@ -48,7 +48,7 @@ class ManifestForm(ModelForm):
     manifest = YamlField(
         required=False,
         label="Manifest",
-        help_text="The whole object. What Kubernetes does not know stays where it was, and is refused where it is new.",
+        help_text="The complete manifest. Existing unknown fields are kept; new unknown fields are rejected.",
     )
     base = forms.CharField(required=False, widget=forms.HiddenInput)
     drawn = forms.CharField(required=False, widget=forms.HiddenInput)

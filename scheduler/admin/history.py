@@ -18,7 +18,7 @@ WORDS = {
     "ObjectUpdated": "Changed",
     "ObjectPatched": "Changed by a controller or a binding",
     "ObjectDeleted": "Deleted",
-    "CycleFinished": "Placed by the scheduler",
+    "CycleFinished": "Scheduled",
 }
 CLASSES = {"+": "diff-in", "-": "diff-out", "@": "diff-at"}
 
@@ -35,10 +35,14 @@ class Entry:
     def none(self) -> str:
         """Why there is no diff."""
         if self.version.kind == "ObjectAdded":
-            return "This is how it began."
+            return "Initial version."
         if self.version.before and self.version.after and self.version.before != self.version.after:
             return "Only masked values changed."
-        return "Nothing in the manifest differs." if self.version.before is not None else "What was before is not kept."
+        return (
+            "No changes to the manifest."
+            if self.version.before is not None
+            else "The previous version is not available."
+        )
 
 
 def entries(versions: list[Version], *, masked: bool = False) -> list[Entry]:

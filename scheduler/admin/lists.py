@@ -18,7 +18,7 @@ if TYPE_CHECKING:  # Django's own class takes no type argument when it runs
 else:
     ModelAdmin = admin.ModelAdmin
 
-NO_SUCH_ROW = "That is no row of this list. Tick the rows anew."
+NO_SUCH_ROW = "Invalid selection. Select the rows again."
 _DIGITS = 18  # as many as any database holds
 
 

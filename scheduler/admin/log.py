@@ -44,11 +44,11 @@ class OutcomeFilter(admin.SimpleListFilter):
 
 @admin.register(Event)
 class EventAdmin(ReadOnlyAdmin):
-    nothing = "No event has been written yet."
+    nothing = "No events found."
     list_display = ("number", "cluster", "kind", "about", "cycle", "outcome", "actor", "time")
     list_filter = ("cluster", KindFilter, OutcomeFilter)
     search_fields = ("object_key__startswith", "=seq", "=cycle", "=actor")
-    search_help_text = "Kind/namespace/name of an object, the number of an event or of a cycle, or a user."
+    search_help_text = "Search by Kind/namespace/name, event number, cycle number or user."
     ordering = ("-pk",)
     list_select_related = ("cluster",)
     show_full_result_count = False
@@ -79,7 +79,7 @@ class EventAdmin(ReadOnlyAdmin):
             rows |= super().get_search_results(request, queryset, search_term.replace("/", "//"))[0]
         return rows, doubled
 
-    @admin.display(description="Virtual time", ordering="at_us")
+    @admin.display(description="Simulated time", ordering="at_us")
     def time(self, event: Event) -> str:
         return to_rfc3339(event.at_us)
 
@@ -90,7 +90,7 @@ class EventAdmin(ReadOnlyAdmin):
 
 @admin.register(Checkpoint)
 class CheckpointAdmin(ReadOnlyAdmin):
-    nothing = "No checkpoint has been stored yet."
+    nothing = "No checkpoints found."
     list_display = ("cluster", "number", "format", "created")
     list_filter = ("cluster",)
     search_fields = ("=seq",)
@@ -108,7 +108,7 @@ class CheckpointAdmin(ReadOnlyAdmin):
 
 @admin.register(QueueEntry)
 class QueueEntryAdmin(ReadOnlyAdmin):
-    nothing = "No pod waits."
+    nothing = "No pending pods."
     list_display = ("pod", "cluster", "queue", "priority", "attempts", "refused_by", "gating_plugin")
     list_filter = ("cluster", "queue")
     search_fields = ("pod",)
@@ -120,11 +120,11 @@ class QueueEntryAdmin(ReadOnlyAdmin):
     )  # fmt: skip
     readonly_fields = ("since", "first_tried", "expires", "refused_by", "waits_for")
 
-    @admin.display(description="In it since", ordering="timestamp_us")
+    @admin.display(description="Queued since", ordering="timestamp_us")
     def since(self, entry: QueueEntry) -> str:
         return to_rfc3339(entry.timestamp_us)
 
-    @admin.display(description="First tried")
+    @admin.display(description="First attempt")
     def first_tried(self, entry: QueueEntry) -> str:
         return _moment(entry.initial_attempt_us)
 
@@ -132,11 +132,11 @@ class QueueEntryAdmin(ReadOnlyAdmin):
     def expires(self, entry: QueueEntry) -> str:
         return _moment(entry.backoff_expiry_us)
 
-    @admin.display(description="Refused by")
+    @admin.display(description="Rejected by")
     def refused_by(self, entry: QueueEntry) -> str:
         return ", ".join(entry.unschedulable_plugins)
 
-    @admin.display(description="Waits for")
+    @admin.display(description="Waiting for")
     def waits_for(self, entry: QueueEntry) -> str:
         return ", ".join(entry.pending_plugins)
 
@@ -158,11 +158,11 @@ OBJECTS = Case(  # the number that a job's line shows
 @admin.register(Job)
 class JobAdmin(ReadOnlyAdmin):
     plural = "Import jobs"
-    nothing = "Nobody has imported a cluster yet."
+    nothing = "No import jobs found."
     list_display = ("cluster_name", "outcome", "progress", "user", "created", "page")
     list_filter = ("state",)
     search_fields = ("cluster_name",)
-    search_help_text = "Name of a cluster."
+    search_help_text = "Search by cluster name."
     list_select_related = ("user",)
     fields = ("cluster_name", "outcome", "progress", "user", "created", "updated", "attempt", "holder", "page")
     readonly_fields = ("outcome", "progress", "page")

@@ -23,15 +23,12 @@ from scheduler.services import nodes_cordon, nodes_drain, objects_change
 from scheduler.services.commit import Committed
 from scheduler.services.node_changes import node_clone
 
-FATES: dict[Fate, tuple[str, str]] = {
-    "requeued": ("returns to the queue", "return to the queue"),
-    "replaced": ("is made anew by its controller", "are made anew by their controllers"),
-    "lost": ("goes: nothing makes it anew", "go: nothing makes them anew"),
-    "blocked": (
-        "stays, because a disruption budget protects it",
-        "stay, because a disruption budget protects them",
-    ),
-    "stays": ("stays: it belongs to its node", "stay: they belong to their nodes"),
+FATES: dict[Fate, str] = {
+    "requeued": "will be requeued",
+    "replaced": "will be recreated",
+    "lost": "will be deleted",
+    "blocked": "cannot be evicted",
+    "stays": "will be ignored",
 }
 Rows = models.QuerySet[Node]
 
@@ -50,7 +47,7 @@ class NodeActions(ObjectAdmin):
     @admin.action(description="Drain…", permissions=["change"])
     def drain(self, request: HttpRequest, rows: Rows) -> HttpResponse | None:
         if not request.user.has_perm("scheduler.delete_pod"):
-            raise Refused("Draining deletes pods, which you may not do.")
+            raise Refused("Draining requires permission to delete pods.")
         page = ActionPage(self, request, rows, f"Drain {count(len(rows), 'node')}")
         answer = page.answer(DrainForm)
         if answer is None:
@@ -91,7 +88,7 @@ class NodeActions(ObjectAdmin):
         for cluster_id, those in names.items():
             note(request, cluster_id, act(cluster_id, those, str(request.user.get_username())))
         many = sum(map(len, names.values()))
-        self.told(request, f"{done} {count(many, 'node')}." if many else f"{done} none: they were so already.")
+        self.told(request, f"{done} {count(many, 'node')}." if many else f"{done} 0 nodes: no change needed.")
 
 
 def taint(cluster_id: int, names: list[str], actor: str, taints: list[dict[str, Any]]) -> Committed:
@@ -129,14 +126,27 @@ def no_pods(rows: list[Node]) -> str:
 
 
 def fates(leaving: list[PodEviction]) -> str:
-    """`12 pods return to the queue. 1 pod stays: it belongs to its node.`"""
-    numbers = Counter(one.fate for one in leaving)
-    told = ((numbers[fate], words) for fate, words in FATES.items() if numbers[fate])
-    return " ".join(f"{count(number, 'pod')} {words[number != 1]}." for number, words in told)
+    """For example: `12 pods will be requeued. 29 DaemonSet pods and 4 unmanaged pods will be deleted.`"""
+    sentences = []
+    for fate, outcome in FATES.items():
+        if nouns := Counter(_classify_pod(one) for one in leaving if one.fate == fate):
+            pods = " and ".join(count(number, noun) for noun, number in sorted(nouns.items()))
+            sentences.append(f"{pods} {outcome}.")
+    return " ".join(sentences)
+
+
+def _classify_pod(eviction: PodEviction) -> str:
+    if eviction.fate == "blocked":
+        return "budget-protected pod"
+    if eviction.fate not in ("lost", "stays"):
+        return "pod"
+    owners = eviction.pod.metadata.owner_references or ()
+    kind = next((owner.kind for owner in owners if owner.controller), "unmanaged")
+    return "static pod" if kind == "Node" else f"{kind} pod"
 
 
 def told(one: PodEviction) -> tuple[str, str, str]:
-    what = fates([one]).removeprefix("1 pod ").partition(":")[0].partition(",")[0].rstrip(".")
+    what = FATES[one.fate]
     return one.pod.key, one.pod.node_name, f"{what}: {one.why}" if one.why else what
 
 

@@ -39,12 +39,14 @@ class NodeForm(ManifestForm):
 
     name = forms.CharField(max_length=253)
     unschedulable = forms.BooleanField(
-        required=False, label="Cordoned", help_text="New pods stay away; those that run here stay."
+        required=False, label="Cordoned", help_text="Mark node as unschedulable. Running pods are not affected."
     )
-    labels = PairRows(help_text="What node selectors, affinity and topology spread look at.")
-    taints = TaintRows(help_text="Pods that do not tolerate them stay away (NoSchedule) or would rather (Prefer…).")
-    allocatable = QuantityRows(help_text="What pods can request here: cpu, memory, pods, nvidia.com/gpu, …")
-    capacity = QuantityRows(help_text="What the machine has. The scheduler looks at allocatable alone.")
+    labels = PairRows(help_text="Used by node selectors, affinity and topology spread constraints.")
+    taints = TaintRows(
+        help_text="NoSchedule blocks pods without a toleration; PreferNoSchedule lowers the node's score."
+    )
+    allocatable = QuantityRows(help_text="Resources available to pods: cpu, memory, pods, nvidia.com/gpu, …")
+    capacity = QuantityRows(help_text="Total resources of the node. The scheduler uses only allocatable.")
     annotations = AnnotationRows()
 
     class Meta:

@@ -35,7 +35,7 @@ class KubeObjectForm(ManifestForm):
         super()._check_identity()
         kind = kind_of(self.result)
         if kind in OWN_PAGES:
-            self.add_error("manifest", f"Add a {kind} among the {OWN_PAGES[kind]}.")
+            self.add_error("manifest", f"To add a {kind}, use the {OWN_PAGES[kind]} page.")
 
 
 @admin.register(KubeObject)

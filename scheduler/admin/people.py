@@ -73,7 +73,7 @@ class PeopleAdmin(AccountAdmin, Base):
     add_fieldsets = ((None, {"fields": ("username", "password1", "password2")}),)
     fieldsets = (
         (None, {"fields": ("username", "password")}),
-        ("Person", {"fields": ("first_name", "last_name", "email", "last_login", "date_joined")}),
+        ("Personal info", {"fields": ("first_name", "last_name", "email", "last_login", "date_joined")}),
         ("Permissions", {"fields": ("is_active", "is_staff", "is_superuser", "groups", "user_permissions")}),
     )
 
@@ -92,7 +92,7 @@ class PeopleAdmin(AccountAdmin, Base):
         return format_html("{}<wbr>{}{}", name, at, host) if at else name
 
     def goes(self, one: User) -> str:
-        return f"{one} cannot log in any more. What {one} did stays in the logs of clusters, under that name."
+        return f"{one} will no longer be able to log in. Actions by {one} remain in the event logs."
 
 
 @admin.register(Group)
@@ -112,4 +112,4 @@ class TeamAdmin(AccountAdmin, GroupAdmin):
     def goes(self, one: Group) -> str:
         members = one.user_set.count()
         lose = "loses" if members == 1 else "lose"
-        return f"{one}: {count(members, 'member')} {lose} what it permits." if members else f"{one} has no members."
+        return f"{one}: {count(members, 'member')} {lose} its permissions." if members else f"{one} has no members."

@@ -17,13 +17,13 @@ from django.utils.safestring import SafeString
 from scheduler.admin.permits import PermitsField
 
 USERNAME = "Letters, digits and @ . + - _"
-AGAIN = "Password again"
+AGAIN = "Confirm password"
 WORDS = {  # label and help of a field
     "username": ("Username", USERNAME),
     "password": ("Password", ""),
-    "is_active": ("Active", "May log in. Take the tick away rather than delete the account."),
-    "is_staff": ("Staff", "May open these pages, as far as the permissions below go."),
-    "is_superuser": ("Superuser", "May do everything, whatever is ticked below."),
+    "is_active": ("Active", "Allows logging in. Clear this instead of deleting the account."),
+    "is_staff": ("Staff", "Allows access to the admin site, subject to the permissions below."),
+    "is_superuser": ("Superuser", "Grants all permissions without assigning them."),
 }
 
 
@@ -32,9 +32,7 @@ class PasswordWidget(ReadOnlyPasswordHashWidget):
 
     def render(self, name: str, value: Any, attrs: Any = None, renderer: Any = None) -> SafeString:
         is_set = bool(value) and is_password_usable(value)
-        told, deed = (
-            ("Set", "Change password") if is_set else ("None: nobody can log in with this name", "Set password")
-        )
+        told, deed = ("Set", "Change password") if is_set else ("No password set", "Set password")
         return format_html(
             '<span class="password-shown">{} <a class="button" href="../password/">{}</a></span>', told, deed
         )
@@ -45,7 +43,7 @@ class PersonForm(UserChangeForm):  # type: ignore[type-arg]
         Group.objects.order_by("name"),
         required=False,
         widget=forms.CheckboxSelectMultiple,
-        help_text="What a group permits, its members may do.",
+        help_text="Users get all permissions of their groups.",
     )
     user_permissions = PermitsField()
 

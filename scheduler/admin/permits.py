@@ -21,9 +21,9 @@ ORDER = (
 )  # fmt: skip
 SENSITIVE = VIEW_SENSITIVE.partition(".")[2]
 HELP = (
-    "To change clusters is also to run and to step them on the dashboard; "
-    "to add them is to import them; to delete them, to let an import replace one. "
-    "Sensitive values are literal env values, commands, args and last-applied-configuration."
+    "On clusters, Change also allows running and stepping, Add allows importing, and Delete allows "
+    "replacing by import. Sensitive values are literal env values, commands, args and "
+    "last-applied-configuration."
 )
 
 

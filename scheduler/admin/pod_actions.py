@@ -21,7 +21,7 @@ Rows = models.QuerySet[Pod]
 class PodActions(ObjectAdmin):
     actions = ("activate", "requeue", "clone")
 
-    @admin.action(description="Activate (waiting pods go to activeQ now)", permissions=["change"])
+    @admin.action(description="Activate (move pending pods to ActiveQ)", permissions=["change"])
     def activate(self, request: HttpRequest, rows: Rows) -> None:
         moved, total = 0, rows.count()
         for cluster_id, keys in keys_by_cluster(rows.exclude(queue__in=("", "active", "in_flight"))).items():
@@ -30,10 +30,10 @@ class PodActions(ObjectAdmin):
             moved += sum(event.kind == "PodMoved" for event in committed.events)
         self.told(request, f"Activated {moved:,} of {count(total, 'pod')}.")
 
-    @admin.action(description="Requeue… (take them off their nodes, queue them anew)", permissions=["change"])
+    @admin.action(description="Requeue… (recreate as pending pods)", permissions=["change"])
     def requeue(self, request: HttpRequest, rows: Rows) -> HttpResponse | None:
         if not request.user.has_perm("scheduler.delete_pod"):
-            raise Refused("Requeueing deletes pods and makes them anew; you may not delete pods.")
+            raise Refused("Requeueing recreates pods and requires permission to delete them.")
         page = ActionPage(self, request, rows, f"Requeue {count(len(rows), 'pod')}", "Requeue")
         if page.answer() is not None:
             try:
@@ -58,7 +58,7 @@ class PodActions(ObjectAdmin):
                 return None
             except (Refused, Invalid) as fault:
                 page.refuse(fault)
-        return page.shown(listed(page.rows, "The copies have no owner and no node: they are queued."))
+        return page.shown(listed(page.rows, "The copies are queued without an owner or a node."))
 
 
 def requeue_told(pods: list[Pod]) -> str:
@@ -67,9 +67,9 @@ def requeue_told(pods: list[Pod]) -> str:
     sentences = []
     if placed:
         nodes = "its node" if placed == 1 else "their nodes"
-        sentences.append(f"{count(placed, 'pod')} will leave {nodes} and wait again.")
+        sentences.append(f"{count(placed, 'pod')} will be removed from {nodes} and requeued.")
     if waiting:
-        sentences.append(f"{count(waiting, 'pod')} that {'waits' if waiting == 1 else 'wait'} will be tried at once.")
+        sentences.append(f"{count(waiting, 'pending pod')} will be retried immediately.")
     return " ".join(sentences)
 
 

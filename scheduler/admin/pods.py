@@ -43,14 +43,14 @@ class PodForm(ManifestForm):
     name = forms.CharField(max_length=253)
     labels = PairRows()
     scheduler_name = forms.CharField(
-        required=False, max_length=253, label="Scheduler", help_text="Empty means default-scheduler."
+        required=False, max_length=253, label="Scheduler", help_text="Defaults to default-scheduler."
     )
     priority_class = forms.CharField(
-        required=False, max_length=253, help_text="A PriorityClass of this cluster; it decides the priority."
+        required=False, max_length=253, help_text="The PriorityClass that sets the pod's priority."
     )
-    containers = ContainerRows(help_text="What they request is what the scheduler counts. Limits and ports: YAML.")
-    node_selector = SelectorRows(help_text="Only nodes that have all of these labels.")
-    tolerations = TolerationRows(help_text="Taints that do not keep this pod away. Exists needs no value.")
+    containers = ContainerRows(help_text="The scheduler uses resource requests. Edit limits and ports in the YAML.")
+    node_selector = SelectorRows(help_text="The node must have all of these labels.")
+    tolerations = TolerationRows(help_text="Taints that the pod tolerates. The Exists operator takes no value.")
     annotations = AnnotationRows()
 
     class Meta:
@@ -106,12 +106,12 @@ class PodAdmin(PodActions):
 
     @admin.display(description="Why")
     def board(self, obj: Pod) -> SafeString:
-        return link(self.page_of(obj), "why here" if obj.node_name else "why")
+        return link(self.page_of(obj), "explain" if obj.node_name else "why")
 
     def consequences(self, rows: list[Pod]) -> list[str]:
         owned = sum(bool(pod.owner) for pod in rows)
-        has, new = ("has", "a new one") if owned == 1 else ("have", "new ones")
-        told = f"{count(owned, 'pod')} {has} an owner: its controller makes {new} where controllers are on."
+        has, new = ("has", "a replacement") if owned == 1 else ("have", "replacements")
+        told = f"{count(owned, 'pod')} {has} an owner: if controllers are enabled, they will create {new}."
         return [told] if owned else []
 
     def links(self, obj: Pod) -> list[tuple[str, str]]:

@@ -25,7 +25,7 @@ Configuration = dict[str, Any]
 
 
 class ProfileForm(ModelForm):
-    scheduler_name = forms.CharField(max_length=253, help_text="Pods choose it by spec.schedulerName.")
+    scheduler_name = forms.CharField(max_length=253, help_text="Pods select this profile with spec.schedulerName.")
     configuration = YamlField(
         required=False,
         help_text="A KubeSchedulerProfile (v1): plugins, weights and pluginConfig. Empty means defaults.",

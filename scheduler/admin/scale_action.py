@@ -31,7 +31,7 @@ class ScaleAction(ObjectAdmin):
         page = ActionPage(self, request, rows, f"Set the replicas of {count(len(rows), self.word)}", "Set replicas")
         others = sorted({self.key_of(row)[0] for row in page.rows} - set(SCALED))
         if others:
-            raise Refused(f"{others[0]} has no replicas to set; choose workloads alone.")
+            raise Refused(f"{others[0]} cannot be scaled. Select only workloads with replicas.")
         answer = page.answer(ReplicasForm)
         if answer is not None:
             try:
@@ -40,7 +40,7 @@ class ScaleAction(ObjectAdmin):
             except (Refused, Invalid) as fault:
                 page.refuse(fault)
         listed = [(str(row), row.cluster.name, str(replicas(row.manifest))) for row in page.rows]
-        return page.shown(Preview((), ("Object", "Cluster", "Replicas now"), listed))
+        return page.shown(Preview((), ("Object", "Cluster", "Current replicas"), listed))
 
     def _scale(self, request: HttpRequest, rows: list[Any], number: int) -> None:
         keys: dict[int, list[ObjectKey]] = {}
@@ -49,7 +49,7 @@ class ScaleAction(ObjectAdmin):
         for cluster_id, those in keys.items():
             committed = workloads_scale(cluster_id, those, number, str(request.user.get_username()))
             note(request, cluster_id, committed)
-        self.told(request, f"Set {count(len(rows), self.word)} to {count(number, 'replica')}.")
+        self.told(request, f"Scaled {count(len(rows), self.word)} to {count(number, 'replica')}.")
 
 
 def replicas(manifest: dict[str, Any]) -> Any:

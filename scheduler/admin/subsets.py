@@ -17,7 +17,7 @@ class SubsetRows(ListRows):
         Column("replicas", "replicas", "3 or 20%"),
         Column("minReplicas", "min", "0"),
         Column("maxReplicas", "max", "50%"),
-        Column("nodes", "labels of its nodes", "topology.kubernetes.io/zone=a,b"),
+        Column("nodes", "node labels", "topology.kubernetes.io/zone=a,b"),
     )
     noun = "subset"
 
@@ -57,6 +57,6 @@ def _written(place: int, text: str) -> list[dict[str, Any]]:
     for word in text.split():
         key, equals, values = word.partition("=")
         if not equals or not key or not values:
-            raise fault_at(place, f"Row {place + 1}: labels of its nodes: write zone=a or zone=a,b, not “{word}”")
+            raise fault_at(place, f"Row {place + 1}: node labels: expected zone=a or zone=a,b, got “{word}”")
         made.append({"key": key, "operator": "In", "values": values.split(",")})
     return made

@@ -43,17 +43,20 @@ class UnitedDeploymentForm(ManifestForm):
     replicas = forms.IntegerField(min_value=0, max_value=1_000_000, initial=1)
     strategy = forms.ChoiceField(
         required=False,
-        choices=(("", "Fixed (not written)"), ("Fixed", "Fixed"), ("Adaptive", "Adaptive")),
-        help_text="Adaptive moves pods that wait too long on to another subset.",
+        choices=(("", "Fixed (default)"), ("Fixed", "Fixed"), ("Adaptive", "Adaptive")),
+        help_text="Adaptive moves pods that stay Pending too long to another subset.",
     )
     subsets = SubsetRows(
-        help_text="In filling order. Replicas (3 or 20%), or min and max; a row without numbers shares the rest. "
-        "Labels: zone=a, or one of several: zone=a,b. Tolerations, patches and other expressions: YAML."
+        help_text="Subsets are filled in order. Set replicas (3 or 20%), or min and max; rows without either share "
+        "the remainder. Node labels: zone=a, or zone=a,b for either value. Edit tolerations, patches and "
+        "other expressions in the YAML."
     )
     workload = forms.ChoiceField(
-        required=False, choices=[(name, name) for name in KINDS], help_text="What each subset is made of."
+        required=False, choices=[(name, name) for name in KINDS], help_text="The workload kind created for each subset."
     )
-    containers = ContainerRows(help_text="Of the pods of every subset. Limits, ports, affinity and all else: YAML.")
+    containers = ContainerRows(
+        help_text="Applies to the pods of every subset. Edit limits, ports, affinity and other fields in the YAML."
+    )
     annotations = AnnotationRows()
 
     class Meta:

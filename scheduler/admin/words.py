@@ -10,9 +10,9 @@ _DONE = re.compile(r"The (?P<noun>[^“]+) “(?P<name>.+)” was (?P<done>added
 _OURS = {
     "Successfully deleted ": "Deleted ",
     "Items must be selected in order to perform actions on them. No items have been changed.": (
-        "Tick some rows first, then choose what to do with them."
+        "Select at least one row, then choose an action."
     ),
-    "No action selected.": "Choose first what to do with the rows.",
+    "No action selected.": "Choose an action for the selected rows.",
 }
 
 

@@ -148,7 +148,7 @@ def _whole_list_jobs(cycle: Cycle) -> list[Job]:
         Job(
             name=f"map:{name}",
             kind="map",
-            label=f"{name}: whole list",
+            label=f"{name}: all nodes",
             length=rows,
             task=map_whole,
             args=(name, collects),
@@ -191,16 +191,16 @@ def _executor(cycle: Cycle, cluster_id: int) -> Executor:
     """Workers, if any are there to serve; else this process, and why."""
     there = presence.alive("worker")
     if there is None:
-        return InProcess("No broker answered, so it was computed in this process.")
+        return InProcess("Computed in process: the broker is unavailable.")
     if not there:
-        return InProcess("No worker was there, so it was computed in this process.")
+        return InProcess("Computed in process: no worker is available.")
     try:
         return Workers(Exchange.open(cluster_id, cycle.number, cycle.prepared()))
     except PluginError:
         if cycle.score_errors is None:
             raise
-        return InProcess("An algorithm failed before anything was sent, so it was computed in this process.")
+        return InProcess("Computed in process: a plugin failed before tasks were sent.")
     except Unavailable as fault:
-        return InProcess(f"The broker could not take the cycle ({fault}), so it was computed in this process.")
+        return InProcess(f"Computed in process: sending to the broker failed ({fault}).")
     except UNPICKLABLE as fault:
-        return InProcess(f"What an algorithm keeps for its score cannot be sent ({fault}), so it was computed here.")
+        return InProcess(f"Computed in process: a plugin's scoring state cannot be serialized ({fault}).")

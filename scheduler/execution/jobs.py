@@ -106,8 +106,8 @@ class Workers(AbstractContextManager["Workers"]):
         if pending:
             # Who has missed two deadlines is not asked a third time: a cycle waits for two at most.
             self._given_up = True
-            was = "was lost, so it was" if len(pending) == 1 else "were lost, so they were"
-            self._tell(f"{len(pending)} of {count(len(jobs), f'{jobs[0].kind} task')} {was} computed in place.")
+            was = "was lost and" if len(pending) == 1 else "were lost and"
+            self._tell(f"{len(pending)} of {count(len(jobs), f'{jobs[0].kind} task')} {was} computed in process.")
         yield from (here(job, resent=True) for job in pending.values())
 
     def _tell(self, sentence: str) -> None:
@@ -161,7 +161,7 @@ class Workers(AbstractContextManager["Workers"]):
             arrays = result.arrays(job.length)
         except ValueError as fault:
             log.warning("Task %s failed on %s: %s", job.name, result.worker, fault)
-            self._tell(f"{job.label} failed on {result.worker} and was computed in place: {fault}.")
+            self._tell(f"{job.label} failed on {result.worker} and was computed in process: {fault}.")
             return here(job, resent=True)
         return Done(job, arrays, result.worker, result.started, result.ended, resent, result.cells)
 

@@ -33,7 +33,7 @@ class Presence:
         try:
             client().zrem(self._key, self._name)
         except Unavailable as fault:
-            log.info("No Redis to sign off at: %s", fault)
+            log.info("Cannot deregister from Redis: %s", fault)
 
     def _beat(self) -> None:
         while not self._stopped.is_set():
@@ -42,7 +42,7 @@ class Presence:
                 client().zadd(self._key, {self._name: now + TTL_SECONDS})
                 client().zremrangebyscore(self._key, "-inf", now)
             except Unavailable as fault:
-                log.info("No Redis to report to: %s", fault)
+                log.info("Cannot send a heartbeat to Redis: %s", fault)
             self._stopped.wait(BEAT_SECONDS)
 
 

@@ -92,7 +92,7 @@ class Teller:
             self._observe(self._progress(phase))
         except Exception:
             # Who watches may never break what is watched.
-            log.exception("A watcher of cycle %s failed and is not told any more.", self._number)
+            log.exception("A watcher of cycle %s failed and was removed.", self._number)
             self._observe = None
         self._cells, self._told = [], now
 

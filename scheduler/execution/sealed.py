@@ -27,7 +27,7 @@ def unseal(blob: bytes, key: str) -> Any:
     """The value sealed for `key`; `SealError` before a single byte of it is unpickled."""
     digest, body = blob[:SEAL_BYTES], memoryview(blob)[SEAL_BYTES:]
     if not hmac.compare_digest(digest, _digest(body, key)):
-        raise SealError(f"The blob {key} does not carry this installation's seal.")
+        raise SealError(f"Invalid signature on {key}. All Podium processes must use the same SECRET_KEY.")
     return pickle.loads(body)
 
 

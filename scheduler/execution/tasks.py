@@ -45,7 +45,7 @@ def reduce_row(self: Task, reference: str, job: str, algorithm: str) -> None:
     def reduce(prepared: Any, exchange: Exchange) -> dict[str, Int64Array]:
         row = exchange.row(algorithm)
         if row is None:
-            raise LookupError("its raw row is gone")
+            raise LookupError("its raw scores are no longer available")
         return {algorithm: prepared.reduce(algorithm, row)}
 
     _work(self, reference, job, reduce)

@@ -22,7 +22,7 @@ CYCLES, CHANGES, CONTROLLERS = 1, 2, 3
 TRACKS = (
     ("process_name", SCHEDULER, 0, "scheduler"),
     ("thread_name", SCHEDULER, CYCLES, "cycles"),
-    ("thread_name", SCHEDULER, CHANGES, "changes of the cluster"),
+    ("thread_name", SCHEDULER, CHANGES, "cluster changes"),
     ("thread_name", SCHEDULER, CONTROLLERS, "controllers"),
     ("process_name", QUEUE, 0, "queue"),
 )
@@ -34,7 +34,11 @@ Traced = dict[str, Any]
 
 def write_chrome_trace(cluster: Cluster, up_to: int, out: TextIO) -> None:
     """What had happened by event `up_to`."""
-    about = {"cluster": cluster.name, "events": up_to, "clock": "virtual time in microseconds since the cluster began"}
+    about = {
+        "cluster": cluster.name,
+        "events": up_to,
+        "clock": "simulated time in microseconds since the cluster was created",
+    }
     out.write(f'{{"displayTimeUnit": "ms", "otherData": {json.dumps(about)}, "traceEvents": [')
     comma = ""
     for traced in chrome_trace(cluster, up_to):
@@ -124,7 +128,7 @@ class _Lanes:
             del self._where[pod]
             yield self._end(pod, at_us, pod) | {"args": {"left": "gone" if row.target == GONE else "bound"}}
         counts = {LANES[lane]: count for lane, count in self._counts.items()}
-        yield {"ph": "C", "name": "pods by lane", "pid": QUEUE, "tid": 0, "ts": at_us, "args": counts}
+        yield {"ph": "C", "name": "pods by queue", "pid": QUEUE, "tid": 0, "ts": at_us, "args": counts}
 
     def ended(self, at_us: int) -> Iterator[Traced]:
         """Pods that still wait: their slices end with the trace."""

@@ -52,7 +52,7 @@ def collect_static(say: Callable[[str], None]) -> bool:
     found = _fingerprint()
     if mark.exists() and mark.read_text() == found:
         return False
-    say("Gathering the static files: once, and again when they change.")
+    say("Collecting static files.")
     call_command("collectstatic", interactive=False, verbosity=0)
     mark.write_text(found)
     return True

@@ -35,8 +35,8 @@ def server_command(socket: Path) -> list[str]:
     """A server's command line. Under memory pressure it drops what expires anyway, never a queue."""
     if len(str(socket.absolute()).encode()) > MAX_SOCKET_PATH:
         raise StartError(
-            f"The data directory {socket.parent} has too long a name for a Unix socket: set PODIUM_HOME to a shorter "
-            "one, or REDIS_URL to a server of your own."
+            f"The path of the data directory {socket.parent} is too long for a Unix socket. Set "
+            "PODIUM_HOME to a shorter path, or set REDIS_URL."
         )
     options = {
         "port": "0",

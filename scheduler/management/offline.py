@@ -45,11 +45,14 @@ def add_arguments(parser: ArgumentParser) -> None:
     """The arguments that name the input and the form of the output."""
     parser.add_argument(
         "-f", "--filename", nargs="+", action="extend", required=True, metavar="FILE",
-        help=f"files and directories of Kubernetes objects, YAML or JSON, gzip or not; - is standard input. "
-        f"To get one from a cluster: {KUBECTL}",
+        help="manifests or kubectl output, as files, directories or archives; - reads standard input. To dump a "
+        f"cluster: {KUBECTL}",
     )  # fmt: skip
     parser.add_argument(
-        "--config", type=Path, metavar="FILE", help="a KubeSchedulerConfiguration (v1); without it the default profile"
+        "--config",
+        type=Path,
+        metavar="FILE",
+        help="KubeSchedulerConfiguration, or a ConfigMap containing one (default: the default profile)",
     )
     parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
 
@@ -68,8 +71,8 @@ def read(filenames: Iterable[str], config: Path | None, progress: Progress | Non
         raise Unreadable([*faults, *([f"error: and {faults.untold:,} more"] if faults.untold else [])])
     manifests = [entry.manifest for entry in reader.entries.values()]
     if not manifests:
-        raise Unreadable([f"error: {', '.join(reader.report.files)}: no Kubernetes object that plays a part here"])
-    ignored = [f"ignored: {count:,} {kind}: {why}" for (kind, why), count in sorted(reader.report.ignored.items())]
+        raise Unreadable([f"error: {', '.join(reader.report.files)}: no objects relevant to scheduling found"])
+    ignored = [f"skipped: {count:,} {kind}: {why}" for (kind, why), count in sorted(reader.report.ignored.items())]
     found = [*reader.unknown.told(), *notices(manifests, profiles.by_name)]
     warnings = [*map(str, found), *profiles.not_modelled]
     return Input(manifests, configuration, profiles, [*ignored, *(f"warning: {one}" for one in warnings)])

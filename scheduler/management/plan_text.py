@@ -7,13 +7,16 @@ from scheduler.engine.uniteddeployment.derivation import rule, told
 from scheduler.management.planning import Planned
 from scheduler.management.text import aligned, plain, section
 
-MANUAL = "The manual says that such numbers are ignored and shared out anew; the code does not do that."
+MANUAL = (
+    "The OpenKruise documentation says that such replica counts are ignored and redistributed, but the "
+    "controller does not do so."
+)
 
 
 def lines(planned: Planned) -> list[str]:
     ud, done = planned.ud, planned.done
     kind = ud.workload_kind.label if ud.workload_kind else "no workload"
-    total = "as many replicas as its subsets say" if ud.spec.replicas is None else count(ud.spec.replicas, "replica")
+    total = "replicas as specified by its subsets" if ud.spec.replicas is None else count(ud.spec.replicas, "replica")
     subsets = count(len(ud.subsets), "subset")
     head = f"{ud.namespace or 'default'}/{ud.name}: {total} over {subsets}, {kind}"
     events = (f"  {one.type}  {one.reason}  {one.message}" for one in done.events)
@@ -22,7 +25,7 @@ def lines(planned: Planned) -> list[str]:
 
 
 def _refused(planned: Planned) -> list[str]:
-    title = "The webhook refuses this object; what follows is what the controller would do with it"
+    title = "The webhook rejects this object; the plan shows what the controller would do with it"
     return section(title, (f"  {one.path}: {one.message}" for one in planned.faults))
 
 
@@ -31,8 +34,8 @@ def _error(planned: Planned) -> list[str]:
     if not planned.done.error:
         return []
     idle = "nothing is created, updated or deleted, and " if planned.done.allocation is None else ""
-    note = f"{idle}no status is written; the controller tries again, with backoff.".capitalize()
-    lines = ["", f"The controller fails: {planned.done.error}", note]
+    note = f"{idle}no status is written; the controller retries with backoff.".capitalize()
+    lines = ["", f"Reconcile error: {planned.done.error}", note]
     return lines if planned.done.allocation is not None else [*lines, MANUAL]
 
 
@@ -53,22 +56,22 @@ def _derivation(planned: Planned) -> list[str]:
     if allocation is None:
         return []
     steps = (f"  {number}. {plain(told(step, planned.ud))}" for number, step in enumerate(allocation.steps, 1))
-    return section(f"How: {plain(rule(allocation))}", steps)
+    return section(f"Allocation: {plain(rule(allocation))}", steps)
 
 
 def _actions(planned: Planned) -> list[str]:
     rows = list(_rows(planned))
     if planned.done.error and not rows:
         return []
-    return section("What a pass would do", rows or ["  nothing: everything is as it should be"])
+    return section("Planned actions", rows or ["  none: all workloads are up to date"])
 
 
 def _rows(planned: Planned) -> Iterator[str]:
     done = planned.done
     for one in done.adopted:
-        yield f"  adopt {one.kind.label} {one.name} (it matches the selector, nobody controls it)"
+        yield f"  adopt {one.kind.label} {one.name} (matches the selector and has no controller)"
     for one in done.released:
-        yield f"  release {one.kind.label} {one.name} (it does not match the selector any more)"
+        yield f"  release {one.kind.label} {one.name} (no longer matches the selector)"
     for create in done.creates:
         yield f"  batch {create.batch}: create {create.subset} with {count(create.replicas, 'replica')}"
     for delete in done.deletes:

@@ -6,7 +6,7 @@ from django.core.checks import Error, register
 
 from scheduler.engine import plugins
 
-HINT = "CONTRIBUTING.md says what an algorithm's file holds."
+HINT = "See CONTRIBUTING.md for the plugin file format."
 
 
 @register
@@ -16,4 +16,4 @@ def check_plugin_files(**_: Any) -> list[Error]:
 
 def warnings() -> list[str]:
     """One line a fault, for a terminal."""
-    return [f"warning: left out: {fault}" for fault in plugins.faults()]
+    return [f"warning: plugin not loaded: {fault}" for fault in plugins.faults()]

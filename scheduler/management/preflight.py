@@ -28,7 +28,7 @@ def lock_data_directory(directory: Path) -> IO[str]:
         holder = lock.read().strip() or "another process"
         lock.close()
         raise StartError(
-            f"Podium already runs on {directory} ({holder}). Stop it, or set PODIUM_HOME to another directory."
+            f"Podium is already running in {directory} ({holder}). Stop it, or set PODIUM_HOME to another directory."
         ) from None
     return lock
 
@@ -61,16 +61,16 @@ def listen(host: str, port: int) -> socket.socket:
 
 def _cannot_listen(host: str, port: int, fault: OSError) -> str:
     if fault.errno == errno.EADDRINUSE:
-        return f"Port {port} on {host} is in use. Stop what uses it, or choose another, e.g. PORT={port + 1}."
+        return f"Port {port} on {host} is in use. Free it or choose another, e.g. PORT={port + 1}."
     if fault.errno == errno.EACCES:
-        return f"Port {port} needs more rights than this user has: choose one above 1023, e.g. PORT=8000."
+        return f"Permission denied for port {port}: choose one above 1023, e.g. PORT=8000."
     return f"Cannot listen on {host} port {port}: {fault.strerror}."
 
 
 def check_redis() -> None:
     """That the server named by REDIS_URL answers."""
     if fault := redis_fault(settings.REDIS_URL):
-        raise StartError(f"REDIS_URL: no answer from {without_password(settings.REDIS_URL)}: {fault}.")
+        raise StartError(f"REDIS_URL: cannot connect to {without_password(settings.REDIS_URL)}: {fault}.")
 
 
 def check_database() -> None:

@@ -23,7 +23,7 @@ def cluster_named(name: str) -> Cluster:
     found = Cluster.objects.filter(name=name).first()
     if found is None:
         names = ", ".join(Cluster.objects.values_list("name", flat=True)[:SHOWN]) or "none"
-        raise CommandError(f"There is no cluster {name}. Clusters: {names}.")
+        raise CommandError(f'Cluster "{name}" not found. Available clusters: {names}.')
     return found
 
 

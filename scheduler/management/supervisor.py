@@ -117,7 +117,7 @@ class Supervisor:
                 child.ask_to_end()
             for child in ending:
                 if not child.end():
-                    self._say(f"{child.name} did not end within {child.grace:g} s and was killed.")
+                    self._say(f"{child.name} did not exit within {child.grace:g} s and was killed.")
 
     def kill(self) -> None:
         """At once, for somebody who will not wait."""
@@ -132,7 +132,7 @@ class Supervisor:
         child.due = now + child.pause
         child.end()
         code = child.process.returncode if child.process else 0
-        self._say(f"{child.name} ended unexpectedly ({_cause(code)}); starting it again in {child.pause:g} s.")
+        self._say(f"{child.name} exited unexpectedly ({_cause(code)}); restarting in {child.pause:g} s.")
 
     def _listen(self, child: Child) -> None:
         assert child.process is not None

@@ -19,22 +19,22 @@ def welcome(address: str, password: str | None, seconds: float, token: str = "")
     if password:
         yield ""
         yield f"  User name and password:  admin  {password}"
-        yield f"  This password is shown only now. To set another: {PROGRAM} changepassword admin"
+        yield f"  This password is shown only once. To change it: {PROGRAM} changepassword admin"
     if not is_loopback(settings.HOST):
         yield ""
         yield from exposed()
     yield ""
-    yield "Ctrl-C stops everything."
+    yield "Press Ctrl-C to stop."
 
 
 def exposed() -> Iterator[str]:
     """What a HOST means that other machines can reach."""
     if settings.PODIUM_ANONYMOUS_READ == "everyone":
-        yield f"HOST={settings.HOST}: other machines can reach this. Anyone may read; changing anything needs a login."
+        yield f"HOST={settings.HOST}: reachable from other machines. Anyone can read; changes require a login."
     else:
-        yield f"HOST={settings.HOST}: other machines can reach this. Everything needs a login, reading too."
+        yield f"HOST={settings.HOST}: reachable from other machines. All access requires a login."
     names = [name for name in settings.ALLOWED_HOSTS if not is_loopback(name.strip("[]"))]
     if names:
-        yield f"It answers under {', '.join(names)}. Without TLS in front of it, passwords travel readable."
+        yield f"Allowed hosts: {', '.join(names)}. Without a TLS proxy, passwords are sent unencrypted."
     else:
-        yield "It answers under localhost alone until you set ALLOWED_HOSTS to this machine's names or addresses."
+        yield "Only localhost is allowed until you set ALLOWED_HOSTS to this machine's names or addresses."

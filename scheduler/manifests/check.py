@@ -20,7 +20,7 @@ HARMLESS = "Limit must be set for non overcommitable resources"
 _UTC = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
 _TYPE_ERROR = re.compile(r"Expected `(?P<wanted>[^`]+)`(?:, got `(?P<got>[^`]+)`)?")
 _TYPE_NAMES = {
-    "str": "text", "int": "a whole number", "float": "a number", "bool": "true or false", "array": "a list",
+    "str": "a string", "int": "an integer", "float": "a number", "bool": "true or false", "array": "a list",
     "object": "an object", "null": "null",
 }  # fmt: skip
 _PYTHON_TYPES = {
@@ -52,7 +52,7 @@ def complaints(kind: str, manifest: dict[str, Any], null_free: bool = False, *, 
 
 def told(complaint: Invalid) -> str:
     """The API server's words, and what it would have taken where it does not say so itself."""
-    hint = ", expected one such as 500m, 2 or 512Mi" if "quantit" in complaint.message else ""
+    hint = ", expected a quantity such as 500m, 2 or 512Mi" if "quantit" in complaint.message else ""
     return f"{complaint}{hint}"
 
 
@@ -77,7 +77,7 @@ def _check_runtime_class(kind: str, manifest: dict[str, Any]) -> list[Invalid]:
     name = spec.get("runtimeClassName") if kind == "Pod" and isinstance(spec, dict) else None
     if isinstance(name, str | None):
         return []
-    return [Invalid(f"expected text, got {type_name(name)}", "spec.runtimeClassName")]
+    return [Invalid(f"expected a string, got {type_name(name)}", "spec.runtimeClassName")]
 
 
 def _times(kind: str, manifest: dict[str, Any]) -> list[Invalid]:
@@ -85,7 +85,7 @@ def _times(kind: str, manifest: dict[str, Any]) -> list[Invalid]:
     fields = [("metadata", "creationTimestamp"), ("metadata", "deletionTimestamp")]
     fields += [("status", "startTime")] if kind == "Pod" else []
     return [
-        Invalid(f'"{value}" is not a time, expected one like 2026-01-31T12:00:00Z', f"{part}.{field}")
+        Invalid(f'invalid timestamp "{value}", expected a value such as 2026-01-31T12:00:00Z', f"{part}.{field}")
         for part, field in fields
         if isinstance(inside := manifest.get(part), dict)
         and isinstance(value := inside.get(field), str)
@@ -112,7 +112,7 @@ def _explained(complaint: Invalid, manifest: dict[str, Any]) -> Invalid:
     wanted = match["wanted"].split(" | ")
     path = _resolved(complaint.path, wanted, manifest)
     expected = " or ".join(_TYPE_NAMES.get(name, name) for name in wanted if name != "null" or len(wanted) == 1)
-    got = type_name(_at(path, manifest)) if path else _TYPE_NAMES.get(match["got"] or "", "something else")
+    got = type_name(_at(path, manifest)) if path else _TYPE_NAMES.get(match["got"] or "", "another type")
     return Invalid(f"expected {expected}, got {got}", path)
 
 

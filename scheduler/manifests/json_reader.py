@@ -92,7 +92,7 @@ def _document(name: str, data: Data, start: int, limits: Limits, found: Found) -
         raise _unreadable(name, data, start) from None
     for index, (first, last) in enumerate(zip(document.starts, document.ends, strict=True)):
         if last - first > limits.value_bytes:
-            wanted = f"expected at most {limits.value_bytes // MIB} MiB that is not a list"
+            wanted = f"expected at most {limits.value_bytes // MIB} MiB per object"
             raise FileError(
                 Fault(name, document.line(index, ""), f"one value of {(last - first) // MIB} MiB, {wanted}")
             )
@@ -126,7 +126,7 @@ def _item(name: str, document: _Document, index: int, limits: Limits) -> Item:
     elif _may_repeat_keys(raw, value) and (repeated := repeated_key(raw.decode())):
         line, first, key = repeated
         here = document.line(index, "")
-        item.faults = [(here + line, f'the key "{key}" was given in line {here + first}, expected each key once')]
+        item.faults = [(here + line, f'duplicate key "{key}" (first defined on line {here + first})')]
     return item
 
 
@@ -140,7 +140,7 @@ def _unfit(raw: bytes, value: Any, limits: Limits) -> str:
     if raw.count(b"{") + raw.count(b"[") > limits.nesting and depth(value) > limits.nesting:
         return TOO_DEEP.format(limits.nesting)
     if _NUL in raw and holds_nul(value):
-        return "a text holds the character U+0000, which no Kubernetes object may hold"
+        return "strings must not contain the character U+0000"
     try:
         msgspec.msgpack.encode(value)
     except OverflowError:
@@ -184,14 +184,14 @@ def _malformed(name: str, data: Data, view: memoryview, start: int, error: msgsp
     if len(view) <= _EXPLAINEDBYTES:
         try:
             json.loads(bytes(view))
-            is_truncated, message = False, "half of a surrogate pair stands alone"
+            is_truncated, message = False, "unpaired UTF-16 surrogate"
         except json.JSONDecodeError as better:
             text = bytes(view).decode(errors="replace")
             offset, message = len(text[: better.pos].encode()), _said(better.msg)
         except (UnicodeDecodeError, RecursionError, ValueError):
             message = "not UTF-8 text" if "utf-8" in message.lower() else message
     if is_truncated:
-        message = "the file ends too early" + (f", {message}" if message.startswith("expected") else "")
+        message = "unexpected end of file" + (f", {message}" if message.startswith("expected") else "")
     return FileError(Fault(name, line_at(data, start + offset), f"malformed JSON: {message}"))
 
 

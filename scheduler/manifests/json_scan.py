@@ -89,7 +89,7 @@ class _Scan:
     def check_size(self, start: int, size: int) -> None:
         if size > self.limits.value_bytes:
             most = self.limits.value_bytes // MIB
-            raise LimitError(start, f"one value is too large, expected at most {most} MiB that is not a list")
+            raise LimitError(start, f"one value is too large, expected at most {most} MiB per object")
 
     def members(self, value: Value) -> int:
         at = self.space(value.start + 1)

@@ -163,7 +163,7 @@ class Reader:
         most, all_files = self.limits.yaml_bytes, self.limits.all_yaml_bytes
         if size > most or self.yaml_bytes + size > all_files:
             wanted = f"expected at most {most // MIB} MiB in a file and {all_files // MIB} MiB in one import"
-            message = f"too much YAML, {wanted}: YAML reads slowly. Use JSON: {kinds.KUBECTL}"
+            message = f"too much YAML, {wanted}. Use JSON, which is faster to parse: {kinds.KUBECTL}"
             raise FileError(Fault(name, 0, message))
 
     def _items(self, name: str, data: Data) -> Iterator[Item]:
@@ -204,7 +204,7 @@ class Reader:
     def _object(self, action: Action, item: Item) -> None:
         kind = _kind(item)
         if action == "BOOKMARK" or _is_bookmark(item.value):
-            self.report.ignore(kind or "bookmark", "a bookmark of a watch, not an object")
+            self.report.ignore(kind or "bookmark", "watch bookmark")
         elif action == "ERROR":
             self._fault(item, f"the watch ended with an error: {_status(item.value)}", "", "")
         elif kind and not item.faults and (why := kinds.why_ignored(_api_version(item), kind)):
@@ -236,10 +236,10 @@ class Reader:
         elif action:
             self.entries[key] = entry
         elif known.manifest == entry.manifest:
-            self.report.ignore(kind, "the same object a second time")
+            self.report.ignore(kind, "identical duplicate")
         else:
             place = f"{known.file}:{known.line('')}"
-            self._fault(item, f"differs from the one in {place}, expected each object once", "", about(key))
+            self._fault(item, f"conflicts with the definition at {place}", "", about(key))
             self._wrong(kind, found=True)
 
     def _put_aside(self, kind: str, manifest: Manifest, item: Item) -> Entry:
@@ -320,17 +320,21 @@ def _shape_fault(item: Item, kind: str) -> tuple[str, str] | None:
     for field, default in (("kind", item.default_kind), ("apiVersion", item.default_api_version)):
         got = value.get(field)
         if not isinstance(got or default, str):
-            return field, f"{field}: expected text, got {type_name(got)}"
+            return field, f"{field}: expected a string, got {type_name(got)}"
         if not (got or default):
             example = "Pod" if field == "kind" else kinds.API_VERSIONS.get(kind, "v1")
-            return "", f"has no {field}, expected one, such as {field}: {example}"
+            return "", f"{field} not set, expected a value such as {field}: {example}"
     metadata = value.get("metadata")
     if not isinstance(metadata, dict):
         return "metadata", f"metadata: expected an object, got {type_name(metadata)}"
     for field in ("name", "namespace"):
         if not isinstance(metadata.get(field), str | None):
-            return f"metadata.{field}", f"metadata.{field}: expected text, got {type_name(metadata[field])}"
-    return None if metadata.get("name") else ("metadata", "metadata.name: is missing, expected a name")
+            return f"metadata.{field}", f"metadata.{field}: expected a string, got {type_name(metadata[field])}"
+    return (
+        None
+        if metadata.get("name")
+        else ("metadata", "metadata.name: Required value: name or generateName is required")
+    )
 
 
 def _is_bookmark(value: Any) -> bool:

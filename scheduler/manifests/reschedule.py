@@ -27,7 +27,7 @@ def reschedule_pods(reader: Reader) -> None:
         return pod
 
     reader.rewrite("Checking which pods to reschedule", unplace, only="Pod")
-    moved = f"{count(fates.pop('', 0), 'placed pod is', 'placed pods are')} back in the queue."
+    moved = f"Requeued {count(fates.pop('', 0), 'scheduled pod')}."
     stayed = ", ".join(f"{number:,} {why}" for why, number in fates.most_common())
     reader.report.notes.append(f"{moved} Left on their nodes: {stayed}." if stayed else moved)
 
@@ -43,6 +43,6 @@ def _why_it_stays(pod: Manifest) -> str:
     if MIRROR in metadata.get("annotations", ()) or "Node" in owners:
         return "static"
     if "DaemonSet" in owners:
-        return "of DaemonSets"
+        return "managed by DaemonSets"
     is_ours = (pod["spec"].get("schedulerName") or DEFAULT_SCHEDULER_NAME) == DEFAULT_SCHEDULER_NAME
-    return "" if is_ours else "of other schedulers"
+    return "" if is_ours else "using other schedulers"

@@ -64,7 +64,7 @@ def read_scenario(name: str, text: str, limits: Limits = DEFAULT, *, strict: boo
     except FileError as error:
         raise ScenarioError([error.fault]) from None
     if len(items) != 1:
-        raise ScenarioError([Fault(name, 0, f"holds {count(len(items), 'document')}, expected one scenario")])
+        raise ScenarioError([Fault(name, 0, f"contains {count(len(items), 'document')}, expected one scenario")])
     file = ScenarioFile(name.rpartition("/")[2].partition(".")[0] or "scenario", items[0])
     file.faults += [Fault(name, line, message) for line, message in items[0].faults]
     for path, value in _values(file):
@@ -72,7 +72,9 @@ def read_scenario(name: str, text: str, limits: Limits = DEFAULT, *, strict: boo
         if strict:
             _check_fields(file, path, value)
     if len(file.steps) > MOST_STEPS:
-        file.fault("", f"holds {count(len(file.steps), 'step')} with all repetitions, expected at most {MOST_STEPS:,}")
+        file.fault(
+            "", f"contains {count(len(file.steps), 'step')} including repetitions, expected at most {MOST_STEPS:,}"
+        )
     if file.faults:
         raise ScenarioError(file.faults)
     return file
@@ -93,7 +95,7 @@ def _values(file: ScenarioFile) -> Iterator[tuple[str, Any]]:
         file.fault("", f"expected a list of steps, got {type_name(value)}")
         return
     if not value:
-        file.fault("", "holds no step")
+        file.fault("", "contains no steps")
     for index, step in enumerate(value[: MOST_STEPS + 1]):
         yield f"{prefix}[{index}]", step
 
@@ -108,7 +110,7 @@ def _steps(file: ScenarioFile, path: str, value: Any) -> list[Step]:
         file.fault(f"{path}.{unknown}", f"unknown field, expected {', '.join(sorted(FIELDS))}")
     action, moment = value.get("action", "add"), _moment(file, path, value)
     if action not in ACTIONS:
-        file.fault(f"{path}.action", f"{action!r} is no action, expected one of {', '.join(ACTIONS)}")
+        file.fault(f"{path}.action", f"unknown action {action!r}, expected one of {', '.join(ACTIONS)}")
     manifest = _object(file, path, value)
     count, every_us = _repeat(file, path, value)
     if len(file.faults) > before or manifest is None or moment is None:
@@ -138,7 +140,7 @@ def _moment(file: ScenarioFile, path: str, value: dict[str, Any]) -> tuple[int |
             return None, from_rfc3339(at)
     except ValueError:
         pass
-    got = "is missing" if at is None else f"{str(at)[:40]!r} is no moment"
+    got = "is missing" if at is None else f"{str(at)[:40]!r} is not a valid time"
     file.fault(f"{path}.at" if "at" in value else path, f"{'' if 'at' in value else 'at '}{got}, {DURATION} or a time")
     return None
 
@@ -152,12 +154,12 @@ def _object(file: ScenarioFile, path: str, value: dict[str, Any]) -> dict[str, A
         )
         return None
     if not isinstance(manifest.get("kind"), str) or not manifest["kind"]:
-        file.fault(f"{path}.object", "has no kind, expected one, such as kind: Pod")
+        file.fault(f"{path}.object", "kind not set, expected a value such as kind: Pod")
         return None
     metadata = manifest.get("metadata")
     name = metadata.get("name") if isinstance(metadata, dict) else None
     if not isinstance(name, str) or not name:
-        file.fault(f"{path}.object.metadata", "name is missing, expected a name")
+        file.fault(f"{path}.object.metadata", "name is required")
         return None
     if value.get("action") in ("cordon", "uncordon") and manifest["kind"] != "Node":
         file.fault(f"{path}.object.kind", f"only a Node can be cordoned, got {manifest['kind']}")
@@ -183,11 +185,11 @@ def _repeat(file: ScenarioFile, path: str, value: dict[str, Any]) -> tuple[int |
         return None, 0
     count, every = repeat.get("count"), repeat.get("every", "1s")
     if not isinstance(count, int) or isinstance(count, bool) or not 1 <= count <= MOST_STEPS:
-        file.fault(place, f"count must be a whole number from 1 to {MOST_STEPS}")
+        file.fault(place, f"count must be an integer from 1 to {MOST_STEPS}")
         return None, 0
     every_us = 0 if every in (0, "0s") else duration_us(every) if isinstance(every, str) else None
     if every_us is None:
-        file.fault(place, f"every: {str(every)[:40]!r} is no duration, {DURATION}")
+        file.fault(place, f"every: invalid duration {str(every)[:40]!r}, {DURATION}")
         return None, 0
     return count, every_us
 

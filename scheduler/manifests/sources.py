@@ -16,7 +16,6 @@ from functools import partial
 from pathlib import Path
 from typing import IO
 
-from scheduler.engine.formatting import count
 from scheduler.manifests.faults import Fault, FileError
 from scheduler.manifests.limits import MIB, Limits
 
@@ -46,7 +45,7 @@ def sources_of(arguments: Iterable[str], limits: Limits) -> list[Source]:
     """Files as given, directories read through in order of name. Raises FileError for what is not there."""
     found = [source for argument in arguments for source in _sources(argument)]
     if len(found) > limits.files:
-        told = f"{count(len(found), 'file is', 'files are')} too many, expected at most {limits.files}"
+        told = f"too many files ({len(found):,}), expected at most {limits.files}"
         raise FileError(Fault(found[0].name, 0, told))
     return found
 
@@ -63,10 +62,10 @@ def _sources(argument: str) -> Iterator[Source]:
         return
     files = [file for file in sorted(path.rglob("*")) if file.is_file() and not _is_hidden(file.relative_to(path))]
     if not files:
-        raise FileError(Fault(argument, 0, "the directory holds no file, expected YAML or JSON files"))
+        raise FileError(Fault(argument, 0, "the directory is empty, expected YAML or JSON files"))
     for file in files:
         other = file.name.endswith(OTHER_SUFFIXES)
-        yield Source(str(file), file, skipped="by its name neither YAML nor JSON" if other else "")
+        yield Source(str(file), file, skipped="not a YAML or JSON file" if other else "")
 
 
 def _is_hidden(path: Path) -> bool:
@@ -152,6 +151,6 @@ def _inflated(source: Source, stream: IO[bytes], compressed_size: int, limits: L
                     raise FileError(Fault(source.name, 0, message))
                 yield block
     except EOFError:
-        raise FileError(Fault(source.name, 0, "the gzip data ends too early, expected a complete file")) from None
+        raise FileError(Fault(source.name, 0, "unexpected end of gzip data")) from None
     except (gzip.BadGzipFile, zlib.error) as error:
         raise FileError(Fault(source.name, 0, f"damaged gzip data: {error}")) from None

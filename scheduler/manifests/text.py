@@ -48,7 +48,7 @@ def as_utf8(name: str, data: Data) -> Data:
 def _no_text(data: Data) -> str:
     if data[:4] == ZIP:
         return "a zip archive, expected YAML or JSON: unpack it, or compress the file with gzip"
-    return "not a text file (byte 0 in it), expected YAML or JSON"
+    return "not a text file (contains a NUL byte), expected YAML or JSON"
 
 
 def _from_utf16(name: str, data: Data) -> Data:

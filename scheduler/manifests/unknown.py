@@ -8,7 +8,7 @@ from scheduler.manifests.items import Line
 from scheduler.manifests.report import Notice
 
 MOST, PLACES = 50, 3
-MEANING = "kubectl apply refuses it; without that check the API server drops it."
+MEANING = "kubectl apply rejects unknown fields; without validation the API server drops them."
 
 
 @dataclass(slots=True)
@@ -50,5 +50,5 @@ class UnknownFields:
     def told(self) -> list[Notice]:
         """What looks like a slip of the pen comes first."""
         slips = sorted(self._slips.values(), key=lambda slip: not slip.unknown.meant)
-        rest = [Notice(f"Unknown fields that are not listed: {self._untold:,}. {MEANING}")] if self._untold else []
+        rest = [Notice(f"Additional unknown fields: {self._untold:,}. {MEANING}")] if self._untold else []
         return [*(slip.notice() for slip in slips), *rest]

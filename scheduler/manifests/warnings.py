@@ -117,13 +117,15 @@ class _Nodes:
 
     def told(self) -> Iterator[Notice]:
         if not self.names:
-            yield Notice("There is no node: nothing can be scheduled until one is added.")
-        skipped = "Rules that spread over {} pass them over."
+            yield Notice("No nodes found. Add a node to schedule pods.")
+        skipped = "Topology spread constraints across {} skip them."
         yield from self.no_hostname.notice(f"Nodes without the label {HOSTNAME}", skipped.format("nodes"))
-        yield from self.old_zone.notice(f"Nodes with the old label {OLD_ZONE} only", f"Today's rules read {ZONE}.")
+        yield from self.old_zone.notice(
+            f"Nodes with only the deprecated label {OLD_ZONE}", f"Its replacement is {ZONE}."
+        )
         yield from self.no_zone.notice(f"Nodes without a zone (label {ZONE})", skipped.format("zones"))
         yield from self.no_allocatable.notice(
-            "Nodes without status.allocatable", "Capacity is taken instead, so they seem larger than they are."
+            "Nodes without status.allocatable", "Capacity is used instead, which overstates available resources."
         )
 
 
@@ -132,7 +134,9 @@ def overfull(names: Iterable[str]) -> Notice | None:
     found = Names()
     for name in names:
         found.add(name)
-    told = found.notice("Nodes whose pods request more than 100 %", "The pods stay; that resource is used up.")
+    told = found.notice(
+        "Nodes whose pods request more than 100 %", "The pods keep running, but the resource is exhausted."
+    )
     return next(told, None)
 
 
@@ -169,22 +173,22 @@ class _Pods:
     def told(self, nodes: set[str]) -> Iterator[Notice]:
         if nodes and not self.any_of_system:
             yield Notice(
-                "No pod of namespace kube-system: system pods take room on every node; "
-                "without them verdicts can differ."
+                "No pods found in namespace kube-system. System pods use resources on every node, so "
+                "results may differ."
             )
         yield from self._on_missing(nodes).notice(
-            "Pods on a node that is not in the dump", "They take room on no node that is."
+            "Pods bound to a missing node", "Their requests are not counted on any node."
         )
         yield from self.finished.notice(
-            "Finished pods (Succeeded or Failed)", "Kept for the lists, left out of scheduling."
+            "Finished pods (Succeeded or Failed)", "They are listed but do not affect scheduling."
         )
         yield from self.unlimited.notice(
             "Pods that request devices without a limit",
-            "An API server would refuse them; here their requests count.",
+            "An API server would reject them; Podium counts their requests.",
         )
-        yield from self.deleted.notice("Pods that are being deleted", "They take room until they are gone.")
+        yield from self.deleted.notice("Terminating pods", "Their requests count until they are deleted.")
         yield from self.others.notice(
-            "Waiting pods that ask for another scheduler (spec.schedulerName)", "This one never takes them."
+            "Pending pods that use another scheduler (spec.schedulerName)", "They will not be scheduled."
         )
 
     def _on_missing(self, nodes: set[str]) -> Names:
@@ -201,7 +205,7 @@ class _References:
     """What pods name by name, in the order in which they do."""
 
     def __init__(self) -> None:
-        self.claims: dict[str, None] = {}
+        self.claims: dict[str, str] = {}  # claim -> a pending pod that uses it
         self.classes: dict[str, None] = {}
         self.namespaces: dict[str, None] = {}
         self.there: dict[str, set[str]] = {
@@ -220,17 +224,19 @@ class _References:
         if name := _spec(pod).get("priorityClassName"):
             self.classes[name] = None
         if _waits(pod):
-            self.claims |= dict.fromkeys(_claims(pod))
+            self.claims |= dict.fromkeys(_claims(pod), key(pod))
 
     def told(self) -> Iterator[Notice]:
-        yield from self._missing(self.claims, "PersistentVolumeClaim").notice(
-            "PersistentVolumeClaims that waiting pods name and that are not in the dump", "Those pods cannot be placed."
-        )
+        claims = self._missing(self.claims, "PersistentVolumeClaim")
+        for claim in claims.first:
+            yield Notice(f'persistentvolumeclaim "{claim.partition("/")[2]}" not found (used by {self.claims[claim]})')
+        if claims.count > SHOWN:
+            yield Notice(f"Additional PersistentVolumeClaims not found: {claims.count - SHOWN:,}.")
         yield from self._missing(self.classes, "PriorityClass").notice(
-            "PriorityClasses that pods name and that are not in the dump", "The pods' own spec.priority is used."
+            "PriorityClasses not found", "The pods' own spec.priority is used."
         )
         yield from self._missing(self.namespaces, "Namespace").notice(
-            "Namespaces that pods are in and that are not in the dump", "Selectors of namespaces see no labels there."
+            "Namespaces not found", "Namespace selectors cannot match their labels."
         )
 
     def _missing(self, named: Iterable[str], kind: str) -> Names:

@@ -114,7 +114,7 @@ class _Builder:
                 merged.append((event, self.value(next(self.events), level + 1)))
                 continue
             if key in lines:
-                message = f'the key "{key}" was given in line {lines[key]}, expected each key once'
+                message = f'duplicate key "{key}" (first defined on line {lines[key]})'
                 self.repeated.append((event.start_mark.line + 1, message))
             lines[key] = event.start_mark.line + 1
             following = next(self.events)
@@ -126,7 +126,7 @@ class _Builder:
 
     def key(self, event: Any) -> str:
         if not isinstance(event, ScalarEvent):
-            raise _BrokenError(event.start_mark, "a key is not a plain word, expected text")
+            raise _BrokenError(event.start_mark, "mapping keys must be strings")
         if event.anchor is not None:
             self.anchors[event.anchor] = event.value, 1, len(event.value.encode())
         return self.checked(event)
@@ -134,9 +134,7 @@ class _Builder:
     def merge(self, built: dict[str, Any], event: Any, value: Any) -> None:
         for mapping in value if isinstance(value, list) else [value]:
             if not isinstance(mapping, dict):
-                raise _BrokenError(
-                    event.start_mark, "`<<` merges something that is no mapping, expected an alias of one"
-                )
+                raise _BrokenError(event.start_mark, "the value of `<<` must be a mapping or a list of mappings")
             for key, inner in mapping.items():
                 built.setdefault(key, inner)
 
@@ -168,9 +166,7 @@ class _Builder:
 
     def checked(self, event: Any) -> str:
         if "\0" in event.value:
-            raise _BrokenError(
-                event.start_mark, "a text holds the character U+0000, which no Kubernetes object may hold"
-            )
+            raise _BrokenError(event.start_mark, "strings must not contain the character U+0000")
         text: str = event.value
         self.text_bytes += len(text.encode())
         return text
@@ -184,7 +180,7 @@ class _Builder:
                 event.start_mark, f"the alias *{event.anchor} has no anchor, expected &{event.anchor} before it"
             )
         if known is None:
-            raise _BrokenError(event.start_mark, f"the alias *{event.anchor} stands inside what it names")
+            raise _BrokenError(event.start_mark, f"the alias *{event.anchor} refers to itself")
         value, size, text_bytes = known
         self.values += size
         self.alias_values += size
@@ -222,7 +218,7 @@ def read_yaml(name: str, text: str, limits: Limits) -> Iterator[Item]:
                 found = True
                 yield from _items(name, lines, builder, value, start)
         if not found:
-            raise FileError(Fault(name, 0, "holds no object, expected Kubernetes objects as YAML or JSON"))
+            raise FileError(Fault(name, 0, "no objects found, expected Kubernetes objects as YAML or JSON"))
     except _BrokenError as broken:
         raise FileError(Fault(name, broken.line, broken.message)) from None
     except yaml.MarkedYAMLError as error:
@@ -238,9 +234,9 @@ def read_yaml(name: str, text: str, limits: Limits) -> Iterator[Item]:
 def _advice(text: str, lines: _Text, mark: Any) -> str:
     """What to do about a file that is no YAML at all, or about the mistake that nobody sees."""
     if _TABLE.match(text):
-        return "; this is what kubectl prints for people: save it with -o yaml or -o json"
+        return "; this kubectl output format is not supported: save it with -o yaml or -o json"
     line = lines.lines[mark.line] if mark and mark.line < len(lines.lines) else ""
-    return "; indent with blanks, not with tabs" if "\t" in line[: len(line) - len(line.lstrip())] else ""
+    return "; indent with spaces, not tabs" if "\t" in line[: len(line) - len(line.lstrip())] else ""
 
 
 def _items(name: str, lines: _Text, builder: _Builder, value: Any, start: Mark) -> Iterator[Item]:

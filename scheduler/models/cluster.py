@@ -24,20 +24,26 @@ class Cluster(models.Model):
 
     parent = models.ForeignKey("self", null=True, editable=False, on_delete=models.SET_NULL, related_name="branches")
     parent_seq = models.BigIntegerField(default=0, editable=False, help_text="Event at which this branch was created.")
-    applied_fix = models.CharField(max_length=200, blank=True, editable=False, help_text="Fix this branch began with.")
+    applied_fix = models.CharField(
+        max_length=200, blank=True, editable=False, help_text="Fix applied when this branch was created."
+    )
 
     seq = models.BigIntegerField(default=0, editable=False)
-    now_us = models.BigIntegerField(default=0, editable=False, help_text="Virtual time, µs since the Unix epoch.")
+    now_us = models.BigIntegerField(default=0, editable=False, help_text="Simulated time, µs since the Unix epoch.")
     start_us = models.BigIntegerField(default=0, editable=False)
     cycle = models.BigIntegerField(default=0, editable=False, help_text="Number of the last cycle started.")
 
-    tally = OrderedJSONField(default=dict, editable=False, help_text="Counters of the fold at `seq`: TallyData.")
+    tally = OrderedJSONField(default=dict, editable=False, help_text="Cumulative counters at the latest event.")
 
     wanted = models.CharField(max_length=8, choices=Wanted.choices, default=Wanted.PAUSED, editable=False)
-    speed = models.FloatField(default=1.0, editable=False, help_text="Virtual seconds a real second; 0 = flat out.")
+    speed = models.FloatField(
+        default=1.0, editable=False, help_text="Simulated seconds per second; 0 is maximum speed."
+    )
     wanted_reason = models.CharField(max_length=200, blank=True, editable=False, help_text="Why the run stopped.")
     until = models.CharField(max_length=400, blank=True, editable=False, help_text="Conditions that stop the run.")
-    until_seq = models.BigIntegerField(default=0, editable=False, help_text="Head of the log when they were set.")
+    until_seq = models.BigIntegerField(
+        default=0, editable=False, help_text="Latest event when the stop conditions were set."
+    )
     lease_holder = models.CharField(max_length=64, blank=True, editable=False)
     lease_expires = models.DateTimeField(null=True, editable=False)
 

@@ -15,16 +15,16 @@ class Event(models.Model):
     kind = models.CharField(max_length=32)
     version = models.PositiveSmallIntegerField(default=1)
     payload = OrderedJSONField()
-    object_key = models.CharField(max_length=400, blank=True, help_text="Kind/namespace/name of what it is about.")
+    object_key = models.CharField(max_length=400, blank=True, help_text="Kind/namespace/name of the affected object.")
     cycle = models.BigIntegerField(null=True)
     outcome = models.CharField(
-        max_length=16, blank=True, help_text="bound, unschedulable or error: of finished cycles."
+        max_length=16, blank=True, help_text="Result of a finished cycle: bound, unschedulable or error."
     )
-    actor = models.CharField(max_length=150, blank=True, help_text="User who asked for it, if a person did.")
-    source = models.CharField(max_length=16, blank=True, help_text="Of an event that moves a pod: where it was.")
-    target = models.CharField(max_length=16, blank=True, help_text="Where it went; blank for every other event.")
+    actor = models.CharField(max_length=150, blank=True, help_text="User who triggered the event, if any.")
+    source = models.CharField(max_length=16, blank=True, help_text="Queue or state that the pod left.")
+    target = models.CharField(max_length=16, blank=True, help_text="Queue or state that the pod entered.")
     cause = models.CharField(max_length=64, blank=True, help_text="The event label, as kube-scheduler names it.")
-    hint = models.CharField(max_length=100, blank=True, help_text="Plugin whose queueing hint decided.")
+    hint = models.CharField(max_length=100, blank=True, help_text="Plugin whose queueing hint moved the pod.")
 
     class Meta:
         ordering = ["cluster", "seq"]

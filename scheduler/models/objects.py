@@ -10,9 +10,9 @@ class _Object(models.Model):
     cluster = models.ForeignKey(Cluster, on_delete=models.CASCADE)
     name = models.CharField(max_length=253)
     uid = models.CharField(max_length=330, blank=True)
-    manifest = OrderedJSONField(help_text="The object as the cluster holds it now; a bound pod names its node.")
-    labels = models.TextField(blank=True, help_text=",key=value,key=value, (to search in).")
-    created_us = models.BigIntegerField(default=0, editable=False, help_text="Virtual µs since the Unix epoch.")
+    manifest = OrderedJSONField(help_text="The current manifest, including a bound pod's node.")
+    labels = models.TextField(blank=True, help_text="Search index in the form ,key=value,key=value,")
+    created_us = models.BigIntegerField(default=0, editable=False, help_text="Simulated time, µs since the Unix epoch.")
     changed_seq = models.BigIntegerField(default=0, editable=False, help_text="Event that last changed this row.")
 
     class Meta:
@@ -23,8 +23,8 @@ class Node(_Object):
     """Resources as the scheduler counts them: allocatable, and the sum of the pods placed here."""
 
     zone = models.CharField(max_length=128, blank=True)
-    roles = models.CharField(max_length=200, blank=True, help_text="As kubectl prints them, comma separated.")
-    version = models.CharField(max_length=64, blank=True, help_text="Of the kubelet.")
+    roles = models.CharField(max_length=200, blank=True, help_text="Node roles, comma separated.")
+    version = models.CharField(max_length=64, blank=True, help_text="Kubelet version.")
     ready = models.BooleanField(default=True)
     unschedulable = models.BooleanField(default=False)
     taints = models.CharField(max_length=1000, blank=True, help_text="key=value:Effect, comma separated.")
@@ -51,7 +51,7 @@ class Pod(_Object):
     node_name = models.CharField(max_length=253, blank=True)
     nominated_node_name = models.CharField(max_length=253, blank=True)
     phase = models.CharField(max_length=20, blank=True)
-    status = models.CharField(max_length=32, blank=True, help_text="The status word that kubectl prints.")
+    status = models.CharField(max_length=32, blank=True, help_text="Status as printed by kubectl.")
     priority = models.IntegerField(default=0)
     scheduler_name = models.CharField(max_length=253, blank=True)
     owner = models.CharField(max_length=320, blank=True, help_text="Kind/name of the controlling owner.")

@@ -42,7 +42,7 @@ class Admission:
         """Kind and complete manifest of a new object. Raises `Invalid`."""
         kind, admitted = self._admit(manifest)
         if self._existing(kind, admitted):
-            raise Invalid(f"{kind} {admitted['metadata']['name']} exists already", "metadata.name")
+            raise Invalid(f"{kind} {admitted['metadata']['name']} already exists", "metadata.name")
         return kind, assign_identity(kind, admitted, self._stamp)
 
     def apply(self, manifest: Manifest) -> tuple[str, Manifest, bool]:
@@ -88,7 +88,7 @@ def kind_of(manifest: Manifest) -> str:
         raise Invalid("Required value", "kind")
     version = manifest.get("apiVersion") or ""
     if not isinstance(version, str):
-        raise Invalid("must be text, such as v1 or apps/v1", "apiVersion")
+        raise Invalid("must be a string, such as v1 or apps/v1", "apiVersion")
     kind = objects.kind_of(version, kind)
     if len(kind) > KIND_LENGTH:
         raise Invalid(f"must be no more than {KIND_LENGTH} characters", "kind")
@@ -112,4 +112,4 @@ def _keep_identity(admitted: Manifest, existing: KubernetesObject) -> None:
     if isinstance(existing, Pod) and existing.node_name:
         node = admitted["spec"].setdefault("nodeName", existing.node_name)
         if node != existing.node_name:
-            raise Invalid(f"this pod runs on {existing.node_name}; a pod cannot be moved", "spec.nodeName")
+            raise Invalid(f"field is immutable: the pod is bound to {existing.node_name}", "spec.nodeName")

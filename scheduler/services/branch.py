@@ -26,7 +26,7 @@ def cluster_branch(cluster_id: int, seq: int | None = None, name: str = "", acto
     origin = Cluster.objects.get(pk=cluster_id)
     seq = origin.seq if seq is None else seq
     if not 0 < seq <= origin.seq:
-        raise Refused(f"{origin.name} has no event {seq}: its log ends at {origin.seq}.")
+        raise Refused(f"Event {seq} not found in {origin.name}: the latest event is {origin.seq}.")
     branch = checked(Cluster(name=name or branch_name(origin.name, seq)))
     branch.description = f"Branch of {origin.name} at event {seq}" + (f", by {actor}" if actor else "")
     branch.parent, branch.parent_seq = origin, seq
@@ -53,7 +53,7 @@ def branch_name(origin: str, seq: int) -> str:
     names = (stem if number == 1 else f"{stem}-{number}" for number in range(1, MOST_BRANCHES))
     free = next((name for name in names if name not in taken), None)
     if free is None:
-        raise Refused(f"There are {MOST_BRANCHES} branches of {origin} at event {seq} already: give a name.")
+        raise Refused(f"{MOST_BRANCHES} branches of {origin} at event {seq} already exist. Specify a name.")
     return free
 
 
@@ -63,7 +63,7 @@ def _insert(branch: Cluster) -> None:
             branch.description = branch.description[:200]
             branch.save(force_insert=True)
     except IntegrityError:
-        raise Refused(f"There is a cluster {branch.name} already.") from None
+        raise Refused(f'Cluster "{branch.name}" already exists.') from None
 
 
 def _copy_log(origin: int, branch: int, seq: int) -> None:

@@ -17,13 +17,13 @@ SLUG_LENGTH = 56
 def case_create(title: str, question: str, text: str, user: User, taken: Container[str] = ()) -> Case:
     """Stored under a free name made of its title. `taken`: names that mean something else. Raises `Refused`."""
     if Case.objects.count() >= MOST_CASES:
-        raise Refused(f"There are {MOST_CASES} cases already: delete some first.")
+        raise Refused(f"The limit of {MOST_CASES} cases is reached. Delete a case first.")
     try:
         with transaction.atomic():
             slug = _free(title, taken)
             return Case.objects.create(slug=slug, title=title, question=question, text=text, user=user)
     except IntegrityError:
-        raise Refused("Somebody else saved a case of this title at the same moment: save it again.") from None
+        raise Refused("Another user just saved a case with this title. Save it again.") from None
 
 
 def case_replace(case: Case, title: str, question: str, text: str) -> None:

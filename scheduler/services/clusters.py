@@ -111,7 +111,7 @@ def cluster_reset(cluster_id: int, to_seq: int, actor: str = "", head: int | Non
         if head is not None and simulation.seq != head:
             raise Refused(grown(cluster_id, head, actor))
         if not 0 < to_seq < simulation.seq:
-            raise Refused(f"Event {to_seq} is not in the past of this cluster: its log ends at {simulation.seq}.")
+            raise Refused(f"Cannot restore event {to_seq}: it must precede the latest event, {simulation.seq}.")
         return simulation.reset(settled_at(cluster_id, to_seq))
 
     return write(cluster_id, decide, actor=actor)
@@ -121,8 +121,8 @@ def grown(cluster_id: int, head: int, actor: str) -> str:
     """Why nothing is undone where the log has grown beyond `head`: by others, or by the person's own deeds."""
     since = Event.objects.filter(cluster_id=cluster_id, seq__gt=head)
     if actor and not since.exclude(actor=actor).exists():
-        return "You have done something else since this page was made; nothing was undone."
-    return "Something else has happened meanwhile; nothing was undone."
+        return "You changed the cluster after this page was loaded; nothing was undone."
+    return "The cluster has been modified; nothing was undone."
 
 
 def checked(cluster: Cluster, replace: bool = False) -> Cluster:
@@ -138,7 +138,7 @@ def checked(cluster: Cluster, replace: bool = False) -> Cluster:
 
 
 def _taken(name: str) -> Refused:
-    return Refused(f"There is a cluster {name} already.")
+    return Refused(f'Cluster "{name}" already exists.')
 
 
 def in_order(manifests: Collection[dict[str, Any]]) -> Iterator[tuple[int, dict[str, Any]]]:

@@ -82,7 +82,7 @@ def write(cluster_id: int, decide: Decide, actor: str = "", by_run: bool = False
                 precedence.ask()
             time.sleep(random.uniform(0, 0.005 * 2 ** min(attempt, 5)))
             _shorten_the_way(cluster_id)
-    raise Busy("This cluster is being changed too often at the moment; nothing was done. Try again.")
+    raise Busy("Too many concurrent changes to this cluster; nothing was done. Try again.")
 
 
 def _shorten_the_way(cluster_id: int) -> None:

@@ -158,7 +158,7 @@ def _in_turn(cluster_id: int, step: Callable[[], Result]) -> Result:
                 if attempt >= ATTEMPTS and time.monotonic() - began > PATIENCE_SECONDS:
                     break
             precedence.ask()
-    raise Busy("Others kept finishing the cycles first; nothing was done. Try again.")
+    raise Busy("Another process is stepping this cluster; nothing was done. Try again.")
 
 
 def _turn(cluster_id: int) -> AbstractContextManager[object]:

@@ -42,7 +42,7 @@ def found(simulation: Simulation, pod: str, fix_id: str) -> Fix:
     """The fix of this id among those that are worth a try. Raises `Refused`."""
     if (fix := Search(simulation, pod).fix(fix_id)) is not None:
         return fix
-    raise Refused("This change does not fit the cluster any more: look at the pod again.")
+    raise Refused("This fix no longer applies. Reload the pod page.")
 
 
 def _carried_out(branch_id: int, state: Simulation, pod: str, fix: Fix) -> list[Happened]:

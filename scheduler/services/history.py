@@ -51,13 +51,13 @@ def edit_undo(cluster_id: int, key: ObjectKey, seq: int, actor: str = "") -> Com
     """Take one edit back by another edit, and keep what was changed since. Raises `Refused`, `Invalid`, `Overtaken`."""
     edit = next((one for one in versions(cluster_id, key) if one.seq == seq), None)
     if edit is None or not edit.can_be_undone or edit.before is None:
-        raise Refused(f"Event {seq} is no edit of this object that could be taken back.")
+        raise Refused(f"Event {seq} is not a revertible edit of this object.")
     current = manifest_of(cluster_id, key)
     wanted, clashes = merge.merged(edit.after, edit.before, current)
     if clashes:
-        raise Refused(f"After event {seq} {listed(clashes)} was changed again; take the later edit back first.")
+        raise Refused(f"After event {seq}, {listed(clashes)} changed again. Revert the later edit first.")
     if wanted == current:
-        raise Refused(f"Nothing is left of the edit of event {seq}.")
+        raise Refused(f"The edit at event {seq} is already reverted.")
     return object_replace(cluster_id, wanted, current, actor)
 
 

@@ -41,8 +41,8 @@ SILENT_SECONDS = 120.0
 SWEPT_EVERY_SECONDS = 3.0
 MOST_ATTEMPTS = 3
 WAITING_STAGE = "Waiting for a worker"
-LOST_NEXT = "Nothing was stored. Give the server more memory, or leave out objects, and upload the file again."
-TURN_STAGE = "Waiting for another import to end"
+LOST_NEXT = "Nothing was stored. Increase the server's memory or remove objects, then upload the file again."
+TURN_STAGE = "Waiting for another import to finish"
 KEPT_HOURS = 24
 MENDED_BYTES = 512 << 10
 SMALL_BYTES = 64 << 10  # done within tenths of a second
@@ -143,10 +143,10 @@ def send_again(job: Job) -> None:
     """Unless that has been done often: then what it does is what kills its workers."""
     lost = Job.objects.filter(pk=job.pk, state=RUNNING, attempt=job.attempt)
     if job.attempt >= MOST_ATTEMPTS:
-        error = f"The worker was lost {MOST_ATTEMPTS} times, perhaps for want of memory. {LOST_NEXT}"
+        error = f"The worker was lost {MOST_ATTEMPTS} times, possibly because it ran out of memory. {LOST_NEXT}"
         lost.update(state=FAILED, result={"error": error}, updated=timezone.now())
     elif lost.update(state=WAITING, stage=WAITING_STAGE, done=0, total=0, updated=timezone.now()):
-        log.warning("import job %s lost its worker and is begun anew", job.pk)
+        log.warning("import job %s lost its worker; restarting", job.pk)
         transaction.on_commit(lambda: send(job.pk))
 
 
@@ -202,7 +202,10 @@ def _run(job: Job) -> None:
         state, result = FAILED, {"error": str(error)}
     except Exception:
         log.exception("import job %s", job.pk)
-        state, result = FAILED, {"error": "Podium failed while importing; nothing was stored. Its log says why."}
+        state, result = (
+            FAILED,
+            {"error": "The import failed with an internal error; nothing was stored. See the server log."},
+        )
     ours = Job.objects.filter(pk=job.pk, attempt=job.attempt, state__in=(RUNNING, state))
     ours.update(state=state, result=result, updated=timezone.now())
     has_credentials = KUBECONFIG in result.get("report", {}).get("kinds", ())

@@ -166,9 +166,9 @@ def _plain_refusals() -> Iterator[None]:
     try:
         yield
     except OSError as error:
-        raise Refused(f"{error.strerror or error} in writing what was read. Nothing was stored.") from error
+        raise Refused(f"Cannot write temporary data: {error.strerror or error}. Nothing was stored.") from error
     except OperationalError as error:
-        raise Refused(f"The database could not store it: {error}. Nothing was stored.") from error
+        raise Refused(f"Cannot write to the database: {error}. Nothing was stored.") from error
 
 
 @contextmanager
@@ -258,7 +258,7 @@ def rollout_create(
         manifests,
         start_us=newest_us(manifests),
         settings=Settings(controllers=True),
-        description="Run it: a UnitedDeployment makes pods in three zones.",
+        description="Run this cluster to see a UnitedDeployment create pods in three zones.",
         actor=actor,
         progress=progress,
         replace=replace,

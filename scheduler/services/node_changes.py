@@ -14,10 +14,7 @@ from scheduler.services.commit import Committed, write
 from scheduler.services.objects import manifest_of, objects_change
 
 MOST_CLONES = 500
-OVER_MEANS = (
-    "The scheduler looks at allocatable alone and places pods up to it; a real kubelet never offers more than its "
-    "capacity, so on a real node this would not last."
-)
+OVER_MEANS = "The scheduler uses only allocatable, but a real kubelet never reports more than the node's capacity."
 HOSTNAME = "kubernetes.io/hostname"
 _OWN_METADATA = ("name", "uid", "creationTimestamp", "resourceVersion", "managedFields", "selfLink")
 _OWN_SPEC = ("providerID", "podCIDR", "podCIDRs", "externalID")
@@ -112,4 +109,4 @@ def over_capacity(manifest: dict[str, Any]) -> str:
             over.append(f"{name} {amount} (capacity {capacity[name]})")
     if not over:
         return ""
-    return f"Allocatable is more than the node has: {', '.join(over)}. {OVER_MEANS}"
+    return f"Allocatable exceeds capacity: {', '.join(over)}. {OVER_MEANS}"

@@ -35,7 +35,7 @@ def node_delete(cluster_id: int, name: str, actor: str = "", *, seen: int | None
 def _unless_changed(command: Command, seen: int | None) -> Callable[[Simulation], list[Happened]]:
     def checked(simulation: Simulation) -> list[Happened]:
         if seen is not None and simulation.seq != seen:
-            raise Refused("Something else has happened meanwhile; nothing was done. Look again at what would happen.")
+            raise Refused("The cluster has been modified; nothing was done. Review the updated preview.")
         return simulation.handle(command)
 
     return checked

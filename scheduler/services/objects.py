@@ -91,7 +91,7 @@ def object_replace(cluster_id: int, manifest: dict[str, Any], expected: dict[str
 
     def decide(simulation: Simulation) -> list[Happened]:
         if manifest_of(cluster_id, key) != expected:
-            raise Overtaken(f"{key[0]} {key[2]} has changed meanwhile; nothing was written.")
+            raise Overtaken(f"{key[0]} {key[2]} has been modified; nothing was written.")
         return _apply_one(simulation, 0, manifest, None)
 
     return write(cluster_id, decide, actor=actor)
@@ -112,7 +112,7 @@ def manifest_of(cluster_id: int, key: ObjectKey) -> dict[str, Any]:
     """An object's stored manifest. Raises `Refused` if there is no such object."""
     manifest = load_manifest(cluster_id, key)
     if manifest is None:
-        raise Refused(f"There is no {key[0]} {'/'.join(filter(None, key[1:]))}.")
+        raise Refused(f"{key[0]} {'/'.join(filter(None, key[1:]))} not found.")
     return manifest
 
 

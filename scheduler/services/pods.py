@@ -31,7 +31,7 @@ def pods_requeue(cluster_id: int, keys: Iterable[str], actor: str = "") -> Commi
         for key in wanted:
             pod = simulation.pod(key)
             if pod is None or pod.is_finished:
-                raise Refused(f"Pod {key} {'is not there any more' if pod is None else 'has ended'}.")
+                raise Refused(f"Pod {key} {'no longer exists' if pod is None else 'has finished'}.")
             if pod.node_name:
                 events += _made_anew(cluster_id, simulation, key)
             else:
@@ -45,7 +45,7 @@ def pods_clone(cluster_id: int, keys: Iterable[str], copies: int, actor: str = "
     """Add `copies` waiting pods like each of these, without its owner, which would not want so many. In one commit."""
     wanted = list(keys)
     if not 0 < copies * len(wanted) <= MOST_CLONES:
-        raise Invalid(f"must be from 1 to {MOST_CLONES} new pods in all", "copies")
+        raise Invalid(f"must create between 1 and {MOST_CLONES} pods in total", "copies")
 
     def decide(simulation: Simulation) -> list[Happened]:
         admission, events = Admission(simulation), []

@@ -11,7 +11,7 @@ from scheduler.services.commit import Committed
 from scheduler.services.undo import last_action, must_rest
 
 LOOKED_BACK = 200  # undos and redos in a row
-NOTHING_TO_REDO = "There is nothing to redo: nothing was undone, or something else has happened since."
+NOTHING_TO_REDO = "Nothing to redo: the last action was not an undo."
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +41,7 @@ def redo(cluster_id: int, actor: str = "", head: int | None = None) -> tuple[Red
     must_rest(cluster_id)
     found = redoable(cluster_id)
     if head is not None and found is not None and head != found.head:
-        raise Refused(f"{grown(cluster_id, head, actor)} Look again at what would be.")
+        raise Refused(f"{grown(cluster_id, head, actor)} Review the latest action and try again.")
     if found is None:
         raise Refused(NOTHING_TO_REDO)
     return found, cluster_reset(cluster_id, found.to_seq, actor, head=found.head)

@@ -40,14 +40,14 @@ def run_pause(cluster_id: int, reason: str = "") -> None:
 
 def _checked(speed: float) -> float:
     if not 0 <= speed <= FASTEST:
-        raise Invalid(f"must be 0 (flat out) or a number up to {FASTEST:.0f}", "speed")
+        raise Invalid(f"must be 0 (maximum speed) or a number up to {FASTEST:.0f}", "speed")
     return speed
 
 
 def _wish(cluster_id: int, **columns: object) -> None:
     """Raises `Cluster.DoesNotExist`."""
     if not Cluster.objects.filter(pk=cluster_id).update(**columns):
-        raise Cluster.DoesNotExist(f"There is no cluster {cluster_id}.")
+        raise Cluster.DoesNotExist(f"Cluster {cluster_id} not found.")
     if "wanted" in columns:
         clear_stopped(cluster_id)
     publish(cluster_id, Cluster.objects.values_list("seq", flat=True).get(pk=cluster_id))

@@ -45,7 +45,7 @@ def planned(file: ScenarioFile, simulation: Simulation, stored: Stored) -> tuple
     plan = _Plan(file, simulation, stored)
     for at_us, step in moments:
         if step.after_us is None and at_us <= now_us:
-            file.fault(f"{step.path}.at", "lies in the past of this cluster")
+            file.fault(f"{step.path}.at", "is earlier than the cluster's current time")
         plan.add(at_us, step)
     if file.faults:
         faults, file.faults = file.faults, []
@@ -81,7 +81,7 @@ class _Plan:
         key = key_of(_kind_of(step.manifest), step.manifest)
         before = self._made[key] if key in self._made else self._stored(key)
         if before is None:
-            self._file.fault(f"{step.path}.object", f"there is no {' '.join(filter(None, key))} to {step.action}")
+            self._file.fault(f"{step.path}.object", f"cannot {step.action} {' '.join(filter(None, key))}: not found")
             return None
         if step.action in ("cordon", "uncordon"):
             return with_cordon(before, step.action == "cordon")

@@ -15,7 +15,7 @@ from scheduler.services.commit import Committed
 LOOKED_BACK = 2_000  # events: one action with more consequences is undone by naming the event to go back to
 OBJECTS = {"ObjectAdded": "added", "ObjectUpdated": "changed", "ObjectDeleted": "deleted"}
 BEGINNINGS = {"Reconciled", "CycleStarted", "PhaseReached", "ProfileChanged", "ScenarioLoaded", "ScenarioCancelled"}
-BY_TIMER = {"BackoffComplete": "the flush of BackoffQ", "UnschedulableTimeout": "the flush of Unschedulable"}
+BY_TIMER = {"BackoffComplete": "the BackoffQ flush", "UnschedulableTimeout": "the Unschedulable flush"}
 BY_HAND = {"ForceActivate": "the activation of pods"}
 CONSEQUENCES = ("preempted", "evicted", "owner deleted", "namespace deleted")
 BINDING = ("PersistentVolume", "PersistentVolumeClaim")
@@ -34,7 +34,7 @@ def undoable(cluster_id: int) -> Undoable:
     """The last action that still counts. Raises `Refused` where there is nothing to take back."""
     found = undoables(cluster_id, 1)
     if not found:
-        raise Refused("There is nothing to undo: the cluster is as it was made.")
+        raise Refused("Nothing to undo: the cluster is in its initial state.")
     return found[0]
 
 
@@ -49,7 +49,7 @@ def undo(cluster_id: int, actor: str = "", head: int | None = None) -> tuple[Und
     must_rest(cluster_id)
     found = undoable(cluster_id)
     if head is not None and head != found.head:
-        raise Refused(f"{grown(cluster_id, head, actor)} Look again at what would be.")
+        raise Refused(f"{grown(cluster_id, head, actor)} Review the latest action and try again.")
     return found, cluster_reset(cluster_id, found.to_seq, actor, head=found.head)
 
 
@@ -197,13 +197,13 @@ def _described(row: Event, rows: list[Event]) -> str:
         return _cycle_told(row, rows)
     texts = {
         "Reconciled": f"the reconcile of {kind} {name}",
-        "ObjectPatched": f"Pod {name} ready" if kind == "Pod" else f"a change of {kind} {name}",
+        "ObjectPatched": f"Pod {name} ready" if kind == "Pod" else f"a change to {kind} {name}",
         "PhaseReached": f"phase {row.payload.get('phase')} of cycle {row.cycle}",
-        "ProfileChanged": "the change of profiles or settings",
+        "ProfileChanged": "the change to profiles or settings",
         "ScenarioLoaded": f"the scenario {row.payload.get('name')}",
-        "ScenarioCancelled": "the cancelling of the scenario",
+        "ScenarioCancelled": "the scenario cancellation",
         "ScenarioStepPlayed": _step_told(row.payload),
-        "ClockAdvanced": "the moving of the clock",
+        "ClockAdvanced": "the clock advance",
     }
     moved = BY_TIMER | BY_HAND
     return texts.get(row.kind) or moved.get(row.payload.get("cause", "")) or f"event {row.seq} ({row.kind})"
@@ -211,7 +211,7 @@ def _described(row: Event, rows: list[Event]) -> str:
 
 def _step_told(payload: dict[str, Any]) -> str:
     name = "/".join(filter(None, (payload.get("namespace"), payload.get("name"))))
-    return f"a step of the scenario: {payload.get('action')} {payload.get('object_kind')} {name}"
+    return f"scenario step: {payload.get('action')} {payload.get('object_kind')} {name}"
 
 
 def _cycle_told(row: Event, rows: list[Event]) -> str:
@@ -219,5 +219,5 @@ def _cycle_told(row: Event, rows: list[Event]) -> str:
     if end is None:
         return f"the Pop of {row.payload.get('pod')} (cycle {row.cycle})"
     decision = end.payload["decision"]
-    outcome = {"bound": f"placed on {decision.get('node')}", "unschedulable": "refused"}.get(end.outcome, "failed")
+    outcome = {"bound": f"scheduled to {decision.get('node')}", "unschedulable": "refused"}.get(end.outcome, "failed")
     return f"cycle {row.cycle}: {end.payload['pod']} {outcome}"

@@ -32,7 +32,7 @@ def woken_told(cluster_id: int, first: int, last: int) -> SafeString:
 def _told(cluster: str, queue: str, pods: list[str]) -> SafeString:
     links = format_html_join(", ", '<a href="{}">{}</a>', ((_page(cluster, pod), pod) for pod in pods[:NAMED]))
     more = f" and {len(pods) - NAMED:,} more" if len(pods) > NAMED else ""
-    moved = count(len(pods), "waiting pod was", "waiting pods were")
+    moved = count(len(pods), "pending pod was", "pending pods were")
     return format_html("{} moved to {}: {}{}.", moved, QueueEntry.Queue(queue).label, links, more)
 
 

@@ -13,8 +13,8 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.services.commit import Committed, write
 from scheduler.services.objects import objects_change
 
-OFF = "Controllers are off in this cluster: turn them on first."
-NOTHING_DUE = "No controller has anything to do: every workload is as it should be."
+OFF = "Controllers are disabled in this cluster. Enable them first."
+NOTHING_DUE = "Nothing to reconcile: all workloads are up to date."
 
 
 def controllers_switch(cluster_id: int, actor: str = "", *, on: bool) -> Committed:

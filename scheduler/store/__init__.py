@@ -77,7 +77,7 @@ def borrow(cluster_id: int, seq: int | None = None) -> tuple[Identity, Simulatio
     identity, head = identity_of(cluster_id)
     seq = head if seq is None else seq
     if not 0 < seq <= head:
-        raise LookupError(f"This cluster has no event {seq}: its log ends at {head}.")
+        raise LookupError(f"Event {seq} not found: the latest event is {head}.")
     idle = _pool.take(identity, seq)
     if idle is None:
         return identity, fold.load(cluster_id, seq)

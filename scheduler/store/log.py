@@ -46,7 +46,7 @@ def identity_of(cluster_id: int) -> tuple[Identity, int]:
     statement = f"SELECT id, created, seq FROM {Cluster._meta.db_table} WHERE id = %s"
     for row in Cluster.objects.raw(statement, [cluster_id]):
         return (cluster_id, row.created), row.seq
-    raise Cluster.DoesNotExist(f"There is no cluster {cluster_id}.")
+    raise Cluster.DoesNotExist(f"Cluster {cluster_id} not found.")
 
 
 def events_between(cluster_id: int, after: int, last: int) -> Iterator[Happened]:

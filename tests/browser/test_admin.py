@@ -57,7 +57,7 @@ def test_an_edit_by_rows_and_yaml_reaches_an_open_board_and_is_taken_back(visit,
     expect(page.locator(".diff-in", has_text="key: shared")).to_be_visible()
     looks.keep(page, "admin history")
     page.get_by_role("button", name="Undo this edit").click()
-    expect(page.locator(".messagelist")).to_contain_text("is taken back")
+    expect(page.locator(".messagelist")).to_contain_text("Reverted the edit")
     assert elsewhere(lambda: Node.objects.get(cluster=cluster, name="node-0").taints) == ""
 
 

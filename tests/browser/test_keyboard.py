@@ -102,8 +102,8 @@ def test_a_case_from_its_question_to_the_next_case_by_keys_alone(visit, site):
     expect(page.get_by_role("region", name="The answer")).to_have_accessible_description("right It is small.")
     seek(page, "Fill small to 3 of 4")
     page.keyboard.press("Enter")
-    expect(page.get_by_text("To pack on purpose")).to_be_visible()
-    seek(page, "Next: A pod that asks for nothing")
+    expect(page.get_by_text("For bin packing")).to_be_visible()
+    seek(page, "Next: Pods without requests")
     page.keyboard.press("Enter")
     page.wait_for_url("**/learn/nothing/")
 

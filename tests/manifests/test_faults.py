@@ -54,30 +54,30 @@ def as_list(*pods):
     [
         pytest.param(
             changed("500m", "512mi"),
-            "12: Pod shop/web-1: spec.containers[0].resources.requests[cpu]: Invalid value: \"512mi\": unable to parse "
-            "quantity's suffix, expected one such as 500m, 2 or 512Mi",
+            '12: Pod shop/web-1: spec.containers[0].resources.requests[cpu]: Invalid value: "512mi": '
+            "unable to parse quantity's suffix, expected a quantity such as 500m, 2 or 512Mi",
             id="a field, at the line of the field",
         ),
         pytest.param(
             as_list(POD, changed("500m", "512mi").replace("web-1", "web-2")),
-            "27: Pod shop/web-2: spec.containers[0].resources.requests[cpu]: Invalid value: \"512mi\": unable to parse "
-            "quantity's suffix, expected one such as 500m, 2 or 512Mi",
+            '27: Pod shop/web-2: spec.containers[0].resources.requests[cpu]: Invalid value: "512mi": '
+            "unable to parse quantity's suffix, expected a quantity such as 500m, 2 or 512Mi",
             id="a field of a list's second item",
         ),
         pytest.param(
             "# first\n---\n" + changed("500m", "512mi") + "---\n" + POD.replace("web-1", "web-2"),
-            "14: Pod shop/web-1: spec.containers[0].resources.requests[cpu]: Invalid value: \"512mi\": unable to parse "
-            "quantity's suffix, expected one such as 500m, 2 or 512Mi",
+            '14: Pod shop/web-1: spec.containers[0].resources.requests[cpu]: Invalid value: "512mi": '
+            "unable to parse quantity's suffix, expected a quantity such as 500m, 2 or 512Mi",
             id="a field of a document between others",
         ),
         pytest.param(
             changed("spec:\n", "  labels:\n    tier: front\n    version: 1\nspec:\n"),
-            "8: Pod shop/web-1: metadata.labels[version]: expected text, got a number",
+            "8: Pod shop/web-1: metadata.labels[version]: expected a string, got a number",
             id="a label that YAML reads as a number",
         ),
         pytest.param(
             changed("spec:\n", "  annotations:\n    on: true\nspec:\n"),
-            "7: Pod shop/web-1: metadata.annotations[on]: expected text, got a boolean",
+            "7: Pod shop/web-1: metadata.annotations[on]: expected a string, got a boolean",
             id="an annotation that YAML reads as a boolean",
         ),
         pytest.param(
@@ -87,19 +87,20 @@ def as_list(*pods):
         ),
         pytest.param(
             changed("spec:", "  creationTimestamp: yesterday\nspec:"),
-            '6: Pod shop/web-1: metadata.creationTimestamp: "yesterday" is not a time, expected one like '
-            "2026-01-31T12:00:00Z",
+            '6: Pod shop/web-1: metadata.creationTimestamp: invalid timestamp "yesterday", expected a '
+            "value such as 2026-01-31T12:00:00Z",
             id="a time that is none",
         ),
         pytest.param(
             changed("spec:", '  creationTimestamp: "9999-12-31T23:59:59-23:59"\nspec:'),
-            '6: Pod shop/web-1: metadata.creationTimestamp: "9999-12-31T23:59:59-23:59" is not a time, expected one '
-            "like 2026-01-31T12:00:00Z",
+            '6: Pod shop/web-1: metadata.creationTimestamp: invalid timestamp "9999-12-31T23:59:59-23:59", '
+            "expected a value such as 2026-01-31T12:00:00Z",
             id="a time of the year 10000",
         ),
         pytest.param(
             POD + "status:\n  startTime: soon\n",
-            '14: Pod shop/web-1: status.startTime: "soon" is not a time, expected one like 2026-01-31T12:00:00Z',
+            '14: Pod shop/web-1: status.startTime: invalid timestamp "soon", expected a value such as '
+            "2026-01-31T12:00:00Z",
             id="a start that is none",
         ),
         pytest.param(
@@ -109,27 +110,27 @@ def as_list(*pods):
         ),
         pytest.param(
             changed("    image: nginx\n", "    image: nginx\n    image: other\n"),
-            '10: Pod shop/web-1: the key "image" was given in line 9, expected each key once',
+            '10: Pod shop/web-1: duplicate key "image" (first defined on line 9)',
             id="a key twice",
         ),
         pytest.param(
             POD + "---\n" + changed("500m", "600m"),
-            "14: Pod shop/web-1: differs from the one in pods.yaml:1, expected each object once",
+            "14: Pod shop/web-1: conflicts with the definition at pods.yaml:1",
             id="an object twice",
         ),
-        pytest.param(changed("kind: Pod\n", ""), "1: has no kind, expected one, such as kind: Pod", id="no kind"),
+        pytest.param(changed("kind: Pod\n", ""), "1: kind not set, expected a value such as kind: Pod", id="no kind"),
         pytest.param(
             changed("apiVersion: v1\n", ""),
-            "1: Pod shop/web-1: has no apiVersion, expected one, such as apiVersion: v1",
+            "1: Pod shop/web-1: apiVersion not set, expected a value such as apiVersion: v1",
             id="no version",
         ),
-        pytest.param(changed("  name: web-1\n", ""), "3: Pod: metadata.name: is missing, expected a name",
+        pytest.param(changed("  name: web-1\n", ""), "3: Pod: metadata.name: Required value: name or generateName is required",
             id="no name"),
-        pytest.param(changed("web-1", "7"), "4: Pod: metadata.name: expected text, got a number", id="number name"),
+        pytest.param(changed("web-1", "7"), "4: Pod: metadata.name: expected a string, got a number", id="number name"),
         pytest.param(
             changed("  name: web-1", "\tname: web-1"),
-            "4: malformed YAML: while scanning for the next token, found character that cannot start any token; "
-            "indent with blanks, not with tabs",
+            "4: malformed YAML: while scanning for the next token, found character that cannot start any "
+            "token; indent with spaces, not tabs",
             id="a tab",
         ),
         pytest.param(
@@ -138,21 +139,21 @@ def as_list(*pods):
             id="an indent that does not fit",
         ),
         pytest.param(POD + "---\na: *b\n", "14: the alias *b has no anchor, expected &b before it", id="no anchor"),
-        pytest.param("a: &b [*b]", "1: the alias *b stands inside what it names", id="an alias of itself"),
-        pytest.param("? [a]\n: b", "1: a key is not a plain word, expected text", id="a list as a key"),
+        pytest.param("a: &b [*b]", "1: the alias *b refers to itself", id="an alias of itself"),
+        pytest.param("? [a]\n: b", "1: mapping keys must be strings", id="a list as a key"),
         pytest.param(
             "a: !!python/object:os.system x",
             "1: the tag tag:yaml.org,2002:python/object:os.system is not supported, expected plain YAML",
             id="a tag of a programming language",
         ),
-        pytest.param("<<: 3", "1: `<<` merges something that is no mapping, expected an alias of one", id="merge"),
+        pytest.param("<<: 3", "1: the value of `<<` must be a mapping or a list of mappings", id="merge"),
         pytest.param(
             "just words", "1: expected an object, got text: save it with kubectl get -o yaml or -o json", id="prose"
         ),
         pytest.param(
             "Name:      web\nLabels:    a=b\n           c: d\n",
-            "3: malformed YAML: mapping values are not allowed in this context; this is what kubectl prints for "
-            "people: save it with -o yaml or -o json",
+            "3: malformed YAML: mapping values are not allowed in this context; this kubectl output format "
+            "is not supported: save it with -o yaml or -o json",
             id="kubectl describe",
         ),
         pytest.param(
@@ -170,8 +171,8 @@ def as_list(*pods):
             "1: a zip archive, expected YAML or JSON: unpack it, or compress the file with gzip",
             id="zip",
         ),
-        pytest.param('{"a": "\\ud800"}', "1: malformed JSON: half of a surrogate pair stands alone", id="surrogate"),
-        pytest.param('{"a": 1', "1: malformed JSON: the file ends too early, expected ',' delimiter", id="truncated"),
+        pytest.param('{"a": "\\ud800"}', "1: malformed JSON: unpaired UTF-16 surrogate", id="surrogate"),
+        pytest.param('{"a": 1', "1: malformed JSON: unexpected end of file, expected ',' delimiter", id="truncated"),
         pytest.param('{\n"a": 1,\n}', "3: malformed JSON: expected property name", id="JSON with a comma too many"),
         pytest.param('{"a": "\udcff"}'.encode(errors="surrogateescape"), "1: malformed JSON: not UTF-8 text", id="8"),
         pytest.param(
@@ -180,7 +181,7 @@ def as_list(*pods):
         ),
         pytest.param(
             '{"apiVersion":"v1","kind":"Pod",\n"metadata":{"name":"a",\n"name" :"b"}}',
-            '3: Pod default/b: the key "name" was given in line 2, expected each key once',
+            '3: Pod default/b: duplicate key "name" (first defined on line 2)',
             id="a key twice in JSON",
         ),
     ],
@@ -194,10 +195,8 @@ def test_fault_is_told_with_its_line(text, fault):
     [
         pytest.param(b"", "is empty, expected Kubernetes objects as YAML or JSON", id="empty"),
         pytest.param(b"# nothing\n---\n", "is empty, expected Kubernetes objects as YAML or JSON", id="comments only"),
-        pytest.param(b"~\n", "holds no object, expected Kubernetes objects as YAML or JSON", id="null"),
-        pytest.param(
-            gzip.compress(POD.encode())[:-20], "the gzip data ends too early, expected a complete file", id="cut"
-        ),
+        pytest.param(b"~\n", "no objects found, expected Kubernetes objects as YAML or JSON", id="null"),
+        pytest.param(gzip.compress(POD.encode())[:-20], "unexpected end of gzip data", id="cut"),
         pytest.param(
             b"\x1f\x8b\x08\0\0\0\0\0\0\0" + b"\xff" * 40,
             "damaged gzip data: Error -3 while decompressing data: invalid block type",
@@ -232,7 +231,7 @@ def test_wrong_items_are_all_told_and_the_others_taken():
     assert [str(fault) for fault in reader.report.faults] == [
         "error: pods.yaml:16: expected an object, got null",
         "error: pods.yaml:17: expected an object, got a number",
-        "error: pods.yaml:18: has no kind, expected one, such as kind: Pod",
+        "error: pods.yaml:18: kind not set, expected a value such as kind: Pod",
     ]
     assert list(reader.entries) == [("Pod", "shop", "web-1")]
 
@@ -264,7 +263,7 @@ def test_every_object_is_found_taken_ignored_or_wrong():
         "Secret": (1, 0, 1, 0),
     }
     assert dict(report.ignored) == {
-        ("Pod", "the same object a second time"): 1,
+        ("Pod", "identical duplicate"): 1,
         ("Secret", "may hold secrets and plays no part in scheduling"): 1,
     }
 

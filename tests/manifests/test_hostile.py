@@ -50,14 +50,14 @@ def nested(levels):
         pytest.param(
             b"#" * (3 * MIB), "bad: too large after decompression, expected at most 2 MiB in one import", id="large"
         ),
-        pytest.param(b"\0" * 100, "bad:1: not a text file (byte 0 in it), expected YAML or JSON", id="zeros"),
+        pytest.param(b"\0" * 100, "bad:1: not a text file (contains a NUL byte), expected YAML or JSON", id="zeros"),
         pytest.param(
             json.dumps({"items": [POD | {"metadata": {"name": f"p{n}"}} for n in range(101)]}),
             "bad:1: expected at most 100 objects", id="too many objects",
         ),
         pytest.param(
             json.dumps(POD | {"metadata": {"name": "a", "labels": {"a": "x\0y"}}}),
-            "bad:1: Pod default/a: a text holds the character U+0000, which no Kubernetes object may hold",
+            "bad:1: Pod default/a: strings must not contain the character U+0000",
             id="NUL in JSON",
         ),
         pytest.param(
@@ -65,7 +65,7 @@ def nested(levels):
             "bad:1: Pod default/a: a number is too large, expected at most 64 bits",
             id="huge number",
         ),
-        pytest.param('a: "x\\0y"', "bad:1: a text holds the character U+0000, which no Kubernetes object may hold",
+        pytest.param('a: "x\\0y"', "bad:1: strings must not contain the character U+0000",
                      id="NUL in YAML"),
     ],
 )  # fmt: skip
@@ -74,8 +74,8 @@ def test_bound_is_told(content, fault):
 
 
 TOO_MUCH_YAML = (
-    "too much YAML, expected at most 1 MiB in a file and 3 MiB in one import: YAML reads slowly. "
-    "Use JSON: kubectl get no,po,"
+    "too much YAML, expected at most 1 MiB in a file and 3 MiB in one import. Use JSON, which is faster to "
+    "parse: kubectl get no,po,"
 )
 FEW = Limits(yaml_bytes=MIB, all_yaml_bytes=3 * MIB)
 
@@ -114,7 +114,7 @@ def test_utf16_of_a_windows_shell_may_be_large_json():
 )
 def test_a_large_value_is_refused_before_its_missing_end_is_reached(start, filler):
     (fault,) = read(start + filler * (2 * MIB // len(filler)), Limits(value_bytes=MIB)).report.faults
-    assert fault.message == "one value is too large, expected at most 1 MiB that is not a list"
+    assert fault.message == "one value is too large, expected at most 1 MiB per object"
 
 
 def test_a_value_of_many_tiny_collections_is_refused():

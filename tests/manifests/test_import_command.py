@@ -68,7 +68,7 @@ def test_import_stores_everything_and_says_what(file):
         "Pod          2         2         0         0",
         "all          3         3         0         0",
     ]
-    assert out.splitlines()[-1] == "Imported 3 objects as cluster a."
+    assert out.splitlines()[-1] == 'Cluster "a" imported (3 objects).'
     assert Pod.objects.get(name="run").node_name == "n1"
     assert Node.objects.get().pod_count == 1
     assert list(QueueEntry.objects.values_list("pod", flat=True)) == ["shop/wait"]
@@ -89,7 +89,7 @@ def test_anything_wrong_stores_nothing(file):
     assert code == 1
     place = f"{path}:{line_of('cpu: lots', path)}"
     assert err.startswith(f"error: {place}: Pod shop/bad: spec.containers[0].resources.requests[cpu]: Invalid value")
-    assert out.splitlines()[-1] == "Nothing was stored. To take the 2 valid objects, add --skip-invalid."
+    assert out.splitlines()[-1] == "Nothing was stored. To import the 2 valid objects, add --skip-invalid."
     assert not Cluster.objects.exists()
 
 
@@ -99,7 +99,7 @@ def test_the_valid_rest_is_taken_by_choice(file):
     )
     assert code == 0
     assert "Pod shop/bad" in err
-    assert out.splitlines()[-1] == "Imported 2 objects as cluster a. 1 wrong one was left out."
+    assert out.splitlines()[-1] == 'Cluster "a" imported (2 objects). 1 wrong one was left out.'
     assert list(Pod.objects.values_list("name", flat=True)) == ["good"]
 
 

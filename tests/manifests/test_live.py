@@ -58,7 +58,7 @@ def test_a_forbidden_list_that_is_optional_is_a_warning(api):
 @pytest.mark.parametrize(
     ("first", "status", "words"),
     [
-        (0, 403, "may not list pods"),
+        (0, 403, "cannot list pods"),
         (0, 404, "Is it a Kubernetes API server"),
         (2, 410, "expired before its last page"),
         (2, 500, "answered 500"),
@@ -106,7 +106,7 @@ def test_what_is_read_is_bounded(api, limit):
 
 def test_a_silent_server_is_given_up_on(api):
     api.hangs = True
-    assert "did not answer within" in refusal(api, answer_seconds=0.3)
+    assert "did not respond within" in refusal(api, answer_seconds=0.3)
 
 
 def test_the_wait_for_an_answer_can_be_cancelled(api):

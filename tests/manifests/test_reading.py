@@ -99,7 +99,7 @@ def test_watch_is_folded_to_its_last_state():
     assert [entry.manifest for entry in reader.entries.values()] == [a_pod("a", labels={"v": "2"})]
     assert dict(reader.report.ignored) == {
         ("Pod", "deleted later in the watch"): 1,
-        ("Pod", "a bookmark of a watch, not an object"): 2,
+        ("Pod", "watch bookmark"): 2,
     }
     assert vars(reader.report.of("Pod")) == {"found": 4, "taken": 1, "ignored": 3, "wrong": 0}
 
@@ -182,7 +182,7 @@ def test_directories_are_read_through_and_other_files_told(tmp_path):
     reader = Reader()
     reader.read(sources_of([str(tmp_path)], Limits()))
     assert sorted(reader.entries) == [("Node", "", "n1"), ("Pod", "shop", "web-1")]
-    assert dict(reader.report.ignored) == {(str(tmp_path / "README.md"), "by its name neither YAML nor JSON"): 1}
+    assert dict(reader.report.ignored) == {(str(tmp_path / "README.md"), "not a YAML or JSON file"): 1}
 
 
 def test_progress_is_told_and_may_stop_the_work():

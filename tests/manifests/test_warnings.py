@@ -32,37 +32,39 @@ LIMITED = [{"name": "m", "resources": {"requests": {"example.com/gpu": "1"}, "li
     ("objects", "told"),
     [
         pytest.param(WELL, [], id="nothing to say"),
-        pytest.param([a_pod()], ["There is no node: nothing can be scheduled until one is added."], id="no node"),
+        pytest.param([a_pod()], ["No nodes found. Add a node to schedule pods."], id="no node"),
         pytest.param(
             [a_node(), a_pod(namespace="default")],
-            ["No pod of namespace kube-system: system pods take room on every node; without them verdicts can differ."],
+            ["No pods found in namespace kube-system. System pods use resources on every node, so results "
+            "may differ."],
             id="no system pods",
         ),
         pytest.param(
             [*WELL, a_node("n2", labels=[ZONE])],
-            [f"Nodes without the label {HOSTNAME}: 1. Rules that spread over nodes pass them over. (n2)"],
+            [f"Nodes without the label {HOSTNAME}: 1. Topology spread constraints across nodes skip them. (n2)"],
             id="no hostname",
         ),
         pytest.param(
             [*WELL, a_node("n2", labels=[HOSTNAME])],
-            [f"Nodes without a zone (label {ZONE}): 1. Rules that spread over zones pass them over. (n2)"],
+            [f"Nodes without a zone (label {ZONE}): 1. Topology spread constraints across zones skip them. (n2)"],
             id="no zone",
         ),
         pytest.param(
             [*WELL, a_node("n2", labels=[HOSTNAME, OLD_ZONE])],
-            [f"Nodes with the old label {OLD_ZONE} only: 1. Today's rules read {ZONE}. (n2)"],
+            [f"Nodes with only the deprecated label {OLD_ZONE}: 1. Its replacement is {ZONE}. (n2)"],
             id="old zone",
         ),
         pytest.param([*WELL, a_node("n2", labels=[HOSTNAME, OLD_ZONE, ZONE])], [], id="both zones"),
         pytest.param(
             [*WELL, a_node("n2", capacity={"cpu": "4"})],
-            ["Nodes without status.allocatable: 1. Capacity is taken instead, so they seem larger than they are. (n2)"],
+            ["Nodes without status.allocatable: 1. Capacity is used instead, which overstates available "
+            "resources. (n2)"],
             id="no allocatable",
         ),
         pytest.param(
             [*WELL, *(a_pod(f"p{n}", nodeName="gone") for n in range(5))],
             [
-                "Pods on a node that is not in the dump: 5. They take room on no node that is. "
+                "Pods bound to a missing node: 5. Their requests are not counted on any node. "
                 "(kube-system/p0, kube-system/p1, kube-system/p2 and 2 more)"
             ],
             id="node is missing",
@@ -71,29 +73,29 @@ LIMITED = [{"name": "m", "resources": {"requests": {"example.com/gpu": "1"}, "li
         pytest.param(
             [*WELL, a_pod("a", phase="Succeeded"), a_pod("b", phase="Failed", schedulerName="x")],
             [
-                "Finished pods (Succeeded or Failed): 2. Kept for the lists, left out of scheduling. "
+                "Finished pods (Succeeded or Failed): 2. They are listed but do not affect scheduling. "
                 "(kube-system/a, kube-system/b)"
             ],
             id="finished",
         ),
         pytest.param(
             [*WELL, a_pod("a", deleted="2026-01-01T00:00:00Z")],
-            ["Pods that are being deleted: 1. They take room until they are gone. (kube-system/a)"],
+            ["Terminating pods: 1. Their requests count until they are deleted. (kube-system/a)"],
             id="terminating",
         ),
         pytest.param(
             [*WELL, a_pod("a", schedulerName="x"), a_pod("b", schedulerName="x", nodeName="n1")],
             [
-                "Waiting pods that ask for another scheduler (spec.schedulerName): 1. This one never takes them. "
-                "(kube-system/a)"
+                "Pending pods that use another scheduler (spec.schedulerName): 1. They will not be "
+                "scheduled. (kube-system/a)"
             ],
             id="another scheduler",
         ),
         pytest.param(
             [*WELL, a_pod("a", containers=DEVICE), a_pod("b", containers=LIMITED)],
             [
-                "Pods that request devices without a limit: 1. An API server would refuse them; here their requests "
-                "count. (kube-system/a)"
+                "Pods that request devices without a limit: 1. An API server would reject them; Podium "
+                "counts their requests. (kube-system/a)"
             ],
             id="devices",
         ),
@@ -105,24 +107,21 @@ LIMITED = [{"name": "m", "resources": {"requests": {"example.com/gpu": "1"}, "li
         pytest.param(
             [*WELL, an_object("PersistentVolumeClaim", "c", "default"), a_pod("a", volumes=a_claim("c"))],
             [
-                "PersistentVolumeClaims that waiting pods name and that are not in the dump: 1. Those pods cannot be "
-                "placed. (kube-system/c)"
+                'persistentvolumeclaim "c" not found (used by kube-system/p)'
             ],
             id="claim is in another namespace",
         ),
         pytest.param(
             [*WELL, a_pod("a", priorityClassName="gold"), a_pod("b", priorityClassName="system-node-critical")],
             [
-                "PriorityClasses that pods name and that are not in the dump: 1. The pods' own spec.priority is used. "
-                "(gold)"
+                "PriorityClasses not found: 1. The pods' own spec.priority is used. (gold)"
             ],
             id="priority class",
         ),
         pytest.param(
             [*WELL, a_pod("a", namespace="shop"), a_pod("b", namespace="data"), an_object("Namespace", "data")],
             [
-                "Namespaces that pods are in and that are not in the dump: 1. Selectors of namespaces see no labels "
-                "there. (shop)"
+                "Namespaces not found: 1. Namespace selectors cannot match their labels. (shop)"
             ],
             id="namespace",
         ),
@@ -134,6 +133,6 @@ def test_warning(objects, told):
 
 def test_nodes_beyond_their_size_are_told():
     assert str(overfull(["n1"])) == (
-        "Nodes whose pods request more than 100 %: 1. The pods stay; that resource is used up. (n1)"
+        "Nodes whose pods request more than 100 %: 1. The pods keep running, but the resource is exhausted. (n1)"
     )
     assert overfull([]) is None

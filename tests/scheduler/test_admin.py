@@ -214,7 +214,7 @@ def test_other_kinds_are_edited_as_yaml(cluster, admin_client):
     service.refresh_from_db()
     assert service.manifest["spec"] == {"selector": {"app": "other"}}
     answer = add(admin_client, KubeObject, manifest="kind: Pod\nmetadata: {name: x}")
-    assert "Add a Pod among the pods" in str(errors(answer))
+    assert "To add a Pod, use the pods page" in str(errors(answer))
 
 
 def test_a_united_deployment_is_scaled(cluster, admin_client):
@@ -250,7 +250,7 @@ def test_subsets_are_rows_and_what_no_row_says_stays(cluster, admin_client):
     ]
     answer = save(admin_client, rows, subsets=[("a", "", "9", "2"), ("c",)])
     assert "subset[0].minReplicas must be less than or equal to maxReplicas" in str(errors(answer)["subsets"])
-    assert "write zone=a" in str(errors(save(admin_client, rows, subsets=[("a", "", "", "", "zone")]))["subsets"])
+    assert "expected zone=a" in str(errors(save(admin_client, rows, subsets=[("a", "", "", "", "zone")]))["subsets"])
 
 
 def test_a_united_deployment_is_made_by_rows_alone_of_any_kind_of_workload(cluster, admin_client):

@@ -91,14 +91,14 @@ def test_pods_are_cloned_without_owner_and_node(cluster, admin_client):
     clones = the(Pod, cluster, "placed-2", "placed-3")
     assert [(pod.node_name, pod.owner, pod.queue) for pod in clones] == [("", "", "active")] * 2
     told = run_action(admin_client, Pod, "clone", the(Pod, cluster, "placed", "bare"), _confirmed="1", copies="400")
-    assert "must be from 1 to 500 new pods in all" in asked(told)
+    assert "must create between 1 and 500 pods in total" in asked(told)
 
 
 def test_requeued_pods_leave_their_nodes_and_wait_again(cluster, admin_client):
     cycle_step(cluster.pk)
     pods = the(Pod, cluster, "placed", "bare")
     told = asked(run_action(admin_client, Pod, "requeue", pods))
-    assert "2 pods will leave their nodes and wait again." in told
+    assert "2 pods will be removed from their nodes and requeued." in told
     run_action(admin_client, Pod, "requeue", pods, _confirmed="1")
     again = the(Pod, cluster, "placed", "bare")
     assert [(pod.node_name, pod.queue) for pod in again] == [("", "active")] * 2
@@ -134,7 +134,7 @@ def test_the_deletion_of_a_namespace_counts_what_is_in_it(cluster, admin_client)
     inside = [a_pod("a", namespace="shop"), a_pod("b", namespace="shop")]
     objects_apply(cluster.pk, [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}}, *inside])
     shop = KubeObject.objects.get(cluster=cluster, kind="Namespace", name="shop")
-    assert "Deleted along with it: 2 Pods." in asked(admin_client.get(page(KubeObject, "delete", shop.pk)))
+    assert "Also deleted: 2 Pods." in asked(admin_client.get(page(KubeObject, "delete", shop.pk)))
     admin_client.post(page(KubeObject, "delete", shop.pk), {"post": "yes"})
     assert not the(Pod, cluster, "a", "b")
 
@@ -235,5 +235,5 @@ def test_no_way_back_is_offered_over_what_somebody_else_did_in_between(cluster, 
 def test_what_can_be_no_row_is_answered(key, cluster, admin_client):
     posted = {"action": "cordon", "_selected_action": [key]}
     answer = admin_client.post(page(Node), posted, follow=True)
-    assert "That is no row of this list." in answer.content.decode()
+    assert "Invalid selection." in answer.content.decode()
     assert admin_client.get(page(Event), {"pk__in": f"1,{'9' * 40}"}).status_code == 302

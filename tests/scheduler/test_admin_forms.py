@@ -97,7 +97,7 @@ def test_one_thing_changed_to_two_in_rows_and_yaml_is_told(cluster, admin_client
     text = opened(admin_client, page(Node, "change", node.pk))["manifest"][0]
     other = text.replace("hostname: node-0", "hostname: here")
     answer = save(admin_client, node, labels=[("kubernetes.io/hostname", "there")], manifest=other)
-    assert "changed here and in the YAML" in str(errors(answer)["labels"])
+    assert "and the YAML were changed to different values" in str(errors(answer)["labels"])
 
 
 def test_the_second_of_two_editors_is_told_and_saves_both_changes(cluster, admin_client):
@@ -106,10 +106,10 @@ def test_the_second_of_two_editors_is_told_and_saves_both_changes(cluster, admin
     mine = edited(opened(admin_client, url), Node, taints=[("mine", "", "NoSchedule")])
     assert save(admin_client, node, labels=[("by", "other")]).status_code == 302
     answer = admin_client.post(url, mine)
-    assert "Somebody changed this object while you edited it: metadata.labels[kubernetes.io/hostname], " in str(
+    assert "This object was modified while you were editing it: metadata.labels[kubernetes.io/hostname], " in str(
         errors(answer)
     )
-    assert "both changes together" in str(errors(answer))
+    assert "Both changes are merged" in str(errors(answer))
     assert admin_client.post(url, fields_of(answer)).status_code == 302
     node.refresh_from_db()
     assert node.manifest["metadata"]["labels"]["by"] == "other"
@@ -122,7 +122,7 @@ def test_a_field_that_both_editors_changed_is_named(cluster, admin_client):
     mine = edited(opened(admin_client, url), Node, labels=[("team", "mine")])
     save(admin_client, node, labels=[("team", "theirs")])
     answer = admin_client.post(url, mine)
-    assert "You both changed metadata.labels.team" in str(errors(answer))
+    assert "Conflicting fields: metadata.labels.team" in str(errors(answer))
     assert '<span class="diff-in">+    team: theirs</span>' in answer.content.decode()
 
 
@@ -130,7 +130,7 @@ def test_a_save_that_is_overtaken_at_the_last_moment_is_told_as_well(cluster, ad
     node, real = Node.objects.get(cluster=cluster), objects.manifest_of
     monkeypatch.setattr(objects, "manifest_of", lambda *key: {**real(*key), "changed": "by another process"})
     answer = save(admin_client, node, labels=[("team", "mine")])
-    assert errors(answer)["__all__"] == ["Node node-0 has changed meanwhile; nothing was written."]
+    assert errors(answer)["__all__"] == ["Node node-0 has been modified; nothing was written."]
     assert fields_of(answer)["labels-value"] == ["mine", ""]
 
 
@@ -147,7 +147,7 @@ def test_what_a_save_is_refused_for_is_told_in_the_form(cluster, admin_client, m
 def test_a_damaged_form_is_refused(cluster, admin_client):
     node = Node.objects.get(cluster=cluster)
     for damaged in ("!!!", "bm90IHpsaWI="):
-        assert "did not arrive whole" in str(errors(save(admin_client, node, base=damaged)))
+        assert "form is incomplete" in str(errors(save(admin_client, node, base=damaged)))
 
 
 def test_a_per_cent_sign_is_told_as_it_was_typed(cluster, admin_client):

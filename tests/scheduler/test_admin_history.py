@@ -39,7 +39,7 @@ def test_every_version_is_told_with_its_actor_and_what_it_changed(cluster, node,
     save(admin_client, node, labels=[("team", "blue")])
     text = admin_client.get(page(Node, "history", node.pk)).content.decode()
     assert "3 versions in the log" in text
-    assert text.index("Changed by admin") < text.index("Changed by ann") < text.index("This is how it began.")
+    assert text.index("Changed by admin") < text.index("Changed by ann") < text.index("Initial version.")
     assert '<span class="diff-out">-    team: red</span>' in text
     assert '<span class="diff-in">+    team: blue</span>' in text
 
@@ -76,7 +76,7 @@ def test_an_edit_that_was_edited_again_is_not_taken_back(cluster, node, admin_cl
     first = labelled(cluster, "ann", team="red")
     labelled(cluster, "bob", team="blue")
     answer = admin_client.post(page(Node, "history", node.pk), {"undo": first}, follow=True)
-    assert "metadata.labels.team was changed again;" in answer.content.decode()
+    assert "metadata.labels.team changed again." in answer.content.decode()
     assert labels(node)["team"] == "blue"
 
 
@@ -84,7 +84,7 @@ def test_an_edit_that_was_edited_again_is_not_taken_back(cluster, node, admin_cl
 def test_what_is_no_edit_of_the_object_is_refused(seq, cluster, node, admin_client):
     before = Event.objects.filter(cluster=cluster).count()
     answer = admin_client.post(page(Node, "history", node.pk), {"undo": seq}, follow=True)
-    assert "is no edit of this object" in answer.content.decode()
+    assert "is not a revertible edit of this object" in answer.content.decode()
     assert Event.objects.filter(cluster=cluster).count() == before
 
 
@@ -110,6 +110,6 @@ def test_who_has_no_versions_has_its_events_or_the_edits_of_people(cluster, admi
     for row, link in ((cluster, f"cluster__id__exact={cluster.pk}"), (profile, "kind=ProfileChanged")):
         assert f'{link}">' in admin_client.get(page(type(row), "history", row.pk)).content.decode()
     told = admin_client.get(reverse("admin:auth_user_history", args=(admin_user.pk,))).content.decode()
-    assert "What happened to a cluster" not in told
+    assert "For changes inside the cluster" not in told
     event = Event.objects.filter(cluster=cluster).first()
     assert "/history/" not in admin_client.get(page(Event, "change", event.pk)).content.decode()

@@ -81,5 +81,5 @@ def test_a_user_is_added_with_a_password(admin_client):
 def test_staff_without_permissions_are_told_whom_to_ask(client):
     client.force_login(User.objects.create_user("new", password=NEW, is_staff=True))
     text = client.get(reverse("admin:index")).content.decode()
-    assert "Ask somebody who may change users" in text
-    assert "Every save here" not in text
+    assert "Ask an administrator" in text
+    assert "Each change is recorded" not in text

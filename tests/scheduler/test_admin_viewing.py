@@ -55,7 +55,7 @@ def test_rows_and_the_manifest_of_a_node_are_shown(cluster, viewer):
     objects_apply(cluster.pk, [{**a_node("n", cpu="250m", team="red"), "spec": {"taints": [TAINT]}}])
     node = Node.objects.get(cluster=cluster, name="n")
     text, tables = seen(viewer, node)
-    assert "You may look at it, not change it." in text
+    assert "You have read-only access." in text
     assert tables["labels"] == [["kubernetes.io/hostname", "n"], ["team", "red"]]
     assert tables["taints"] == [["dedicated", "batch", "NoExecute"]]
     assert ["cpu", "250m = 0.25 CPU"] in tables["allocatable"] == tables["capacity"]

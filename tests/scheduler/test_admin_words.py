@@ -50,9 +50,9 @@ def test_a_user_is_deleted_by_one_sentence_not_by_rows_of_tables(admin_client):
     for view in (f"user/{user.pk}/change/", "user/add/", f"group/{team.pk}/change/", "group/add/"):
         assert "related-widget-wrapper-link" not in said(admin_client, f"/admin/auth/{view}")
     told = said(admin_client, f"/admin/auth/user/{user.pk}/delete/")
-    assert "mira cannot log in any more." in told
+    assert "mira will no longer be able to log in." in told
     assert "relationship" not in told
-    assert "team: 1 member loses what it permits." in said(admin_client, f"/admin/auth/group/{team.pk}/delete/")
+    assert "team: 1 member loses its permissions." in said(admin_client, f"/admin/auth/group/{team.pk}/delete/")
     admin_client.post(f"/admin/auth/user/{user.pk}/delete/", {"post": "yes"})
     assert not User.objects.filter(username="mira")
 
@@ -78,7 +78,7 @@ def test_what_has_no_namespace_is_found_as_it_is_shown(cluster, admin_client):
 def test_faults_of_a_user_are_named_and_the_history_tells_the_edit(admin_client, admin_user):
     asked = {"username": admin_user.username, "usable_password": "true", "password1": "a", "password2": "b"}
     refused = admin_client.post("/admin/auth/user/add/", asked).content.decode()
-    assert "Mend what is marked: Username, Password again." in refused
+    assert "Mend what is marked: Username, Confirm password." in refused
     refused = admin_client.post("/admin/password_change/", {"old_password": "x"}).content.decode()
     assert "Mend what is marked: Old password, New password, New password confirmation." in refused
     admin_client.post("/admin/auth/group/add/", {"name": "team"})
@@ -97,13 +97,13 @@ def test_nodes_that_are_cordoned_already_are_not_counted(cluster, admin_client):
     node = Node.objects.get(cluster=cluster)
     asked = {"action": "cordon", "_selected_action": [node.pk]}
     assert "Cordoned 1 node." in admin_client.post(page(Node), asked, follow=True).content.decode()
-    assert "Cordoned none: they were so already." in admin_client.post(page(Node), asked, follow=True).content.decode()
+    assert "Cordoned 0 nodes: no change needed." in admin_client.post(page(Node), asked, follow=True).content.decode()
 
 
 def test_a_running_import_tells_its_stage_and_no_whole_that_it_does_not_know(admin_client):
     running = {"kind": "import", "state": Job.State.RUNNING}
     Job.objects.create(cluster_name="a", stage="Reading cluster.json", done=1234, **running)
-    Job.objects.create(cluster_name="b", stage="Waiting for another import to end", **running)
+    Job.objects.create(cluster_name="b", stage="Waiting for another import to finish", **running)
     text = admin_client.get("/admin/scheduler/job/").content.decode()
     assert "Running: reading cluster.json" in text
     assert "1,234<" in text

@@ -39,7 +39,7 @@ def test_what_was_asked_for_is_there_before_the_clock_starts():
 
 
 def test_pods_that_fit_nowhere_are_told(capsys):
-    with pytest.raises(CommandError, match="90 of 200 pods found no node"):
+    with pytest.raises(CommandError, match="90 of 200 pods could not be scheduled"):
         call_command("benchmark", nodes=1, pods=200)
     with pytest.raises(StuckError):
         run(set_up(WORKLOADS["simple"], Size(1, 111), 0), 111)

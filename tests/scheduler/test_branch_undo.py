@@ -95,7 +95,7 @@ def test_names_of_branches_are_free_and_short_enough():
         (lambda pk: object_create(pk, a_pod("late"), actor="ada"), "Pod default/late added by ada"),
         (lambda pk: objects_apply(pk, [a_node("node-0", cpu="8")]), "Node node-0 changed"),
         (lambda pk: object_delete(pk, "Node", "", "node-0"), "Node node-0 deleted"),
-        (lambda pk: clock_advance(pk, a_cluster(name="x").start_us + 10_000_000), "the moving of the clock"),
+        (lambda pk: clock_advance(pk, a_cluster(name="x").start_us + 10_000_000), "the clock advance"),
     ],
 )
 def test_undo_takes_back_the_last_action_and_says_which(act, text):

@@ -67,7 +67,7 @@ def test_a_kind_that_is_not_modelled_is_left_out_and_said_so(capsys, tmp_path):
     (tmp_path / "a.json").write_text('{"kind": "weather", "expected": {}}')
     (tmp_path / "gates.json").write_text('{"PodLevelResources": true}')
     status, output = run(capsys, tmp_path)
-    assert "Skipped: what this command cannot replay yet." in output
+    assert "Skipped cases are not supported by this command." in output
     assert (status, output.splitlines()[-1]) == (0, "1 passed, 0 failed")
 
 
@@ -78,7 +78,7 @@ def test_a_run_that_compared_nothing_does_not_pass(capsys, tmp_path):
 
 @pytest.mark.parametrize("folder", ["missing", "."])
 def test_without_a_file_there_is_one_clear_line(tmp_path, folder):
-    with pytest.raises(CommandError, match=r"no such file|there is no \.json"):
+    with pytest.raises(CommandError, match="no such file|no \\.json"):
         call_command("conformance", str(tmp_path / folder))
 
 

@@ -60,7 +60,7 @@ def test_the_server_has_no_port_and_writes_nothing(tmp_path, monkeypatch, fallba
 def test_the_lock_names_its_holder(tmp_path):
     lock = lock_data_directory(tmp_path)
     sign_lock(lock, "http://localhost:1/")
-    with pytest.raises(StartError, match=r"already runs on .*http://localhost:1/"):
+    with pytest.raises(StartError, match="already running in .*http://localhost:1/"):
         lock_data_directory(tmp_path)
     lock.close()
     lock_data_directory(tmp_path).close()
@@ -108,7 +108,7 @@ def test_a_child_that_ignores_its_end_is_killed_with_what_it_started(said, tmp_p
     keeper.start(Child("stubborn", [sys.executable, "-c", script], grace=0.2))
     wait_until(lambda: said, 10)
     keeper.stop()
-    assert "stubborn did not end within 0.2 s and was killed." in said
+    assert "stubborn did not exit within 0.2 s and was killed." in said
     grandchild = int(said[0].split("|")[1])
     wait_until(lambda: _ended(grandchild), 5)
 

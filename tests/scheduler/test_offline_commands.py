@@ -118,7 +118,7 @@ def test_files_without_a_pending_pod(capsys, tmp_path, command):
 def test_only_kinds_that_play_no_part(capsys, tmp_path, command):
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "x"}}
     ran = run(capsys, command, *written(tmp_path, [secret]))
-    assert (ran.status, "no Kubernetes object that plays a part here" in ran.err) == (1, True)
+    assert (ran.status, "no objects relevant to scheduling found" in ran.err) == (1, True)
 
 
 @both

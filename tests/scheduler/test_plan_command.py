@@ -55,9 +55,9 @@ def test_what_the_webhook_refuses_is_told_and_fails_the_command(capsys):
     status, output, _ = run(capsys, "-f", TESTS / "cases/52-ud-over-specified.yaml")
     assert status == 1
     assert "spec.topology.subsets: Invalid value" in output
-    assert "The controller fails: specified subsets' replica (6) is greater" in output
+    assert "Reconcile error: specified subsets' replica (6) is greater" in output
     assert "Nothing is created, updated or deleted" in output
-    assert "The manual says that such numbers are ignored" in output
+    assert "The OpenKruise documentation says that such replica counts are ignored" in output
 
 
 OWNER = {"apiVersion": "apps.kruise.io/v1beta1", "kind": "UnitedDeployment", "name": "web", "controller": True}
@@ -124,10 +124,10 @@ def test_orphans_that_match_are_adopted_and_those_that_match_no_more_released(ca
     assert [one["subset"] for one in report["creates"]] == ["b"]
     assert [one["workload"] for one in report["updates"]] == ["web-a"]
     lines = run(capsys, "-f", path)[1].splitlines()
-    at = lines.index("What a pass would do")
+    at = lines.index("Planned actions")
     assert lines[at + 1 : at + 3] == [
-        "  adopt Deployment web-a (it matches the selector, nobody controls it)",
-        "  release Deployment web-b (it does not match the selector any more)",
+        "  adopt Deployment web-a (matches the selector and has no controller)",
+        "  release Deployment web-b (no longer matches the selector)",
     ]
 
 
@@ -144,7 +144,7 @@ def test_what_cannot_be_taken_over_is_an_error(capsys, tmp_path):
 def test_a_file_without_one_is_an_error(capsys, tmp_path):
     status, output, complaints = run(capsys, "-f", write(tmp_path / "x.yaml", a_workload("a", 1)))
     assert (status, output) == (1, "")
-    assert "no UnitedDeployment among the objects" in complaints
+    assert "no UnitedDeployment found in" in complaints
 
 
 def test_a_field_of_the_wrong_type_is_told_with_its_place(capsys, tmp_path):

@@ -31,12 +31,12 @@ def test_the_demo_holds_what_is_said_of_it():
     there = [one.place for one in places if one is not None]
     assert (len(pending), len(foreign), there.count(ACTIVE), there.count(GATED)) == (19, 1, 17, 1)
     told = BY_SLUG["demo"].text
-    assert "Eighteen pods wait, each to teach one thing: 17 in ActiveQ, 1 gated. One more belongs to another" in told
+    assert "18 pending pods show common scheduling problems: 17 in ActiveQ, 1 gated. One more uses another" in told
     nodes = [one["metadata"] for one in demo_manifests() if one["kind"] == "Node"]
     pools = {node["name"].split("-")[0] for node in nodes}
     zones = {node["labels"]["topology.kubernetes.io/zone"] for node in nodes}
     assert (len(pools), len(zones)) == (6, 3)
-    assert told.startswith("Six pools in three zones.")
+    assert told.startswith("Six node pools in three zones.")
     assert "Eighteen pods wait, each to teach something: seventeen in **ActiveQ** and one that is gated" in README
     assert "One more is pending, but belongs to another scheduler" in README
 

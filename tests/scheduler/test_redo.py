@@ -42,7 +42,7 @@ def test_whatever_happens_after_an_undo_ends_its_redo(cluster):
     undo(cluster.pk)
     cycle_step(cluster.pk)
     assert told(cluster) is None
-    with pytest.raises(Refused, match="nothing to redo"):
+    with pytest.raises(Refused, match="Nothing to redo"):
         redo(cluster.pk)
 
 
@@ -69,7 +69,7 @@ def test_a_reset_to_the_state_before_an_undo_is_a_redo(cluster):
 
 def test_nothing_is_redone_that_was_not_seen_or_while_it_runs(cluster):
     undo(cluster.pk)
-    with pytest.raises(Refused, match="has happened meanwhile"):
+    with pytest.raises(Refused, match="has been modified"):
         redo(cluster.pk, "ada", head(cluster) - 1)
     Cluster.objects.filter(pk=cluster.pk).update(wanted=Cluster.Wanted.RUNNING)
     with pytest.raises(Refused, match="Pause first"):

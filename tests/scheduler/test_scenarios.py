@@ -42,12 +42,15 @@ def faults(text: str) -> list[str]:
 @pytest.mark.parametrize(
     ("text", "told"),
     [
-        ("- at: soon\n  object: {kind: Pod, metadata: {name: a}}\n", "error: s.yaml:1: [0].at: 'soon' is no moment"),
+        (
+            "- at: soon\n  object: {kind: Pod, metadata: {name: a}}\n",
+            "error: s.yaml:1: [0].at: 'soon' is not a valid time",
+        ),
         ("- object: {kind: Pod, metadata: {name: a}}\n", "error: s.yaml:1: [0]: at is missing"),
         ("- at: 1s\n  action: drop\n  object: {kind: Pod, metadata: {name: a}}\n", "error: s.yaml:2: [0].action:"),
         (
             "- at: 1s\n  object:\n    kind: Pod\n    metadata: {}\n",
-            "error: s.yaml:4: [0].object.metadata: name is miss",
+            "error: s.yaml:4: [0].object.metadata: name is required",
         ),
         ("- at: 1s\n", "error: s.yaml:1: [0]: object is missing"),
         ("- at: 1s\n  when: 2s\n  object: {kind: Pod, metadata: {name: a}}\n", "error: s.yaml:2: [0].when: unknown"),
@@ -60,7 +63,7 @@ def faults(text: str) -> list[str]:
             "- at: 1s\n  object: {kind: Pod, metadata: {name: a}}\n  repeat: {count: 0}\n",
             "error: s.yaml:3: [0].repeat: count",
         ),
-        ("[]\n", "error: s.yaml:1: holds no step"),
+        ("[]\n", "error: s.yaml:1: contains no steps"),
         ("a: [\n", "error: s.yaml:"),
         ("kind: Pod\n", "error: s.yaml:1: expected a list of steps"),
     ],

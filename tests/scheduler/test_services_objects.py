@@ -137,7 +137,7 @@ def test_a_pod_stays_on_its_node_and_cannot_be_moved():
     pod = Pod.objects.get(cluster=cluster, name="run-0")
     assert (pod.node_name, pod.milli_cpu) == ("node-0", 1000)
     assert Node.objects.get(cluster=cluster, name="node-0").requested_milli_cpu == 1000
-    with pytest.raises(Invalid, match="a pod cannot be moved"):
+    with pytest.raises(Invalid, match="field is immutable"):
         objects_apply(cluster.pk, [a_pod("run-0", nodeName="node-1")])
 
 

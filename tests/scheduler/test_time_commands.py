@@ -38,14 +38,14 @@ def test_a_step_says_what_it_did(capsys, by, first):
 def test_steps_end_with_the_last_pod(capsys):
     cluster = a_cluster(pods=1, more=[a_pod("huge", cpu="64")])
     lines = told(capsys, "step", cluster.name, "-n", "9").splitlines()
-    assert lines[-1] == "Nothing is left to step now."
+    assert lines[-1] == "No more steps to run."
     assert len(lines) == 3
 
 
 def test_a_scenario_is_planned_played_and_cancelled(capsys, tmp_path):
     cluster, file = a_cluster(pods=0), tmp_path / "rush.yaml"
     file.write_text(STEP)
-    assert told(capsys, "scenario", cluster.name, "-f", str(file)).startswith("Planned 1 step of rush with event")
+    assert told(capsys, "scenario", cluster.name, "-f", str(file)).startswith("Loaded 1 step from rush at event")
     assert told(capsys, "run", cluster.name, "--until", "bound:late").startswith("Stopped: default/late was scheduled.")
     with pytest.raises(CommandError, match="No scenario"):
         call_command("scenario", cluster.name, "--cancel")
@@ -56,7 +56,7 @@ def test_a_wrong_scenario_is_told_by_file_and_line(capsys, tmp_path):
     file.write_text("- at: never\n  object: {kind: Pod, metadata: {name: a}}\n")
     with pytest.raises(SystemExit):
         call_command("scenario", cluster.name, "-f", str(file))
-    assert f"error: {file}:1: [0].at: 'never' is no moment" in capsys.readouterr().err
+    assert f"error: {file}:1: [0].at: 'never' is not a valid time" in capsys.readouterr().err
 
 
 def test_a_branch_and_an_undo(capsys):
@@ -73,12 +73,12 @@ def test_a_branch_and_an_undo(capsys):
 
 
 def test_no_step_at_all_is_no_command():
-    with pytest.raises(CommandError, match="-n 0: step once at least"):
+    with pytest.raises(CommandError, match="-n 0: must be at least 1"):
         call_command("step", "any", "-n", "0")
 
 
 @pytest.mark.parametrize("command", ["run", "step", "branch", "undo"])
 def test_a_cluster_that_is_not_there_is_told_with_those_that_are(command):
     cluster = a_cluster()
-    with pytest.raises(CommandError, match=f"There is no cluster nowhere. Clusters: {cluster.name}."):
+    with pytest.raises(CommandError, match=f'Cluster "nowhere" not found. Available clusters: {cluster.name}.'):
         call_command(command, "nowhere")

@@ -209,7 +209,7 @@ def test_a_child_that_dies_is_started_again_and_nothing_survives_a_kill(up):
     for count, name in enumerate(("web", SERVER, "worker"), start=1):
         before = running.child(name)
         os.kill(before, signal.SIGKILL)
-        wait_until(lambda: running.text.count("(signal SIGKILL); starting it again in 1 s") == count)  # noqa: B023
+        wait_until(lambda: running.text.count("(signal SIGKILL); restarting in 1 s") == count)  # noqa: B023
         wait_until(lambda: running.child(name) not in (None, before))  # noqa: B023
     assert running.get("/login/") == 200
     pids = list(running.descendants())
@@ -224,14 +224,14 @@ def test_a_child_that_dies_is_started_again_and_nothing_survives_a_kill(up):
 def test_a_second_up_on_the_same_data_is_refused(up, home):
     running = up().wait_until_ready()
     line = refused(home)
-    assert line.startswith("error: Podium already runs on ")
+    assert line.startswith("error: Podium is already running in ")
     assert f"process {running.process.pid}" in line
 
 
 @pytest.mark.services
 def test_another_host_is_told_what_it_means(up):
     running = up(HOST="0.0.0.0").wait_until_ready()
-    assert "other machines can reach this. Everything needs a login" in running.text
+    assert "reachable from other machines. All access requires a login" in running.text
 
 
 def test_a_port_in_use_is_one_line(home):
@@ -245,7 +245,7 @@ def test_a_port_in_use_is_one_line(home):
     [
         pytest.param(
             {"REDIS_URL": "redis://:hunter2@127.0.0.1:1/0"},
-            "error: REDIS_URL: no answer from redis://:***@127.0.0.1:1/0: ",
+            "error: REDIS_URL: cannot connect to redis://:***@127.0.0.1:1/0: ",
             id="redis away",
         ),
         pytest.param(
@@ -259,8 +259,8 @@ def test_a_port_in_use_is_one_line(home):
         ),
         pytest.param({"DATABASE_URL": "sqlite:////no/such/folder/x.sqlite3"}, "error: DATABASE_URL: ", id="no folder"),
         pytest.param({"DATABASE_URL": "mysql://x/y"}, "error: DATABASE_URL must begin with", id="unknown database"),
-        pytest.param({"PORT": "eighty"}, "error: PORT='eighty' is not a whole number.", id="port is no number"),
-        pytest.param({"PORT": "70000"}, "error: PORT=70000 must lie between", id="port too high"),
+        pytest.param({"PORT": "eighty"}, "error: PORT='eighty' is not an integer.", id="port is no number"),
+        pytest.param({"PORT": "70000"}, "error: PORT=70000 must be between", id="port too high"),
         pytest.param(
             {"HOST": "no.such.host.invalid"}, "error: HOST=no.such.host.invalid is not an address", id="no such host"
         ),
@@ -273,7 +273,7 @@ def test_what_prevents_a_start_is_one_line(home, changes, expected):
 
 def test_a_data_directory_with_too_long_a_name_is_one_line(tmp_path):
     line = refused(tmp_path / ("x" * 100))
-    assert "too long a name for a Unix socket" in line
+    assert "too long for a Unix socket" in line
 
 
 def test_a_data_directory_that_cannot_be_made_is_one_line(tmp_path):

@@ -1,30 +1,31 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "Free in all, but in pieces"
+title: "Fragmented CPU"
 theme: resources
 level: 1
 minutes: 2
 question: >-
-  `shop/report` asks for 4 cpu. The three nodes have 9 cpu free together. Where does it go?
+  `shop/report` requests 4 CPU. The three nodes have 9 CPU free in total. Where is it scheduled?
 ask: where
 pod: shop/report
 answer: Pending
 explanation: |
-  A pod runs on one node, so what counts is the largest free block, not the sum. Each node has 3 cpu free; none has 4, and
-  `NodeResourcesFit` refuses all three with `Insufficient cpu`.
+  A pod runs on one node, so its request must fit on a single node. Each node has 3 CPU free, and `NodeResourcesFit`
+  rejects all three with `Insufficient cpu`.
 
-  The scheduler never moves running pods to make a larger hole. It waits until a pod leaves or a node comes.
+  The scheduler never moves running pods to consolidate free capacity. The pod stays Pending until a pod is deleted or a
+  node is added.
 tasks:
-- say: "Ask for 3 cpu instead of 4."
+- say: "Reduce the CPU request from 4 to 3."
   change:
   - {kind: Pod, metadata: {name: report, namespace: shop}, spec: {containers: [{name: main, image: "app:1", resources: {requests: {cpu: "3", memory: "1Gi"}}}]}}
   answer: node-a
-  because: "3 cpu is what each node has free. All three share the highest total then, and a draw decides; with the seed of this case it takes `node-a`."
-- say: "Give `node-a` one more cpu."
+  because: "Each node has 3 CPU free. All three get the same score, and the random tie-break selects `node-a` with this lesson's seed."
+- say: "Add 1 CPU to `node-a`."
   change:
   - {kind: Node, metadata: {name: node-a}, status: {allocatable: {cpu: "5"}}}
   answer: node-a
-  because: "Only `node-a` has a block of 4 then, so nothing needs to be scored."
+  because: "Only `node-a` has 4 CPU free, so scoring is skipped."
 ---
 apiVersion: v1
 kind: Node

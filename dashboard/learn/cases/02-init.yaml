@@ -1,25 +1,25 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "The container that runs first"
+title: "Init container requests"
 theme: resources
 level: 2
 minutes: 3
 question: >-
-  `shop/migrate` runs an app that asks for 500m cpu, after an init container that asks for 3 cpu. Where does it go?
+  `shop/migrate` runs an app that requests 500m CPU, after an init container that requests 3 CPU. Where is it scheduled?
 ask: where
 pod: shop/migrate
 answer: node-b
 explanation: |
-  Init containers run one after the other, before the app, so a pod needs the larger of the two: the biggest init container,
-  or all app containers together. Here that is max(3, 0.5) = 3 cpu.
+  Init containers run one at a time before the app containers. The pod's effective request is the largest init container
+  request or the sum of the app container requests, whichever is higher: max(3, 0.5) = 3 CPU.
 
-  `node-a` has 2 cpu free, so `NodeResourcesFit` refuses it, although the app itself would need only 500m for the rest of its life.
+  `node-a` has 2 CPU free, so `NodeResourcesFit` rejects it, although the running app needs only 500m.
 tasks:
-- say: "Make the init container a sidecar (`restartPolicy: Always`) that asks for 2 cpu."
+- say: "Make the init container a sidecar (`restartPolicy: Always`) that requests 2 CPU."
   change:
   - {kind: Pod, metadata: {name: migrate, namespace: shop}, spec: {initContainers: [{name: prepare, image: "app:1", resources: {requests: {cpu: "2", memory: "512Mi"}}, restartPolicy: Always}]}}
   answer: node-b
-  because: "A sidecar stays beside the app, so the two are added: 2.5 cpu, and `node-a` has 2."
+  because: "A sidecar runs alongside the app, so their requests are added: 2.5 CPU. `node-a` has only 2 free."
 ---
 apiVersion: v1
 kind: Node

@@ -1,25 +1,25 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "Nobody looks at limits"
+title: "Limits without requests"
 theme: resources
 level: 1
 minutes: 2
 question: >-
-  `shop/cache` has a memory limit of 16Gi and no request. `node-a` has 8Gi, `node-b` has 32Gi. Which node can take it?
+  `shop/cache` has a memory limit of 16Gi and no request. `node-a` has 8Gi, `node-b` has 32Gi. Where is it scheduled?
 ask: where
 pod: shop/cache
 answer: node-b
 explanation: |
-  Where a request is missing and a limit is there, the API server takes the limit as the request. So the pod does ask for 16Gi,
-  and `node-a` with its 8Gi is refused.
+  If a container has a limit but no request, the API server sets the request to the limit. The pod therefore requests
+  16Gi, and `node-a` with 8Gi is rejected.
 
-  After that nobody looks at limits: the scheduler adds up requests, never use and never limits.
+  The scheduler itself counts only requests. It ignores limits and actual usage.
 tasks:
-- say: "Set a request of 1Gi beside the limit of 16Gi."
+- say: "Set a request of 1Gi and keep the 16Gi limit."
   change:
   - {kind: Pod, metadata: {name: cache, namespace: shop}, spec: {containers: [{name: main, image: "app:1", resources: {requests: {memory: "1Gi"}, limits: {memory: "16Gi"}}}]}}
   answer: node-b
-  because: "Both nodes fit now, and `node-b`, which stays emptier by percent, has more points."
+  because: "The pod fits on both nodes. `node-b` scores higher because a larger percentage of it stays free."
 ---
 apiVersion: v1
 kind: Node

@@ -1,29 +1,29 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "One door, two tenants"
+title: "Host port conflicts"
 theme: resources
 level: 1
 minutes: 2
 question: >-
-  `shop/ingress-2` wants host port 443. `ingress-1` has that port on `node-a`. Where does the second one go?
+  `shop/ingress-2` needs host port 443, which `ingress-1` already uses on `node-a`. Where is it scheduled?
 ask: where
 pod: shop/ingress-2
 answer: node-b
 explanation: |
-  A host port is the node's own door: it can be given once per protocol and address. `NodePorts` refuses `node-a`.
+  A host port can be used only once per node, protocol and address, so `NodePorts` rejects `node-a`.
 
-  With as many replicas as nodes this is how a Deployment ends up with one pod that stays Pending for ever.
+  Once every node runs a replica, any further pod of the Deployment stays Pending.
 tasks:
-- say: "Let it bind to the address 10.0.0.5 only."
+- say: "Bind the port to 10.0.0.5 only."
   change:
   - {kind: Pod, metadata: {name: ingress-2, namespace: shop}, spec: {containers: [{name: main, image: "app:1", resources: {requests: {cpu: "100m", memory: "64Mi"}}, ports: [{containerPort: 443, hostPort: 443, hostIP: "10.0.0.5"}]}]}}
   answer: node-b
-  because: "`ingress-1` took the port on every address (0.0.0.0), so this one collides as well."
-- say: "Let it take the port by UDP."
+  because: "`ingress-1` binds the port on all addresses (0.0.0.0), so the ports still conflict."
+- say: "Change the protocol to UDP."
   change:
   - {kind: Pod, metadata: {name: ingress-2, namespace: shop}, spec: {containers: [{name: main, image: "app:1", resources: {requests: {cpu: "100m", memory: "64Mi"}}, ports: [{containerPort: 443, hostPort: 443, protocol: UDP}]}]}}
   answer: node-b
-  because: "Another protocol is another door: both nodes fit, and `node-b` is emptier."
+  because: "Ports with different protocols do not conflict. The pod fits on both nodes, and `node-b` has more free resources."
 ---
 apiVersion: v1
 kind: Node

@@ -1,17 +1,18 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "Full at three"
+title: "Maximum pods per node"
 theme: resources
 level: 1
 minutes: 2
 question: >-
-  `node-a` has 61 of 64 cpu free, but allows only 3 pods, which it has. `node-b` is nearly full. Where does `shop/tiny` go?
+  `node-a` has 61 of 64 CPU free and runs its maximum of 3 pods. `node-b` is nearly full. Where is `shop/tiny`
+  scheduled?
 ask: where
 pod: shop/tiny
 answer: node-b
 explanation: |
-  The number of pods is a resource like cpu: `allocatable.pods`. `node-a` has none left, so it is refused with `Too many pods`,
-  however much cpu lies idle.
+  The pod count is a resource like CPU, limited by `allocatable.pods`. `node-a` is at its limit, so it is rejected with
+  `Too many pods` regardless of its free CPU.
 ---
 apiVersion: v1
 kind: Node

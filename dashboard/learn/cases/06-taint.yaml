@@ -1,28 +1,29 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "The empty node"
+title: "Taints"
 theme: labels
 level: 1
 minutes: 2
 question: >-
-  `node-a` is empty, `node-b` is three quarters full. `node-a` has the taint `dedicated=ml:NoSchedule`. Where does `shop/web` go?
+  `node-a` is empty, `node-b` is three quarters full. `node-a` has the taint `dedicated=ml:NoSchedule`. Where is
+  `shop/web` scheduled?
 ask: where
 pod: shop/web
 answer: node-b
 explanation: |
-  A taint with `NoSchedule` keeps every pod away that does not tolerate it. `TaintToleration` refuses `node-a` before anybody
-  counts how empty it is.
+  A `NoSchedule` taint blocks every pod that does not tolerate it. `TaintToleration` rejects `node-a` before nodes are
+  scored.
 tasks:
 - say: "Give the pod a toleration for the taint."
   change:
   - {kind: Pod, metadata: {name: web, namespace: shop}, spec: {tolerations: [{key: dedicated, operator: Equal, value: ml, effect: NoSchedule}]}}
   answer: node-a
-  because: "It may go to both now, and the emptier node has more points."
-- say: "Make the effect `PreferNoSchedule`."
+  because: "Both nodes are now feasible, and the one with more free resources scores higher."
+- say: "Change the effect to `PreferNoSchedule`."
   change:
   - {kind: Node, metadata: {name: node-a}, spec: {taints: [{key: dedicated, value: ml, effect: PreferNoSchedule}]}}
   answer: node-b
-  because: "A soft taint refuses nobody, but costs points: `TaintToleration` weighs 3, more than the emptiness of `node-a` brings."
+  because: "`PreferNoSchedule` only lowers the score. `TaintToleration` has weight 3, which outweighs the free resources of `node-a`."
 ---
 apiVersion: v1
 kind: Node

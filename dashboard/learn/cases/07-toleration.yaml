@@ -1,24 +1,26 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "A permit is no invitation"
+title: "Tolerations do not attract pods"
 theme: labels
 level: 1
 minutes: 2
 question: >-
-  `shop/train` tolerates the taint of the GPU node `gpu-1`. The other node, `plain-1`, is empty. `gpu-1` is half full. Where does it go?
+  `shop/train` tolerates the taint of the GPU node `gpu-1`. The other node, `plain-1`, is empty. `gpu-1` is half full.
+  Where is it scheduled?
 ask: where
 pod: shop/train
 answer: plain-1
 explanation: |
-  A toleration only lifts a ban. It draws the pod nowhere: both nodes fit, and the emptier one wins.
+  A toleration allows a pod on a tainted node but does not prefer that node. Both nodes are feasible, and the one with
+  more free resources wins.
 
-  To keep a pod on the GPU nodes it also needs a node selector or node affinity.
+  To keep a pod on the GPU nodes, also set a node selector or node affinity.
 tasks:
 - say: "Add the node selector `pool: gpu`."
   change:
   - {kind: Pod, metadata: {name: train, namespace: shop}, spec: {nodeSelector: {pool: gpu}}}
   answer: gpu-1
-  because: "Toleration to be let in, selector to be sent there: both are needed."
+  because: "The toleration allows the GPU node, and the selector excludes the other node."
 ---
 apiVersion: v1
 kind: Node

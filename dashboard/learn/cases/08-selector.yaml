@@ -1,23 +1,23 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "A letter too many"
+title: "Labels are case-sensitive"
 theme: labels
 level: 1
 minutes: 2
 question: >-
-  `shop/db` selects nodes with `disk: ssd`. The nodes are labelled `disk=SSD` and `disk=hdd`. Where does it go?
+  `shop/db` selects nodes with `disk: ssd`. The nodes are labelled `disk=SSD` and `disk=hdd`. Where is it scheduled?
 ask: where
 pod: shop/db
 answer: Pending
 explanation: |
-  Labels are compared letter by letter. `SSD` is not `ssd`, so `NodeAffinity` refuses both nodes: “node(s) didn't match Pod's
-  node affinity/selector”. The message does not tell which label failed; look at the nodes.
+  Label values must match exactly. `SSD` is not `ssd`, so `NodeAffinity` rejects both nodes: “node(s) didn't match Pod's
+  node affinity/selector”. The message does not name the label, so check the node labels.
 tasks:
 - say: "Label `node-a` with `disk=ssd`."
   change:
   - {kind: Node, metadata: {name: node-a, labels: {disk: ssd}}}
   answer: node-a
-  because: "A change of a node's labels also wakes the waiting pod: NodeAffinity's hint sees that it fits now."
+  because: "The label change also triggers a retry: NodeAffinity's queueing hint finds that the node now matches."
 ---
 apiVersion: v1
 kind: Node

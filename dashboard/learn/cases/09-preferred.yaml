@@ -1,26 +1,28 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "A wish with a weight"
+title: "Preferred node affinity"
 theme: labels
 level: 2
 minutes: 3
 question: >-
-  `shop/api` prefers nodes with `disk=ssd`, weight 100. `node-a` has an ssd and is three quarters full, `node-b` is empty. Where does it go?
+  `shop/api` prefers nodes with `disk=ssd`, weight 100. `node-a` has an SSD and is three quarters full, `node-b` is
+  empty. Where is it scheduled?
 ask: where
 pod: shop/api
 answer: node-a
 explanation: |
-  A preference refuses nobody; it gives points. `NodeAffinity` brings its best node to 100 and counts twice (weight 2): 200
-  points for `node-a`.
+  A preference affects only scoring. `NodeAffinity` normalizes its best node to 100 and has weight 2: 200 points for
+  `node-a`.
 
-  Emptiness brings `node-b` less: `NodeResourcesFit` counts once, and gives it 90 where `node-a` has 15. For
-  `NodeResourcesBalancedAllocation` both are alike: cpu and memory would be used nearly evenly on either.
+  `node-b` gains less from its free resources: `NodeResourcesFit` has weight 1 and scores it 90, against 15 for
+  `node-a`. `NodeResourcesBalancedAllocation` scores both alike, because CPU and memory would be used almost evenly on
+  either.
 tasks:
-- say: "Make the weight of the wish 1 instead of 100."
+- say: "Reduce the preference's weight from 100 to 1."
   change:
   - {kind: Pod, metadata: {name: api, namespace: shop}, spec: {affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, preference: {matchExpressions: [{key: disk, operator: In, values: [ssd]}]}}]}}}}
   answer: node-a
-  because: "Nothing changes: reduce brings the largest sum to 100, whatever it is. Weights only count against other wishes of the same pod."
+  because: "Nothing changes: Reduce normalizes the highest sum to 100. Weights matter only relative to the pod's other preferences."
 ---
 apiVersion: v1
 kind: Node

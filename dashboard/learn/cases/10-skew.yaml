@@ -1,29 +1,30 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "Not more than one apart"
+title: "Topology spread and maxSkew"
 theme: spread
 level: 2
 minutes: 3
 question: >-
-  `shop/web-4` spreads `app=web` over zones, maxSkew 1. Zone a has 2 such pods, zone b has 1, zone c has none. Where does it go?
+  `shop/web-4` spreads `app=web` over zones, maxSkew 1. Zone a has 2 such pods, zone b has 1, zone c has none. Where is
+  it scheduled?
 ask: where
 pod: shop/web-4
 answer: node-c
 explanation: |
-  Skew is how many more pods a zone would have than the emptiest one. The minimum is 0 (zone c), so a zone may have at most 1
-  after the pod has come: zone a would have 3, zone b would have 2. Only zone c is left.
+  Skew is the number of matching pods in a zone minus the minimum across zones. The minimum is 0 (zone c), so a zone may
+  have at most 1, including the new pod. Zone a would have 3 and zone b would have 2, which leaves zone c.
 tasks:
-- say: "Fill `node-c`: let it have 100m cpu only."
+- say: "Reduce `node-c` to 100m CPU."
   change:
   - {kind: Node, metadata: {name: node-c}, status: {allocatable: {cpu: "100m"}}}
   answer: Pending
-  because: "A full zone still counts as a zone with 0 pods, so the minimum stays 0 and no other zone may take the pod."
-- say: "Make it a wish: `ScheduleAnyway`, with zone c full."
+  because: "A full zone still counts as a domain with 0 pods. The minimum stays 0, so the other zones are still rejected."
+- say: "Use `ScheduleAnyway`, with zone c full."
   change:
   - {kind: Node, metadata: {name: node-c}, status: {allocatable: {cpu: "100m"}}}
   - {kind: Pod, metadata: {name: web-4, namespace: shop}, spec: {topologySpreadConstraints: [{maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: web}}}]}}
   answer: node-b
-  because: "Now skew only costs points, and zone b loses fewer of them than zone a."
+  because: "Skew now only lowers the score, and zone b scores higher than zone a."
 ---
 apiVersion: v1
 kind: Node

@@ -1,23 +1,24 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "The node without a zone"
+title: "Missing topology label"
 theme: spread
 level: 2
 minutes: 2
 question: >-
-  `shop/web-2` spreads over zones (maxSkew 1). `node-a` is in zone a and has `web-1`. `node-x` is empty and has no zone label. Where does it go?
+  `shop/web-2` spreads over zones (maxSkew 1). `node-a` is in zone a and has `web-1`. `node-x` is empty and has no zone
+  label. Where is it scheduled?
 ask: where
 pod: shop/web-2
 answer: node-a
 explanation: |
-  A node that lacks the topology key belongs to no domain, and a `DoNotSchedule` constraint refuses it: “missing required
-  label”. Then zone a is the only domain, it is its own minimum, and any number of pods may go there.
+  A node without the topology key belongs to no domain, and a `DoNotSchedule` constraint rejects it: “missing required
+  label”. Zone a is the only domain and so defines the minimum: the constraint allows any number of pods there.
 tasks:
 - say: "Label `node-x` as zone b."
   change:
   - {kind: Node, metadata: {name: node-x, labels: {topology.kubernetes.io/zone: b}}}
   answer: node-x
-  because: "Zone b has 0 pods and is the minimum: zone a would be 2 apart."
+  because: "Zone b has 0 pods, so zone a would have a skew of 2."
 ---
 apiVersion: v1
 kind: Node

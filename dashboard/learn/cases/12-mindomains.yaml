@@ -1,25 +1,26 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "Three zones or none"
+title: "Topology spread and minDomains"
 theme: spread
 level: 3
 minutes: 3
 question: >-
-  Two zones are there, one pod in each. `shop/web-3` spreads with maxSkew 1 and `minDomains: 3`. Where does it go?
+  The cluster has two zones with one pod each. `shop/web-3` spreads with maxSkew 1 and `minDomains: 3`. Where is it
+  scheduled?
 ask: where
 pod: shop/web-3
 answer: Pending
 explanation: |
-  With fewer domains than `minDomains` the minimum counts as 0, as if an empty third zone were there. Each of the two zones would
-  have 2 pods then, which is more than 1 above 0.
+  With fewer domains than `minDomains`, the global minimum is treated as 0. Either zone would have 2 pods, and a skew of
+  2 exceeds maxSkew.
 
-  It is a way to say: wait for the autoscaler to open a third zone.
+  Use this to keep pods Pending until the autoscaler adds a node in a third zone.
 tasks:
 - say: "Add `node-c` in zone c."
   change:
   - {apiVersion: v1, kind: Node, metadata: {name: node-c, labels: {kubernetes.io/hostname: node-c, topology.kubernetes.io/zone: c}}, status: {allocatable: {cpu: "4", memory: "8Gi", pods: "110"}}}
   answer: node-c
-  because: "Three domains are there, and the new one is the emptiest."
+  because: "There are now three domains, and the new one has the fewest pods."
 ---
 apiVersion: v1
 kind: Node

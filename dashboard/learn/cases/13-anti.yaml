@@ -1,23 +1,24 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "It works both ways"
+title: "Anti-affinity is symmetric"
 theme: affinity
 level: 2
 minutes: 3
 question: >-
-  `shop/web` says nothing about other pods. `shop/db` on `node-a` has anti-affinity against `app=web` by node. `node-b` is three quarters full. Where does `web` go?
+  `shop/web` has no affinity rules. `shop/db` on `node-a` has per-node anti-affinity to `app=web`. `node-b` is three
+  quarters full. Where is `web` scheduled?
 ask: where
 pod: shop/web
 answer: node-b
 explanation: |
-  Required anti-affinity is symmetric: a running pod also keeps away any pod that would break its rule. `InterPodAffinity` refuses
-  `node-a`: didn't satisfy existing pods anti-affinity rules. The cause stands in another pod's manifest.
+  Required anti-affinity is symmetric: a running pod blocks any new pod that would violate its rule. `InterPodAffinity`
+  rejects `node-a`: “didn't satisfy existing pods anti-affinity rules”. The cause is in the other pod's manifest.
 tasks:
-- say: "Give the rule of `db` the namespace `tools`."
+- say: "Limit the rule on `db` to the namespace `tools`."
   change:
   - {kind: Pod, metadata: {name: db, namespace: shop}, spec: {affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{labelSelector: {matchLabels: {app: web}}, topologyKey: kubernetes.io/hostname, namespaces: [tools]}]}}}}
   answer: node-a
-  because: "A rule speaks of the namespace of its own pod alone, or of those that it names; `web` is in `shop`."
+  because: "A term applies to the namespaces it lists, or by default to its own pod's namespace. `web` is in `shop`."
 ---
 apiVersion: v1
 kind: Node

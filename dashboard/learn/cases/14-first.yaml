@@ -1,23 +1,24 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "The first of its kind"
+title: "Pod affinity for the first replica"
 theme: affinity
 level: 3
 minutes: 3
 question: >-
-  `shop/cache-1` must be in a zone where a pod with `app=cache` is. None is anywhere. It has that label itself. Where does it go?
+  `shop/cache-1` requires a zone that runs a pod labelled `app=cache`. No such pod is running, but it has that label
+  itself. Where is it scheduled?
 ask: where
 pod: shop/cache-1
 answer: node-b
 explanation: |
-  Somebody has to be the first. Where no pod matches, and the pod matches its own term, required affinity is waived, so both
-  nodes fit, and the emptier one wins. Without this rule such a Deployment could never begin.
+  Required affinity is waived when no existing pod matches and the pod matches its own term. Both nodes are feasible,
+  and the one with more free resources wins. Without this exception, the first replica could never be scheduled.
 tasks:
-- say: "Take its own label away: `app: other`."
+- say: "Change its label to `app: other`."
   change:
   - {kind: Pod, metadata: {name: cache-1, namespace: shop, labels: {app: other}}}
   answer: Pending
-  because: "It does not match its own term any more, so it has to wait for one that does."
+  because: "The pod no longer matches its own term, so it stays Pending until a matching pod is scheduled."
 ---
 apiVersion: v1
 kind: Node

@@ -1,23 +1,24 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "Empty by percent"
+title: "LeastAllocated scores percentages"
 theme: scores
 level: 1
 minutes: 3
 question: >-
-  `large` has 8 of 16 cpu free, `small` has 3 of 4 free (memory alike). Both fit. Where does `shop/web` (1 cpu) go?
+  `large` has 8 of 16 CPU free and `small` has 3 of 4, with memory in the same proportions. Where is `shop/web` (1 CPU)
+  scheduled?
 ask: where
 pod: shop/web
 answer: small
 explanation: |
-  `NodeResourcesFit` (LeastAllocated) counts the share that is free after the pod has come, not the amount: `large` has 7/16 = 43%,
-  `small` has 2/4 = 50%. More free cores are no argument.
+  `NodeResourcesFit` (LeastAllocated) scores the percentage that stays free after adding the pod: 7/16 = 43% on `large`,
+  and 2/4 = 50% on `small`. The absolute amount does not matter.
 tasks:
-- say: "Fill `small` to 3 of 4 cpu and 6 of 8Gi memory."
+- say: "Fill `small` to 3 of 4 CPU and 6 of 8Gi memory."
   change:
   - {kind: Pod, metadata: {name: b2, namespace: shop}, spec: {containers: [{name: main, image: "app:1", resources: {requests: {cpu: "3", memory: "6Gi"}}}]}}
   answer: large
-  because: "`small` would be full after it: 0% free against 43%. To pack on purpose there is the strategy `MostAllocated`, which turns this score round."
+  because: "The pod would fill `small`: 0% free against 43%. For bin packing, use the `MostAllocated` strategy, which reverses this score."
 ---
 apiVersion: v1
 kind: Node

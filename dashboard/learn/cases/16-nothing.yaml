@@ -1,17 +1,18 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "A pod that asks for nothing"
+title: "Pods without requests"
 theme: scores
 level: 2
 minutes: 3
 question: >-
-  `shop/shell` has no requests. `node-a` runs 5 pods without requests, `node-b` runs one pod that asks for 200m cpu and 200Mi. Where does it go?
+  `shop/shell` has no requests. `node-a` runs 5 pods without requests, `node-b` runs one pod that requests 200m CPU and
+  200Mi. Where is it scheduled?
 ask: where
 pod: shop/shell
 answer: node-b
 explanation: |
-  For fitting a pod without requests needs nothing. For scoring it counts as 100m cpu and 200Mi, so that such pods do not all
-  heap up on one node. Five of them weigh 500m on `node-a`; `node-b` has 200m.
+  In filtering, a pod without requests needs no CPU or memory. In scoring it counts as 100m CPU and 200Mi, so that such
+  pods do not accumulate on one node. The five on `node-a` count as 500m, against 200m on `node-b`.
 ---
 apiVersion: v1
 kind: Node

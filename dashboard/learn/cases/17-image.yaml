@@ -1,32 +1,33 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "Already downloaded"
+title: "Image locality"
 theme: scores
 level: 2
 minutes: 3
 question: >-
-  Two nodes alike, both empty. `node-b` has the image `ml/train:7` (4 GiB) on its disk. Where does `shop/train` go?
+  Two identical nodes are empty. `node-b` has already pulled the image `ml/train:7` (4 GiB). Where is `shop/train`
+  scheduled?
 ask: where
 pod: shop/train
 answer: node-b
 explanation: |
-  `ImageLocality` gives points for images that a node has, by their size: none up to 23 MiB, 100 from 1000 MiB a container on. A
-  size counts times the share of nodes that have the image, so that not all pods of it heap up on one node. Here that is half
-  of 4 GiB, still more than 1000 MiB: 100 points.
+  `ImageLocality` scores the size of the pod's images on a node: 0 up to 23 MiB, and 100 from 1000 MiB per container.
+  The size is multiplied by the fraction of nodes that have the image, so that its pods do not accumulate on one node.
+  Half of 4 GiB is still above 1000 MiB: 100 points.
 
-  All else is equal, so it decides.
+  All other scores are equal, so this plugin decides.
 tasks:
-- say: "Let `node-b` run one pod with 1 cpu and 2Gi."
+- say: "Add a pod requesting 1 CPU and 2Gi to `node-b`."
   change:
   - {apiVersion: v1, kind: Pod, metadata: {name: busy, namespace: shop}, spec: {nodeName: node-b, containers: [{name: main, image: "app:1", resources: {requests: {cpu: "1", memory: "2Gi"}}}]}}
   answer: node-b
-  because: "The emptiness of `node-a` brings it less than the image brings `node-b`."
-- say: "The same, with an image of only 200 MiB."
+  because: "The image on `node-b` outweighs the free resources of `node-a`."
+- say: "Add that pod, and reduce the image to 200 MiB."
   change:
   - {apiVersion: v1, kind: Pod, metadata: {name: busy, namespace: shop}, spec: {nodeName: node-b, containers: [{name: main, image: "app:1", resources: {requests: {cpu: "1", memory: "2Gi"}}}]}}
   - {kind: Node, metadata: {name: node-b}, status: {images: [{names: ["ml/train:7"], sizeBytes: 209715200}]}}
   answer: node-a
-  because: "Half of 200 MiB counts, of which the first 23 MiB bring nothing: 7 points. Now emptiness outweighs the download."
+  because: "Half of 200 MiB, less the 23 MiB threshold, scores 7 points. Free resources now outweigh the image."
 ---
 apiVersion: v1
 kind: Node

@@ -1,22 +1,22 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "Who is next"
+title: "Queue order"
 theme: queues
 level: 1
 minutes: 2
 question: >-
-  Three pods wait in ActiveQ. `early` came first (priority 0), `urgent` came last (priority 1000), `middle` between (priority 0). Which one is popped next?
+  Three pods entered ActiveQ in this order: `early` (priority 0), `middle` (priority 0), `urgent` (priority 1000). Which
+  is next in the queue?
 ask: next
 answer: shop/urgent
 explanation: |
-  ActiveQ is a heap: the higher priority first, then who has waited longer. `urgent` overtakes both; among equals `early` is before
-  `middle`.
+  ActiveQ is sorted by priority, then by time in the queue. `urgent` is first, followed by `early` and `middle`.
 tasks:
-- say: "Give `early` the class as well."
+- say: "Give `early` the same PriorityClass."
   change:
   - {kind: Pod, metadata: {name: early, namespace: shop}, spec: {priorityClassName: high}}
   answer: shop/early
-  because: "Equal priority, and it came earlier."
+  because: "The priorities are equal, and `early` was queued first."
 ---
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass

@@ -1,23 +1,23 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "Not even in the queue"
+title: "Scheduling gates"
 theme: queues
 level: 1
 minutes: 2
 question: >-
-  `shop/batch` has the scheduling gate `example.com/quota`. The only node is empty. In which lane is it?
+  `shop/batch` has the scheduling gate `example.com/quota`. The only node is empty. Which queue is the pod in?
 ask: lane
 pod: shop/batch
 answer: Gated
 explanation: |
-  A pod with a scheduling gate is stopped by PreEnqueue before it enters ActiveQ. It is not tried, uses up no attempt, and its
-  status says `SchedulingGated`, not Unschedulable. Whoever set the gate has to take it away.
+  PreEnqueue keeps a pod with a scheduling gate out of ActiveQ. No scheduling attempt is made, and its status is
+  `SchedulingGated` until the gate is removed.
 tasks:
-- say: "Take the gate away."
+- say: "Remove the gate."
   change:
   - {kind: Pod, metadata: {name: batch, namespace: shop}, spec: {schedulingGates: null}}
   answer: "on a node"
-  because: "Without a gate it is popped and placed at once."
+  because: "Without the gate, the pod is scheduled immediately."
 ---
 apiVersion: v1
 kind: Node

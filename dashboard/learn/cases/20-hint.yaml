@@ -5,16 +5,15 @@ theme: queues
 level: 2
 minutes: 3
 question: >-
-  `shop/big` needs 8 cpu and was refused. After 30 s a node with 4 cpu comes. In which lane is `big` after that?
+  `shop/big` requests 8 CPU and is unschedulable. After 30 s, a node with 4 CPU is added. Which queue is `big` in now?
 ask: lane
 pod: shop/big
 answer: Unschedulable
 explanation: |
-  A new node is an event that could help a pod which `NodeResourcesFit` refused. But before the pod is moved, the algorithm's
-  queueing hint is asked: would this very node fit? 4 cpu are not enough, so the hint says skip, and the pod stays where it is
-  without another attempt.
+  Adding a node can help a pod that `NodeResourcesFit` rejected, so the plugin's queueing hint checks whether the pod
+  fits on that node. 4 CPU is not enough: the hint returns QueueSkip, and the pod is not retried.
 
-  Before v1.32 (and in the preset classic) such an event woke every pod that `NodeResourcesFit` had refused.
+  Before v1.32, and in the classic preset, this event retried every pod that `NodeResourcesFit` had rejected.
 scenario:
 - {at: "30s", action: add, object: {apiVersion: v1, kind: Node, metadata: {name: node-b, labels: {kubernetes.io/hostname: node-b}}, status: {allocatable: {cpu: "4", memory: "8Gi", pods: "110"}}}}
 ---

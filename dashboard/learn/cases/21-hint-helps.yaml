@@ -5,14 +5,14 @@ theme: queues
 level: 2
 minutes: 3
 question: >-
-  `shop/big` needs 8 cpu and was refused. After 30 s a node with 16 cpu comes. Where is `big` then?
+  `shop/big` requests 8 CPU and is unschedulable. After 30 s, a node with 16 CPU is added. Where is `big` now?
 ask: where
 pod: shop/big
 choices: [node-a, node-b, Pending]
 answer: node-b
 explanation: |
-  The hint of `NodeResourcesFit` says queue: the new node fits. The pod's backoff of 1 s is long over, so it goes straight to ActiveQ
-  and is tried again at once, without waiting for the flush after 5 minutes.
+  The pod fits on the new node, so the `NodeResourcesFit` queueing hint returns Queue. Its 1 s backoff has expired, so
+  it moves directly to ActiveQ and is retried without waiting for the 5-minute flush.
 scenario:
 - {at: "30s", action: add, object: {apiVersion: v1, kind: Node, metadata: {name: node-b, labels: {kubernetes.io/hostname: node-b}}, status: {allocatable: {cpu: "16", memory: "32Gi", pods: "110"}}}}
 ---

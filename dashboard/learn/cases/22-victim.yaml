@@ -1,29 +1,30 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "Who has to go"
+title: "Preemption victims"
 theme: preemption
 level: 2
 minutes: 3
 question: >-
-  `shop/urgent` (priority 1000, 2 cpu) fits nowhere. `node-a` runs `old-1` (priority 100, 2 cpu) and `old-2` (priority 0, 2 cpu). Who is evicted?
+  `shop/urgent` (priority 1000, 2 CPU) fits on no node. `node-a` runs `old-1` (priority 100, 2 CPU) and `old-2`
+  (priority 0, 2 CPU). Which pods are evicted?
 ask: victim
 pod: shop/urgent
 choices: [shop/old-1, shop/old-2, "shop/old-1, shop/old-2", nobody]
 answer: shop/old-2
 explanation: |
-  `DefaultPreemption` first takes away all pods of lower priority, sees that the pod would fit, and then puts them back one by
-  one, the most important first, as long as it still fits. `old-1` may stay; `old-2` has to go.
+  `DefaultPreemption` simulates removing all lower-priority pods and checks that the pod fits. It then adds them back,
+  highest priority first, as long as the pod still fits. `old-1` is kept and `old-2` is evicted.
 tasks:
-- say: "Let `urgent` ask for 4 cpu."
+- say: "Increase the CPU request of `urgent` to 4."
   change:
   - {kind: Pod, metadata: {name: urgent, namespace: shop}, spec: {containers: [{name: main, image: "app:1", resources: {requests: {cpu: "4", memory: "1Gi"}}}]}}
   answer: "shop/old-1, shop/old-2"
-  because: "Nothing can be put back, so both have to go."
-- say: "Let the class of `urgent` never preempt: `preemptionPolicy: Never`."
+  because: "Neither pod can be added back, so both are evicted."
+- say: "Set `preemptionPolicy: Never` on the PriorityClass of `urgent`."
   change:
   - {kind: PriorityClass, metadata: {name: high}, preemptionPolicy: Never}
   answer: nobody
-  because: "It is still popped before others, but evicts nobody."
+  because: "The pod keeps its place in the queue but does not preempt other pods."
 ---
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass

@@ -1,26 +1,27 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "The budget decides the node"
+title: "Preemption and disruption budgets"
 theme: preemption
 level: 3
 minutes: 4
 question: >-
-  `shop/urgent` can make room on `node-a` (evicting `db`, priority 0) or on `node-b` (evicting `web`, priority 50). A PodDisruptionBudget allows no eviction of `db`. Who is evicted?
+  `shop/urgent` can make room on `node-a` (evicting `db`, priority 0) or on `node-b` (evicting `web`, priority 50). A
+  PodDisruptionBudget allows no eviction of `db`. Which pods are evicted?
 ask: victim
 pod: shop/urgent
 choices: [shop/db, shop/web, nobody]
 answer: shop/web
 explanation: |
-  Among the nodes where preemption would help, the first rule is: as few broken budgets as possible. Only after that comes the
-  lower priority of the victims. `node-b` breaks none, so `web` goes, although it is more important than `db`.
+  Preemption first selects the nodes with the fewest PodDisruptionBudget violations, and only then compares victim
+  priorities. `node-b` has no violations, so `web` is evicted despite having a higher priority than `db`.
 
-  Budgets are respected as far as possible, not for ever: if `node-a` were the only node, `db` would be evicted.
+  Budgets are respected on a best-effort basis: if `node-a` were the only node, `db` would be evicted.
 tasks:
-- say: "Let the budget allow one eviction."
+- say: "Allow one disruption in the budget."
   change:
   - {kind: PodDisruptionBudget, metadata: {name: db, namespace: shop}, status: {disruptionsAllowed: 1}}
   answer: shop/db
-  because: "No budget is broken on either node; then the node with the less important victim is taken."
+  because: "Neither node violates a budget, so the node with the lower-priority victim is selected."
 ---
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass

@@ -1,24 +1,25 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "The rest is shared"
+title: "Fixed and percentage subsets"
 theme: UnitedDeployments
 level: 2
 minutes: 3
 question: >-
-  A UnitedDeployment has 8 replicas. Subset `a` is fixed to 2, `b` to 25%, `c` says nothing. How many pods does `c` get?
+  A UnitedDeployment has 8 replicas. Subset `a` specifies 2, `b` specifies 25%, and `c` is unspecified. How many pods
+  does `c` get?
 ask: count
 subset: shop/web/c
 choices: ["2", "3", "4", "8"]
 answer: "4"
 explanation: |
-  A number is a number; a percentage is of all replicas, rounded: 25% of 8 is 2. What is left over goes to the subsets that say
-  nothing: 8 − 2 − 2 = 4.
+  A percentage applies to the total replica count and is rounded: 25% of 8 is 2. Subsets without a replica count share
+  the remainder: 8 − 2 − 2 = 4.
 tasks:
 - say: "Scale to 12."
   change:
   - {kind: UnitedDeployment, metadata: {name: web, namespace: shop}, spec: {replicas: 12}}
   answer: "7"
-  because: "25% of 12 is 3, `a` stays at 2; `c` takes the other 7."
+  because: "25% of 12 is 3, `a` stays at 2; `c` gets the other 7."
 settings: {controllers: true}
 ---
 apiVersion: v1

@@ -1,6 +1,6 @@
 apiVersion: podium.dev/v1
 kind: Lesson
-title: "First come, first filled"
+title: "Subsets with min and max replicas"
 theme: UnitedDeployments
 level: 2
 minutes: 3
@@ -11,14 +11,14 @@ subset: shop/web/c
 choices: ["0", "1", "2", "3"]
 answer: "1"
 explanation: |
-  With min and max the subsets are filled in their order: first every minimum, then each up to its maximum. `a` takes 2, `b` takes 2,
-  and `c`, which has no maximum, takes the rest: 1. The order of the subsets is an order of preference.
+  Subsets are filled in the order listed: first every minimum, then each up to its maximum. `a` gets 2, `b` gets 2, and
+  `c`, which has no maximum, gets the remaining 1.
 tasks:
 - say: "Scale to 3."
   change:
   - {kind: UnitedDeployment, metadata: {name: web, namespace: shop}, spec: {replicas: 3}}
   answer: "0"
-  because: "`a` takes 2, `b` takes 1, nothing is left."
+  because: "`a` gets 2 and `b` gets 1, which leaves none for `c`."
 settings: {controllers: true}
 ---
 apiVersion: v1

@@ -82,7 +82,7 @@ def run(simulation: Simulation, pods: int) -> list[int]:
             break
         begun = perf_counter_ns()
     if bound < pods:
-        raise StuckError(f"{pods - bound} of {count(pods, 'pod')} found no node")
+        raise StuckError(f"{pods - bound} of {count(pods, 'pod')} could not be scheduled")
     return attempts
 
 

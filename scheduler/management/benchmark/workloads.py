@@ -130,6 +130,8 @@ def _preempt(number: int, size: Size) -> tuple[dict[str, str], Manifest]:
 WORKLOADS = {
     "simple": Workload("one container, 100m and 128Mi", _simple),
     "spread": Workload("20 apps: spread over zones and hosts, preferred affinity to another app", _spread),
-    "affinity": Workload("20 apps, each in one zone; a revision has at most one pod a host", _affinity),
-    "preempt": Workload("4 CPU of high priority on full nodes: four pods of low priority on each", _preempt, fill=4),
+    "affinity": Workload("20 apps, each in one zone; at most one pod per revision and host", _affinity),
+    "preempt": Workload(
+        "high-priority pods requesting 4 CPU, on nodes filled by four low-priority pods each", _preempt, fill=4
+    ),
 }

@@ -12,24 +12,28 @@ from scheduler.management.benchmark.yardstick import REFERENCE_US
 
 
 class Command(BaseCommand):
-    help = "Time the whole engine with the default profile, in this process and without a database."
+    help = "Measure scheduling throughput with the default profile, in process and without a database."
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("--nodes", type=int, default=5000, metavar="N")
-        parser.add_argument("--pods", type=int, default=1000, metavar="M", help="pods that wait")
+        parser.add_argument("--pods", type=int, default=1000, metavar="M", help="number of pending pods")
         parser.add_argument("--workload", choices=WORKLOADS, default="simple")
         parser.add_argument(
-            "--percentage", type=int, choices=(0, 100), default=100, help="of nodes to score; 0 is kube-scheduler's own"
+            "--percentage",
+            type=int,
+            choices=(0, 100),
+            default=100,
+            help="percentage of nodes to score; 0 uses kube-scheduler's default",
         )
-        parser.add_argument("--bound", type=int, default=0, metavar="B", help="pods that are on nodes already")
+        parser.add_argument("--bound", type=int, default=0, metavar="B", help="number of pods already scheduled")
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
 
     def handle(
         self, *, nodes: int, pods: int, workload: str, percentage: int, bound: int, output: str, **_: Any
     ) -> None:
         if nodes < 1 or pods < 1 or bound < 0:
-            raise CommandError("at least one node and one pod, and no negative number")
+            raise CommandError("at least one node and one pod are required, and numbers must not be negative")
         try:
             figures = asdict(measure(WORKLOADS[workload], Size(nodes, pods, bound), percentage))
         except StuckError as problem:

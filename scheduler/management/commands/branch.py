@@ -11,13 +11,13 @@ from scheduler.services import cluster_branch
 
 
 class Command(BaseCommand):
-    help = "Make a new cluster that is what another one was at an event, its log up to there included."
+    help = "Copy a cluster and its event log up to an event."
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("cluster", help="the origin's name")
+        parser.add_argument("cluster", help="name of the source cluster")
         parser.add_argument("--at", type=int, metavar="SEQ", help="event to branch from (default: the last one)")
-        parser.add_argument("--name", default="", help="of the new cluster (default: ORIGIN-at-SEQ)")
+        parser.add_argument("--name", default="", help="name of the new cluster (default: ORIGIN-at-SEQ)")
 
     def handle(self, *args: Any, **options: Any) -> None:
         origin = cluster_named(options["cluster"])
@@ -25,4 +25,4 @@ class Command(BaseCommand):
             branch = cluster_branch(origin.pk, options["at"], options["name"])
         except PodiumError as error:
             raise CommandError(str(error)) from None
-        self.stdout.write(f"Created cluster {branch.name}: {origin.name} as it was at event {branch.seq}.")
+        self.stdout.write(f"Created cluster {branch.name} from {origin.name} at event {branch.seq}.")

@@ -38,7 +38,7 @@ class Command(BaseCommand):
             if files % PROGRESS_EVERY == 0 and self.stderr.isatty():
                 self.stderr.write(f"{count(files, 'file')}, {report.failed} failed so far")
         if not files:
-            raise CommandError("there is no .json or .json.gz file there")
+            raise CommandError("no .json or .json.gz files found")
         return report
 
     def _write_table(self, report: Report) -> None:
@@ -50,5 +50,5 @@ class Command(BaseCommand):
         for kind, tally in sorted(report.kinds.items()):
             self.stdout.write(f"{kind:<16}{tally.passed:>8}{tally.failed:>8}{tally.skipped:>9}")
         if report.skipped:
-            self.stdout.write("Skipped: what this command cannot replay yet.")
+            self.stdout.write("Skipped cases are not supported by this command.")
         self.stdout.write(f"{report.passed} passed, {report.failed} failed")

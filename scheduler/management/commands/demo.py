@@ -12,12 +12,18 @@ from scheduler.services.imports import demo_create, rollout_create
 
 
 class Command(BaseCommand):
-    help = "Create the demo cluster: sixty nodes, four hundred pods, and some that wait, each to teach one thing."
+    help = (
+        "Create the demo cluster: 60 nodes and about 400 pods, with pending pods that show common scheduling problems."
+    )
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("name", nargs="?", help=f"{DEMO_NAME}, or {ROLLOUT_NAME} with --rollout")
-        parser.add_argument("--rollout", action="store_true", help="the small one in which controllers make the pods")
-        parser.add_argument("--replace", action="store_true", help="take the place of a cluster of this name")
+        parser.add_argument(
+            "name", nargs="?", help=f"cluster name (default: {DEMO_NAME}, or {ROLLOUT_NAME} with --rollout)"
+        )
+        parser.add_argument(
+            "--rollout", action="store_true", help="create the small rollout demo, with controllers enabled"
+        )
+        parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
 
     def handle(self, *args: Any, **options: Any) -> None:
         initialize_empty_database()

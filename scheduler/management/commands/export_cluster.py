@@ -13,16 +13,16 @@ from scheduler.manifests.export import cluster_objects, write_json, write_yaml
 from scheduler.models import Cluster
 from scheduler.services.past import objects_at
 
-EXAMPLE = "For instance, what demo held at event 120: %(prog)s demo --at 120 > demo-event-120.yaml"
+EXAMPLE = "Example: %(prog)s demo --at 120 > demo-event-120.yaml"
 
 
 class Command(BaseCommand):
-    help = f"Print all objects of a cluster as Kubernetes would: a List in YAML or JSON. {EXAMPLE}"
+    help = f"Print all objects of a cluster as a Kubernetes List in YAML or JSON. {EXAMPLE}"
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("name")
         parser.add_argument("-o", "--output", choices=("yaml", "json"), default="yaml")
-        parser.add_argument("--at", type=int, metavar="SEQ", help="as it was at this event of its log (default: now)")
+        parser.add_argument("--at", type=int, metavar="SEQ", help="export the state at this event (default: latest)")
 
     def handle(self, *args: Any, **options: Any) -> None:
         objects = _objects(cluster_named(options["name"]), options["at"])
@@ -38,5 +38,5 @@ def _objects(cluster: Cluster, at: int | None) -> Iterator[dict[str, Any]]:
     if at is None:
         return cluster_objects(cluster)
     if not 0 < at <= cluster.seq:
-        raise CommandError(f"{cluster.name} has no event {at}: its log has the events 1 to {cluster.seq}.")
+        raise CommandError(f"Event {at} not found in {cluster.name}: expected 1 to {cluster.seq}.")
     return objects_at(cluster.pk, at)

@@ -21,23 +21,23 @@ from scheduler.manifests.sources import Source, sources_of
 from scheduler.services.imports import Imported, cluster_import
 
 INTERRUPTED = 130
-EXAMPLE = f"To get such a file from a cluster: {KUBECTL}"
+EXAMPLE = f"To dump a cluster: {KUBECTL}"
 
 
 class Command(BaseCommand):
-    help = f"Create a cluster from Kubernetes files (YAML or JSON, gzip or not) or a live cluster. {EXAMPLE}"
+    help = f"Create a cluster from Kubernetes manifests, kubectl output or a live cluster. {EXAMPLE}"
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("name", help="name of the new cluster")
         parser.add_argument(
             "-f", "--filename", nargs="+", action="extend", metavar="FILE",
-            help="files and directories; - is standard input",
+            help="files, directories or archives; - reads standard input",
         )  # fmt: skip
         parser.add_argument("--kubeconfig", metavar="FILE", help="read a live cluster (default: PODIUM_KUBECONFIG)")
-        parser.add_argument("--context", default="", help="read this context of the kubeconfig, not its current one")
+        parser.add_argument("--context", default="", help="kubeconfig context to use (default: the current context)")
         parser.add_argument(
             "--pods", choices=("keep", "reschedule"), default="keep",
-            help="whether placed pods keep their nodes (default) or go back to the queue",
+            help="keep scheduled pods on their nodes (default) or requeue them",
         )  # fmt: skip
         parser.add_argument("--anonymise", action="store_true", help="replace names; drop env, args and annotations")
         parser.add_argument(
@@ -45,8 +45,8 @@ class Command(BaseCommand):
             action="store_true",
             help="drop literal env values, command, args and last-applied-configuration",
         )
-        parser.add_argument("--skip-invalid", action="store_true", help="leave out what is wrong and take the rest")
-        parser.add_argument("--replace", action="store_true", help="take the place of a cluster of this name")
+        parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and import the rest")
+        parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
 
     def handle(self, *args: Any, **options: Any) -> None:
@@ -94,27 +94,27 @@ class Command(BaseCommand):
 
 def _sources(files: list[str] | None, kubeconfig: str | None, context: str) -> list[Source] | Context:
     if bool(files) == bool(kubeconfig or context):
-        raise Refused("Name either files (-f) or a live cluster (--kubeconfig, --context).")
+        raise Refused("Specify either files (-f) or a live cluster (--kubeconfig, --context).")
     return sources_of(files, DEFAULT) if files else context_of(kubeconfig or settings.PODIUM_KUBECONFIG, context)
 
 
 def summary(report: Report) -> list[str]:
     """The table of kinds, why some were ignored, and the warnings."""
-    rows = [*sorted(report.kinds.items()), ("all", report.total)]
+    rows = [*sorted(report.kinds.items()), ("Total", report.total)]
     width = max(len("kind"), *(len(kind) for kind, _ in rows))
-    lines = [f"{'kind':<{width}}  {'found':>8}  {'taken':>8}  {'ignored':>8}  {'wrong':>8}"]
+    lines = [f"{'Kind':<{width}}  {'Found':>8}  {'Imported':>8}  {'Skipped':>8}  {'Invalid':>8}"]
     for kind, one in rows:
         lines.append(f"{kind:<{width}}  {one.found:>8,}  {one.taken:>8,}  {one.ignored:>8,}  {one.wrong:>8,}")
-    lines += [f"ignored: {number:,} {what}: {why}" for (what, why), number in sorted(report.ignored.items())]
+    lines += [f"skipped: {number:,} {what}: {why}" for (what, why), number in sorted(report.ignored.items())]
     return lines + report.notes + [f"warning: {notice}" for notice in report.warnings]
 
 
 def outcome(imported: Imported) -> str:
     report = imported.report
     if imported.cluster is not None:
-        left_out = f" {count(report.total.wrong, 'wrong one was', 'wrong ones were')} left out."
-        taken = f"Imported {count(report.total.taken, 'object')} as cluster {imported.cluster.name}."
+        left_out = f" Skipped {count(report.total.wrong, 'invalid object')}."
+        taken = f'Cluster "{imported.cluster.name}" imported ({count(report.total.taken, "object")}).'
         return taken + (left_out if report.faults else "")
     if report.faults and report.total.taken:
-        return f"Nothing was stored. To take the {count(report.total.taken, 'valid object')}, add --skip-invalid."
-    return "Nothing was stored: there is no valid object."
+        return f"Nothing was stored. To import the {count(report.total.taken, 'valid object')}, add --skip-invalid."
+    return "Nothing was stored: no valid objects found."

@@ -16,11 +16,11 @@ _PR_SET_PDEATHSIG = 1
 
 
 class Command(BaseCommand):
-    help = "Do an import that was asked for on the import page. The worker starts this by itself."
+    help = "Process an import submitted on the import page. The worker runs this command automatically."
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("job", type=int, help="number of the job")
+        parser.add_argument("job", type=int, help="job ID")
 
     def handle(self, *, job: int, **options: Any) -> None:
         """Steps that somebody waits for come first. Without its worker it ends: another one will begin anew."""

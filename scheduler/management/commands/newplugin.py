@@ -18,8 +18,8 @@ FILES = {
     "test.py.txt": "tests/engine/plugins/test_{module}.py",
 }
 NEXT = """\
-{name} is known from now on, and off until a profile enables it. CONTRIBUTING.md says how, and what each hook answers.
-Its test:    .venv/bin/python -m pytest {test}
+Created {}. Enable it in a profile to use it; CONTRIBUTING.md describes profiles and hooks.
+Its test:    .venv/bin/python -m pytest {}
 All checks:  make fmt check"""
 PACKAGE_FILES = {
     "algorithm.py.txt": "podium_{module}/podium_{module}/__init__.py",
@@ -32,30 +32,30 @@ With uv, repeat your `uv tool install` command and add: --with-editable {folder}
 
 
 class Command(BaseCommand):
-    help = "Write a new scheduling algorithm and its test: newplugin MyAlgorithm"
+    help = "Create a scheduling plugin and its test: newplugin MyPlugin"
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("name", nargs="?", default="", help="name in the manner of NodeAffinity")
+        parser.add_argument("name", nargs="?", default="", help="plugin name in CamelCase, such as NodeAffinity")
         parser.add_argument("--root", type=Path, help="default: the checkout, or the working directory for a package")
         parser.add_argument(
             "--package",
             action="store_true",
             default=INSTALLED,
-            help="write an installable package (always so in an installed copy)",
+            help="create an installable package (the default outside a checkout)",
         )
 
     def handle(self, *args: Any, **options: Any) -> None:
         name, package = options["name"], options["package"]
         root = Path(options["root"] or (Path.cwd() if package else settings.BASE_DIR))
         if not re.fullmatch(r"[A-Z][A-Za-z0-9]{1,62}", name):
-            raise CommandError(f'"{name}" is no name for an algorithm; one is written like NodeAffinity')
+            raise CommandError(f'invalid plugin name "{name}": use CamelCase, such as NodeAffinity')
         module = snake_case(name)
         layout = PACKAGE_FILES if package else FILES
         files = {root / place.format(module=module): TEMPLATES / template for template, place in layout.items()}
         for path in files:
             if path.exists():
-                raise CommandError(f"{path.relative_to(root)} is already there")
+                raise CommandError(f"{path.relative_to(root)} already exists")
         for path, template in files.items():
             path.parent.mkdir(parents=True, exist_ok=True)
             text = Template(template.read_text("utf-8")).substitute(name=name, module=module)

@@ -16,27 +16,27 @@ MOST = 2**31 - 1
 
 def replicas(text: str) -> int:
     if not text.isdecimal() or int(text) > MOST:
-        raise ArgumentTypeError(f"{text!r} is no number of replicas from 0 to {MOST:,}")
+        raise ArgumentTypeError(f"invalid replica count {text!r}: must be between 0 and {MOST:,}")
     return int(text)
 
 
 class Command(OfflineCommand):
-    help = "Plan one pass of OpenKruise's UnitedDeployment controller, number for number. Needs no database."
+    help = "Show what one reconcile of OpenKruise's UnitedDeployment controller would do. Needs no database."
     lesson = """\
 examples:
-  %(prog)s -f ud.yaml                  replicas of each subset, how they came about, what would be done
-  %(prog)s -f ud.yaml --replicas 12    the same at another size
-  %(prog)s -f ud.yaml cluster.json     with the workloads and pods that it has already
-  %(prog)s -f ud.yaml -o json          with the manifests that would be written
+  %(prog)s -f ud.yaml                  show the allocation per subset and the planned actions
+  %(prog)s -f ud.yaml --replicas 12    plan for a different replica count
+  %(prog)s -f ud.yaml cluster.json     include existing workloads and pods
+  %(prog)s -f ud.yaml -o json          include the manifests that would be written
 
-The object is defaulted as the webhook does it and then checked; what the webhook would refuse is told, and what the
-controller would do all the same. Workloads count if the UnitedDeployment controls them or would adopt them.
+The object is defaulted and validated as by the webhook. If validation fails, the errors are printed with the plan.
+Workloads are included if the UnitedDeployment controls them or would adopt them.
 
-exit codes: 0 planned, 1 something in the files is wrong or the plan fails, 2 wrong use"""
+exit codes: 0 planned, 1 invalid input or failed plan, 2 usage error"""
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         super().add_arguments(parser)
-        parser.add_argument("--replicas", type=replicas, metavar="N", help="instead of spec.replicas")
+        parser.add_argument("--replicas", type=replicas, metavar="N", help="override spec.replicas")
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:
         try:
@@ -44,7 +44,7 @@ exit codes: 0 planned, 1 something in the files is wrong or the plan fails, 2 wr
         except (Invalid, msgspec.ValidationError) as error:
             raise Unreadable([f"error: {KIND}: {error}"]) from None
         if not planned:
-            raise Unreadable([f"error: no {KIND} among the objects of {', '.join(options['filename'])}"])
+            raise Unreadable([f"error: no {KIND} found in {', '.join(options['filename'])}"])
         self.stdout.write(_json(planned) if options["output"] == "json" else "\n\n".join(map(_text, planned)))
         if any(one.faults or one.done.error for one in planned):
             self.stdout.flush()

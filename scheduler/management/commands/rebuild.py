@@ -16,10 +16,10 @@ SHOWN = 20
 
 class Command(BaseCommand):
     requires_system_checks = []
-    help = "Rebuild a cluster's tables (nodes, pods, queue entries, …) and damaged checkpoints from its log of events."
+    help = "Rebuild a cluster's tables (nodes, pods, queue entries, …) and damaged checkpoints from its event log."
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("cluster", help="the cluster's name")
+        parser.add_argument("cluster", help="cluster name")
         parser.add_argument(
             "--check", action="store_true", help="change nothing; exit 1 if the tables differ from the log"
         )
@@ -28,7 +28,7 @@ class Command(BaseCommand):
         cluster = Cluster.objects.filter(name=options["cluster"]).first()
         if cluster is None:
             names = ", ".join(Cluster.objects.values_list("name", flat=True)[:SHOWN]) or "none"
-            raise CommandError(f"There is no cluster {options['cluster']}. Clusters: {names}.")
+            raise CommandError(f'Cluster "{options["cluster"]}" not found. Available clusters: {names}.')
         if options["check"]:
             self._check(cluster)
         else:
@@ -45,4 +45,4 @@ class Command(BaseCommand):
         if found:
             rows = count(len(found), "row differs", "rows differ")
             raise CommandError(f"{rows} from the log. Run: {PROGRAM} rebuild {cluster}")
-        self.stdout.write(f"The tables of {cluster} are what its log says, up to event {cluster.seq}.")
+        self.stdout.write(f"The tables of {cluster} match its event log up to event {cluster.seq}.")

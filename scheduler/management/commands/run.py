@@ -17,7 +17,7 @@ INTERRUPTED = 130
 
 
 class Command(BaseCommand):
-    help = "Run a cluster until a condition comes true. Without a runner process it is driven right here."
+    help = "Run a cluster until a condition is met. Runs in this process if no runner is available."
     requires_system_checks: list[str] = []
 
     def create_parser(self, prog_name: str, subcommand: str, **options: Any) -> Any:
@@ -26,17 +26,21 @@ class Command(BaseCommand):
         return super().create_parser(prog_name, subcommand, **options)
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("cluster", help="the cluster's name")
+        parser.add_argument("cluster", help="cluster name")
         parser.add_argument(
             "--until",
             action="append",
             default=[],
             metavar="CONDITION",
-            help="stop when this comes true; may be repeated",
+            help="stop when this condition is met; may be repeated",
         )
-        parser.add_argument("--max-cycles", type=int, metavar="N", help="stop after N cycles in any case")
+        parser.add_argument("--max-cycles", type=int, metavar="N", help="stop after at most N cycles")
         parser.add_argument(
-            "--speed", type=float, default=0, metavar="X", help="virtual seconds a real second; 0 is flat out (default)"
+            "--speed",
+            type=float,
+            default=0,
+            metavar="X",
+            help="simulated seconds per second; 0 is maximum speed (default)",
         )
 
     def handle(self, *args: Any, **options: Any) -> None:
@@ -54,5 +58,5 @@ class Command(BaseCommand):
             sys.exit(INTERRUPTED)
         if cluster.wanted_reason == STOP_REASON:
             raise CommandError(STOP_REASON)
-        self.stdout.write(cluster.wanted_reason or "Paused by somebody.")
+        self.stdout.write(cluster.wanted_reason or "Paused by a user.")
         self.stdout.write(f"{cluster.name}: event {cluster.seq}, cycle {cluster.cycle}, {to_rfc3339(cluster.now_us)}.")

@@ -11,7 +11,7 @@ from scheduler.services.import_jobs import sweep_until
 
 
 class Command(BaseCommand):
-    help = "Drive the clusters that are running."
+    help = "Advance the clusters that are running."
     requires_system_checks: list[str] = []
 
     def handle(self, **options: Any) -> None:

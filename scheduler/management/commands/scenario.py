@@ -15,21 +15,21 @@ from scheduler.services import scenario_cancel, scenario_load
 
 
 class Command(BaseCommand):
-    help = "Load a scenario file into a cluster: see docs/scenarios.md for what it may hold."
+    help = "Load a scenario file into a cluster. See docs/scenarios.md for the format."
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("cluster", help="the cluster's name")
+        parser.add_argument("cluster", help="cluster name")
         what = parser.add_mutually_exclusive_group(required=True)
         what.add_argument("-f", "--filename", type=Path, metavar="FILE")
-        what.add_argument("--cancel", action="store_true", help="forget the steps that were not played yet")
+        what.add_argument("--cancel", action="store_true", help="cancel the remaining steps")
 
     def handle(self, *args: Any, **options: Any) -> None:
         cluster = cluster_named(options["cluster"])
         try:
             if options["cancel"]:
                 scenario_cancel(cluster.pk)
-                self.stdout.write("The steps to come are cancelled.")
+                self.stdout.write("Cancelled the remaining steps.")
                 return
             file = scenario_of(options["filename"])
             committed = scenario_load(cluster.pk, file)
@@ -39,7 +39,7 @@ class Command(BaseCommand):
             sys.exit(1)
         except PodiumError as error:
             raise CommandError(str(error)) from None
-        self.stdout.write(f"Planned {count(len(file.steps), 'step')} of {file.name} with event {committed.last_seq}.")
+        self.stdout.write(f"Loaded {count(len(file.steps), 'step')} from {file.name} at event {committed.last_seq}.")
 
 
 def scenario_of(path: Path) -> ScenarioFile:

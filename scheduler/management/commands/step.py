@@ -11,22 +11,22 @@ from scheduler.services import cycle_step, cycle_step_phase, event_step
 
 
 class Command(BaseCommand):
-    help = "Step a cluster: a whole cycle, or with --by a phase of it, or the next event of any kind."
+    help = "Advance a cluster by one scheduling cycle, phase or event."
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("cluster", help="the cluster's name")
+        parser.add_argument("cluster", help="cluster name")
         parser.add_argument("--by", choices=("cycle", "phase", "event"), default="cycle")
-        parser.add_argument("-n", "--count", type=int, default=1, metavar="N", help="so many times (default 1)")
+        parser.add_argument("-n", "--count", type=int, default=1, metavar="N", help="number of steps (default 1)")
 
     def handle(self, *args: Any, **options: Any) -> None:
         if options["count"] < 1:
-            raise CommandError(f"-n {options['count']}: step once at least.")
+            raise CommandError(f"-n {options['count']}: must be at least 1.")
         cluster = cluster_named(options["cluster"])
         try:
             for _ in range(options["count"]):
                 if not (line := _step(cluster.pk, options["by"])):
-                    self.stdout.write("Nothing is left to step now.")
+                    self.stdout.write("No more steps to run.")
                     return
                 self.stdout.write(line)
         except PodiumError as error:
@@ -43,5 +43,5 @@ def _step(cluster_id: int, by: str) -> str:
         return ""
     if stepped.decision is None:
         return f"cycle {stepped.number}: {stepped.pod}: {stepped.phase}"
-    ended = f"placed on {stepped.decision.node}" if stepped.decision.outcome == "bound" else stepped.decision.message
+    ended = f"scheduled to {stepped.decision.node}" if stepped.decision.outcome == "bound" else stepped.decision.message
     return f"cycle {stepped.number}: {stepped.pod}: {ended}"

@@ -11,13 +11,13 @@ from scheduler.services import cluster_reset, undo, undoable
 
 
 class Command(BaseCommand):
-    help = "Take back the last action: a cycle, a change of an object, a flush. The log keeps what was."
+    help = "Undo the last action: a cycle, an object change or a queue flush. The event log is kept."
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("cluster", help="the cluster's name")
-        parser.add_argument("--to", type=int, metavar="SEQ", help="go back to this event instead")
-        parser.add_argument("--dry-run", action="store_true", help="only say what would be undone")
+        parser.add_argument("cluster", help="cluster name")
+        parser.add_argument("--to", type=int, metavar="SEQ", help="restore the state at this event instead")
+        parser.add_argument("--dry-run", action="store_true", help="only print what would be undone")
 
     def handle(self, *args: Any, **options: Any) -> None:
         cluster = cluster_named(options["cluster"])
@@ -33,6 +33,6 @@ def _undone(cluster_id: int, to_seq: int | None, dry_run: bool) -> str:
         return f"Would undo {found.text}, back to event {to_seq or found.to_seq}."
     if to_seq is not None:
         cluster_reset(cluster_id, to_seq)
-        return f"The cluster is again as it was at event {to_seq}."
+        return f"Restored the cluster to event {to_seq}."
     found, _ = undo(cluster_id)
-    return f"Undone: {found.text}. The cluster is again as it was at event {found.to_seq}."
+    return f"Undone: {found.text}. Restored the cluster to event {found.to_seq}."

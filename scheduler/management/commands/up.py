@@ -86,7 +86,7 @@ class Command(BaseCommand):
             Child("redis", server_command(path), before=partial(clear_stale_socket, path), serves=True)
         )
         if fault := wait_for_redis(settings.REDIS_URL, REDIS_SECONDS):
-            raise StartError(f"The embedded Redis-compatible server does not answer on {path}: {fault}.")
+            raise StartError(f"The embedded Redis-compatible server is not responding on {path}: {fault}.")
 
     def start_child(self, name: str, *arguments: str, grace: float = 5, fds: Sequence[int] = ()) -> None:
         self.supervisor.start(Child(name, build_command(name, *arguments), grace, fds))
@@ -98,10 +98,10 @@ class Command(BaseCommand):
             self.supervisor.tend()
             if status := status_of(settings.HOST, settings.PORT):
                 if status >= 500:
-                    self.say(f"The web server answers with an error ({status}); its messages are above.")
+                    self.say(f"The web server returned an error ({status}); see its log above.")
                 return True
             if time.monotonic() > deadline:
-                raise StartError(f"The web server did not answer within {WEB_SECONDS:g} s; its messages are above.")
+                raise StartError(f"The web server did not respond within {WEB_SECONDS:g} s; see its log above.")
         return False
 
     def stop(self, number: int, frame: FrameType | None) -> None:

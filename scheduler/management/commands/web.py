@@ -34,7 +34,7 @@ class Command(BaseCommand):
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: CommandParser) -> None:
-        parser.add_argument("--fd", type=int, help="a listening socket that the caller made")
+        parser.add_argument("--fd", type=int, help="file descriptor of an existing listening socket")
 
     def handle(self, *, fd: int | None, **options: Any) -> None:
         gc.set_threshold(NEW_OBJECTS)

@@ -16,8 +16,8 @@ class Command(BaseCommand):
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: CommandParser) -> None:
-        parser.add_argument("--concurrency", type=int, default=2, help="processes (default 2)")
-        parser.add_argument("--name", default="w", help="name shown with its tasks (default w)")
+        parser.add_argument("--concurrency", type=int, default=2, help="number of worker processes (default 2)")
+        parser.add_argument("--name", default="w", help="worker name shown with its tasks (default w)")
 
     def handle(self, *, concurrency: int, name: str, **options: Any) -> None:
         # A job that outlives its connection may finish: a second delivery finds it done.

@@ -26,7 +26,7 @@ WAKE_SECONDS = 0.2
 WHEN_BUSY = Retry(
     total=3, connect=0, read=0, other=0, redirect=False, status_forcelist=[429], backoff_factor=1, raise_on_status=False
 )
-TRY_KUBECTL = "kubectl get nodes, with the same kubeconfig and context, says more."
+TRY_KUBECTL = "For details, run kubectl get nodes with the same kubeconfig and context."
 
 
 class _Call(threading.Thread):
@@ -49,7 +49,7 @@ class _Call(threading.Thread):
         while self.is_alive():
             waiting()
             if time.monotonic() > deadline:
-                raise Refused(f"{who} did not answer within {seconds:g} seconds.")
+                raise Refused(f"{who} did not respond within {seconds:g} seconds.")
             self.join(WAKE_SECONDS)
         if self.failure:
             raise Refused(self.failure)
@@ -73,7 +73,7 @@ def _in_words(error: Exception) -> str:
         case exceptions.SSLError():
             return "The TLS connection to the API server failed. Check the kubeconfig's server and certificates."
         case exceptions.NameResolutionError():
-            return "The API server cannot be reached: its host name is not known."
+            return "The API server cannot be reached: unknown host name."
         case exceptions.ConnectTimeoutError() | exceptions.ProxyError():
             return "The API server cannot be reached. Check the kubeconfig's server, and the network or VPN."
         case exceptions.ProtocolError() | exceptions.ReadTimeoutError():
@@ -93,7 +93,7 @@ class Api:
         status, body = call.outcome("The API server", self._limits.answer_seconds, waiting)
         if len(body) > self._limits.value_bytes:
             raise Refused(
-                f"The answer for {path} is too large, expected at most {self._limits.value_bytes // MIB} MiB."
+                f"The response for {path} is too large, expected at most {self._limits.value_bytes // MIB} MiB."
             )
         return status, body
 

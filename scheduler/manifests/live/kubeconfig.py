@@ -44,13 +44,13 @@ def context_of(kubeconfig: str, name: str = "") -> Context:
 def _read(kubeconfig: str) -> tuple[list[str], str]:
     """A parser's error quotes the file, which holds credentials: it is not passed on."""
     if not kubeconfig:
-        raise Refused("No kubeconfig is named: PODIUM_KUBECONFIG is not set.")
+        raise Refused("No kubeconfig specified: PODIUM_KUBECONFIG is not set.")
     try:
         found = msgspec.convert(yaml.safe_load(Path(kubeconfig).expanduser().read_bytes()), _Kubeconfig)
     except OSError as error:
         raise Refused(f"The kubeconfig cannot be read: {error.strerror}.") from None
     except (yaml.YAMLError, ValueError):
-        raise Refused("The kubeconfig is not valid: kubectl config view says why.") from None
+        raise Refused("The kubeconfig is not valid. For details, run kubectl config view.") from None
     if not found.contexts:
         raise Refused("The kubeconfig has no context.")
     return sorted(one.name for one in found.contexts), found.current_context or ""

@@ -37,15 +37,15 @@ CUSTOM = {"apps.kruise.io": ("v1beta1", "v1alpha1")}
 
 _ERRORS = {
     401: "The API server does not accept the kubeconfig's credentials (401 Unauthorized). They may have expired.",
-    403: "The kubeconfig's user may not list {} in the whole cluster (403 Forbidden). "
-    "docs/import.md has the ClusterRole that it needs.",
-    404: "The server does not know {} (404 Not Found). Is it a Kubernetes API server?",
+    403: "The kubeconfig's user cannot list {} at the cluster scope (403 Forbidden). See docs/import.md for the "
+    "required ClusterRole.",
+    404: "The server does not serve {} (404 Not Found). Is it a Kubernetes API server?",
     410: "The list of {} expired before its last page was read (410 Gone). Try again.",
     429: "The API server is too busy to list {} (429 Too Many Requests). Try again later.",
 }
 _WARNINGS = {
-    403: "The kubeconfig's user may not list these (403 Forbidden). Without them verdicts can differ.",
-    404: "The API server does not serve these as v1 (404 Not Found). Without them verdicts can differ.",
+    403: "The kubeconfig's user cannot list these resources (403 Forbidden). Results may differ without them.",
+    404: "The API server does not serve these resources as v1 (404 Not Found). Results may differ without them.",
 }
 
 
@@ -96,7 +96,7 @@ def _read_list(api: "Api", reader: Reader, path: str, name: str) -> int:
         query["continue"] = _read_page(reader, name, body)
         if not query["continue"]:
             return status
-    raise Refused(f"The list of {name} does not end, expected at most {reader.limits.pages:,} pages.")
+    raise Refused(f"The list of {name} is too long, expected at most {reader.limits.pages:,} pages.")
 
 
 def _read_page(reader: Reader, name: str, body: bytes) -> str:
@@ -106,7 +106,7 @@ def _read_page(reader: Reader, name: str, body: bytes) -> str:
         if page.items:
             reader.read_page(name, body)
     except (msgspec.DecodeError, RecursionError):
-        raise Refused(f"The answer for {name} is not a Kubernetes list. Is a proxy or a login in the way?") from None
+        raise Refused(f"The response for {name} is not a Kubernetes list. Check for a proxy or a login page.") from None
     except FileError as error:
         raise Refused(f"The list of {name} cannot be read: {error.fault.message}.") from None
     return page.metadata.token or ""

@@ -25,27 +25,27 @@ SAMPLES = (
     Sample(
         "demo",
         "Demo cluster",
-        "Six pools in three zones. Eighteen pods wait, each to teach one thing: 17 in ActiveQ, 1 gated. "
-        "One more belongs to another scheduler.",
+        "Six node pools in three zones. 18 pending pods show common scheduling problems: 17 in ActiveQ, 1 "
+        "gated. One more uses another scheduler.",
         "60 nodes · 411 pods",
     ),
     Sample(
         "rollout",
-        "A rollout to watch",
-        "Controllers are on: a UnitedDeployment over three zones makes its pods, moves and rolls them.",
-        "6 nodes · 8 pods to come",
+        "UnitedDeployment rollout",
+        "With controllers enabled, a UnitedDeployment creates, moves and updates pods across three zones.",
+        "6 nodes · 8 replicas",
     ),
     Sample(
         "gke-5-nodes",
         "Five small nodes, one pod pending",
-        "A real cluster with the verdict that its own scheduler wrote. Why does the pod wait?",
+        "A real cluster, including the message its scheduler reported for the pending pod.",
         "5 nodes · 42 pods",
         "gke-5-nodes-real-pending.yaml",
     ),
     Sample(
         "gpu-90-nodes",
         "Ninety nodes of a GPU cluster",
-        "Every score of v1.34.1 is known; twelve pods wait.",
+        "Twelve pending pods, with scores recorded from kube-scheduler v1.34.1.",
         "90 nodes · 272 pods",
         "openb-slice-90-nodes.yaml.gz",
     ),

@@ -67,6 +67,6 @@ def _told(stored: dict[str, Any] | None, rebuilt: dict[str, Any] | None) -> str:
     if stored is None:
         return "is missing"
     if rebuilt is None:
-        return "should not be there"
+        return "is not in the event log"
     names = [name for name in stored if stored[name] != rebuilt[name]]
-    return ", ".join(f"{name} is {stored[name]!r}, the log says {rebuilt[name]!r}"[:300] for name in names)
+    return ", ".join(f"{name} is {stored[name]!r}, expected {rebuilt[name]!r}"[:300] for name in names)

@@ -56,7 +56,7 @@ def test_who_is_logged_in_without_being_of_the_staff_is_not_sent_round_in_circle
     client.force_login(User.objects.create_user("bob"))
     answer = client.get("/admin/", follow=True)
     assert answer.status_code == 403
-    assert "people of the staff" in answer.content.decode()
+    assert "requires staff status" in answer.content.decode()
 
 
 def test_a_right_password_forgives_the_failures_before_it(user, client):

@@ -53,16 +53,16 @@ def test_many_of_a_sort_are_counted(cluster):
 
 
 def test_the_first_page_of_the_admin_lists_what_was_done_on_the_dashboard(cluster, admin_client):
-    assert "Nobody has changed a cluster yet" in admin_client.get("/admin/").content.decode()
+    assert "No changes yet" in admin_client.get("/admin/").content.decode()
     admin_client.post("/c/one/nodes/node-1/edit/", {"label-key": ["a"], "label-value": ["b"]})
     node = Node.objects.get(cluster=cluster, name="node-1")
     assert node.labels
     cluster.refresh_from_db()
     text = admin_client.get("/admin/").content.decode()
     assert f'<a href="/c/one/?at={cluster.seq}">Node node-1 changed</a>' in text
-    assert "Your edits of clusters" not in text
+    assert "Your changes to clusters" not in text
     admin_client.post("/admin/auth/group/add/", {"name": "readers"})
-    assert "Your edits of clusters, users and groups" in admin_client.get("/admin/").content.decode()
+    assert "Your changes to clusters, users and groups" in admin_client.get("/admin/").content.decode()
 
 
 def test_who_may_not_see_events_is_shown_none(cluster, client):

@@ -78,7 +78,7 @@ def test_an_export_of_the_past_is_what_an_export_was_then():
         out = StringIO()
         call_command("export_cluster", "demo", output=output, at=then, stdout=out)
         assert out.getvalue().encode() == before[f"objects.{output}"]
-    with pytest.raises(CommandError, match="demo has no event 0: its log has the events 1 to"):
+    with pytest.raises(CommandError, match="Event 0 not found in demo: expected 1 to"):
         call_command("export_cluster", "demo", at=0)
     page = browser.get("/c/demo/export/", {"at": then}).content.decode()
     assert f"As it was at event {then}" in page

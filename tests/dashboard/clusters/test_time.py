@@ -143,7 +143,7 @@ def test_redo_is_offered_only_while_it_brings_something_back(admin_client):
     cycle_step(cluster.pk)
     assert post(admin_client, cluster, "undo", redo="1", head=str(undone["seq"])).status_code == 400
     told = order(admin_client, cluster, "redo")
-    assert (told.status_code, told.json()["error"].partition(":")[0]) == (409, "There is nothing to redo")
+    assert (told.status_code, told.json()["error"].partition(":")[0]) == (409, "Nothing to redo")
 
 
 def test_a_message_that_tells_of_an_undo_carries_its_redo(admin_client):
@@ -165,10 +165,10 @@ def test_what_one_did_meanwhile_is_not_told_as_somebody_elses(admin_client):
     seen = admin_client.get(f"/c/{cluster.name}/time/").context["undo"].head
     order(admin_client, cluster, "step")
     own = post(admin_client, cluster, "undo", head=str(seen)).context["faults"]["undo"]
-    assert own[0].startswith("You have done something else since")
+    assert own[0].startswith("You changed the cluster after")
     cycle_step(cluster.pk, "bob")
     others = post(admin_client, cluster, "undo", head=str(seen), to=str(seen - 1)).context["faults"]["undo"]
-    assert others[0].startswith("Something else has happened meanwhile")
+    assert others[0].startswith("The cluster has been modified")
 
 
 def test_a_branch_is_made_from_the_page_and_by_command(admin_client):
@@ -307,4 +307,4 @@ def test_a_fault_of_a_scenario_is_told_by_its_line(admin_client):
     answer = post(admin_client, a_cluster(), "scenario", text=STEP.replace("10s", "soon"))
     assert answer.status_code == 400
     [told] = answer.context["faults"]["scenario"]
-    assert told.startswith("scenario:1: [0].at: 'soon' is no moment")
+    assert told.startswith("scenario:1: [0].at: 'soon' is not a valid time")

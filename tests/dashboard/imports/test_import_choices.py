@@ -48,7 +48,7 @@ def test_an_unknown_context_or_two_sources_are_refused(browser, offered, fields)
 
 def test_a_context_becomes_a_cluster_and_its_credentials_stay_behind(browser, offered):
     text = imported(browser, context="prod", pods="reschedule")
-    assert "5 placed pods are back in the queue." in text
+    assert "Requeued 5 scheduled pods." in text
     assert QueueEntry.objects.filter(cluster__name="prod").count() == 5
     assert TOKEN not in text + browser.get("/import/").text + stored()
 
@@ -57,7 +57,7 @@ def test_the_report_tells_overfull_and_unknown_nodes_by_their_stand_ins(browser,
     offered.lists[PODS] = [a_pod("payroll-1", cpu="9", nodeName="n1"), a_pod("payroll-2", nodeName="gone")]
     text = imported(browser, context="prod", anonymise="on")
     assert "more than 100 %: 1." in text
-    assert "Pods on a node that is not in the" in text
+    assert "Pods bound to a missing node" in text
     assert "payroll" not in text + stored()
 
 

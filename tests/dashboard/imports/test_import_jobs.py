@@ -146,7 +146,7 @@ def test_job_that_kills_its_workers_ends(browser):
     job.refresh_from_db()
     assert job.state == "failed"
     assert job.result["error"].startswith("The worker was lost 3 times")
-    assert job.result["error"].endswith("and upload the file again.")
+    assert job.result["error"].endswith("then upload the file again.")
     job_run(job.pk)
     assert not Cluster.objects.exists()
 
@@ -215,7 +215,7 @@ def test_full_disk_is_told_and_leaves_nothing(browser, monkeypatch, place):
     job_run(job.pk)
     text = browser.get(f"/import/{job.pk}/").content.decode()
     assert "The import failed. Nothing was stored." in text
-    assert ">No space left on device in writing what was read.<" in text
+    assert ">Cannot write temporary data: No space left on device.<" in text
     assert not Cluster.objects.exists()
 
 
@@ -274,4 +274,4 @@ def test_the_notice_of_an_import_counts_its_warnings(browser):
     assert warnings > 1
     assert f'object imported, with <a class="warn" href="#problems-told">{warnings} warnings</a>.' in page
     assert 'id="problems-told"' in page
-    assert "API server drops it" in page
+    assert "API server drops them" in page

@@ -176,7 +176,7 @@ def test_the_preview_writes_nothing_and_is_held_to(mira, lab):
     assert Cluster.objects.get(pk=lab.pk).seq == before
     services.objects_apply(lab.pk, [a_pod("later")])
     answer = mira.post("/c/lab/nodes/node-0/drain/", {"seen": before}, follow=True)
-    assert "Something else has happened meanwhile" in answer.content.decode()
+    assert "The cluster has been modified" in answer.content.decode()
     assert not Node.objects.get(cluster=lab, name="node-0").unschedulable
 
 
