@@ -55,7 +55,7 @@ def test_offline_commands_create_no_data_directory(tmp_path, arguments, expected
 
 
 def test_the_first_import_creates_the_database(tmp_path):
-    assert "as cluster mine" in manage(tmp_path / "home", "import-cluster", "mine", "-f", CLUSTER)
+    assert 'Cluster "mine" imported' in manage(tmp_path / "home", "import-cluster", "mine", "-f", CLUSTER)
 
 
 def test_every_dependency_is_pinned_within_its_range():

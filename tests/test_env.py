@@ -41,7 +41,7 @@ def test_a_socket_directory_is_a_host(monkeypatch):
         pytest.param("mysql://x/y", "must begin with sqlite:// or postgresql://", id="scheme"),
         pytest.param("postgresql://host/", "has no database name", id="no name"),
         pytest.param("postgresql://host:port/x", "not a valid URL", id="port"),
-        pytest.param("sqlite://file", "write sqlite:///", id="slashes"),
+        pytest.param("sqlite://file", "use sqlite:///", id="slashes"),
     ],
 )
 def test_a_bad_database_address_is_told(url, message, monkeypatch):
@@ -54,7 +54,7 @@ def test_a_bad_database_address_is_told(url, message, monkeypatch):
     ("read", "value", "message"),
     [
         pytest.param(lambda: env.env_bool("X"), "maybe", "not a boolean", id="boolean"),
-        pytest.param(lambda: env.env_int("X", 1), "many", "not a whole number", id="number"),
+        pytest.param(lambda: env.env_int("X", 1), "many", "not an integer", id="number"),
         pytest.param(lambda: env.env_int("X", 1, 0, 9), "10", "between 0 and 9", id="range"),
         pytest.param(lambda: env.env_choice("X", ("normal", "full")), "off", "one of normal, full", id="choice"),
         pytest.param(lambda: env.env_redis("X"), "http://x", "must begin with redis://", id="redis"),

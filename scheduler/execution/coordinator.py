@@ -148,7 +148,7 @@ def _whole_list_jobs(cycle: Cycle) -> list[Job]:
         Job(
             name=f"map:{name}",
             kind="map",
-            label=f"{name}: all nodes",
+            label=f"{name}: whole list",
             length=rows,
             task=map_whole,
             args=(name, collects),

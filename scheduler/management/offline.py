@@ -8,15 +8,17 @@ from pathlib import Path
 from typing import Any
 
 from scheduler.engine.config import InvalidConfiguration
+from scheduler.engine.config.adapt import adapt_configuration
 from scheduler.engine.plugins import line_up
 from scheduler.engine.profile import Profiles
-from scheduler.manifests.configuration import configuration_document
+from scheduler.manifests.configuration import choose_configuration, configuration_document
 from scheduler.manifests.faults import Fault, FileError
 from scheduler.manifests.kinds import KUBECTL
-from scheduler.manifests.limits import DEFAULT
+from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.locate import field_line
 from scheduler.manifests.reading import Manifest, Progress, Reader
-from scheduler.manifests.sources import sources_of
+from scheduler.manifests.sources import Budget, Source, opened, sources_of
+from scheduler.manifests.text import as_utf8
 from scheduler.manifests.warnings import notices
 
 _FIELD = r"([A-Za-z][\w.\[\]-]*)"
@@ -54,12 +56,15 @@ def add_arguments(parser: ArgumentParser) -> None:
         metavar="FILE",
         help="KubeSchedulerConfiguration, or a ConfigMap containing one (default: the default profile)",
     )
+    parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and use the rest")
     parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
 
 
-def read(filenames: Iterable[str], config: Path | None, progress: Progress | None = None) -> Input:
+def read(
+    filenames: Iterable[str], config: Path | None, progress: Progress | None = None, *, skip_invalid: bool = False
+) -> Input:
     """Raises Unreadable, which lists every fault."""
-    configuration, profiles = read_configuration(config)
+    configuration, profiles, warnings = _load_configuration(config)
     reader = Reader(DEFAULT, progress, webhooks=False)
     try:
         reader.read(sources_of(filenames, DEFAULT))
@@ -67,35 +72,60 @@ def read(filenames: Iterable[str], config: Path | None, progress: Progress | Non
         raise Unreadable([error]) from None
     reader.check()
     faults = reader.report.faults
-    if faults:
-        raise Unreadable([*faults, *([f"error: and {faults.untold:,} more"] if faults.untold else [])])
+    errors = [*map(str, faults), *([f"error: and {faults.untold:,} more"] if faults.untold else [])]
+    if errors and not (skip_invalid and reader.entries):
+        raise Unreadable(errors)
+    if config is None and reader.configurations:
+        configuration, warnings = choose_configuration(reader.configurations)
+        profiles = Profiles.from_configuration(configuration)
+    elif reader.configurations:
+        warnings.append("--config overrides the scheduler configuration in the input.")
+    if errors:
+        warnings += [error.removeprefix("error: ") for error in errors]
+        warnings.append("Invalid input was skipped, so results may differ from the cluster.")
     manifests = [entry.manifest for entry in reader.entries.values()]
     if not manifests:
         raise Unreadable([f"error: {', '.join(reader.report.files)}: no objects relevant to scheduling found"])
     ignored = [f"skipped: {count:,} {kind}: {why}" for (kind, why), count in sorted(reader.report.ignored.items())]
-    found = [*reader.unknown.told(), *notices(manifests, profiles.by_name)]
-    warnings = [*map(str, found), *profiles.not_modelled]
+    found = [*reader.warnings.notices(), *reader.unknown.told(), *notices(manifests, profiles.by_name)]
+    warnings = [*map(str, found), *warnings]
     return Input(manifests, configuration, profiles, [*ignored, *(f"warning: {one}" for one in warnings)])
 
 
 def read_configuration(path: Path | None) -> tuple[dict[str, Any], Profiles]:
     """The document and its profiles. Raises Unreadable."""
+    return _load_configuration(path)[:2]
+
+
+def _load_configuration(path: Path | None) -> tuple[dict[str, Any], Profiles, list[str]]:
     if path is None:
-        return {}, Profiles.default()
+        return {}, Profiles.default(), []
     try:
-        text = path.read_text("utf-8-sig")
-    except OSError as error:
-        raise Unreadable([Fault(str(path), 0, f"cannot be read: {error.strerror or error}")]) from None
+        with opened(Source(str(path), path), Budget(Limits(total_bytes=DEFAULT.yaml_bytes))) as raw:
+            data = as_utf8(str(path), raw)[:]
+        text = data.decode("utf-8-sig")
+    except FileError as error:
+        raise Unreadable([error]) from None
     except UnicodeDecodeError:
         raise Unreadable([Fault(str(path), 0, "not UTF-8 text, expected a KubeSchedulerConfiguration")]) from None
+    reader = Reader()
+    reader.read([Source(str(path), content=data)])
+    found, warnings = list(reader.configurations.values()), [str(notice) for notice in reader.warnings.notices()]
+    if len(found) > 1:
+        raise Unreadable([Fault(str(path), 0, f"found {len(found)} scheduler configurations, expected one")])
+    if not found and "ConfigMap" in reader.report.kinds:
+        missing = Fault(str(path), 0, "the ConfigMap contains no valid KubeSchedulerConfiguration")
+        raise Unreadable([missing, *(f"warning: {warning}" for warning in warnings)])
+    if found and reader.report.faults:
+        raise Unreadable(reader.report.faults)
     try:
-        document = configuration_document(str(path), text)
+        document, changes = adapt_configuration(found[0] if found else configuration_document(str(path), text))
         profiles = Profiles.from_configuration(document)
     except InvalidConfiguration as error:
         raise Unreadable(_fault(str(path), text, one) for one in error.errors) from None
     if faults := [fault for profile in profiles if (fault := line_up(profile).fault)]:
         raise Unreadable(f"error: {path}: {fault}" for fault in faults)
-    return document, profiles
+    return document, profiles, [*warnings, *changes, *profiles.not_modelled]
 
 
 def _fault(name: str, text: str, message: str) -> str:

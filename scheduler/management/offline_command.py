@@ -37,7 +37,9 @@ class OfflineCommand(BaseCommand):
         try:
             self._note(plugin_files.warnings())
             with told_on(self.stderr) as progress:
-                given = offline.read(options["filename"], options["config"], progress)
+                given = offline.read(
+                    options["filename"], options["config"], progress, skip_invalid=options["skip_invalid"]
+                )
             self._note(given.notes)
             self.answer(given, options)
             self.stdout.flush()

@@ -1,13 +1,20 @@
-"""A KubeSchedulerConfiguration file: YAML or JSON text to the one document that it holds."""
+"""Find a KubeSchedulerConfiguration in a file, in a ConfigMap or among the objects of a dump."""
 
+import re
 from typing import Any
 
-from scheduler.engine.config import InvalidConfiguration
+from scheduler.engine.config import DEFAULT_SCHEDULER_NAME, InvalidConfiguration
+from scheduler.engine.config.adapt import adapt_configuration
+from scheduler.engine.config.decode import KIND
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
+from scheduler.engine.plugins import line_up
+from scheduler.engine.profile import Profiles
 from scheduler.manifests.faults import Fault, FileError
-from scheduler.manifests.limits import DEFAULT, Limits
+from scheduler.manifests.limits import DEFAULT, MIB, Limits
 from scheduler.manifests.yaml_reader import read_yaml
+
+_KIND_FIELD = re.compile(rf"""kind"?: *["']?{KIND}""")
 
 
 def configuration_document(name: str, text: str, limits: Limits = DEFAULT) -> Any:
@@ -23,3 +30,48 @@ def configuration_document(name: str, text: str, limits: Limits = DEFAULT) -> An
         faults = [Invalid(str(Fault(name, *fault)).removeprefix("error: ")) for fault in items[0].faults]
         raise InvalidConfiguration("load", faults)
     return items[0].value
+
+
+def find_configurations(value: Any) -> list[Any]:
+    """Return the object if it is a configuration, or those in a ConfigMap's data. Raises FileError."""
+    if not isinstance(value, dict):
+        return []
+    if value.get("kind") == KIND:
+        return [value]
+    if value.get("kind") != "ConfigMap" or not isinstance(value.get("data"), dict):
+        return []
+    return [
+        item.value
+        for key, text in value["data"].items()
+        if isinstance(text, str) and len(text) <= MIB and _KIND_FIELD.search(text)
+        for item in read_yaml(f"data[{key}]", text, DEFAULT)
+        if isinstance(item.value, dict) and item.value.get("kind") == KIND
+    ]
+
+
+def choose_configuration(found: dict[str, Any]) -> tuple[dict[str, Any], list[str]]:
+    """Return the configuration to use among those found with the objects (by location), and warnings."""
+    if not found:
+        return {}, []
+    place, document = next(iter(found.items()))
+    if any(other != document for other in found.values()):
+        places = ", ".join(list(found)[:3])
+        return {}, [f"Found {len(found)} scheduler configurations ({places}). Using the default profile instead."]
+    document, warnings = adapt_configuration(document)
+    try:
+        if DEFAULT_SCHEDULER_NAME not in Profiles.from_configuration(document).by_name:
+            # A second scheduler runs alongside the default one.
+            sort = document["profiles"][0].get("plugins", {}).get("queueSort", {})
+            document["profiles"].insert(0, {"schedulerName": DEFAULT_SCHEDULER_NAME, "plugins": {"queueSort": sort}})
+        profiles = Profiles.from_configuration(document)
+        for profile in profiles:
+            if fault := line_up(profile).fault:
+                raise Invalid(str(fault))
+    except Invalid as error:
+        return {}, [f"Invalid scheduler configuration at {place}: {error}. Using the default profile instead."]
+    # Extenders are never called, and a stored configuration is readable by every user.
+    for extender in document.get("extenders", ()):
+        extender.pop("tlsConfig", None)
+        extender["urlPrefix"] = re.sub(r"//[^/]*@", "//", extender.get("urlPrefix", ""))
+    warnings += Profiles.from_configuration(document).not_modelled
+    return document, [f"Using the scheduler configuration at {place}.", *warnings]

@@ -2,10 +2,17 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, NamedTuple
 
 Line = Callable[[str], int]
 """Line (from 1) of the field at a path; "" is the object itself."""
+
+
+class DuplicateKey(NamedTuple):
+    """An entry of `Item.faults` that editors reject and imports only warn about."""
+
+    line: int
+    message: str
 
 
 @dataclass(slots=True)
@@ -18,6 +25,7 @@ class Item:
     default_kind: str = ""  # of the list it stands in (`PodList`), for items without one
     default_api_version: str = ""
     faults: list[tuple[int, str]] = field(default_factory=list)
+    warnings: list[tuple[int, str]] = field(default_factory=list)
 
 
 def type_name(value: Any) -> str:

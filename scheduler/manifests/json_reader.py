@@ -12,20 +12,21 @@ from typing import Any
 import msgspec
 
 from scheduler.manifests.faults import Fault, FileError
-from scheduler.manifests.items import Item
+from scheduler.manifests.items import DuplicateKey, Item
 from scheduler.manifests.json_scan import BYTE, TRUNCATED, Found, LimitError, UnexpectedError, Value, value_at
 from scheduler.manifests.limits import MIB, Limits
 from scheduler.manifests.locate import field_line, repeated_key
 from scheduler.manifests.sources import Data, release
-from scheduler.manifests.text import line_at
+from scheduler.manifests.text import FILLER, line_at
 
 # `kubectl cluster-info dump` puts containers' logs between its lists.
 _LOGS = rb"==== START logs[^\n]*\n(?s:.)*?(?:==== END logs[^\n]*(?:\n|\Z)|\Z)"
 # Possessive: what is between has no bound, and every place to go back to would cost memory.
-_BETWEEN = re.compile(rb"(?:\xef\xbb\xbf)?(?:\s++|---[^\S\n]*(?:\n|\Z)|#[^\n]*(?:\n|\Z)|" + _LOGS + rb")*+")
+_BETWEEN = re.compile(rb"(?:\xef\xbb\xbf|%b|%b)*+" % (FILLER, _LOGS))
 _RELEASED_EVERY = 8 << 20
 _EXPLAINEDBYTES = 32 << 20
 TOO_DEEP = "nested too deeply, expected at most {} levels"
+NO_BREAK_SPACE = "found a no-break space (U+00A0); replace it with a regular space"
 _NUL = b"\\u0000"
 _QUOTE = b"\\u0022"
 
@@ -126,7 +127,7 @@ def _item(name: str, document: _Document, index: int, limits: Limits) -> Item:
     elif _may_repeat_keys(raw, value) and (repeated := repeated_key(raw.decode())):
         line, first, key = repeated
         here = document.line(index, "")
-        item.faults = [(here + line, f'duplicate key "{key}" (first defined on line {here + first})')]
+        item.faults = [DuplicateKey(here + line, f'duplicate key "{key}" (first defined on line {here + first})')]
     return item
 
 
@@ -190,6 +191,13 @@ def _malformed(name: str, data: Data, view: memoryview, start: int, error: msgsp
             offset, message = len(text[: better.pos].encode()), _said(better.msg)
         except (UnicodeDecodeError, RecursionError, ValueError):
             message = "not UTF-8 text" if "utf-8" in message.lower() else message
+    found = bytes(view[offset : offset + 2])
+    if found.startswith((b"//", b"/*", b"#")):
+        message = "comments are not allowed in JSON"
+    elif found == b"\xc2\xa0":
+        message = NO_BREAK_SPACE
+    elif "trailing comma" in str(error):
+        message = "trailing commas are not allowed in JSON"
     if is_truncated:
         message = "unexpected end of file" + (f", {message}" if message.startswith("expected") else "")
     return FileError(Fault(name, line_at(data, start + offset), f"malformed JSON: {message}"))

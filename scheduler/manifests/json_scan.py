@@ -58,6 +58,10 @@ def value_at(data: Data, start: int, found: Found, limits: Limits = DEFAULT) -> 
         if data[start : start + 1] == b"{":
             value.end = scan.members(value)
             found(len(value.ends))
+        elif data[start : start + 1] == b"[":
+            value.has_items = True
+            value.end = scan.items(value, start)
+            found(len(value.ends))
         else:
             value.end = scan.end_of(start)
     return value

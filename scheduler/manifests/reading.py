@@ -1,26 +1,35 @@
 """Files become objects: read, told apart, checked. Nothing is refused in silence and nothing is stored here."""
 
+import hashlib
+import re
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import msgspec
 
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
+from scheduler.engine.admission.new_pods import is_unapplied
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects import ObjectKey, key_of, kind_of, strip_nulls
 from scheduler.manifests import kinds
+from scheduler.manifests.archives import is_archive, read_archive
 from scheduler.manifests.check import class_needed, complaints, told, unknown_class
+from scheduler.manifests.configuration import find_configurations
+from scheduler.manifests.describe import OMISSIONS, DescribedItem, is_describe, read_describe
 from scheduler.manifests.faults import Fault, Faults, FileError
 from scheduler.manifests.fields import Unknown, unknown_fields
-from scheduler.manifests.items import Item, Line, type_name
+from scheduler.manifests.items import DuplicateKey, Item, Line, type_name
 from scheduler.manifests.json_reader import read_json
 from scheduler.manifests.json_scan import Found
 from scheduler.manifests.limits import DEFAULT, MIB, Limits
 from scheduler.manifests.order import Order, newest_us, order_of
-from scheduler.manifests.report import Report
-from scheduler.manifests.sources import Budget, Data, Source, opened
-from scheduler.manifests.text import as_utf8, begins_as, notation
+from scheduler.manifests.pasted import contains_objects, split_pasted_text
+from scheduler.manifests.placeholders import LIMITATIONS, build_placeholders
+from scheduler.manifests.report import InputWarnings, Report
+from scheduler.manifests.sources import HEAD_BYTES, MANIFEST_SUFFIXES, STDIN_NAME, Budget, Data, Source, opened
+from scheduler.manifests.text import as_utf8, begins_as, decode_head, notation
 from scheduler.manifests.texts import Place, Texts
 from scheduler.manifests.unfold import Action, unfold
 from scheduler.manifests.unknown import UnknownFields
@@ -31,6 +40,16 @@ Progress = Callable[[str, int, int], None]
 """Called with the stage, what is done of it and the whole (0 if unknown). It may raise to stop the work."""
 
 TOLD_EVERY = 500
+UPDATE_NOT_SIMULATED = (
+    "These objects already exist in the cluster. The existing version is used; the update is not simulated."
+)
+_UNRELATED = "not a Kubernetes manifest"
+_NAME_ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
+_MANIFEST_START = re.compile(rb"(?:\s++|#[^\n]*+|-++)*+(?:\[?\s*+\{|(?:apiVersion|kind|metadata|items|spec):)")
+
+
+class _SkippedFileError(Exception):
+    """A file in a directory or archive is not input for Podium. The message is the reason."""
 
 
 @dataclass(slots=True)
@@ -73,19 +92,18 @@ class Reader:
         self.budget = Budget(limits)
         self.items = self.expected = self.yaml_bytes = 0
         self.sources = 0
+        self.warnings = InputWarnings()
+        self.configurations: dict[str, Any] = {}  # scheduler configurations among the objects, by location
+        self._described: list[DescribedItem] = []
+        self._generated: Counter[str] = Counter()
 
     def read(self, sources: Iterable[Source]) -> None:
         given = list(sources)
         self.sources = len(given)
         for source in given:
             self.report.files.append(source.name)
-            if source.skipped:
-                self.report.ignored[source.name, source.skipped] += 1
-                continue
-            try:
-                self._read(source)
-            except FileError as error:
-                self.report.faults.add(error.fault)
+            self._read_source(source)
+        self._add_described()
 
     def read_page(self, name: str, data: bytes) -> None:
         """A part of a list as an API server sent it, whose lines mean nothing. Raises FileError."""
@@ -145,15 +163,50 @@ class Reader:
 
     # --- files --------------------------------------------------------------------------------------------------------
 
+    def _read_source(self, source: Source) -> None:
+        try:
+            self._read(source)
+        except _SkippedFileError as reason:
+            self.report.ignored[source.name, str(reason)] += 1
+        except FileError as error:
+            self.report.faults.add(error.fault)
+
     def _read(self, source: Source) -> None:
         def look(head: bytes, size: int) -> None:
             self.tell_reading(source.name)
-            if begins_as(head) == "yaml":
+            if source.discovered:
+                _check_discovered(source.name, head)
+            if not is_archive(head) and begins_as(head) == "yaml":
                 self._bound_yaml(source.name, size)
 
+        if source.skipped:
+            raise _SkippedFileError(source.skipped)
         with opened(source, self.budget, look) as raw:
-            for item in self._items(source.name, as_utf8(source.name, raw)):
-                self._take(item)
+            if is_archive(raw):
+                self.sources += 1
+                for member in read_archive(source.name, raw, self.budget):
+                    self._read_source(member)
+                return
+            for item in self._read_text(source.name, as_utf8(source.name, raw)):
+                self._take(item, source.discovered)
+
+    def _read_text(self, name: str, data: Data) -> Iterator[Item]:
+        pasted = split_pasted_text(data[:]) if len(data) <= self.limits.yaml_bytes else None
+        if pasted is None:
+            yield from self._items(name, data)
+            return
+        for line in pasted.skipped:
+            self.warnings.add("Skipped terminal or Markdown text around the objects.", f"{name}:{line}")
+        for line in pasted.errors:
+            self.warnings.add("The input contains error messages, so objects may be missing.", f"{name}:{line}")
+        if not pasted.sections:
+            raise FileError(Fault(name, 0, "no objects found, expected the output of kubectl get -o yaml or -o json"))
+        for offset, section in pasted.sections:
+            try:
+                for item in self._items(name, section):
+                    yield _shift_lines(item, offset)
+            except FileError as error:
+                self.report.faults.add(replace(error.fault, line=error.fault.line + offset))
 
     def tell_reading(self, name: str) -> None:
         self.progress(f"Reading {name}", self.items, self.expected if self.sources == 1 else 0)
@@ -175,7 +228,8 @@ class Reader:
         self._bound_yaml(name, len(data))
         self.yaml_bytes += len(data)
         try:
-            return read_yaml(name, bytes(data[:]).decode("utf-8-sig"), self.limits)
+            text = data[:].decode("utf-8-sig")
+            return read_describe(name, text) if is_describe(data[:]) else read_yaml(name, text, self.limits)
         except UnicodeDecodeError as error:
             line = 1 + bytes(data[: error.start]).count(b"\n")
             raise FileError(Fault(name, line, "not UTF-8 text, expected YAML or JSON")) from None
@@ -192,14 +246,80 @@ class Reader:
 
     # --- objects ------------------------------------------------------------------------------------------------------
 
-    def _take(self, item: Item) -> None:
+    def _take(self, item: Item, discovered: bool = False) -> None:
         self.items += 1
         if self.items % TOLD_EVERY == 0:
             self.tell_reading(item.file)
         if self.items > self.limits.objects:
             raise FileError(Fault(item.file, item.line(""), f"expected at most {self.limits.objects} objects"))
+        if item.faults or item.warnings:
+            self._collect_warnings(item)
+        if isinstance(item, DescribedItem):
+            self._described.append(item)
+            return
         for action, inner in unfold(item):
-            self._object(action, inner)
+            if discovered and not action and _is_unrelated(inner):
+                self.report.ignored[item.file, _UNRELATED] = 1
+            else:
+                self._object(action, inner)
+
+    def _collect_warnings(self, item: Item) -> None:
+        for line, message in item.warnings:
+            self.warnings.add(message, f"{item.file}:{line}")
+        for fault in item.faults:
+            if isinstance(fault, DuplicateKey):
+                example = f"{item.file}:{fault.line}: {fault.message.rpartition(' (')[0]}"
+                self.warnings.add("The last value of a duplicate key is used.", example)
+        item.faults = [fault for fault in item.faults if not isinstance(fault, DuplicateKey)]
+
+    def _collect_configurations(self, item: Item) -> bool:
+        try:
+            found = find_configurations(item.value)
+        except FileError as error:
+            place = f"{item.file}:{item.line('')}: {error.fault.file}: {error.fault.message}"
+            self.warnings.add("A scheduler configuration in a ConfigMap cannot be parsed and is not used.", place)
+            return False
+        for document in found:
+            place = f"{item.file}:{item.line('')}"
+            if place in self.configurations:
+                place += f" #{len(self.configurations) + 1}"
+            self.configurations[place] = document
+        return bool(found)
+
+    def _add_described(self) -> None:
+        """Runs after all files are read, because a manifest takes precedence over a description."""
+        described, self._described = self._described, []
+        complete = set(self.entries) if described else set()
+        for item in described:
+            kind = _kind(item)
+            if not kind:
+                self.report.ignore("kubectl describe", "only pods and nodes are supported; use -o yaml or -o json")
+            elif key_of(kind, item.value) in complete:
+                self.report.ignore(kind, "kubectl describe output for an object whose manifest is in the input")
+            else:
+                self._object("", item)
+                if kind == "Pod":
+                    self.warnings.add(OMISSIONS, _about(kind, item.value))
+        for node, item in {item.value["metadata"]["name"]: item for item in described if item.usage}.items():
+            assert item.usage is not None
+            for pod in build_placeholders(node, item.usage, self._find_pod):
+                key = key_of("Pod", pod)
+                if key in self.entries:  # invalid, but its requests must count even if it is skipped
+                    self._judge(key, self.entries[key], ())
+                self._object("", Item(pod, item.file, item.line))
+                self.warnings.add(f"Some pods are known only from kubectl describe node. {LIMITATIONS}", about(key))
+
+    def _find_pod(self, namespace: str, name: str) -> Manifest | None:
+        entry = self.entries.get(("Pod", namespace, name))
+        return entry.manifest if entry and not entry.is_wrong else None
+
+    def _generate_name(self, prefix: str) -> str:
+        """Add a suffix as the API server does, but the same one on every run."""
+        prefix = prefix[:58]
+        self._generated[prefix] += 1
+        number = int.from_bytes(hashlib.sha256(prefix.encode()).digest()[:4]) + self._generated[prefix]
+        base = len(_NAME_ALPHABET)
+        return prefix + "".join(_NAME_ALPHABET[number // base**place % base] for place in range(5))
 
     def _object(self, action: Action, item: Item) -> None:
         kind = _kind(item)
@@ -207,6 +327,8 @@ class Reader:
             self.report.ignore(kind or "bookmark", "watch bookmark")
         elif action == "ERROR":
             self._fault(item, f"the watch ended with an error: {_status(item.value)}", "", "")
+        elif not item.faults and self._collect_configurations(item):
+            self.report.ignore(kind, "read as a scheduler configuration")
         elif kind and not item.faults and (why := kinds.why_ignored(_api_version(item), kind)):
             self.report.ignore(kind, why)
         elif item.faults:
@@ -220,6 +342,8 @@ class Reader:
 
     def _keep(self, action: Action, kind: str, item: Item) -> None:
         manifest = _cleaned(item, kind)
+        if not manifest["metadata"].get("name"):
+            manifest["metadata"]["name"] = self._generate_name(manifest["metadata"]["generateName"])
         kind = kind_of(manifest["apiVersion"], kind)
         key = key_of(kind, manifest)
         known = self.entries.get(key)
@@ -237,6 +361,10 @@ class Reader:
             self.entries[key] = entry
         elif known.manifest == entry.manifest:
             self.report.ignore(kind, "identical duplicate")
+        elif existing := _choose_existing(known, entry):
+            self.entries[key] = existing
+            self.report.ignore(kind, "already exists in the cluster")
+            self.warnings.add(UPDATE_NOT_SIMULATED, about(key))
         else:
             place = f"{known.file}:{known.line('')}"
             self._fault(item, f"conflicts with the definition at {place}", "", about(key))
@@ -278,6 +406,48 @@ class Reader:
         count.found += found
 
 
+def _check_discovered(name: str, head: bytes) -> None:
+    """Skip unrelated files. A file that looks like a manifest is read, so that its errors are reported."""
+    if is_archive(head):
+        raise _SkippedFileError("nested archive; pass it directly to read it")
+    text, name = decode_head(head), name.lower().removesuffix(".gz")
+    if name.endswith(MANIFEST_SUFFIXES):
+        is_input = contains_objects(text) or (len(head) >= HEAD_BYTES and notation(text) != "yaml")
+    else:
+        pasted = split_pasted_text(text)
+        text = pasted.sections[0][1] if pasted and pasted.sections else text
+        is_manifest = not name.endswith(".txt") and bool(_MANIFEST_START.match(text)) and contains_objects(text)
+        is_input = is_manifest or is_describe(text)
+    if not is_input:
+        raise _SkippedFileError(_UNRELATED)
+
+
+def _is_unrelated(item: Item) -> bool:
+    """For example Chart.yaml or an API discovery entry, but not a manifest that merely lacks its kind."""
+    if item.faults or item.default_kind:
+        return False
+    keys = item.value.keys() if isinstance(item.value, dict) else set()
+    return not ({"metadata", "spec"} & keys or {"apiVersion", "kind"} <= keys)
+
+
+def _choose_existing(first: Entry, second: Entry) -> Entry | None:
+    """Of two versions of an object, return the one from the cluster if the other is an unapplied manifest."""
+    applied = [
+        entry for entry in (first, second) if "uid" in entry.manifest["metadata"] or not is_unapplied(entry.manifest)
+    ]
+    candidates = applied or [entry for entry in (first, second) if entry.file != STDIN_NAME]
+    return candidates[0] if len(candidates) == 1 else None
+
+
+def _shift_lines(item: Item, offset: int) -> Item:
+    faults = [
+        fault._replace(line=fault.line + offset) if isinstance(fault, DuplicateKey) else (fault[0] + offset, fault[1])
+        for fault in item.faults
+    ]
+    warnings = [(line + offset, message) for line, message in item.warnings]
+    return replace(item, line=lambda path: item.line(path) + offset, faults=faults, warnings=warnings)
+
+
 def _no_line(path: str) -> int:
     return 0
 
@@ -308,7 +478,7 @@ def _api_version(item: Item) -> str:
 
 ADVICE: dict[type, str] = {
     str: ": save it with kubectl get -o yaml or -o json",
-    list: ": write its objects as the items of a List",
+    list: " with elements that are not objects",
 }
 
 
@@ -327,12 +497,12 @@ def _shape_fault(item: Item, kind: str) -> tuple[str, str] | None:
     metadata = value.get("metadata")
     if not isinstance(metadata, dict):
         return "metadata", f"metadata: expected an object, got {type_name(metadata)}"
-    for field in ("name", "namespace"):
+    for field in ("name", "generateName", "namespace"):
         if not isinstance(metadata.get(field), str | None):
             return f"metadata.{field}", f"metadata.{field}: expected a string, got {type_name(metadata[field])}"
     return (
         None
-        if metadata.get("name")
+        if metadata.get("name") or metadata.get("generateName")
         else ("metadata", "metadata.name: Required value: name or generateName is required")
     )
 

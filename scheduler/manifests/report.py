@@ -32,6 +32,27 @@ class Notice:
         return f"{self.message} ({', '.join(self.objects)}{more})"
 
 
+class InputWarnings:
+    """Warnings about the input text, grouped by message. Only the examples may contain names from the input."""
+
+    EXAMPLES = 3
+
+    def __init__(self) -> None:
+        self._counts: Counter[str] = Counter()
+        self._examples: dict[str, list[str]] = {}
+
+    def add(self, message: str, example: str) -> None:
+        self._counts[message] += 1
+        if self._counts[message] <= self.EXAMPLES:
+            self._examples.setdefault(message, []).append(example[:300])
+
+    def notices(self, examples: bool = True) -> list[Notice]:
+        return [
+            Notice(message, count, tuple(self._examples[message])) if examples else Notice(message)
+            for message, count in self._counts.items()
+        ]
+
+
 @dataclass
 class Report:
     faults: Faults

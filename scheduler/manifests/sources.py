@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from functools import partial
-from pathlib import Path
+from pathlib import Path, PurePath
 from typing import IO
 
 from scheduler.manifests.faults import Fault, FileError
@@ -24,21 +24,24 @@ Look = Callable[[bytes, int], None]
 """Called with how a file begins and how large it is so far. May raise FileError, before the rest is read."""
 GZIP = b"\x1f\x8b"
 HEAD_BYTES = 64 << 10
-OTHER_SUFFIXES = (".md", ".txt", ".txt.gz", ".png", ".csv", ".sh", ".py", ".log")
-STDIN = "-"
+OTHER_SUFFIXES = (".md", ".png", ".csv", ".sh", ".py", ".log")
+MANIFEST_SUFFIXES = (".json", ".yaml", ".yml")
+STDIN, STDIN_NAME = "-", "<stdin>"
 
 
 @dataclass(frozen=True)
 class Source:
-    """`name` is what people call it; the bytes are at `path`, or are `content`, or come from standard input.
+    """`name` is what people call it; the bytes are at `path`, in `content` or `blocks`, or on standard input.
 
-    `skipped`: why it is not read, "" if it is.
+    `skipped`: why it is not read, "" if it is. `discovered`: found in a directory or archive, so it may be unrelated.
     """
 
     name: str
     path: Path | None = None
     content: bytes | None = None
     skipped: str = ""
+    discovered: bool = False
+    blocks: Iterable[bytes] | None = None
 
 
 def sources_of(arguments: Iterable[str], limits: Limits) -> list[Source]:
@@ -52,7 +55,7 @@ def sources_of(arguments: Iterable[str], limits: Limits) -> list[Source]:
 
 def _sources(argument: str) -> Iterator[Source]:
     if argument == STDIN:
-        yield Source("<stdin>")
+        yield Source(STDIN_NAME)
         return
     path = Path(argument)
     if not path.exists():
@@ -60,16 +63,19 @@ def _sources(argument: str) -> Iterator[Source]:
     if not path.is_dir():
         yield Source(argument, path)
         return
-    files = [file for file in sorted(path.rglob("*")) if file.is_file() and not _is_hidden(file.relative_to(path))]
+    files = [file for file in sorted(path.rglob("*")) if file.is_file() and not is_hidden(file.relative_to(path))]
     if not files:
         raise FileError(Fault(argument, 0, "the directory is empty, expected YAML or JSON files"))
     for file in files:
-        other = file.name.endswith(OTHER_SUFFIXES)
-        yield Source(str(file), file, skipped="not a YAML or JSON file" if other else "")
+        yield Source(str(file), file, skipped=skip_reason(file.name), discovered=True)
 
 
-def _is_hidden(path: Path) -> bool:
-    return any(part.startswith(".") for part in path.parts)
+def skip_reason(name: str) -> str:
+    return "not a YAML or JSON file" if name.endswith(OTHER_SUFFIXES) else ""
+
+
+def is_hidden(path: PurePath) -> bool:
+    return any(part.startswith(".") and part != ".." for part in path.parts)
 
 
 class Budget:
@@ -105,11 +111,15 @@ def release(data: Data, before: int) -> None:
 
 
 def _stream(source: Source, budget: Budget, look: Look, stack: ExitStack) -> IO[bytes]:
-    if source.path is not None:
-        return stack.enter_context(source.path.open("rb"))
     if source.content is not None:
         return io.BytesIO(source.content)
-    return _spooled(source, iter(partial(sys.stdin.buffer.read, MIB), b""), Budget(budget.limits), look, stack)
+    blocks = source.blocks
+    if blocks is None:
+        file = stack.enter_context(source.path.open("rb")) if source.path else sys.stdin.buffer
+        if source.path and file.seekable():
+            return file
+        blocks = iter(partial(file.read, MIB), b"")
+    return _spooled(source, blocks, Budget(budget.limits), look, stack)
 
 
 def _read(source: Source, stream: IO[bytes], budget: Budget, look: Look, stack: ExitStack) -> Data:
@@ -138,6 +148,7 @@ def _spooled(source: Source, blocks: Iterable[bytes], budget: Budget, look: Look
         size += target.write(block)
         if not head.startswith(GZIP):
             look(head, size)
+    target.seek(0)
     return target
 
 

@@ -12,8 +12,18 @@ from scheduler.manifests.sources import Data, release
 Notation = Literal["json", "yaml", "empty"]
 
 _BLOCK = 1 << 20
-_START = re.compile(rb"(?:\xef\xbb\xbf)?(?:\s++|---[^\S\n]*(?:\n|\Z)|#[^\n]*(?:\n|\Z))*+")
-_JSON = re.compile(rb"\{\s*(?:[\"}]|\Z)|\[\s*(?:[\"{\[\]\dtfn-]|\Z)")  # not YAML's `{a: b}`
+_COMMAND = rb"(?:sudo )?(?:kubectl|k|oc|helm|kustomize|cat) "
+PROMPT = (
+    rb"(?:(?:[$%%>]|\xe2\x9d\xaf|\xe2\x9e\x9c)(?=\s|\Z)"  # a bare prompt character
+    rb"|(?:\([\w.-]++\) )?\[?[\w.-]++@[\w.-]++[^\n]{0,200}?[$#%%>](?=\s|\Z)"  # user@host:~$
+    rb"|(?:PS )?[A-Z]:\\[^\n>]*+>"  # Windows
+    rb"|(?![\w./-]++:\s)[\w~/(][^\n]{0,200}?[$#%%>] %b|%b)[^\n]*+" % (_COMMAND, _COMMAND)
+)
+WARNING = rb"(?:Warning: |WARNING: |No resources found|[IWE]\d{4} \d\d:|\w++\.go:\d+: |Pulled: |Digest: )[^\n]*+"
+FILLER = rb"\s++|---[^\S\n]*(?:\n|\Z)|#[^\n]*(?:\n|\Z)|(?<![^\n])(?:%b|%b)" % (PROMPT, WARNING)
+"""What may surround JSON values."""
+_START = re.compile(rb"(?:\xef\xbb\xbf)?(?:%b)*+" % FILLER)
+_JSON = re.compile(rb"\{(?:\s|\xc2\xa0)*+(?:[\"}]|/[/*]|\Z)|\[\s*(?:[\"{\[\]\dtfn-]|\Z)")  # not YAML's `{a: b}`
 ZIP = b"PK\x03\x04"
 UTF16 = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 
@@ -29,9 +39,12 @@ def notation(data: Data) -> Notation:
 
 def begins_as(head: bytes) -> Notation:
     """The notation of a text of which only the beginning is known; it may be in UTF-16."""
-    if head[:2] in UTF16:
-        head = head.decode("utf-16", "ignore").encode()
-    return notation(head)
+    return notation(decode_head(head))
+
+
+def decode_head(head: bytes) -> bytes:
+    """Convert the beginning of a file to UTF-8 without a byte order mark."""
+    return head.decode("utf-16", "ignore").encode() if head[:2] in UTF16 else head.removeprefix(codecs.BOM_UTF8)
 
 
 def as_utf8(name: str, data: Data) -> Data:
@@ -40,15 +53,11 @@ def as_utf8(name: str, data: Data) -> Data:
         return _from_utf16(name, data)
     for start in range(0, len(data), _BLOCK):
         if (at := data.find(b"\0", start, start + _BLOCK)) >= 0:
-            raise FileError(Fault(name, line_at(data, at), _no_text(data)))
+            raise FileError(
+                Fault(name, line_at(data, at), "not a text file (contains a NUL byte), expected YAML or JSON")
+            )
         release(data, start)
     return data
-
-
-def _no_text(data: Data) -> str:
-    if data[:4] == ZIP:
-        return "a zip archive, expected YAML or JSON: unpack it, or compress the file with gzip"
-    return "not a text file (contains a NUL byte), expected YAML or JSON"
 
 
 def _from_utf16(name: str, data: Data) -> Data:

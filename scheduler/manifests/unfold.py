@@ -14,7 +14,9 @@ ACTIONS = ("ADDED", "MODIFIED", "DELETED", "BOOKMARK", "ERROR")
 def unfold(item: Item) -> Iterator[tuple[Action, Item]]:
     """The objects in an item: nearly always just itself. The action is that of a watch event, "" outside of one."""
     value = item.value
-    if not isinstance(value, dict):
+    if isinstance(value, list) and all(isinstance(inner, dict) for inner in value):
+        yield from _elements(item, "")
+    elif not isinstance(value, dict):
         yield "", item
     elif "kind" not in value and value.get("type") in ACTIONS and "object" in value:
         yield value["type"], replace(item, value=value["object"], line=_below(item.line, "object"))

@@ -72,8 +72,8 @@ class Notices:
 class ImportNotices(Notices):
     """Also reports sensitive and masked values, which matter only when objects are stored."""
 
-    def __init__(self) -> None:
-        super().__init__()
+    def __init__(self, schedulers: Iterable[str] = ("default-scheduler",)) -> None:
+        super().__init__(schedulers)
         self._sensitive, self._masked = Names(), Names()
 
     def see(self, manifest: Manifest) -> None:

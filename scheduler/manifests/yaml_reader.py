@@ -2,8 +2,10 @@
 
 import copy
 import re
+from bisect import bisect_left
 from collections.abc import Iterator
 from functools import partial
+from itertools import chain
 from typing import Any
 
 import yaml
@@ -19,12 +21,13 @@ from yaml.events import (
 )
 
 from scheduler.manifests.faults import Fault, FileError
-from scheduler.manifests.items import Item
-from scheduler.manifests.json_reader import TOO_DEEP, depth
+from scheduler.manifests.items import DuplicateKey, Item
+from scheduler.manifests.json_reader import NO_BREAK_SPACE, TOO_DEEP, depth
 from scheduler.manifests.limits import MIB, Limits
 from scheduler.manifests.locate import field_line
-from scheduler.manifests.scalars import resolve
+from scheduler.manifests.scalars import LABEL_MAPS, field_accepts, resolve, resolve_legacy
 
+UNQUOTED = "Unquoted values such as yes, on or 1e3 were read as strings. kubectl requires quotes around them."
 CORE = "tag:yaml.org,2002:"
 _BREAK = re.compile(r"\r\n|[\n\r\x85\u2028\u2029]")
 _TABLE = re.compile(r"\s*(?:Name: {2,}\S|(?:NAMESPACE|NAME|LAST SEEN) {2,}[A-Z])")  # kubectl describe, kubectl get
@@ -66,16 +69,22 @@ class _Builder:
         self.repeated: list[tuple[int, str]] = []
         self.starts: list[Mark] = []  # of the elements of the document's `items`
         self.end = 0
+        self.warnings: list[tuple[int, str]] = []
+        self.parent = ""  # key of the collection being read
+        self.appended: Any = None  # first key of a document that follows without `---`
 
     def documents(self) -> Iterator[tuple[Any, Mark]]:
         for event in self.events:
             if isinstance(event, StreamEndEvent):
                 return
             if isinstance(event, DocumentStartEvent):
-                self.anchors, self.repeated, self.starts = {}, [], []
+                self.anchors, self.repeated, self.starts, self.warnings = {}, [], [], []
                 first = next(self.events)
                 start = place(first)
                 yield self.value(first, 1), start
+                while (first := self.appended) is not None:
+                    self.appended, self.repeated, self.starts, self.warnings = None, [], [], []
+                    yield self.mapping(1, first), place(first)
 
     def value(self, event: Any, level: int) -> Any:
         self.end = last_line(event)
@@ -101,42 +110,59 @@ class _Builder:
             return self.sequence(level)
         raise _BrokenError(event.start_mark, "expected a value")
 
-    def mapping(self, level: int) -> dict[str, Any]:
+    def mapping(self, level: int, *first: Any) -> dict[str, Any]:
         built: dict[str, Any] = {}
         lines: dict[str, int] = {}
-        merged: list[Any] = []
-        for event in self.events:
+        parent = self.parent
+        for event in chain(first, self.events):
             if isinstance(event, MappingEndEvent):
                 self.end = last_line(event)
                 break
             key = self.key(event)
             if key == "<<" and event.implicit[0]:
-                merged.append((event, self.value(next(self.events), level + 1)))
+                self.merge(built, event, self.value(next(self.events), level + 1))
                 continue
             if key in lines:
+                if level == 1 and _starts_next_document(key, built):
+                    self.appended, self.end = event, event.start_mark.line
+                    break
                 message = f'duplicate key "{key}" (first defined on line {lines[key]})'
-                self.repeated.append((event.start_mark.line + 1, message))
+                self.repeated.append(DuplicateKey(event.start_mark.line + 1, message))
             lines[key] = event.start_mark.line + 1
             following = next(self.events)
             listed = level == 1 and key == "items" and isinstance(following, SequenceStartEvent)
+            self.parent = "" if listed else key
             built[key] = self.items() if listed else self.value(following, level + 1)
-        for event, value in merged:
-            self.merge(built, event, value)
+            self.parent = parent
+            if isinstance(built[key], str) and isinstance(following, ScalarEvent) and following.implicit[0]:
+                built[key] = self.resolve_field(key, following)
         return built
+
+    def resolve_field(self, key: str, event: Any) -> Any:
+        value = resolve_legacy(event.value)
+        if isinstance(value, str):
+            return event.value
+        if field_accepts(self.parent, key, value):
+            return value
+        if self.parent in LABEL_MAPS or self.parent in ("tolerations", "taints"):
+            self.warnings.append((event.start_mark.line + 1, UNQUOTED))
+        return event.value
 
     def key(self, event: Any) -> str:
         if not isinstance(event, ScalarEvent):
-            raise _BrokenError(event.start_mark, "mapping keys must be strings")
+            raise _BrokenError(event.start_mark, "mapping keys must be strings; render any {{ templates }} first")
         if event.anchor is not None:
             self.anchors[event.anchor] = event.value, 1, len(event.value.encode())
+        if event.implicit[0] and event.value.startswith("\xa0"):
+            raise _BrokenError(event.start_mark, f"malformed YAML: {NO_BREAK_SPACE}")
         return self.checked(event)
 
     def merge(self, built: dict[str, Any], event: Any, value: Any) -> None:
-        for mapping in value if isinstance(value, list) else [value]:
+        """As in kubectl, `<<` overrides the keys before it, and the first mapping of a list wins."""
+        for mapping in reversed(value) if isinstance(value, list) else [value]:
             if not isinstance(mapping, dict):
                 raise _BrokenError(event.start_mark, "the value of `<<` must be a mapping or a list of mappings")
-            for key, inner in mapping.items():
-                built.setdefault(key, inner)
+            built.update(mapping)
 
     def sequence(self, level: int) -> list[Any]:
         built = []
@@ -197,6 +223,12 @@ class _Builder:
         return copy.deepcopy(value)
 
 
+def _starts_next_document(repeated_key: str, built: dict[str, Any]) -> bool:
+    """Appending kubectl output with `>>` repeats the top-level keys. Keeping only the last would drop objects."""
+    is_complete = "kind" in built and ("metadata" in built or "items" in built)
+    return repeated_key == "items" or (is_complete and repeated_key in ("apiVersion", "kind"))
+
+
 def place(event: Any) -> Mark:
     return event.start_mark.line, event.start_mark.column
 
@@ -236,6 +268,12 @@ def _advice(text: str, lines: _Text, mark: Any) -> str:
     if _TABLE.match(text):
         return "; this kubectl output format is not supported: save it with -o yaml or -o json"
     line = lines.lines[mark.line] if mark and mark.line < len(lines.lines) else ""
+    if mark and "\xa0" in "".join(lines.lines[max(0, mark.line - 1) : mark.line + 1]):
+        return f"; {NO_BREAK_SPACE}"
+    if text.lstrip().startswith(("//", "/*")):
+        return "; comments are not allowed in JSON, and start with # in YAML"
+    if "{{" in line:
+        return "; render templates first, for example with helm template"
     return "; indent with spaces, not tabs" if "\t" in line[: len(line) - len(line.lstrip())] else ""
 
 
@@ -243,15 +281,20 @@ def _items(name: str, lines: _Text, builder: _Builder, value: Any, start: Mark) 
     kind = value.get("kind") if isinstance(value, dict) else None
     listed = bool(builder.starts) and (kind is None or str(kind).endswith("List"))
     if not listed:
-        yield Item(value, name, partial(lines.line, start, builder.end), faults=builder.repeated)
+        yield Item(
+            value, name, partial(lines.line, start, builder.end), faults=builder.repeated, warnings=builder.warnings
+        )
         return
     default = str(kind or "").removesuffix("List")
     version = str(value.get("apiVersion") or "") if default else ""
     for index, inner in enumerate(value["items"]):
         begin, end = builder.starts[index], builder.starts[index + 1][0]
         end = max(end, begin[0] + 1)
-        faults = [fault for fault in builder.repeated if begin[0] < fault[0] <= end]
-        yield Item(inner, name, partial(lines.line, begin, end), default, version, faults)
+        faults, warnings = (
+            found[bisect_left(found, (begin[0] + 1, "")) : bisect_left(found, (end + 1, ""))]
+            for found in (builder.repeated, builder.warnings)
+        )
+        yield Item(inner, name, partial(lines.line, begin, end), default, version, faults, warnings)
     outside = [fault for fault in builder.repeated if not builder.starts[0][0] < fault[0] <= builder.starts[-1][0]]
     if outside:
         raise FileError(Fault(name, *outside[0]))

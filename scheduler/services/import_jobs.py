@@ -22,6 +22,7 @@ from django.utils import timezone
 from scheduler.engine.errors import PodiumError
 from scheduler.execution.jobs import Unsendable
 from scheduler.execution.presence import executor_now
+from scheduler.manifests.archives import HEADER_BYTES, is_archive
 from scheduler.manifests.excerpts import excerpts
 from scheduler.manifests.kinds import KUBECONFIG
 from scheduler.manifests.live.kubeconfig import Context, context_of
@@ -136,7 +137,8 @@ def is_small(job_id: int) -> bool:
     if not path.is_file() or path.stat().st_size > SMALL_BYTES:
         return False
     with path.open("rb") as file, job_signs.held(_turn()) as free:
-        return free and file.read(len(GZIP)) != GZIP
+        head = file.read(HEADER_BYTES)
+        return free and not head.startswith(GZIP) and not is_archive(head)
 
 
 def send_again(job: Job) -> None:

@@ -16,11 +16,13 @@ from scheduler.engine.commands import Command, DeleteObject, InitializeObjects
 from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.policies import find_forbidden
 from scheduler.engine.values.requests import PODS, node_allocatable
 from scheduler.manifests.anonymize import anonymise_objects
+from scheduler.manifests.configuration import choose_configuration
 from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME, demo_manifests, rollout_manifests
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.live.kubeconfig import Context
@@ -82,6 +84,10 @@ def cluster_import(
             _redact_objects(reader)
         if wanted and anonymise:
             anonymise_objects(reader)
+        reader.report.warnings += reader.warnings.notices(examples=not anonymise)
+        if anonymise and reader.configurations:
+            reader.configurations.clear()
+            reader.report.warnings.append(Notice("The scheduler configuration cannot be anonymised and is not used."))
         return _import(name, reader, wanted, replace, actor, progress, before_commit)
 
 
@@ -106,7 +112,9 @@ def _import(
     progress: Progress | None,
     before_commit: Callable[[Imported], None] | None,
 ) -> Imported:
-    report, seen = reader.report, ImportNotices()
+    configuration, warnings = choose_configuration(reader.configurations)
+    report, seen = reader.report, ImportNotices(Profiles.from_configuration(configuration).by_name)
+    report.warnings += map(Notice, warnings)
     supply = Supply(reader, seen)
     cluster = None
 
@@ -120,6 +128,7 @@ def _import(
         cluster = cluster_create(
             name,
             supply,
+            configuration=configuration,
             start_us=supply.newest_us,
             actor=actor,
             progress=progress,

@@ -43,7 +43,7 @@ def test_the_documented_role_imports_all_that_an_administrator_does(cluster, db,
     ):
         imported = run(capsys, "import_cluster", name, "--kubeconfig", str(kubeconfig))
         assert imported.status == 0, imported.err
-        reports[name] = imported.out.replace(f"as cluster {name}", "")
+        reports[name] = imported.out.replace(f'Cluster "{name}"', "")
     assert reports["reader"] == reports["admin"]  # a forbidden list would add a warning
     stored = placements(json.loads(run(capsys, "export_cluster", "reader", "-o", "json").out)["items"])
     assert len(stored) == 4

@@ -148,7 +148,7 @@ def test_one_field_of_many_objects_is_one_line() -> None:
 def test_the_lines_are_bounded() -> None:
     told = imported("odd.json", dump(MOST + 7, "spec.zzz{0}zzz")).unknown.told()
     assert len(told) == MOST + 1
-    assert "not listed: 7." in told[-1].message
+    assert "Additional unknown fields: 7." in told[-1].message
 
 
 def test_what_is_written_by_hand_is_refused() -> None:

@@ -63,10 +63,10 @@ def test_import_stores_everything_and_says_what(file):
     code, out, err = run("import_cluster", "a", "-f", file(NODE, a_pod("run", nodeName="n1"), a_pod("wait")))
     assert (code, err) == (0, "")
     assert out.splitlines()[:4] == [
-        "kind     found     taken   ignored     wrong",
-        "Node         1         1         0         0",
-        "Pod          2         2         0         0",
-        "all          3         3         0         0",
+        "Kind      Found  Imported   Skipped   Invalid",
+        "Node          1         1         0         0",
+        "Pod           2         2         0         0",
+        "Total         3         3         0         0",
     ]
     assert out.splitlines()[-1] == 'Cluster "a" imported (3 objects).'
     assert Pod.objects.get(name="run").node_name == "n1"
@@ -99,7 +99,7 @@ def test_the_valid_rest_is_taken_by_choice(file):
     )
     assert code == 0
     assert "Pod shop/bad" in err
-    assert out.splitlines()[-1] == 'Cluster "a" imported (2 objects). 1 wrong one was left out.'
+    assert out.splitlines()[-1] == 'Cluster "a" imported (2 objects). Skipped 1 invalid object.'
     assert list(Pod.objects.values_list("name", flat=True)) == ["good"]
 
 
@@ -107,7 +107,7 @@ def test_taken_name_is_refused_and_replaced_by_choice(file):
     path = file(NODE)
     run("import_cluster", "a", "-f", path)
     code, _, err = run("import_cluster", "a", "-f", path)
-    assert (code, err) == (1, "error: There is a cluster a already.\n")
+    assert (code, err) == (1, 'error: Cluster "a" already exists.\n')
     before = Cluster.objects.get().pk
     assert run("import_cluster", "a", "-f", file(NODE, a_pod("p")), "--replace")[0] == 0
     assert Cluster.objects.get().pk != before
@@ -171,14 +171,14 @@ def test_yaml_export_keeps_texts_that_look_like_something_else(file):
 
 
 def test_export_of_an_unknown_cluster_is_refused():
-    with pytest.raises(CommandError, match="There is no cluster x"):
+    with pytest.raises(CommandError, match='Cluster "x" not found'):
         call_command("export_cluster", "x")
 
 
 def test_demo_is_created_once():
     assert run("demo")[1] == "Created cluster demo.\n"
     assert Node.objects.count() == 60
-    with pytest.raises(CommandError, match="There is a cluster demo already"):
+    with pytest.raises(CommandError, match='Cluster "demo" already exists'):
         call_command("demo")
     assert run("demo", "--replace")[0] == 0
 

@@ -133,6 +133,7 @@ def test_the_command_reads_reschedules_and_anonymises(api):
 
 
 @pytest.mark.parametrize("arguments", [[], ["-f", "a.json", "--context", "prod"]])
+@pytest.mark.django_db
 def test_the_command_wants_one_source(arguments, capsys):
     with pytest.raises(SystemExit):
         call_command("import_cluster", "mine", *arguments)

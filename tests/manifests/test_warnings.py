@@ -107,7 +107,7 @@ LIMITED = [{"name": "m", "resources": {"requests": {"example.com/gpu": "1"}, "li
         pytest.param(
             [*WELL, an_object("PersistentVolumeClaim", "c", "default"), a_pod("a", volumes=a_claim("c"))],
             [
-                'persistentvolumeclaim "c" not found (used by kube-system/p)'
+                'persistentvolumeclaim "c" not found (used by kube-system/a)'
             ],
             id="claim is in another namespace",
         ),

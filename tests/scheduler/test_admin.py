@@ -175,7 +175,7 @@ def test_a_node_is_added(cluster, admin_client):
     node = Node.objects.get(cluster=cluster, name="new")
     assert (node.milli_cpu, node.manifest["status"]["capacity"]["memory"]) == (4000, "8Gi")
     assert events_of(cluster, "Node//new") == [("ObjectAdded", "admin")]
-    assert "exists already" in str(errors(add(admin_client, Node, **given)))
+    assert "already exists" in str(errors(add(admin_client, Node, **given)))
 
 
 def test_a_pod_is_added_and_queues(cluster, admin_client):

@@ -45,8 +45,8 @@ def asked(answer) -> str:
 def test_a_drain_tells_what_it_does_before_it_does_it(cluster, admin_client):
     before = head(cluster)
     told = asked(run_action(admin_client, Node, "drain", the(Node, cluster, "node-0")))
-    assert "1 pod returns to the queue." in told
-    assert ": nothing makes" in told
+    assert "1 pod will be requeued." in told
+    assert " will be deleted." in told
     assert head(cluster) == before
     run_action(admin_client, Node, "drain", the(Node, cluster, "node-0"), _confirmed="1")
     assert Node.objects.get(cluster=cluster, name="node-0").unschedulable
@@ -111,9 +111,9 @@ def test_requeued_pods_leave_their_nodes_and_wait_again(cluster, admin_client):
 def test_the_deletion_of_a_node_tells_of_its_pods_and_requeues_them(cluster, admin_client):
     node = Node.objects.get(cluster=cluster, name="node-0")
     told = asked(admin_client.get(page(Node, "delete", node.pk)))
-    assert "1 pod returns to the queue." in told
+    assert "1 pod will be requeued." in told
     many = asked(run_action(admin_client, Node, "delete_selected", the(Node, cluster, "node-0", "node-1")))
-    assert "1 pod returns to the queue." in many
+    assert "1 pod will be requeued." in many
     assert admin_client.post(page(Node, "delete", node.pk), {"post": "yes"}).status_code == 302
     assert Pod.objects.get(cluster=cluster, name="placed").queue == "active"
     assert differences(cluster.pk) == []
@@ -151,7 +151,7 @@ def test_replicas_of_workloads_are_set_together(cluster, admin_client):
     }
     objects_apply(cluster.pk, [deployment, a_united_deployment(3)])
     united, front = UnitedDeployment.objects.get(cluster=cluster), KubeObject.objects.get(cluster=cluster, name="front")
-    assert "Replicas now" in asked(run_action(admin_client, UnitedDeployment, "scale", [united]))
+    assert "Current replicas" in asked(run_action(admin_client, UnitedDeployment, "scale", [united]))
     run_action(admin_client, UnitedDeployment, "scale", [united], _confirmed="1", replicas="7")
     run_action(admin_client, KubeObject, "scale", [front], _confirmed="1", replicas="0")
     assert UnitedDeployment.objects.get(pk=united.pk).replicas == 7

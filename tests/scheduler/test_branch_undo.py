@@ -82,14 +82,14 @@ def test_names_of_branches_are_free_and_short_enough():
         cluster_branch(cluster.pk, name=first.name)
     with pytest.raises(Invalid):
         cluster_branch(cluster.pk, name="No Name")
-    with pytest.raises(Refused, match="has no event"):
+    with pytest.raises(Refused, match="not found in"):
         cluster_branch(cluster.pk, cluster.seq + 1)
 
 
 @pytest.mark.parametrize(
     ("act", "text"),
     [
-        (lambda pk: cycle_step(pk), "cycle 1: default/web-0 placed on"),
+        (lambda pk: cycle_step(pk), "cycle 1: default/web-0 scheduled to"),
         (lambda pk: cycle_step_phase(pk), "the Pop of default/web-0 (cycle 1)"),
         (lambda pk: (cycle_step_phase(pk), cycle_step_phase(pk)), "phase PreFilter of cycle 1"),
         (lambda pk: object_create(pk, a_pod("late"), actor="ada"), "Pod default/late added by ada"),
@@ -119,7 +119,7 @@ def test_undo_goes_further_back_each_time_and_ends_at_the_beginning():
     for earlier in states[-2::-1]:
         undo(cluster.pk)
         assert state(cluster) == earlier
-    with pytest.raises(Refused, match="nothing to undo"):
+    with pytest.raises(Refused, match="Nothing to undo"):
         undo(cluster.pk)
 
 
@@ -135,7 +135,7 @@ def test_undo_of_what_somebody_else_did_meanwhile_is_refused():
     cycle_step(cluster.pk)
     seen = undoable(cluster.pk).head
     object_create(cluster.pk, a_pod("late"))
-    with pytest.raises(Refused, match="meanwhile"):
+    with pytest.raises(Refused, match="has been modified"):
         undo(cluster.pk, head=seen)
 
 

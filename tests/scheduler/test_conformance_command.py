@@ -78,7 +78,7 @@ def test_a_run_that_compared_nothing_does_not_pass(capsys, tmp_path):
 
 @pytest.mark.parametrize("folder", ["missing", "."])
 def test_without_a_file_there_is_one_clear_line(tmp_path, folder):
-    with pytest.raises(CommandError, match="no such file|no \\.json"):
+    with pytest.raises(CommandError, match=r"no such file|no \.json"):
         call_command("conformance", str(tmp_path / folder))
 
 

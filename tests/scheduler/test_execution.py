@@ -64,7 +64,7 @@ def test_without_a_broker_the_cycle_runs_in_this_process(no_redis):
     assert decision == FakeCycle(10).run()
     assert {task["worker"] for task in tasks} == {"core"}
     assert report["executor"] == "in_process"
-    assert "No broker" in report["note"]
+    assert "the broker is unavailable" in report["note"]
 
 
 @services
@@ -73,7 +73,7 @@ def test_without_a_worker_nobody_waits(redis_url):
     decide(cycle, cluster_id=1)
     report = report_of(1, cycle.number)
     assert report["executor"] == "in_process"
-    assert "No worker" in report["note"]
+    assert "no worker is available" in report["note"]
 
 
 @services

@@ -89,7 +89,7 @@ def test_a_file_of_an_algorithm_that_was_left_out_is_told_first(capsys, tmp_path
     (tmp_path / "sched.yaml").write_text(head + enabled)
     ran = run(capsys, command, *written(tmp_path, [*NODES, a_pod("web")]), "--config", tmp_path / "sched.yaml")
     assert (ran.status, ran.out) == (1, "")
-    assert "left out: scheduler/engine/plugins/quiet.py: Quiet: explains is no hook" in ran.err.splitlines()[0]
+    assert "plugin not loaded: scheduler/engine/plugins/quiet.py: Quiet: explains is no hook" in ran.err.splitlines()[0]
     assert '"Quiet" does not exist; quiet.py failed to load: Quiet: explains is no hook' in ran.err
 
 

@@ -155,5 +155,5 @@ def test_a_field_of_the_wrong_type_is_told_with_its_place(capsys, tmp_path):
 
 @pytest.mark.parametrize("number", ["-1", "x", "99999999999"])
 def test_only_numbers_of_replicas_are_taken(number):
-    with pytest.raises(CommandError, match="no number of replicas"):
+    with pytest.raises(CommandError, match="invalid replica count"):
         call_command("plan", "-f", "x.yaml", f"--replicas={number}")

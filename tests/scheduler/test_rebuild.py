@@ -83,7 +83,7 @@ def test_check_changes_nothing_and_fails_where_tables_differ(capsys):
 
 
 def test_an_unknown_cluster_is_one_clear_line():
-    with pytest.raises(CommandError, match="There is no cluster nowhere"):
+    with pytest.raises(CommandError, match='Cluster "nowhere" not found'):
         call_command("rebuild", "nowhere")
 
 

@@ -124,7 +124,7 @@ class TestInACluster:
     def test_a_patch_of_nothing_is_refused(self):
         cluster = a_cluster(pods=0, bound=0)
         text = "- at: 1s\n  action: cordon\n  object: {kind: Node, metadata: {name: nowhere}}\n"
-        with pytest.raises(ScenarioError, match="there is no Node nowhere to cordon"):
+        with pytest.raises(ScenarioError, match="cannot cordon Node nowhere: not found"):
             scenario_load(cluster.pk, read_scenario("s.yaml", text))
 
     def test_a_cancelled_scenario_adds_nothing(self):

@@ -46,7 +46,7 @@ def test_pods_queue_in_the_order_in_which_they_were_given():
         pytest.param([a_pod("x", priorityClassName="no-such")], "no PriorityClass", id="priority class"),
         pytest.param([{"kind": "Pod", "metadata": {}}], "metadata.name", id="no name"),
         pytest.param([{"metadata": {"name": "x"}}], "kind", id="no kind"),
-        pytest.param([a_node("n"), a_node("n")], "exists already", id="twice"),
+        pytest.param([a_node("n"), a_node("n")], "already exists", id="twice"),
     ],
 )
 def test_one_bad_manifest_and_nothing_is_created(manifests, message):
@@ -73,7 +73,7 @@ def test_a_name_that_is_no_dns_label_is_refused(name):
 
 def test_a_taken_name_is_refused():
     cluster_create("lab")
-    with pytest.raises(Refused, match="There is a cluster lab already"):
+    with pytest.raises(Refused, match='Cluster "lab" already exists'):
         cluster_create("lab")
 
 
@@ -143,17 +143,17 @@ def test_a_pod_stays_on_its_node_and_cannot_be_moved():
 
 def test_creating_what_is_there_is_refused():
     cluster = a_cluster()
-    with pytest.raises(Invalid, match="exists already"):
+    with pytest.raises(Invalid, match="already exists"):
         object_create(cluster.pk, a_node("node-0"))
 
 
 def test_changing_or_deleting_what_is_not_there_is_refused():
     cluster = a_cluster()
-    with pytest.raises(Refused, match="There is no Pod default/ghost"):
+    with pytest.raises(Refused, match="Pod default/ghost not found"):
         objects_change(cluster.pk, [("Pod", "default", "ghost")], lambda manifest: manifest)
     with pytest.raises(Refused, match="ghost"):
         object_delete(cluster.pk, "Node", "", "ghost")
-    with pytest.raises(Refused, match="There is no Node ghost"):
+    with pytest.raises(Refused, match="Node ghost not found"):
         nodes_cordon(cluster.pk, ["ghost"])
 
 

@@ -160,7 +160,7 @@ def test_a_wrong_scenario_is_told_by_line(capsys, tmp_path):
     file.write_text("- at: 1s\n  action: cordon\n  object: {kind: Node, metadata: {name: nowhere}}\n")
     ran = run(capsys, "simulate", *written(tmp_path, [*NODES, a_pod("web")]), "--scenario", str(file))
     assert ran.status == 1
-    assert f"error: {file}:3: [0].object: there is no Node nowhere to cordon" in ran.err
+    assert f"error: {file}:3: [0].object: cannot cordon Node nowhere: not found" in ran.err
 
 
 def test_what_cannot_be_played_is_told_in_a_line(capsys, tmp_path):

@@ -45,7 +45,7 @@ def test_every_past_state_is_what_it_was(cluster, warm):
 
 def test_a_seq_beyond_the_log_is_told(cluster):
     for seq in (0, cluster.seq + 9):
-        with pytest.raises(LookupError, match=f"no event {seq}"):
+        with pytest.raises(LookupError, match=f"Event {seq} not found"):
             store.state_at(cluster.pk, seq)
 
 

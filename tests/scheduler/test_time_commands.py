@@ -28,7 +28,7 @@ def test_a_run_without_a_runner_is_driven_here_until_its_condition(capsys):
 
 @pytest.mark.parametrize(
     ("by", "first"),
-    [("cycle", "cycle 1: default/web-0: placed on"), ("phase", "cycle 1: default/web-0: Pop"), ("event", "event ")],
+    [("cycle", "cycle 1: default/web-0: scheduled to"), ("phase", "cycle 1: default/web-0: Pop"), ("event", "event ")],
 )
 def test_a_step_says_what_it_did(capsys, by, first):
     cluster = a_cluster(pods=1)
@@ -66,9 +66,9 @@ def test_a_branch_and_an_undo(capsys):
     assert told(capsys, "branch", cluster.name, "--at", str(head)).startswith(
         f"Created cluster {cluster.name}-at-{head}"
     )
-    assert told(capsys, "undo", cluster.name, "--dry-run").startswith("Would undo cycle 1: default/web-0 placed on")
-    assert f"as it was at event {head}." in told(capsys, "undo", cluster.name)
-    with pytest.raises(CommandError, match="nothing to undo"):
+    assert told(capsys, "undo", cluster.name, "--dry-run").startswith("Would undo cycle 1: default/web-0 scheduled to")
+    assert f"Restored the cluster to event {head}." in told(capsys, "undo", cluster.name)
+    with pytest.raises(CommandError, match="Nothing to undo"):
         call_command("undo", cluster.name)
 
 

@@ -105,7 +105,7 @@ def test_the_page_says_what_undo_would_take_back_and_takes_it_back(admin_client)
     cluster = a_cluster(pods=1)
     cycle_step(cluster.pk)
     undo = admin_client.get(f"/c/{cluster.name}/time/").context["undo"]
-    assert undo.text.startswith("cycle 1: default/web-0 placed on")
+    assert undo.text.startswith("cycle 1: default/web-0 scheduled to")
     assert post(admin_client, cluster, "undo", head=str(undo.head)).status_code == 302
     assert order(admin_client, cluster, "undo").status_code == 409
 
@@ -139,7 +139,7 @@ def test_redo_is_offered_only_while_it_brings_something_back(admin_client):
     address = f"/c/{cluster.name}/time/"
     assert b"Redo brings back" not in admin_client.get(address).content
     undone = order(admin_client, cluster, "undo").json()
-    assert b"Redo brings back <b>cycle 1: default/web-0 placed on" in admin_client.get(address).content
+    assert b"Redo brings back <b>cycle 1: default/web-0 scheduled to" in admin_client.get(address).content
     cycle_step(cluster.pk)
     assert post(admin_client, cluster, "undo", redo="1", head=str(undone["seq"])).status_code == 400
     told = order(admin_client, cluster, "redo")
@@ -156,7 +156,7 @@ def test_a_message_that_tells_of_an_undo_carries_its_redo(admin_client):
     assert Node.objects.filter(cluster=cluster).count() == 2
     assert b"counts again" in admin_client.post(undo, {"redo": head}, follow=True).content
     assert Node.objects.filter(cluster=cluster).count() == 1
-    assert b"nothing to redo" in admin_client.post(undo, {"redo": str(int(head) + 1)}, follow=True).content
+    assert b"Nothing to redo" in admin_client.post(undo, {"redo": str(int(head) + 1)}, follow=True).content
 
 
 def test_what_one_did_meanwhile_is_not_told_as_somebody_elses(admin_client):

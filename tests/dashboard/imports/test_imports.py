@@ -231,4 +231,4 @@ def test_name_taken_meanwhile_is_told(browser):
     job, _ = post(browser, file=a_file(), name="mine")
     a_cluster(name="mine")
     job_run(job.pk)
-    assert "There is a cluster mine already." in browser.get(f"/import/{job.pk}/").content.decode()
+    assert "Cluster &quot;mine&quot; already exists." in browser.get(f"/import/{job.pk}/").content.decode()

@@ -81,7 +81,7 @@ def test_the_library_passes_its_own_reading(slug):
 @pytest.mark.parametrize(
     ("text", "line", "words"),
     [
-        ("", 0, "holds no object"),
+        ("", 0, "no objects found"),
         ("apiVersion: v1\nkind: List\nitems: []\n", 0, "holds no object"),
         ("a: [", 2, "malformed YAML"),
         (NODE, 2, "the first document is no case"),

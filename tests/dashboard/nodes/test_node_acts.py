@@ -319,7 +319,7 @@ def test_a_node_that_is_not_there_is_refused():
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="one")
     with pytest.raises(Refused):
         services.node_delete(cluster.pk, "ghost")
-    with pytest.raises(Refused, match="There is no Node ghost"):
+    with pytest.raises(Refused, match="Node ghost not found"):
         services.node_clone(cluster.pk, "ghost", 1)
 
 

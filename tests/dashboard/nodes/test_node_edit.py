@@ -36,7 +36,7 @@ def test_more_cpu_wakes_whom_it_helps_and_the_notice_names_and_links_them(lab, a
     assert 'value="cpu"' in admin_client.get(EDIT).content.decode()
     answer = admin_client.post(EDIT, sent(**{**before, "cpu": "8"}), follow=True).content.decode()
     assert allocatable() == {**before, "cpu": "8"}
-    told = re.search(r"1 waiting pod was moved to \w+: (<a.*?</a>)\. \(<a[^>]*>event \d+</a>\)\s*<button", answer)
+    told = re.search(r"1 pending pod was moved to \w+: (<a.*?</a>)\. \(<a[^>]*>event \d+</a>\)\s*<button", answer)
     assert told[1] == '<a href="/c/lab/pods/default/big/">default/big</a>'
     assert "Allocatable exceeds capacity: cpu 8 (capacity 4)." in answer
 
@@ -48,7 +48,7 @@ def test_the_admin_tells_a_save_as_the_dashboard_does(lab, admin_client):
     fields = {"manifest": manifest, "base": form["base"].value(), "drawn": form["drawn"].value(), "tab": "yaml"}
     answer = admin_client.post(f"/admin/scheduler/node/{pk}/change/", fields, follow=True).content.decode()
     assert allocatable()["cpu"] == "8"
-    assert re.search(r"1 waiting pod was moved to \w+: <a[^>]*>default/big</a>\. \(event \d+\)\s*<button", answer)
+    assert re.search(r"1 pending pod was moved to \w+: <a[^>]*>default/big</a>\. \(event \d+\)\s*<button", answer)
     assert "Allocatable exceeds capacity" in answer
 
 

@@ -1,0 +1,71 @@
+"""Adapt a configuration written for an older or custom scheduler, and report what is not simulated."""
+
+from contextlib import suppress
+from difflib import get_close_matches
+from typing import Any
+
+from scheduler.engine import plugins
+from scheduler.engine.config.catalogue import DEFAULT_MULTI_POINT, known_plugins
+from scheduler.engine.config.decode import API_VERSION, KIND, decode
+from scheduler.engine.config.types import Manifest
+from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import null_free
+
+OLDER_VERSIONS = tuple(f"{API_VERSION}beta{number}" for number in (1, 2, 3))
+_PROCESS_SETTINGS = ("healthzBindAddress", "metricsBindAddress", "leaderElection")
+_REQUIRED = {"queueSort": "PrioritySort", "bind": "DefaultBinder"}
+
+
+def adapt_configuration(document: Any) -> tuple[Any, list[str]]:
+    """Return a v1 document without unknown plugins, and warnings. Errors are left for `read` to report."""
+    if not isinstance(document, dict) or document.get("kind") != KIND:
+        return document, []
+    warnings = []
+    if (version := document.get("apiVersion")) in OLDER_VERSIONS:
+        document = _replace_version({key: value for key, value in document.items() if key not in _PROCESS_SETTINGS})
+        warnings.append(f"{version} is read as v1, with the default plugins and weights of kube-scheduler v1.34.")
+    with suppress(Invalid):
+        decode(document)
+        document = null_free(document)
+        removed = {name for profile in document.get("profiles", ()) for name in _remove_unknown_plugins(profile)}
+        warnings += map(_describe_unknown_plugin, sorted(removed))
+    return document, warnings
+
+
+def _replace_version(value: Any) -> Any:
+    """Plugin arguments can carry an apiVersion too."""
+    if isinstance(value, dict):
+        return {key: _replace_version(inner) for key, inner in value.items()}
+    if isinstance(value, list):
+        return [_replace_version(inner) for inner in value]
+    return API_VERSION if value in OLDER_VERSIONS else value
+
+
+def _remove_unknown_plugins(profile: Manifest) -> set[str]:
+    sections, known = profile.get("plugins", {}), known_plugins()
+    enabled = {name for point in sections for name in _list_plugins(sections, point, "enabled")}
+    # A plugin that is installed but failed to load remains an error.
+    unknown = {name for name in enabled if name and name not in known and not plugins.fault_of(name)}
+    if not unknown:
+        return unknown
+    for owner, key in [(profile, "pluginConfig"), *((section, "enabled") for section in sections.values())]:
+        if key in owner:
+            owner[key] = [entry for entry in owner[key] if entry.get("name") not in unknown]
+    for point, default in _REQUIRED.items():
+        if not _list_plugins(sections, point, "enabled"):
+            sections.pop(point, None)
+            general = _list_plugins(sections, "multiPoint", "enabled")
+            is_disabled = {"*", default} & _list_plugins(sections, "multiPoint", "disabled")
+            if is_disabled and not any(point in known.get(name, ()) for name in general):
+                sections["multiPoint"].setdefault("enabled", []).append({"name": default})
+    return unknown
+
+
+def _list_plugins(sections: Manifest, point: str, state: str) -> set[str]:
+    return {entry.get("name", "") for entry in sections.get(point, {}).get(state, ())}
+
+
+def _describe_unknown_plugin(name: str) -> str:
+    similar = get_close_matches(name[:100], DEFAULT_MULTI_POINT, 1, 0.85)
+    hint = f" Did you mean {similar[0]}?" if similar else ""
+    return f'Plugin "{name}" is unknown and not simulated. The cluster may reject or rank nodes differently.{hint}'

@@ -1,0 +1,59 @@
+"""Find the objects in text copied from a terminal or a Markdown page."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+from scheduler.manifests.describe import is_describe
+from scheduler.manifests.text import PROMPT, WARNING
+
+_FENCE = rb"(?:`{3,}|~{3,})[^\n]*"
+_ERROR = rb"(?:Error from server|[Ee]rror: |Unable to connect to the server)[^\n]*"
+_NOISE = re.compile(rb"\n(?:(?P<separator>%b|%b)|(?P<error>%b)|%b)" % (_FENCE, PROMPT, _ERROR, WARNING))
+_OBJECT = re.compile(
+    rb'(?:^|[{,])(?:[ \t-]|\xc2\xa0)*+"?(?:apiVersion|kind|metadata|items|spec)"?[ \t]*:', re.MULTILINE
+)
+_INDENTED_FIELD = re.compile(rb"\s*\n[ \t]+(?:- )?[\w./-]+:")
+
+
+@dataclass
+class PastedText:
+    """`sections`: the parts to parse, each with the number of lines before it. The other fields are line numbers."""
+
+    sections: list[tuple[int, bytes]] = field(default_factory=list)
+    skipped: list[int] = field(default_factory=list)
+    errors: list[int] = field(default_factory=list)
+
+
+def contains_objects(text: bytes) -> bool:
+    return bool(_OBJECT.search(text)) or is_describe(text)
+
+
+def split_pasted_text(text: bytes) -> PastedText | None:
+    """Split at prompts and fences, and blank out kubectl's messages. Return None if there are none."""
+    text = b"\n" + text.removeprefix(b"\xef\xbb\xbf")
+    if b"\n==== START logs" in text or not _NOISE.search(text):  # `cluster-info dump` embeds arbitrary log lines
+        return None
+    pasted = PastedText()
+    for offset, section in _split(text, pasted):
+        # The rest of an interrupted object is parsed too, so that it is reported instead of dropped.
+        if contains_objects(section) or _INDENTED_FIELD.match(section):
+            pasted.sections.append((offset, section[1:]))
+        elif section.strip():
+            pasted.skipped.append(offset + section.count(b"\n", 0, len(section) - len(section.lstrip())))
+    pasted.skipped.sort()
+    return pasted
+
+
+def _split(text: bytes, pasted: PastedText) -> Iterator[tuple[int, bytes]]:
+    parts: list[bytes] = []
+    position = line = offset = 0
+    for match in _NOISE.finditer(text):
+        parts.append(text[position : match.start() + 1])
+        line += parts[-1].count(b"\n")
+        position = match.end()
+        (pasted.errors if match["error"] else pasted.skipped).append(line)
+        if match["separator"]:
+            yield offset, b"".join(parts)
+            parts, offset = [], line
+    yield offset, b"".join(parts) + text[position:]
