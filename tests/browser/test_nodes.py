@@ -126,7 +126,7 @@ def test_a_drain_is_shown_before_it_is_done(visit, cluster):
     expect(page.get_by_role("heading", level=1)).to_have_text(
         "Draining spot-0 would evict 1 pod; 1 would not be recreated."
     )
-    expect(page.locator(".plan")).to_contain_text("no controller owns it")
+    expect(page.locator(".plan")).to_contain_text("not managed by a controller")
     page.get_by_role("button", name="Drain spot-0").click()
     expect(page.get_by_role("heading", level=1)).to_contain_text("holds 0 pods and takes no more: it is cordoned")
     assert elsewhere(lambda: Node.objects.get(cluster=cluster, name="spot-0").unschedulable)
