@@ -169,7 +169,7 @@ def test_the_documented_fix_is_proposed_where_the_algorithm_alone_refuses(docume
     quiet.fixes = namespace["fixes"]
     cycle = a_cycle(a_pod(cpu="1500m"), a_node("small", cpu="1800m"), profile=profile)
     cycle.run()
-    assert "Ask for **800m** cpu" in [fix.title for one in candidates(Near.of(cycle)) for fix in one]
+    assert "Request **800m** CPU" in [fix.title for one in candidates(Near.of(cycle)) for fix in one]
 
 
 def test_every_hook_is_documented_with_its_arguments():

@@ -37,8 +37,8 @@ def test_the_demo_holds_what_is_said_of_it():
     zones = {node["labels"]["topology.kubernetes.io/zone"] for node in nodes}
     assert (len(pools), len(zones)) == (6, 3)
     assert told.startswith("Six node pools in three zones.")
-    assert "Eighteen pods wait, each to teach something: seventeen in **ActiveQ** and one that is gated" in README
-    assert "One more is pending, but belongs to another scheduler" in README
+    assert "18 pending pods show common scheduling problems: 17 are in **ActiveQ** and one is gated" in README
+    assert "One more uses another scheduler" in README
 
 
 def test_the_limit_of_yaml_is_told():
