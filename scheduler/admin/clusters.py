@@ -118,7 +118,7 @@ class ClusterAdmin(ServiceAdmin):
     def pace(self, cluster: Cluster) -> str:
         if cluster.speed == SLOWEST:
             return "1 cycle/s"
-        return f"{cluster.speed:g}× (simulated seconds per second)" if cluster.speed else "maximum"
+        return f"{cluster.speed:g}× (virtual seconds per second)" if cluster.speed else "maximum"
 
     @admin.display(description="Events", ordering="seq")
     def events(self, cluster: Cluster) -> str:

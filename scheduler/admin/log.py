@@ -79,7 +79,7 @@ class EventAdmin(ReadOnlyAdmin):
             rows |= super().get_search_results(request, queryset, search_term.replace("/", "//"))[0]
         return rows, doubled
 
-    @admin.display(description="Simulated time", ordering="at_us")
+    @admin.display(description="Virtual time", ordering="at_us")
     def time(self, event: Event) -> str:
         return to_rfc3339(event.at_us)
 

@@ -37,7 +37,7 @@ def write_chrome_trace(cluster: Cluster, up_to: int, out: TextIO) -> None:
     about = {
         "cluster": cluster.name,
         "events": up_to,
-        "clock": "simulated time in microseconds since the cluster was created",
+        "clock": "virtual time in microseconds since the cluster was created",
     }
     out.write(f'{{"displayTimeUnit": "ms", "otherData": {json.dumps(about)}, "traceEvents": [')
     comma = ""

@@ -16,9 +16,11 @@ from scheduler.manifests.kinds import API_VERSIONS
 Manifest = dict[str, Any]
 OMISSIONS = (
     "kubectl describe omits affinity, scheduling gates, schedulerName, preemptionPolicy, sidecar restartPolicy, "
-    "overhead, some topology spread options and storage objects. A node that is feasible here may be rejected by the "
-    "cluster: trust the pod's FailedScheduling event, or use kubectl get -o json."
+    "overhead, resource claims, some topology spread options and storage objects. For exact results, use "
+    "kubectl get -o json."
 )
+UNSCHEDULED = "The cluster has not scheduled these pods. kubectl describe cannot show that they fit on any node."
+SOURCE_ANNOTATION = {"podium.dev/source": "kubectl-describe"}
 _START = re.compile(rb"(?:\xef\xbb\xbf)?(?:\s++|#[^\n]*+|-{3,}+)*+Name:(?:[ \t]|\xc2\xa0)++\S")
 _FIELD = re.compile(r"( *+)([^\s:][^:]*+):(?: +(.*))?")
 _TAINT = re.compile(r"(?P<key>[^=:\s]+)(?:=(?P<value>[^:\s]*))?:(?P<effect>\w+)")
@@ -95,6 +97,12 @@ def read_describe(name: str, text: str) -> Iterator[Item]:
         yield _build_item(name, start + 1, _Fields(lines[start:end]))
 
 
+def describe_unscheduled(pod: Manifest) -> str:
+    messages = (one.get("message") for one in pod["status"]["conditions"] if one["type"] == "PodScheduled")
+    message = next(messages, None) or "no FailedScheduling event"
+    return f"{pod['metadata']['namespace']}/{pod['metadata']['name']}: {message}"
+
+
 def _build_item(file: str, line: int, fields: _Fields) -> Item:
     metadata: Manifest = {"name": fields["Name"].value, "labels": _parse_labels(fields["Labels"])}
     item = DescribedItem({"apiVersion": "v1", "metadata": metadata}, file, lambda path: line)
@@ -106,6 +114,7 @@ def _build_item(file: str, line: int, fields: _Fields) -> Item:
             metadata["creationTimestamp"] = _parse_time(fields["CreationTimestamp"].value)
         elif "Node" in fields or "Containers" in fields:
             item.value["kind"] = "Pod"
+            metadata["annotations"] = dict(SOURCE_ANNOTATION)
             metadata |= {"namespace": fields["Namespace"].value, "ownerReferences": _build_owners(fields)}
             item.value |= {"spec": _build_pod_spec(fields), "status": _build_pod_status(fields)}
         else:

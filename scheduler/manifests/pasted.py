@@ -13,6 +13,7 @@ _NOISE = re.compile(rb"\n(?:(?P<separator>%b|%b)|(?P<error>%b)|%b)" % (_FENCE, P
 _OBJECT = re.compile(
     rb'(?:^|[{,])(?:[ \t-]|\xc2\xa0)*+"?(?:apiVersion|kind|metadata|items|spec)"?[ \t]*:', re.MULTILINE
 )
+_COLOUR = re.compile(rb"\x1b\[[0-9;]*+[mK]")
 _INDENTED_FIELD = re.compile(rb"\s*\n[ \t]+(?:- )?[\w./-]+:")
 
 
@@ -23,6 +24,11 @@ class PastedText:
     sections: list[tuple[int, bytes]] = field(default_factory=list)
     skipped: list[int] = field(default_factory=list)
     errors: list[int] = field(default_factory=list)
+
+
+def normalize_text(text: bytes) -> bytes:
+    """Remove terminal colours, and convert line endings that are a lone carriage return."""
+    return _COLOUR.sub(b"", text if b"\n" in text else text.replace(b"\r", b"\n"))
 
 
 def contains_objects(text: bytes) -> bool:

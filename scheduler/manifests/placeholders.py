@@ -8,7 +8,7 @@ from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.objects import Pod
 from scheduler.engine.values import quantity
 from scheduler.engine.values.requests import add_requests, is_scalar_resource, pod_request_list
-from scheduler.manifests.describe import Manifest, NodeUsage
+from scheduler.manifests.describe import SOURCE_ANNOTATION, Manifest, NodeUsage
 from scheduler.manifests.warnings import FINISHED
 
 LIMITATIONS = (
@@ -46,7 +46,7 @@ def _build_pod(node: str, namespace: str, name: str, requests: Manifest) -> Mani
     return {
         "apiVersion": "v1",
         "kind": "Pod",
-        "metadata": {"name": name, "namespace": namespace},
+        "metadata": {"name": name, "namespace": namespace, "annotations": dict(SOURCE_ANNOTATION)},
         # The real priority is unknown, so preempting this pod must never be what makes another fit.
         "spec": {"nodeName": node, "priority": max(SYSTEM_PRIORITIES.values()), "containers": [container]},
         "status": {"phase": "Unknown"},

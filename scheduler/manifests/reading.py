@@ -17,7 +17,14 @@ from scheduler.manifests import kinds
 from scheduler.manifests.archives import is_archive, read_archive
 from scheduler.manifests.check import class_needed, complaints, told, unknown_class
 from scheduler.manifests.configuration import find_configurations
-from scheduler.manifests.describe import OMISSIONS, DescribedItem, is_describe, read_describe
+from scheduler.manifests.describe import (
+    OMISSIONS,
+    UNSCHEDULED,
+    DescribedItem,
+    describe_unscheduled,
+    is_describe,
+    read_describe,
+)
 from scheduler.manifests.faults import Fault, Faults, FileError
 from scheduler.manifests.fields import Unknown, unknown_fields
 from scheduler.manifests.items import DuplicateKey, Item, Line, type_name
@@ -25,7 +32,7 @@ from scheduler.manifests.json_reader import read_json
 from scheduler.manifests.json_scan import Found
 from scheduler.manifests.limits import DEFAULT, MIB, Limits
 from scheduler.manifests.order import Order, newest_us, order_of
-from scheduler.manifests.pasted import contains_objects, split_pasted_text
+from scheduler.manifests.pasted import contains_objects, normalize_text, split_pasted_text
 from scheduler.manifests.placeholders import LIMITATIONS, build_placeholders
 from scheduler.manifests.report import InputWarnings, Report
 from scheduler.manifests.sources import HEAD_BYTES, MANIFEST_SUFFIXES, STDIN_NAME, Budget, Data, Source, opened
@@ -191,7 +198,10 @@ class Reader:
                 self._take(item, source.discovered)
 
     def _read_text(self, name: str, data: Data) -> Iterator[Item]:
-        pasted = split_pasted_text(data[:]) if len(data) <= self.limits.yaml_bytes else None
+        pasted = None
+        if len(data) <= self.limits.yaml_bytes:
+            data = normalize_text(data[:])
+            pasted = split_pasted_text(data)
         if pasted is None:
             yield from self._items(name, data)
             return
@@ -300,6 +310,8 @@ class Reader:
                 self._object("", item)
                 if kind == "Pod":
                     self.warnings.add(OMISSIONS, _about(kind, item.value))
+                    if not item.faults and "nodeName" not in item.value["spec"]:
+                        self.warnings.add(UNSCHEDULED, describe_unscheduled(item.value))
         for node, item in {item.value["metadata"]["name"]: item for item in described if item.usage}.items():
             assert item.usage is not None
             for pod in build_placeholders(node, item.usage, self._find_pod):
@@ -410,7 +422,7 @@ def _check_discovered(name: str, head: bytes) -> None:
     """Skip unrelated files. A file that looks like a manifest is read, so that its errors are reported."""
     if is_archive(head):
         raise _SkippedFileError("nested archive; pass it directly to read it")
-    text, name = decode_head(head), name.lower().removesuffix(".gz")
+    text, name = normalize_text(decode_head(head)), name.lower().removesuffix(".gz")
     if name.endswith(MANIFEST_SUFFIXES):
         is_input = contains_objects(text) or (len(head) >= HEAD_BYTES and notation(text) != "yaml")
     else:

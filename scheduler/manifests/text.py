@@ -23,7 +23,7 @@ WARNING = rb"(?:Warning: |WARNING: |No resources found|[IWE]\d{4} \d\d:|\w++\.go
 FILLER = rb"\s++|---[^\S\n]*(?:\n|\Z)|#[^\n]*(?:\n|\Z)|(?<![^\n])(?:%b|%b)" % (PROMPT, WARNING)
 """What may surround JSON values."""
 _START = re.compile(rb"(?:\xef\xbb\xbf)?(?:%b)*+" % FILLER)
-_JSON = re.compile(rb"\{(?:\s|\xc2\xa0)*+(?:[\"}]|/[/*]|\Z)|\[\s*(?:[\"{\[\]\dtfn-]|\Z)")  # not YAML's `{a: b}`
+_JSON = re.compile(rb"/[/*]|\{(?:\s|\xc2\xa0)*+(?:[\"}]|/[/*]|\Z)|\[\s*(?:[\"{\[\]\dtfn-]|\Z)")  # not YAML's `{a: b}`
 ZIP = b"PK\x03\x04"
 UTF16 = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 

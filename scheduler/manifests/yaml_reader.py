@@ -184,6 +184,8 @@ class _Builder:
 
     def scalar(self, event: Any) -> Any:
         text = self.checked(event)
+        if not self.parent and event.implicit[0] and ":\xa0" in text:
+            raise _BrokenError(event.start_mark, f"malformed YAML: {NO_BREAK_SPACE}")
         if event.tag in (None, "!", CORE + "str"):
             return resolve(text) if event.implicit[0] and event.tag is None else text
         if event.tag in (CORE + "int", CORE + "float", CORE + "bool", CORE + "null"):
@@ -270,8 +272,6 @@ def _advice(text: str, lines: _Text, mark: Any) -> str:
     line = lines.lines[mark.line] if mark and mark.line < len(lines.lines) else ""
     if mark and "\xa0" in "".join(lines.lines[max(0, mark.line - 1) : mark.line + 1]):
         return f"; {NO_BREAK_SPACE}"
-    if text.lstrip().startswith(("//", "/*")):
-        return "; comments are not allowed in JSON, and start with # in YAML"
     if "{{" in line:
         return "; render templates first, for example with helm template"
     return "; indent with spaces, not tabs" if "\t" in line[: len(line) - len(line.lstrip())] else ""

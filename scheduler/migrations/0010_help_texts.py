@@ -20,15 +20,13 @@ class Migration(migrations.Migration):
         migrations.AlterField(
             model_name="cluster",
             name="now_us",
-            field=models.BigIntegerField(
-                default=0, editable=False, help_text="Simulated time, µs since the Unix epoch."
-            ),
+            field=models.BigIntegerField(default=0, editable=False, help_text="Virtual time, µs since the Unix epoch."),
         ),
         migrations.AlterField(
             model_name="cluster",
             name="speed",
             field=models.FloatField(
-                default=1.0, editable=False, help_text="Simulated seconds per second; 0 is maximum speed."
+                default=1.0, editable=False, help_text="Virtual seconds per second; 0 is maximum speed."
             ),
         ),
         migrations.AlterField(
@@ -90,9 +88,7 @@ class Migration(migrations.Migration):
         migrations.AlterField(
             model_name="kubeobject",
             name="created_us",
-            field=models.BigIntegerField(
-                default=0, editable=False, help_text="Simulated time, µs since the Unix epoch."
-            ),
+            field=models.BigIntegerField(default=0, editable=False, help_text="Virtual time, µs since the Unix epoch."),
         ),
         migrations.AlterField(
             model_name="kubeobject",
@@ -109,9 +105,7 @@ class Migration(migrations.Migration):
         migrations.AlterField(
             model_name="node",
             name="created_us",
-            field=models.BigIntegerField(
-                default=0, editable=False, help_text="Simulated time, µs since the Unix epoch."
-            ),
+            field=models.BigIntegerField(default=0, editable=False, help_text="Virtual time, µs since the Unix epoch."),
         ),
         migrations.AlterField(
             model_name="node",
@@ -138,9 +132,7 @@ class Migration(migrations.Migration):
         migrations.AlterField(
             model_name="pod",
             name="created_us",
-            field=models.BigIntegerField(
-                default=0, editable=False, help_text="Simulated time, µs since the Unix epoch."
-            ),
+            field=models.BigIntegerField(default=0, editable=False, help_text="Virtual time, µs since the Unix epoch."),
         ),
         migrations.AlterField(
             model_name="pod",
@@ -162,9 +154,7 @@ class Migration(migrations.Migration):
         migrations.AlterField(
             model_name="uniteddeployment",
             name="created_us",
-            field=models.BigIntegerField(
-                default=0, editable=False, help_text="Simulated time, µs since the Unix epoch."
-            ),
+            field=models.BigIntegerField(default=0, editable=False, help_text="Virtual time, µs since the Unix epoch."),
         ),
         migrations.AlterField(
             model_name="uniteddeployment",

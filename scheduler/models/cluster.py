@@ -29,16 +29,14 @@ class Cluster(models.Model):
     )
 
     seq = models.BigIntegerField(default=0, editable=False)
-    now_us = models.BigIntegerField(default=0, editable=False, help_text="Simulated time, µs since the Unix epoch.")
+    now_us = models.BigIntegerField(default=0, editable=False, help_text="Virtual time, µs since the Unix epoch.")
     start_us = models.BigIntegerField(default=0, editable=False)
     cycle = models.BigIntegerField(default=0, editable=False, help_text="Number of the last cycle started.")
 
     tally = OrderedJSONField(default=dict, editable=False, help_text="Cumulative counters at the latest event.")
 
     wanted = models.CharField(max_length=8, choices=Wanted.choices, default=Wanted.PAUSED, editable=False)
-    speed = models.FloatField(
-        default=1.0, editable=False, help_text="Simulated seconds per second; 0 is maximum speed."
-    )
+    speed = models.FloatField(default=1.0, editable=False, help_text="Virtual seconds per second; 0 is maximum speed.")
     wanted_reason = models.CharField(max_length=200, blank=True, editable=False, help_text="Why the run stopped.")
     until = models.CharField(max_length=400, blank=True, editable=False, help_text="Conditions that stop the run.")
     until_seq = models.BigIntegerField(

@@ -12,7 +12,7 @@ class _Object(models.Model):
     uid = models.CharField(max_length=330, blank=True)
     manifest = OrderedJSONField(help_text="The current manifest, including a bound pod's node.")
     labels = models.TextField(blank=True, help_text="Search index in the form ,key=value,key=value,")
-    created_us = models.BigIntegerField(default=0, editable=False, help_text="Simulated time, µs since the Unix epoch.")
+    created_us = models.BigIntegerField(default=0, editable=False, help_text="Virtual time, µs since the Unix epoch.")
     changed_seq = models.BigIntegerField(default=0, editable=False, help_text="Event that last changed this row.")
 
     class Meta:

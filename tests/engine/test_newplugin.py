@@ -114,13 +114,13 @@ def test_a_file_with_a_fault_is_named_and_the_others_go_on(tmp_path, monkeypatch
 
 
 def test_an_existing_file_is_left_alone(written):
-    with pytest.raises(CommandError, match="already there"):
+    with pytest.raises(CommandError, match="already exists"):
         call_command("newplugin", "FewestPods", root=written)
 
 
 @pytest.mark.parametrize("name", ["", "lower", "With Space", "../Evil", "X"])
 def test_a_bad_name_is_refused(tmp_path, name):
-    with pytest.raises(CommandError, match="no name for an algorithm"):
+    with pytest.raises(CommandError, match="invalid plugin name"):
         call_command("newplugin", name, root=tmp_path)
     assert not list(tmp_path.iterdir())
 

@@ -74,6 +74,7 @@ def test_the_last_event_becomes_the_condition_and_omissions_are_stated():
     [condition] = manifests(POD)[0]["status"]["conditions"]
     assert (condition["status"], condition["reason"]) == ("False", "Unschedulable")
     assert condition["message"] == POD.rpartition("default-scheduler")[2].strip()
+    assert f"fit on any node. (batch/filler-757579b978-24rwp: {condition['message'][:99]}" in warnings(read(POD))
     assert "omits affinity" in warnings(read(POD))
 
 
@@ -85,6 +86,7 @@ def test_a_manifest_wins_over_a_description(real):
 
 def test_pasting_does_not_change_the_result():
     assert manifests("  " + NODE.replace("\n", "\r\n  ").replace("   ", "\xa0 \xa0")) == manifests(NODE)
+    assert manifests(POD.replace("\n", "\r").replace("Warning", "\x1b[33mWarning\x1b[0m")) == manifests(POD)
 
 
 @pytest.mark.parametrize(

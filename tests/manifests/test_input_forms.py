@@ -125,10 +125,12 @@ def test_unquoted_label_values_remain_strings_with_a_warning():
     ("text", "cause"),
     [
         (POD + "\xa0\xa0priority: 1\n", "no-break space"),
+        (POD.replace(": ", ":\xa0"), "no-break space"),
         (POD.replace("kind: ", "kind:\xa0"), "no-break space"),
         ('{\n\xa0"kind": "Pod"}', "no-break space"),
         ('{\n// a pod\n"kind": "Pod"}', "comments are not allowed"),
         ('{"kind": "Pod" /* a pod */}', "comments are not allowed"),
+        ('// a pod\n{"kind": "Pod"}', "comments are not allowed"),
         ('{"kind": "Pod",}', "trailing commas"),
         (POD + "  priority: {{ .Values.priority }}\n", "render"),
     ],

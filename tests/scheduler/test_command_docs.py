@@ -11,7 +11,7 @@ TEXT = (ROOT / "docs/commands.md").read_text()
 
 
 def test_every_command_is_in_the_table():
-    rows = [line for line in TEXT.splitlines() if line.startswith("| `")]
+    rows = [line for line in TEXT.split("\n## ")[0].splitlines() if line.startswith("| `")]
     named = {name for row in rows for name in re.findall(r"`([a-z-]+)", row.split("|")[1])}
     there = {path.stem.replace("_", "-") for path in (ROOT / "scheduler/management/commands").glob("[a-z]*.py")}
     assert named == there

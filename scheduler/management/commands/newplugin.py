@@ -18,8 +18,8 @@ FILES = {
     "test.py.txt": "tests/engine/plugins/test_{module}.py",
 }
 NEXT = """\
-Created {}. Enable it in a profile to use it; CONTRIBUTING.md describes profiles and hooks.
-Its test:    .venv/bin/python -m pytest {}
+Created {name}. Enable it in a profile to use it; CONTRIBUTING.md describes profiles and hooks.
+Its test:    .venv/bin/python -m pytest {test}
 All checks:  make fmt check"""
 PACKAGE_FILES = {
     "algorithm.py.txt": "podium_{module}/podium_{module}/__init__.py",

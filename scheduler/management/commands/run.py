@@ -40,7 +40,7 @@ class Command(BaseCommand):
             type=float,
             default=0,
             metavar="X",
-            help="simulated seconds per second; 0 is maximum speed (default)",
+            help="virtual seconds per second; 0 is maximum speed (default)",
         )
 
     def handle(self, *args: Any, **options: Any) -> None:
