@@ -60,7 +60,7 @@ class AccessMiddleware:
     def process_exception(self, request: HttpRequest, exception: Exception) -> None:
         """A cluster that was deleted while its page was being made is not there, and no error of ours."""
         if isinstance(exception, Cluster.DoesNotExist):
-            raise Http404("This cluster has just been deleted.") from exception
+            raise Http404("This cluster was deleted.") from exception
 
     def process_view(self, request: HttpRequest, view: Any, args: Any, kwargs: Any) -> HttpResponseBase | None:
         if request.user.is_authenticated or not getattr(view, "login_required", True):

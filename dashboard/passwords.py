@@ -5,7 +5,7 @@ from django.contrib.auth import password_validation as django
 
 class Unlike(django.UserAttributeSimilarityValidator):
     def get_help_text(self) -> str:
-        return "Not like the user's name or email address."
+        return "Must not resemble the username or email address."
 
 
 class Long(django.MinimumLengthValidator):
@@ -15,4 +15,4 @@ class Long(django.MinimumLengthValidator):
 
 class Uncommon(django.CommonPasswordValidator):
     def get_help_text(self) -> str:
-        return "Not one that many people use."
+        return "Must not be a common password."

@@ -83,7 +83,7 @@ def reads_pages(scope: MutableMapping[str, Any]) -> bool:
 
 
 async def _refuse(most: int, as_page: bool, send: Send) -> None:
-    sentence = f"This is too large: at most {most // MIB} MiB may be sent here."
+    sentence = f"The request is too large: the limit is {most // MIB} MiB."
     text = (render_to_string("413.html", {"sentence": sentence}) if as_page else f"{sentence}\n").encode()
     kind = b"text/html" if as_page else b"text/plain"
     headers = [(b"content-type", kind + b"; charset=utf-8"), (b"content-length", str(len(text)).encode())]

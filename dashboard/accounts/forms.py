@@ -8,7 +8,7 @@ from django.core.exceptions import NON_FIELD_ERRORS, ValidationError
 
 from dashboard.accounts.throttling import WINDOW_SECONDS, Attempt
 
-TOO_MANY = f"Too many failed attempts to log in. Wait {math.ceil(WINDOW_SECONDS / 60)} minutes, then try again."
+TOO_MANY = f"Too many failed login attempts. Try again in {math.ceil(WINDOW_SECONDS / 60)} minutes."
 
 
 class LoginForm(AuthenticationForm):
@@ -16,7 +16,7 @@ class LoginForm(AuthenticationForm):
 
     error_messages = {
         **AuthenticationForm.error_messages,
-        "invalid_login": "This name and this password do not belong together. Capitals count.",
+        "invalid_login": "Incorrect username or password. Both are case-sensitive.",
     }
 
     @property

@@ -1,5 +1,7 @@
 """Logging in, with a password or with the link that `up` prints."""
 
+from typing import Any
+
 from django.contrib import auth, messages
 from django.contrib.auth.decorators import login_not_required
 from django.contrib.auth.views import LoginView
@@ -8,17 +10,23 @@ from django.shortcuts import redirect
 from django.views.decorators.cache import never_cache
 from django.views.decorators.http import require_GET
 
+from dashboard.access import may_read
 from dashboard.accounts.forms import LoginForm
 from scheduler.services.login_links import redeem_token
 
 INVALID_LINK = "This login link has expired or was already used. Enter your password, or restart Podium for a new link."
 
-login = LoginView.as_view(
-    template_name="accounts/login.html",
-    authentication_form=LoginForm,
-    redirect_authenticated_user=True,
-    extra_context={"may_import": True},
-)
+
+class PasswordLoginView(LoginView):
+    template_name = "accounts/login.html"
+    authentication_form = LoginForm
+    redirect_authenticated_user = True
+
+    def get_context_data(self, **kwargs: Any) -> dict[str, Any]:
+        return super().get_context_data(**kwargs, may_import=True, can_read_anonymously=may_read(self.request))
+
+
+login = PasswordLoginView.as_view()
 
 
 @login_not_required

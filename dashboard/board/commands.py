@@ -24,10 +24,10 @@ from scheduler.models import Cluster
 from scheduler.services.access import may_create, may_write
 
 BODY_LIMIT = 10_000
-NO_RUNNER = f"No runner is there to drive this cluster: start one with `{PROGRAM} runner`."
-NOTHING_TO_POP = "No pod can be popped now: ActiveQ is empty."
-NOTHING_COMES = "Nothing will happen by itself: no pod can be popped and no timer is set."
-PAST = "This page shows event {}, which is the past: nothing can be written there. Go back to now, or branch from it."
+NO_RUNNER = f"No runner is available. Start one with `{PROGRAM} runner`."
+NOTHING_TO_POP = "No pod to schedule: ActiveQ is empty."
+NOTHING_COMES = "Nothing to do: no pod is ready for scheduling and no timer is set."
+PAST = "Event {} is in the past and read-only. Go to the latest event, or create a branch."
 OF_THE_PAST = ("branch", "reset")
 
 
@@ -44,23 +44,23 @@ class Order(msgspec.Struct, forbid_unknown_fields=True):
 @require_POST
 def commands(request: HttpRequest, cluster: str) -> JsonResponse:
     if not may_write(request.user):
-        return refuse("You may look at this cluster but not change it: ask for the permission to change clusters.", 403)
+        return refuse("You do not have permission to change clusters.", 403)
     if request.content_type != "application/json":
-        return refuse("A command is sent as application/json.", 415)
+        return refuse("Content-Type must be application/json.", 415)
     body = _body(request)
     if body is None:
-        return refuse(f"A command has at most {BODY_LIMIT} bytes.", 413)
+        return refuse(f"The request body exceeds {BODY_LIMIT} bytes.", 413)
     try:
         order = msgspec.json.decode(body, type=Order)
         carry_out = COMMANDS[order.command]
     except (msgspec.DecodeError, RecursionError) as fault:
-        return refuse(f"This is not a command: {fault}.", 400)
+        return refuse(f"Invalid command: {fault}.", 400)
     except KeyError:
-        return refuse(f"There is no command {order.command!r}: use one of {', '.join(COMMANDS)}.", 400)
+        return refuse(f"Unknown command {order.command!r}. Valid commands: {', '.join(COMMANDS)}.", 400)
     if order.at is not None and order.command not in OF_THE_PAST:
         return refuse(PAST.format(order.at), 409)
     if order.command == "branch" and not may_create(request.user):
-        return refuse("You may not create clusters, so no branch: ask for the permission to add clusters.", 403)
+        return refuse("Creating a branch requires permission to add clusters.", 403)
     try:
         row = Cluster.objects.only("pk").get(name=cluster)
         done = carry_out(row.pk, order, request.user.get_username())
@@ -68,7 +68,7 @@ def commands(request: HttpRequest, cluster: str) -> JsonResponse:
             announce_branch(request, cluster, Cluster.objects.get(name=done["cluster"]))
         return JsonResponse({"ok": True, **done})
     except Cluster.DoesNotExist:
-        return refuse(f"There is no cluster {cluster}.", 404)
+        return refuse(f"Cluster {cluster} not found.", 404)
     except Invalid as fault:
         return refuse(f"{fault}.", 400)
     except Refused as fault:
@@ -121,7 +121,7 @@ def _redo(cluster_id: int, order: Order, actor: str) -> dict[str, Any]:
 
 def _reset(cluster_id: int, order: Order, actor: str) -> dict[str, Any]:
     if order.seq is None:
-        raise Invalid("is missing", "seq")
+        raise Invalid("is required", "seq")
     return {"seq": services.cluster_reset(cluster_id, order.seq, actor).last_seq}
 
 
@@ -137,7 +137,7 @@ def _pause(cluster_id: int, order: Order, actor: str) -> dict[str, Any]:
 
 def _speed(cluster_id: int, order: Order, actor: str) -> dict[str, Any]:
     if order.speed is None:
-        raise Invalid("is missing", "speed")
+        raise Invalid("is required", "speed")
     services.run_speed(cluster_id, order.speed)
     return _head(cluster_id)
 

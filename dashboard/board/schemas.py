@@ -41,7 +41,7 @@ class ClusterState(TypedDict):
     pods_foreign: int  # Pending, and of a scheduler that has no profile here: in no queue
     foreign: list[Foreign]  # the same by scheduler, those with most pods first; at most 5
     can_write: bool
-    executor: Literal["celery", "in_process"]  # who ran the last map and reduce; in_process means no broker answered
+    executor: Literal["celery", "in_process"]  # where Map and Reduce run
 
 
 class AnswerGroup(TypedDict):

@@ -61,7 +61,7 @@ def marks_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 def lane_json(request: HttpRequest, cluster: Cluster, lane: str) -> HttpResponse:
     """The cards of a lane from `?offset=` on, as at `?at=`."""
     if lane not in get_args(LaneName):
-        raise Http404(f"There is no lane {lane}: lanes are {', '.join(get_args(LaneName))}.")
+        raise Http404(f"Unknown queue {lane}. Valid queues: {', '.join(get_args(LaneName))}.")
     offset = asked_number(request, "offset", 0)
     with store.reading(cluster.pk, asked_seq(request, cluster)) as simulation:
         return json_response(building.lane(simulation, cluster.pk, cast(LaneName, lane), offset))
@@ -73,5 +73,5 @@ def answers_json(request: HttpRequest, cluster: Cluster, namespace: str, name: s
     with store.reading(cluster.pk, asked_seq(request, cluster)) as simulation:
         found = answers(simulation, f"{namespace}/{name}")
     if found is None:
-        raise Http404(f"`{namespace}/{name}` does not wait to be scheduled.")
+        raise Http404(f"`{namespace}/{name}` is not in the scheduling queue.")
     return json_response(found)

@@ -12,27 +12,27 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.settings import PRESETS, Settings, with_controllers
 
 SWITCHES = {
-    "queueing_hints": "Queueing hints: only events that could help a pod wake it",
+    "queueing_hints": "Queueing hints: retry a pod only on relevant events",
     "pop_from_backoff": "Pop from BackoffQ while ActiveQ is empty",
-    "async_preemption": "Preemption in the background, as since v1.33",
-    "single_backoff_queue": "One backoff queue for refused and failed pods, as before v1.33",
-    "fulfilled_nominations_wake": "A nominated pod that is bound wakes pods of lower priority",
-    "draw_nominations": "Draw among nodes that preemption cannot tell apart",
-    "draw_at_each_tie": "Choose among the best by a draw at each tie of the list, as before v1.18",
-    "controllers": "Controllers: workloads make, keep and delete their pods",
-    "collect_score_errors": "Go on scoring where an algorithm fails, and report all errors together, as before v1.18",
+    "async_preemption": "Asynchronous preemption (since v1.33)",
+    "single_backoff_queue": "Single backoff queue for rejections and errors (before v1.33)",
+    "fulfilled_nominations_wake": "Retry lower-priority pods when a nominated pod is bound",
+    "draw_nominations": "Random tie-break between preemption candidates",
+    "draw_at_each_tie": "Random tie-break at each tie in the node list (before v1.18)",
+    "controllers": "Run workload controllers (create and delete pods)",
+    "collect_score_errors": "Continue scoring after a plugin error and report all errors (before v1.18)",
 }
 DURATIONS = {
-    "cycle_us": "A cycle takes",
-    "backoff_flush_us": "BackoffQ flushed every",
-    "leftover_flush_us": "Unschedulable flushed every",
-    "max_unschedulable_us": "At most in Unschedulable",
-    "controller_us": "A controller looks after",
-    "ready_us": "A bound pod is ready after",
+    "cycle_us": "Cycle duration",
+    "backoff_flush_us": "BackoffQ flush interval",
+    "leftover_flush_us": "Unschedulable flush interval",
+    "max_unschedulable_us": "Max time in unschedulable queue",
+    "controller_us": "Reconcile delay",
+    "ready_us": "Pod startup time",
 }
 KIND = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
 MAY_BE_ZERO = {"cycle_us", "backoff_flush_us", "leftover_flush_us"}
-BACKOFF = {"podInitialBackoffSeconds": "First backoff", "podMaxBackoffSeconds": "Longest backoff"}
+BACKOFF = {"podInitialBackoffSeconds": "Initial backoff", "podMaxBackoffSeconds": "Max backoff"}
 BACKOFF_DEFAULTS = {"podInitialBackoffSeconds": 1, "podMaxBackoffSeconds": 10}
 
 
@@ -65,7 +65,7 @@ def lines(settings: Settings, configuration: Mapping[str, Any]) -> tuple[list[Li
 def preset(name: str, configuration: dict[str, Any], now: Settings) -> tuple[Settings, dict[str, Any]]:
     """Settings and configuration of a preset; profiles and controllers stay as they are. Raises Invalid."""
     if name not in PRESETS:
-        raise Invalid(f"{name[:40]!r} is no preset: use {' or '.join(PRESETS)}", "preset")
+        raise Invalid(f"Unknown preset {name[:40]!r}: use {' or '.join(PRESETS)}", "preset")
     settings, backoff = PRESETS[name]
     kept = {key: value for key, value in configuration.items() if key not in BACKOFF}
     return with_controllers(settings, now), with_kind(kept | backoff)
@@ -101,11 +101,11 @@ def _read(line: Line) -> int:
     if line.name in BACKOFF:
         if re.fullmatch(r"[0-9]{1,5}", line.value) and 0 < int(line.value) <= 86_400:
             return int(line.value)
-        line.error = "Write a whole number of seconds, from 1 to 86400."
+        line.error = "Enter a whole number of seconds from 1 to 86400."
         return 0
     if line.value in ("0", "0s") and line.name in MAY_BE_ZERO:
         return 0
     us = duration_us(line.value)
     if us is None or us > 86_400_000_000:
-        line.error = "Write a duration of at most a day, such as 10ms, 30s or 5m."
+        line.error = "Enter a duration of up to 24h, such as 10ms, 30s or 5m."
     return us or 0

@@ -19,7 +19,7 @@ from scheduler.services.access import may_write
 from scheduler.services.addresses import own_address
 from scheduler.services.woken import woken_told
 
-MAY_NOT = "You may look at this cluster but not change it: ask for the permission to change clusters."
+MAY_NOT = "You do not have permission to change clusters."
 form_view = require_http_methods(["GET", "HEAD", "POST"])
 
 
@@ -28,9 +28,9 @@ def check(request: HttpRequest, permission: str = "", what: str = "", deed: str 
     if not may_write(request.user):
         raise PermissionDenied(MAY_NOT)
     if request.GET.get("at"):
-        raise PermissionDenied("This is the past: nothing can be written there. Go back to now first.")
+        raise PermissionDenied("The past is read-only. Go to the latest event first.")
     if permission and not request.user.has_perm(permission):
-        raise PermissionDenied(f"This {deed} {what}, which you may not do: ask for the permission `{permission}`.")
+        raise PermissionDenied(f"This {deed} {what} and requires the permission `{permission}`.")
 
 
 def node_of(cluster: Cluster, name: str) -> Node:
@@ -46,12 +46,12 @@ def _no_node(cluster: Cluster, name: str) -> NotThere:
     if at is None:
         told = was_there(cluster, f"Node//{name}")
         return NotThere(
-            f"Cluster `{cluster.name}` has no node `{name}` now. {told}", (nodes, f"Nodes of {cluster.name}")
+            f"Node `{name}` not found in cluster `{cluster.name}`. {told}", (nodes, f"Nodes of {cluster.name}")
         )
     links = [(f"{nodes}?at={at}", f"Nodes at event {at}")]
     if Node.objects.filter(cluster=cluster.pk, name=name).exists():
-        links.append((reverse("node", args=(cluster.name, name)), "The node now"))
-    return NotThere(f"Cluster `{cluster.name}` had no node `{name}` at event {at}.", *links)
+        links.append((reverse("node", args=(cluster.name, name)), "Latest state of the node"))
+    return NotThere(f"Node `{name}` not found in cluster `{cluster.name}` at event {at}.", *links)
 
 
 def back(request: HttpRequest, cluster: Cluster, name: str = "") -> str:
@@ -81,7 +81,7 @@ def done(
 def tell(request: HttpRequest, said: str, committed: services.Committed, cluster: Cluster | None = None) -> None:
     """A message with a button that takes back exactly these events; of `cluster`, with the pods that they woke."""
     if not committed.events:
-        messages.info(request, f"{said} Nothing had to be changed.")
+        messages.info(request, f"{said} No changes were needed.")
         return
     events = f"{committed.first_seq}-{committed.last_seq}"
     button = format_html('<button class="button" form="undo" name="range" value="{}">Undo</button>', events)

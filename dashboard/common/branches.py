@@ -42,6 +42,6 @@ def _there(request: HttpRequest, branch: str, origin: str) -> str:
 
 
 def announce_branch(request: HttpRequest, origin: str, branch: Cluster) -> None:
-    said = '{}: {}. Its clock stands until you step or run. {} is as it was: <a href="{}">back to it</a>.'
+    said = '{}: {}. The branch is paused. {} is unchanged: <a href="{}">go back</a>.'
     what, way_back = branch.description.rstrip("."), reverse("board", args=(origin,))
     messages.success(request, format_html(said, branch.name, what, origin, way_back))

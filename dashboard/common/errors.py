@@ -20,23 +20,23 @@ from scheduler.selectors.past import as_of
 DEEPEST = 8  # parts of an address that are looked at: it may have been made up
 TEXTS = {
     "home": "All clusters",
-    "board": "The board of {cluster}",
+    "board": "Board of {cluster}",
     "cluster-edit": "Edit {cluster}",
-    "case-edit": "Edit the case",
-    "lesson": "The case",
-    "learn": "All cases",
-    "import-job": "The import",
-    "pod": "The pod {name}",
-    "node": "The node {name}",
+    "case-edit": "Edit lesson",
+    "lesson": "Lesson",
+    "learn": "All lessons",
+    "import-job": "Import status",
+    "pod": "Pod {name}",
+    "node": "Node {name}",
     "cycle": "Cycle {number}",
-    "uniteddeployment": "The UnitedDeployment {name}",
+    "uniteddeployment": "UnitedDeployment {name}",
 }
 
 PAGES = {"pod": "pods", "node": "nodes", "cycle": "cycles", "uniteddeployment": "uniteddeployments"}
-STALE = "This page is out of date, or it is not ours: load it anew and try again."
-NOTHING = "There is nothing at this address."
-SENDS = "This address does what a button asks for and has no page of its own. Nothing was changed."
-READS = "This address can only be read. Nothing was changed."
+STALE = "CSRF verification failed. Reload the page and try again."
+NOTHING = "Page not found."
+SENDS = "This URL only accepts form submissions. Nothing was changed."
+READS = "This URL is read-only. Nothing was changed."
 
 
 class RefusedMethods:
@@ -61,7 +61,7 @@ class RefusedMethods:
 
 def bad_request(request: HttpRequest, exception: Exception) -> HttpResponse:
     """The request itself cannot be understood, or is too large; depends on nothing that may be broken."""
-    sentence = "The server cannot make sense of this request."
+    sentence = "The request is invalid."
     return refuse(sentence, 400) if wants_json(request) else render(None, "400.html", status=400)
 
 
@@ -96,7 +96,7 @@ def csrf_failure(request: HttpRequest, reason: str = "") -> HttpResponse:
         return refuse(STALE, 403)
     before = urlsplit(request.headers.get("referer", ""))
     ours = before.netloc == request.get_host() and not before.path.startswith("//")
-    link = (f"{before.path}?{before.query}".rstrip("?"), "Load it anew") if ours else find_parent_page(request.path)
+    link = (f"{before.path}?{before.query}".rstrip("?"), "Reload") if ours else find_parent_page(request.path)
     return _page(request, 403, STALE, link, stale=True)
 
 

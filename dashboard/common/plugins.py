@@ -14,8 +14,8 @@ from scheduler.engine.config.args_types import ARGS
 from scheduler.engine.config.catalogue import known_plugins
 from scheduler.engine.framework.profile import Profile
 
-NOT_HERE = "Kept in the profile, not computed here."
-NO_SCORE = "Gives no score in v1.34, so it has no column and its weight does not count."
+NOT_HERE = "Stored in the profile, but not simulated."
+NO_SCORE = "Does not score in v1.34, so its weight has no effect."
 
 POINTS = (
     "preEnqueue",

@@ -9,9 +9,9 @@ from scheduler.selectors.rejections import read_rejection
 def check_preview_limits(simulation: Simulation, most_objects: int) -> str:
     """Why nothing is tried out, "" if it can be."""
     if simulation.open_cycle is not None:
-        return "A cycle is open: where pods would go is told when it has ended."
+        return "Placement preview is unavailable while a cycle is in progress."
     if len(simulation.pods) + len(simulation.cluster.infos) > most_objects:
-        return f"Where pods would go is told of clusters with up to {most_objects:,} nodes and pods."
+        return f"Placement preview is limited to clusters with {most_objects:,} nodes and pods."
     return ""
 
 
@@ -20,5 +20,5 @@ def describe_pending_reason(run: DryRun, pod: Pod) -> str:
     if pod.node_name:
         return ""
     if (decision := run.get_last_decision(pod.key)) is None:
-        return "has not been tried yet"
+        return "no scheduling attempt yet"
     return read_rejection(decision.to_data()).words(pod) or decision.message

@@ -62,7 +62,7 @@ class NotThere(Http404):
 def cluster_or_404(name: str) -> Cluster:
     row = Cluster.objects.filter(name=name).first()
     if row is None:
-        raise NotThere(f"There is no cluster `{name}`. It was deleted, or the link is mistyped.")
+        raise NotThere(f"Cluster `{name}` not found.")
     return correct_run_state(row)
 
 
@@ -73,11 +73,7 @@ def was_there(cluster: Cluster, object_key: str) -> str:
     )
     if last is None:
         return ""
-    return (
-        f"It was deleted at event {last[0]}."
-        if last[1] == "ObjectDeleted"
-        else f"The log last tells of it at event {last[0]}."
-    )
+    return f"It was deleted at event {last[0]}." if last[1] == "ObjectDeleted" else f"Last seen at event {last[0]}."
 
 
 def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None = None, **more: Any) -> HttpResponse:
@@ -111,8 +107,8 @@ def asked_seq(request: HttpRequest, cluster: Cluster) -> int | None:
         return None
     seq = whole_number(raw)
     if not seq or seq > cluster.seq:
-        now = (reverse("board", args=(cluster.name,)), f"{cluster.name} now")
-        raise NotThere(f"`{cluster.name}` has no event {raw[:20]}: its log ends at {cluster.seq}.", now)
+        now = (reverse("board", args=(cluster.name,)), f"Latest state of {cluster.name}")
+        raise NotThere(f"Event {raw[:20]} not found in `{cluster.name}`. The latest event is {cluster.seq}.", now)
     return seq
 
 

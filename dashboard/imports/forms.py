@@ -18,7 +18,7 @@ from scheduler.services.import_jobs import forget_old_files, uploads
 
 MIB = 1 << 20
 PASTED = "pasted.yaml"
-MAY_NOT_REPLACE = "Choose another name: to replace it needs the permission to delete clusters."
+MAY_NOT_REPLACE = "Choose another name. Replacing it requires permission to delete clusters."
 
 
 class ImportForm(forms.Form):
@@ -52,7 +52,7 @@ class ImportForm(forms.Form):
     def clean_context(self) -> str:
         context: str = self.cleaned_data["context"]
         if context and context not in self.contexts:
-            raise forms.ValidationError("This server offers no such context.")
+            raise forms.ValidationError("Context not found on this server.")
         return context
 
     def clean_file(self) -> Any:
@@ -75,7 +75,7 @@ class ImportForm(forms.Form):
         wished, data["replace"] = data.get("replace"), data.get("replace") and self.may_replace
         if not data["replace"] and Cluster.objects.filter(name=data.get("name")).exists():
             advice = MAY_NOT_REPLACE if wished else "Choose another name, or replace it."
-            self.add_error("name", f"There is a cluster {data['name']} already. {advice}")
+            self.add_error("name", f"Cluster {data['name']} already exists. {advice}")
         return data
 
     def _base(self) -> str:

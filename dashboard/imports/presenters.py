@@ -7,10 +7,10 @@ from scheduler.models import Job
 
 STEPS = (
     ("Reading", "Read the file"),
-    ("Checking", "Check fields, quantities, names and references"),
+    ("Checking", "Validate objects"),
     ("Anonymising", "Anonymise"),
     ("Adding", "Build the cluster"),
-    ("Writing", "Store it"),
+    ("Writing", "Save the cluster"),
 )
 
 AT = {Job.State.RUNNING: "run", Job.State.WAITING: "wait", Job.State.CANCELLED: "skip"}  # the step that was told last
@@ -53,7 +53,7 @@ def _amount(job: Job, word: str, state: str) -> dict[str, Any]:
     if job.state == Job.State.CANCELLED and state == "skip" and job.stage.startswith(word):
         return {"note": "stopped here", "percent": None}
     if state != "run":
-        return {"note": f"{wrong:,} wrong" if state == "fail" and wrong else "", "percent": None}
+        return {"note": f"{wrong:,} invalid" if state == "fail" and wrong else "", "percent": None}
     if not job.total:
         return {"note": count(job.done, "object") if job.done else "", "percent": None}
     return {"note": f"{job.done:,} of {job.total:,}", "percent": 100 * job.done // job.total}

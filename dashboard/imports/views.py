@@ -35,7 +35,7 @@ def may_import(view: View) -> View:
         if request.user.has_perm(IMPORT):
             return view(request, **kwargs)
         if request.user.is_authenticated:
-            raise PermissionDenied("You may not add clusters: ask for the permission to add clusters.")
+            raise PermissionDenied("You do not have permission to add clusters.")
         if request.path.endswith(".json"):
             return refuse("Log in first.", 403)
         return redirect_to_login(reverse("import"))

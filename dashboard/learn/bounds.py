@@ -24,15 +24,15 @@ def bounds(lesson: Lesson) -> Iterator[tuple[str, str]]:
     }
     for what, (field, size) in sizes.items():
         if size > MOST[what]:
-            yield field, f"a case has at most {MOST[what]} {what}, and this one has {size:,}"
+            yield field, f"too many {what}: {size:,} (the limit for a lesson is {MOST[what]})"
     if not sizes["nodes"][1]:
-        yield "", "a case needs a node, and this one has none"
+        yield "", "a lesson needs at least one node"
     changes = [patch for task in head.tasks for patch in task.change]
     counts = list(_counts([*lesson.objects, *changes, *head.scenario]))
     if (most := max(counts, default=0)) > MOST_REPLICAS:
-        yield "", f"a workload of a case makes at most {MOST_REPLICAS} pods, and this one has one of {most:,}"
+        yield "", f"too many replicas in one workload: {most:,} (the limit for a lesson is {MOST_REPLICAS})"
     elif (total := sum(counts)) > MOST_PODS:
-        yield "", f"the workloads of a case make at most {MOST_PODS:,} pods together, and those of this one {total:,}"
+        yield "", f"too many replicas in total: {total:,} (the limit for a lesson is {MOST_PODS:,})"
 
 
 def _counts(value: Any) -> Iterator[int]:

@@ -11,10 +11,10 @@ from dashboard.learn.saving import Wish
 
 FEW_NODES = 12
 ASKS = {
-    "where": "Where does a pod go?",
+    "where": "Where is a pod scheduled?",
     "next": "Which pod is tried first?",
-    "lane": "In which lane does a pod end?",
-    "victim": "Which pod is evicted for it?",
+    "lane": "Which queue does a pod end up in?",
+    "victim": "Which pod is preempted?",
     "count": "How many pods does a subset get?",
 }
 
@@ -35,7 +35,7 @@ class CaseForm(forms.Form):
         super().__init__(*args, **kwargs)
         self.of = of
         most = min(of.nodes, MOST["nodes"])
-        wrong = f"Write a whole number from 1 to {most}."
+        wrong = f"Enter a whole number from 1 to {most}."
         self.fields["nodes"] = forms.IntegerField(required=False, error_messages={"invalid": wrong})
         self.fields["nodes"].validators += [MinValueValidator(1, wrong), MaxValueValidator(most, wrong)]
         for name, allowed in (("ask", asks(of)), ("pod", of.waiting), ("subset", of.subsets)):
@@ -45,7 +45,7 @@ class CaseForm(forms.Form):
         lines = [line.strip() for line in self.cleaned_data["choices"].splitlines()]
         choices = list(dict.fromkeys(filter(None, lines)))
         if len(choices) == 1 or len(choices) > MOST["choices"]:
-            raise forms.ValidationError(f"Write 2 to {MOST['choices']} choices, one a line, or none.")
+            raise forms.ValidationError(f"Enter 2 to {MOST['choices']} choices, one per line, or leave this empty.")
         return choices
 
     def clean(self) -> dict[str, Any]:

@@ -57,7 +57,8 @@ def moment(cluster: Cluster, seq: int, pod: str = "", nodes: int = MOST["nodes"]
         there = _glance(simulation)
         if there.objects > MOST_READ:
             raise Refused(
-                f"{cluster.name} has {count(there.objects, 'object')}; a case is made of at most {MOST_READ:,}."
+                f"{cluster.name} has {count(there.objects, 'object')}; lessons can be created from clusters "
+                f"with up to {MOST_READ:,}."
             )
         rows: list[Any] = [row for row in whole(cluster.pk, simulation, seq).inserted if isinstance(row, TABLES)]
         is_part = nodes < there.nodes or there.objects > MOST["objects"] or len(there.waiting) > FEW_PODS
@@ -67,7 +68,7 @@ def moment(cluster: Cluster, seq: int, pod: str = "", nodes: int = MOST["nodes"]
         configuration, seed, settings = dict(simulation.configuration), simulation.seed, _chosen(simulation.settings)
     if len(rows) > MOST["objects"]:
         raise Refused(
-            f"This takes {count(len(rows), 'object')}, and a case has at most {MOST['objects']}: take fewer nodes."
+            f"The selection has {count(len(rows), 'object')}; the limit is {MOST['objects']}. Select fewer nodes."
         )
     order = {key: place for place, key in enumerate(there.waiting)}
     rows.sort(key=lambda row: (TABLES.index(type(row)), order.get(str(row), -1)))

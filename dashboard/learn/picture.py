@@ -106,7 +106,7 @@ def _amount(name: str, requested: int, total: int) -> Amount:
 def _says(pod: Pod, ranked: bool) -> str:
     """A running pod with what may matter about it."""
     asks = ", ".join(f"{quantity(name, amount)} {name}" for name, amount in pod_requests(pod).items() if amount)
-    ports = ", ".join(f"holds host port {port}/{protocol}" for _, protocol, port in host_ports(pod))
+    ports = ", ".join(f"uses host port {port}/{protocol}" for _, protocol, port in host_ports(pod))
     rules = " ".join(_rules(pod))
     return " · ".join(filter(None, (pod.key, asks, f"priority {pod.priority}" if ranked else "", ports, rules)))
 
@@ -116,10 +116,10 @@ def _waiting(pod: Pod) -> Waiting:
     lines = table.lines if len(table.lines) > 2 else table.lines[-1:]  # the sum alone, of a single container
     rows = [(f"{line.part} {line.note}".strip(), " · ".join(_named(table.resources, line.amounts))) for line in lines]
     if len(rows) == 1:
-        rows = [("asks for", rows[0][1])]
-    gates = [f"Held by the scheduling gate {gate.name}." for gate in pod.spec.scheduling_gates or []]
+        rows = [("requests", rows[0][1])]
+    gates = [f"Blocked by scheduling gate {gate.name}." for gate in pod.spec.scheduling_gates or []]
     priority = [f"Priority {pod.priority}."] if pod.priority else []
-    ports = [f"Needs host port {port}/{protocol} free on its node." for _, protocol, port in host_ports(pod)]
+    ports = [f"Requires host port {port}/{protocol}." for _, protocol, port in host_ports(pod)]
     return Waiting(pod.key, rows, [*priority, *gates, *ports, *_rules(pod)])
 
 

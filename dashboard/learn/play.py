@@ -77,7 +77,7 @@ def play(lesson: Lesson, task: Task | None = None) -> Played:
 
     driver = Driver(simulation, wait=_wait_for_changes, decide=decide)
     if driver.run_until(is_too_large, Budget(steps=MOST_TIMERS)) is not RunOutcome.IDLE:
-        raise Refused("it goes on for too long, or makes too many pods: a case is over soon")
+        raise Refused("the simulation exceeds the time or pod limit for a lesson")
     return played
 
 

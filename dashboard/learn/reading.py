@@ -52,7 +52,7 @@ def read_case(name: str, text: str, slug: str = "", *, strict: bool = True) -> L
     except FileError as error:
         raise CaseError([error.fault]) from None
     if not items:
-        raise CaseError([Fault(name, 0, "holds no object, expected a case and its objects")])
+        raise CaseError([Fault(name, 0, "is empty, expected a lesson and its objects")])
     faults = [Fault(name, line, message) for item in items for line, message in item.faults]
     head = _head(items[0], faults)
     faults += [fault for item in items[1:] for fault in _object_faults(item)]
@@ -80,7 +80,7 @@ def _line(name: str, text: str, path: str) -> int:
 
 def _head(item: Item, faults: list[Fault]) -> Head | None:
     if not isinstance(item.value, dict) or item.value.get("kind") != "Lesson":
-        message = "the first document is no case, expected apiVersion: podium.dev/v1 with kind: Lesson"
+        message = "the first document is not a lesson, expected apiVersion: podium.dev/v1 with kind: Lesson"
         faults.append(Fault(item.file, item.line(""), message))
         return None
     try:
@@ -104,7 +104,7 @@ def _object_faults(item: Item) -> Iterator[Fault]:
         return
     metadata, kind = value.get("metadata"), value.get("kind")
     if not isinstance(kind, str) or not isinstance(metadata, dict) or not isinstance(metadata.get("name"), str):
-        yield Fault(item.file, item.line(""), "no Kubernetes object, expected apiVersion, kind and metadata.name")
+        yield Fault(item.file, item.line(""), "not a Kubernetes object, expected apiVersion, kind and metadata.name")
         return
     known = kind_of(str(value.get("apiVersion") or ""), kind)
     for one in complaints(known, value):
@@ -157,7 +157,7 @@ def _unfit(lesson: Lesson) -> Iterator[tuple[str, str]]:
             yield "scenario", f"scenario: {error.faults[0].message}"
     twice = [choice for choice, times in Counter(lesson.choices).items() if times > 1]
     if twice or len(lesson.choices) < 2:
-        yield "choices", f"choices: {twice[0]} is there twice" if twice else "choices: expected at least two"
+        yield "choices", f"choices: duplicate value {twice[0]}" if twice else "choices: expected at least two"
 
 
 def _settings(written: Manifest) -> Settings:
@@ -171,11 +171,14 @@ def _subject(lesson: Lesson) -> Iterator[tuple[str, str]]:
     if head.ask in ("where", "lane", "victim"):
         pod = there.get(("Pod", head.pod))
         if pod is None or (pod.get("spec") or {}).get("nodeName"):
-            yield "pod", f"pod: {head.pod or 'nothing'} is no waiting pod of this case, expected namespace/name of one"
+            yield (
+                "pod",
+                f"pod: expected the namespace/name of a Pending pod in this lesson, got {head.pod or 'nothing'}",
+            )
     if head.ask == "count":
         united, _, subset = head.subset.rpartition("/")
         if not subset or ("UnitedDeployment", united) not in there:
-            yield "subset", f"subset: {head.subset or 'nothing'} is none of this case, expected namespace/name/subset"
+            yield "subset", f"subset: expected a namespace/name/subset in this lesson, got {head.subset or 'nothing'}"
 
 
 def _wrong_answers(lesson: Lesson) -> Iterator[tuple[str, str]]:
@@ -195,12 +198,12 @@ def _wrong_answers(lesson: Lesson) -> Iterator[tuple[str, str]]:
             TypeError,
             ValueError,
         ) as error:
-            yield field, f"cannot be played: {error}"
+            yield field, f"cannot be simulated: {error}"
             continue
         if answer != said:
-            yield field, f"{field}: the case says {said}, but the simulation comes to {answer}"
+            yield field, f"{field}: the lesson says {said}, but the simulation result is {answer}"
         elif task is None and answer not in lesson.choices:
-            yield "choices", f"choices: {answer} is what happens, and cannot be chosen"
+            yield "choices", f"choices: must include the correct answer, {answer}"
 
 
 @dataclass(frozen=True)

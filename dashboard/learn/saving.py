@@ -20,17 +20,17 @@ THEMES: dict[Ask, Theme] = {
 }
 NOBODY, SOME = "nobody", 8
 TITLES: dict[Ask, str] = {
-    "where": "Where does {} go?",
+    "where": "Where is {} scheduled?",
     "next": "Which pod is tried first?",
-    "lane": "Where does {} wait?",
-    "victim": "Who makes room for {}?",
+    "lane": "Which queue does {} end up in?",
+    "victim": "Which pod does {} preempt?",
     "count": "How many pods does {} get?",
 }
 QUESTIONS: dict[Ask, str] = {
-    "where": "`{}` waits for a node. Where does it go?",
-    "next": "These pods wait for a node. Which one does the scheduler try first?",
-    "lane": "`{}` waits for a node. Where is it when nothing more happens?",
-    "victim": "`{}` waits for a node. Which pod is evicted to make room for it?",
+    "where": "`{}` is Pending. Where is it scheduled?",
+    "next": "These pods are Pending. Which one does the scheduler try first?",
+    "lane": "`{}` is Pending. Where is it when the simulation finishes?",
+    "victim": "`{}` is Pending. Which pod does it preempt?",
     "count": "How many pods does the subset `{}` get?",
 }
 
@@ -98,8 +98,8 @@ def _choices(of: Moment, wish: Wish, answer: str) -> list[str]:
 def _explanation(lesson: Lesson, played: Played, answer: str) -> str:
     """What the simulation says of it."""
     if lesson.head.ask == "next":
-        return f"`{answer}` is at the head of ActiveQ: higher priority first, then whoever came first."
+        return f"`{answer}` is first in ActiveQ, which is sorted by priority, then by queue time."
     decisive = outcome_of(lesson, played).decisive
     if decisive is None:
-        return f"It comes to {answer}."
+        return f"The result is {answer}."
     return decisive.sentence or decisive.message

@@ -70,7 +70,7 @@ def posted(form: QueryDict) -> Rows:
         rows.resources = _rows(form, "resource-key", "resource-value")
         rows.faults += [fault for name, amount in rows.resources if name and (fault := _misread(name, amount))]
     if max(len(labels), len(taints), len(rows.resources or ())) > MOST_ROWS:
-        rows.faults.append(f"More than {MOST_ROWS} labels, taints or resources are not taken.")
+        rows.faults.append(f"Too many labels, taints or resources: the limit is {MOST_ROWS}.")
     names = [name for name, _ in rows.resources or ()]
     found = [("label", [key for key, _ in labels]), ("taint", [(key, effect) for key, _, effect in taints])]
     for what, keys in (*found, ("resource", names)):
@@ -80,7 +80,7 @@ def posted(form: QueryDict) -> Rows:
             if not name.partition(":")[0]:
                 rows.faults.append(f"A {what} has a value but no key.")
             elif key in seen:
-                rows.faults.append(f"The {what} {name} is given twice.")
+                rows.faults.append(f"Duplicate {what} {name}.")
             seen.add(key)
     return rows
 
@@ -89,10 +89,8 @@ def _misread(name: str, text: str) -> str:
     try:
         negative = sign(text) < 0
     except Invalid:
-        return (
-            f'The quantity of {name}, "{text}", cannot be read: write 4 or 500m for cpu, 16Gi for bytes, 110 for pods.'
-        )
-    return f"The quantity of {name}, {text}, is less than 0." if negative else ""
+        return f'Invalid quantity "{text}" for {name}. Examples: 4 or 500m for cpu, 16Gi for memory, 110 for pods.'
+    return f"Invalid quantity {text} for {name}: must not be negative." if negative else ""
 
 
 def _rows(form: QueryDict, *names: str) -> list[Any]:

@@ -40,7 +40,7 @@ PLACES = ("gated", "active", "in_flight", "unschedulable", "backoff", "active", 
 LENGTHS_US = (20_000_000, 120_000, 10_000, 400_000, 1_500_000, 30_000, 10_000, 0)
 
 SAMPLE = Path(__file__).resolve().parent.parent / "samples" / "patterns.json"
-ABOUT = "Run it: a UnitedDeployment makes pods in three zones."
+ABOUT = "A UnitedDeployment that creates pods in three zones."
 PODS = [
     {"status": "Running"},
     {"status": "Completed"},
@@ -57,9 +57,9 @@ NODES = [
 ]
 STEPS = [
     {"state": "done", "label": "Read the file", "note": "2.4 MB"},
-    {"state": "run", "label": "Check fields, quantities, names and references", "note": "912 of 1,204"},
-    {"state": "fail", "label": "Build the cluster", "note": "2 wrong"},
-    {"state": "wait", "label": "Store it", "note": ""},
+    {"state": "run", "label": "Validate objects", "note": "912 of 1,204"},
+    {"state": "fail", "label": "Build the cluster", "note": "2 invalid"},
+    {"state": "wait", "label": "Save the cluster", "note": ""},
 ]
 REPORT = {
     "fault_count": 3,
@@ -175,7 +175,7 @@ def build_specimens() -> dict[str, Any]:
             ("as a table", "table", moved),
             ("before any pod", "time", None),
         ],
-        "way_charts": [("placed at its second attempt", way_chart(stays, 0)), ("waiting", way_chart(stays[1:4], 0))],
+        "way_charts": [("scheduled at its second attempt", way_chart(stays, 0)), ("waiting", way_chart(stays[1:4], 0))],
         "presets": presets(),
         "arguments": fit.arguments[:3],
     }

@@ -20,16 +20,18 @@ class Field(NamedTuple):
 
 
 FLAG = ("false", "true")
-NO_EFFECT = "Kept in the configuration; it has no effect in Podium."
+NO_EFFECT = "Stored in the configuration, but has no effect in Podium."
 PERCENTAGE = Field(
     "percentageOfNodesToScore",
     NUMBER,
-    "Filter stops once this share of all nodes has passed, but not before 100 have. Only those are scored.",
+    "Filtering stops once this percentage of nodes (at least 100 nodes) is feasible. Only those are scored.",
 )
 IN_TREE = {
     "NodeResourcesFit": (
         Field("scoringStrategy.type", TEXT, "Prefer empty nodes, full nodes, or follow the shape below.", STRATEGIES),
-        Field("scoringStrategy.resources", WEIGHTS, "What is scored, with weights from 1 to 100: `cpu=2, memory=1`."),
+        Field(
+            "scoringStrategy.resources", WEIGHTS, "Resources to score, with weights from 1 to 100: `cpu=2, memory=1`."
+        ),
         Field(
             "scoringStrategy.requestedToCapacityRatio",
             SHAPE,
@@ -37,20 +39,22 @@ IN_TREE = {
             alias="scoringStrategy.shape",
         ),
         Field("ignoredResources", NAMES, "Extended resources that Filter does not check: `example.com/gpu`."),
-        Field("ignoredResourceGroups", NAMES, "The same for all resources of a domain: `example.com`."),
+        Field("ignoredResourceGroups", NAMES, "Resource groups that Filter does not check: `example.com`."),
     ),
-    "NodeResourcesBalancedAllocation": (Field("resources", RESOURCES, "Which should be requested in equal shares."),),
+    "NodeResourcesBalancedAllocation": (Field("resources", RESOURCES, "Resources to keep balanced."),),
     "PodTopologySpread": (
         Field(
             "defaultingType",
             TEXT,
-            "For pods without constraints: the built-in ones, or the list below.",
+            "Defaults for pods without constraints: built-in, or the list below.",
             ("System", "List"),
         ),
         Field("defaultConstraints", YAML, "A YAML list; each has `maxSkew`, `topologyKey` and `whenUnsatisfiable`."),
     ),
     "InterPodAffinity": (
-        Field("hardPodAffinityWeight", NUMBER, "What a running pod's required affinity to the new pod adds, 0 to 100."),
+        Field(
+            "hardPodAffinityWeight", NUMBER, "Score for an existing pod's required affinity to the new pod, 0 to 100."
+        ),
         Field(
             "ignorePreferredTermsOfExistingPods",
             SCALAR,
@@ -62,8 +66,8 @@ IN_TREE = {
         Field("addedAffinity", YAML, "Applies to every pod of this profile. YAML, as a pod's `nodeAffinity`."),
     ),
     "DefaultPreemption": (
-        Field("minCandidateNodesPercentage", NUMBER, "How many candidates to look for, in percent of the nodes."),
-        Field("minCandidateNodesAbsolute", NUMBER, "The same as a number of nodes; the larger one counts."),
+        Field("minCandidateNodesPercentage", NUMBER, "Minimum number of candidates, as a percentage of nodes."),
+        Field("minCandidateNodesAbsolute", NUMBER, "Minimum number of candidate nodes. The larger minimum applies."),
     ),
     "VolumeBinding": (Field("bindTimeoutSeconds", NUMBER, NO_EFFECT),),
     "DynamicResources": (Field("filterTimeout", TEXT._replace(control="number"), NO_EFFECT),),

@@ -135,7 +135,7 @@ def default_weight(name: str) -> int:
 def fill(form: Form, posted: Mapping[str, str]) -> None:
     """Take over what was typed, and say at each line what is wrong with it."""
     if form.faults:
-        form.error = "Switch off what is missing first, or put it right."
+        form.error = "Disable or reinstall the missing plugins first."
     for line in form.lines:
         if f"{line.field}-position" not in posted:  # it came after the page was opened
             continue
@@ -157,7 +157,7 @@ def _weigh(line: Line, typed: str, was_off: bool) -> None:
     elif typed == line.saved["weight"]:  # a configuration may hold more than the form takes
         return
     elif not re.fullmatch(r"[0-9]{1,6}", typed) or not 0 <= int(typed) <= MOST:
-        line.error = f"A weight is a whole number from 1 to {MOST}; 0 switches the algorithm off."
+        line.error = f"Enter a weight from 1 to {MOST}, or 0 to disable the plugin."
     elif int(typed) == 0:
         line.enabled = False
 

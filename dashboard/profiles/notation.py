@@ -33,14 +33,14 @@ def _items(text: str) -> list[str]:
 def _resources(text: str) -> list[dict[str, Any]]:
     pairs = [item.partition("=") for item in _items(text)]
     if not all(re.fullmatch(r"[\w./-]+", name) and not name.isdecimal() for name, _, _ in pairs):
-        raise Invalid("Write each resource as name or name=weight, with commas between them.")
+        raise Invalid("Enter comma-separated resources as name or name=weight.")
     return [{"name": name, "weight": _number(weight) if sign else 1} for name, sign, weight in pairs]
 
 
 def _shape(text: str) -> dict[str, Any]:
     pairs = [item.split("=") for item in _items(text)]
     if any(len(pair) != 2 for pair in pairs):
-        raise Invalid("Write each point as utilization=score: 0=0, 100=10.")
+        raise Invalid("Enter each point as utilization=score: 0=0, 100=10.")
     return {"shape": [{"utilization": _number(used), "score": _number(score)} for used, score in pairs]}
 
 

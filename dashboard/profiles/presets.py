@@ -22,7 +22,7 @@ _PACKING = {
     "score-NodeResourcesBalancedAllocation-weight": "",
 }
 _CHANGES = (
-    Preset("Default", "kube-scheduler without a configuration.", {}),
+    Preset("Default", "The kube-scheduler defaults.", {}),
     Preset(
         "Bin packing", "Fullest nodes first, so others stay empty.", {**_PACKING, f"{STRATEGY}.type": "MostAllocated"}
     ),
@@ -37,7 +37,7 @@ _CHANGES = (
     ),
     Preset(
         "Spreading",
-        "Replicas apart, on the emptiest of all nodes.",
+        "Spread replicas across the least allocated nodes.",
         {
             "score-PodTopologySpread-weight": "5",
             "score-NodeResourcesFit-weight": "3",

@@ -26,7 +26,7 @@ from scheduler.models import Cluster
 from scheduler.selectors.past import as_of
 from scheduler.services.access import may_write
 
-MEANWHILE = "changed by somebody else since this page was opened, so nothing was saved. What you wish is still below: "
+MEANWHILE = "changed by another user since you opened this page. Nothing was saved. Your edits are kept below: "
 CHANGES = 8  # are named
 
 
@@ -55,9 +55,9 @@ def profile_page(request: HttpRequest, cluster: str) -> HttpResponse:
     if request.method != "POST":
         return _show(request, edited)
     if not may_write(request.user):
-        raise PermissionDenied("You may look at the profiles but not change them.")
+        raise PermissionDenied("You do not have permission to change clusters.")
     if at is not None:
-        raise PermissionDenied(f"This page shows event {at}, which is the past: nothing can be written there.")
+        raise PermissionDenied(f"Event {at} is in the past and read-only.")
     save = _replaced if "document" in request.POST else _saved
     return save(request, edited) or _show(request, edited, status=400)
 
@@ -83,7 +83,7 @@ def _replaced(request: HttpRequest, edited: Edited) -> HttpResponse | None:
     document = edited.document
     wished = document.read(request.POST["document"])
     if request.POST.get("base", edited.base) != edited.base:
-        document.errors.append("Somebody else saved since this page was opened. Saving again replaces what they saved.")
+        document.errors.append("Another user saved changes since you opened this page. Saving again overwrites them.")
     if document.errors:
         return None
     try:
@@ -109,7 +109,9 @@ def _saved(request: HttpRequest, edited: Edited) -> HttpResponse | None:
         wished = configuration_of(edited.configuration, forms, edited.profiles)
         try:
             committed = services.profile_change(row.pk, wished, actor=request.user.get_username())
-            tell_done(request, "Saved. The next cycle uses it; waiting pods stay where they are.", committed)
+            tell_done(
+                request, "Saved. The next cycle uses this configuration; Pending pods are not requeued.", committed
+            )
             return redirect("profiles", cluster=row.name)
         except Invalid as fault:
             tell(forms, fault)
@@ -121,9 +123,9 @@ def _saved(request: HttpRequest, edited: Edited) -> HttpResponse | None:
 def _to_write(forms: list[Form], profiles: list[Profile]) -> str:
     named = changes(forms, [form_of(profile, index) for index, profile in enumerate(profiles)])
     if not named:
-        return "it is what runs now."
+        return "they match the current configuration."
     more = [f"{len(named) - CHANGES} more"] if len(named) > CHANGES else []
-    return f"Save would now change {listed([*named[:CHANGES], *more])}."
+    return f"Saving now would change {listed([*named[:CHANGES], *more])}."
 
 
 def _show(request: HttpRequest, edited: Edited, status: int = 200) -> HttpResponse:

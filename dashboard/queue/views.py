@@ -11,9 +11,10 @@ from dashboard.common.tables import MoveRow, move_rows
 from dashboard.common.views import asked_number, asked_seq, cluster_view, json_response, past_view, show
 from dashboard.queue.presenters.chart import lane_chart
 from dashboard.queue.presenters.flow import flow, rules
-from dashboard.queue.presenters.summary import list_pending_workloads, next_pod
+from dashboard.queue.presenters.summary import list_pending_workloads, next_pod, summarize_queue
 from scheduler import store
 from scheduler.engine.explain.causes import meaning, meaning_for
+from scheduler.engine.state.moves import BOUND, GONE
 from scheduler.models import Cluster
 from scheduler.selectors.moves import (
     SOURCES,
@@ -32,13 +33,14 @@ from scheduler.services.access import may_write
 
 NAMES = {"pod": "pod", "lane": "lane", "source": "from", "target": "to", "event": "event", "plugin": "plugin"}
 LONGEST = 330
+PLACE_LABELS = {**WORDS, BOUND: "scheduled", GONE: "removed"}
 
 LANES = (
     ("in_flight", "In flight", "being scheduled now"),
-    ("active", "ActiveQ", "in exact pop order: priority high to low, then queue timestamp"),
-    ("backoff", "BackoffQ", "by the end of the backoff; pods that failed with an error are in a heap of their own"),
-    ("unschedulable", "Unschedulable", "refused by every node, until an event helps or the flush takes them"),
-    ("gated", "Gated", "held before the queue until their gate opens"),
+    ("active", "ActiveQ", "sorted by priority (highest first), then queue timestamp"),
+    ("backoff", "BackoffQ", "sorted by backoff expiry; pods with errors have a separate queue"),
+    ("unschedulable", "Unschedulable", "rejected by all nodes; retried on a relevant event or the periodic flush"),
+    ("gated", "Gated", "blocked until their scheduling gates are removed"),
 )
 VIEWS = {"time": "By time", "moves": "By move", "table": "Table"}
 
@@ -49,6 +51,7 @@ def queue_page(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     seen = build_snapshot(cluster, cluster.seq if at is None else at)
     with store.reading(cluster.pk, seen.seq) as simulation:
         graph, how, who = flow(simulation), rules(simulation), next_pod(simulation)
+        title = summarize_queue(simulation)
     frame = cluster_state(cluster, seen, can_write=may_write(request.user) and at is None)
     state = {
         "cluster": frame,
@@ -62,6 +65,7 @@ def queue_page(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         "queue",
         cluster,
         state=state,
+        title=title,
         who=who,
         how=how,
         lanes=LANES,
@@ -90,7 +94,14 @@ def _view(request: HttpRequest) -> str:
 def flow_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """The graph's figures and who is next, as at `?at=`."""
     with store.reading(cluster.pk, asked_seq(request, cluster)) as simulation:
-        return json_response({"flow": flow(simulation), "rules": rules(simulation), "next": next_pod(simulation)})
+        return json_response(
+            {
+                "flow": flow(simulation),
+                "rules": rules(simulation),
+                "next": next_pod(simulation),
+                "title": summarize_queue(simulation),
+            }
+        )
 
 
 def asked(request: HttpRequest) -> Wanted:
@@ -98,7 +109,7 @@ def asked(request: HttpRequest) -> Wanted:
     wanted = Wanted(**{name: request.GET.get(query, "").strip()[:LONGEST] for name, query in NAMES.items()})
     for place, known in ((wanted.lane, WORDS), (wanted.source, SOURCES), (wanted.target, TARGETS)):
         if place and place not in known:
-            raise Http404(f"There is no lane {place[:20]}: lanes are {', '.join(known)}.")
+            raise Http404(f"Unknown queue {place[:20]}. Valid queues: {', '.join(known)}.")
     return wanted
 
 
@@ -128,7 +139,7 @@ def move_page(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         wanted=wanted,
         events=events,
         plugins=plugins,
-        lanes=[(name, word) for name, word in WORDS.items() if name in TARGETS or name in SOURCES],
+        lanes=[(name, word) for name, word in PLACE_LABELS.items() if name in TARGETS or name in SOURCES],
         ends=[(way, place, _word(place)) for way, place in (("from", wanted.source), ("to", wanted.target)) if place],
         sentence=_sentence(wanted, whole if wanted.is_by_pod else total(told, wanted)),
         is_filtered=any(wanted),
@@ -145,8 +156,8 @@ def _row(cluster: Cluster, line: MoveLine) -> dict[str, object]:
         "namespace": namespace,
         "name": name,
         "clock": clock(line.at_us, cluster.start_us),
-        "from": WORDS[line.source],
-        "to": WORDS[line.target],
+        "from": PLACE_LABELS[line.source],
+        "to": PLACE_LABELS[line.target],
         "means": meaning_for(line.cause, line.hint),
     }
 
@@ -157,14 +168,14 @@ def _story(cluster: Cluster, key: str) -> str:
 
 
 def _word(place: str) -> str:
-    word = WORDS[place]
+    word = PLACE_LABELS[place]
     return word[:1].upper() + word[1:]
 
 
 def _sentence(wanted: Wanted, found: int | None) -> str:
     """`3 moves of `default/web` from ActiveQ.` `found`: None if there are more than a page, nobody counted how many."""
     if not any(wanted):
-        return f"{count(found, 'move')} between the lanes." if found else "No pod has moved yet."
+        return f"{count(found, 'move')} between queues." if found else "No queue moves yet."
     means = meaning(wanted.event)
     told = (
         (wanted.pod, f" of `{wanted.pod}`"),
@@ -172,9 +183,9 @@ def _sentence(wanted: Wanted, found: int | None) -> str:
         (wanted.target, f" to {_word(wanted.target)}" if wanted.target else ""),
         (wanted.lane, f" from or to {_word(wanted.lane)}" if wanted.lane else ""),
         (wanted.event, f" by `{wanted.event}`" + (f" ({means})" if means else "")),
-        (wanted.plugin, f" on the hint of `{wanted.plugin}`"),
+        (wanted.plugin, f" with a hint from `{wanted.plugin}`"),
     )
-    what = "The moves" if found is None else "No move" if not found else count(found, "move")
+    what = "Moves" if found is None else "No moves" if not found else count(found, "move")
     return what + "".join(words for asked_for, words in told if asked_for) + "."
 
 

@@ -107,7 +107,7 @@ def differences(before: Manifest, after: Manifest) -> list[str]:
     names = [[one.get("name") for one in _subsets(manifest)] for manifest in (before, after)]
     gone, come = ([f"`{one}`" for one in names[side] if one not in names[1 - side]] for side in (0, 1))
     found += [f"subset {listed(come)} added"] if come else []
-    found += [f"subset {listed(gone)} taken out"] if gone else []
+    found += [f"subset {listed(gone)} removed"] if gone else []
     return found if found or before.get("spec") == after.get("spec") else ["changed"]
 
 
@@ -224,7 +224,7 @@ def _write_subset(manifest: Manifest, name: str, subset: str, text: str) -> None
 def _number(text: str) -> int:
     digits = text.removeprefix("-")
     if not (digits.isascii() and digits.isdigit() and len(digits) < 10):
-        raise Invalid("Write a whole number.")
+        raise Invalid("Enter a whole number.")
     return int(text)
 
 

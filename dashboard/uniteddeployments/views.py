@@ -53,9 +53,9 @@ def united_page(request: HttpRequest, cluster: str, namespace: str, name: str) -
         shown = at_present(row) if at is None else as_of(row, at)
         return _show(request, shown, namespace, name, request.GET.dict(), head=row.seq)
     if not may_write(request.user):
-        raise PermissionDenied("You may look at this cluster but not change it.")
+        raise PermissionDenied("You do not have permission to change clusters.")
     if at is not None:
-        raise PermissionDenied(f"This page shows event {at}, which is the past: nothing can be written there.")
+        raise PermissionDenied(f"Event {at} is in the past and read-only.")
     acts = {"apply": _apply, "reconcile": _reconcile, "controllers": _controllers}
     act = acts.get(request.POST.get("form", "apply"), _apply)
     return act(request, row, namespace, name)
@@ -75,7 +75,7 @@ def _apply(request: HttpRequest, row: Cluster, namespace: str, name: str) -> Htt
     try:
         committed = services.objects_change(row.pk, [key_of(namespace, name)], edit, request.user.get_username())
     except _SameError:
-        messages.info(request, "Nothing differs from what is stored, so nothing was written.")
+        messages.info(request, "No changes to apply.")
         return redirect("uniteddeployment", cluster=row.name, namespace=namespace, name=name)
     except _WrongError:
         return _show(request, row, namespace, name, given, status=400)
@@ -92,8 +92,8 @@ def _apply(request: HttpRequest, row: Cluster, namespace: str, name: str) -> Htt
 def _what_follows(row: Cluster) -> str:
     with store.reading(row.pk) as simulation:
         if not simulation.settings.controllers:
-            return "Controllers are off, so nothing follows from it."
-    return "Plans take effect when the cluster runs or steps to the next controller moment."
+            return "Controllers are disabled, so no pods will change."
+    return "Plans take effect when the simulation runs or steps to the next reconcile."
 
 
 def _reconcile(request: HttpRequest, row: Cluster, namespace: str, name: str) -> HttpResponseBase:
@@ -115,7 +115,7 @@ def united_yaml(request: HttpRequest, cluster: Cluster, namespace: str, name: st
     with store.reading(cluster.pk, cluster.seq) as simulation:
         stored = manifest_of(simulation, key_of(namespace, name))
     if stored is None:
-        raise NotThere(f"Cluster `{cluster.name}` has no UnitedDeployment `{namespace}/{name}`.")
+        raise NotThere(f"UnitedDeployment `{namespace}/{name}` not found in cluster `{cluster.name}`.")
     try:
         made = converted(stored, request.GET.get("version", "v1beta1"))
     except Invalid as fault:
@@ -167,13 +167,13 @@ def _context(
 def _not_there(cluster: Cluster, key: ObjectKey) -> NotThere:
     """Now, or at the event that the cluster is shown at."""
     everything, at = reverse("uniteddeployments", args=(cluster.name,)), getattr(cluster, "at", None)
-    said = f"Cluster `{cluster.name}` has no UnitedDeployment `{key[1]}/{key[2]}`"
+    said = f"UnitedDeployment `{key[1]}/{key[2]}` not found in cluster `{cluster.name}`"
     if at is None:
         told = was_there(cluster, "/".join(key))
-        return NotThere(f"{said} now. {told}", (everything, f"UnitedDeployments of {cluster.name}"))
+        return NotThere(f"{said}. {told}", (everything, f"UnitedDeployments of {cluster.name}"))
     links = [(f"{everything}?at={at}", f"UnitedDeployments at event {at}")]
     if UnitedDeployment.objects.filter(cluster_id=cluster.pk, namespace=key[1], name=key[2]).exists():
-        links.insert(0, (reverse("uniteddeployment", args=(cluster.name, *key[1:])), f"{key[2]} now"))
+        links.insert(0, (reverse("uniteddeployment", args=(cluster.name, *key[1:])), f"Latest state of {key[2]}"))
     return NotThere(f"{said} at event {at}.", *links)
 
 

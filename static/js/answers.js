@@ -24,7 +24,7 @@ function judged({ lead: _, tie: __, ...tile }, refusal) {
 
 // What is said of the pod, after its name; names stand in backticks, what decides in **.
 export function answerWords({ feasible, node_count: nodes, error, because }) {
-  if (error) return `cannot be answered: ${error}`;
+  if (error) return `could not be evaluated: ${error}`;
   if (feasible) return `would fit on ${count(feasible)} of ${plural(nodes, 'node')} now`;
   return `would fit on none of ${plural(nodes, 'node')} now${because ? `: ${because}` : ''}`;
 }

@@ -8,16 +8,16 @@ export function csrf() {
 // Why a command cannot be given now; '' if it can.
 export function blocked(state, name) {
   const { cluster } = state;
-  if (state.past) return name !== 'branch' ? 'This is the past: go back to now first' : document.documentElement.dataset.user ? '' : LOG_IN;
+  if (state.past) return name !== 'branch' ? 'The past is read-only. Go to the latest event first' : document.documentElement.dataset.user ? '' : LOG_IN;
   if (!cluster.can_write) return mayNot();
   if (cluster.wanted === 'running' && ['step', 'step-phase', 'event', 'advance', 'undo', 'redo', 'reset'].includes(name))
-    return 'Pause first: the cluster is running';
+    return 'Pause the simulation first';
   return '';
 }
 
 export const LOG_IN = 'Log in to step, run or branch.';
 const NO_PERMISSION =
-  'You may look but not change: the permission “Can change cluster” is missing. An administrator gives it under Admin, Users.';
+  'Read-only: you need the “Can change cluster” permission. An administrator can grant it under Admin, Users.';
 
 // What is missing: a login, or, for one who is logged in, the permission.
 const mayNot = () => (document.documentElement.dataset.user ? NO_PERMISSION : LOG_IN);
@@ -70,10 +70,10 @@ async function give(store, base, body) {
     const json = response.headers.get('content-type')?.startsWith('application/json');
     answer = json
       ? await response.json()
-      : { ok: false, error: `The server answered ${response.status}; its log says why.` };
+      : { ok: false, error: `The server returned HTTP ${response.status}. See the server log.` };
     if (!answer.ok) error = answer.error;
   } catch {
-    error = 'The server did not answer. Nothing is known to have been written.';
+    error = 'The server did not respond. The command may not have been applied.';
   }
   store.dispatch({ type: 'command', command: { pending: '', error, note: told(answer), undone: Boolean(answer?.undone), seq: answer?.seq ?? 0 } });
   return answer;

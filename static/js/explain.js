@@ -22,8 +22,8 @@ async function ask(base, number, asked) {
   try {
     const answer = await fetch(`${base}cycles/${number}/explain.json?${new URLSearchParams(asked)}`);
     const body = await answer.json();
-    return answer.ok ? body : { error: body.error ?? 'This cell cannot be explained.' };
+    return answer.ok ? body : { error: body.error ?? 'No details are available for this cell.' };
   } catch {
-    return { error: 'The server did not answer.' };
+    return { error: 'The server did not respond.' };
   }
 }

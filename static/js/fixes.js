@@ -18,14 +18,14 @@ export function podLinks({ moved, evicted, also }, base) {
 // One sentence about all of them, in parts. `answer`: Fixes of dashboard/pods/schemas.py; `found`: all of its fixes.
 export function summary({ seq, total, as_it_is: asItIs, silent }, found) {
   const when = ` (event ${count(seq)})`;
-  if (asItIs) return [['lead', 'It fits as it is.'], ['', ' '], ...parts(`${asItIs}. Its turn has just not come yet${when}.`)];
-  const untried = silent.length ? ` Not tried: what would settle ${silent.join(' and ')}, for which no change is known.` : '';
-  if (!total) return [['lead', 'None found.'], ['', ` There is no change that would be worth a try${when}.${untried}`]];
+  if (asItIs) return [['lead', 'Fits without changes.'], ['', ' '], ...parts(`${asItIs}. The pod is still queued${when}.`)];
+  const untried = silent.length ? ` Unsupported: ${silent.join(' and ')}.` : '';
+  if (!total) return [['lead', 'No suggested fixes.'], ['', ` No candidate changes${when}.${untried}`]];
   const useful = found.filter(({ outcome }) => outcome === 'fits').length;
-  if (!useful) return [['lead', 'None found.'], ['', ` ${plural(total, 'change')} tried, and none lets it fit${when}.${untried}`]];
+  if (!useful) return [['lead', 'No suggested fixes.'], ['', ` ${plural(total, 'change')} evaluated; none makes the pod schedulable${when}.${untried}`]];
   const all = total === 1 ? 'it helps' : 'all help';
   const some = `${count(useful)} ${useful === 1 ? 'helps' : 'help'}`;
-  return [['', `${plural(total, 'change')} tried, ${useful === total ? all : some}${when}.`]];
+  return [['', `${plural(total, 'change')} evaluated, ${useful === total ? all : some}${when}.`]];
 }
 
 export async function branchWith(address, body) {
@@ -36,8 +36,8 @@ export async function branchWith(address, body) {
       body: JSON.stringify(body),
     });
     const isJson = answer.headers.get('content-type')?.startsWith('application/json');
-    return isJson ? await answer.json() : { ok: false, error: `The server answered ${answer.status}; its log says why.` };
+    return isJson ? await answer.json() : { ok: false, error: `The server returned HTTP ${answer.status}. See the server log.` };
   } catch {
-    return { ok: false, error: 'The server did not answer. Look at the list of clusters for the branch.' };
+    return { ok: false, error: 'The server did not respond. Check the list of clusters for the branch.' };
   }
 }

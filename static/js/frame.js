@@ -69,7 +69,7 @@ bind('Y', 'copy the link of this page', copyLink);
 bind('⇧D', 'theme: system, light, dark, with high contrast', cycleTheme);
 offer('high contrast on or off', turnContrast);
 const now = document.querySelector('a[data-now]');
-if (now) bind('End', 'back to now', () => now.click());
+if (now) bind('End', 'go to the latest event', () => now.click());
 if (base) {
   for (const [letter, place, text] of [
     ['B', '', 'board'],

@@ -15,7 +15,7 @@ export function startLaneChart(store, base) {
     if (turn !== asked) return;
     const top = rows()?.scrollTop;
     if (part) swap(part);
-    else chart.replaceChildren(h('p', { class: 'dim lane-chart-none' }, 'The counts could not be read. Choose a view to try again.'));
+    else chart.replaceChildren(h('p', { class: 'dim lane-chart-none' }, 'The counts could not be loaded. Choose a view to try again.'));
     rows()?.scrollTo({ top, behavior: 'instant' });
   }
 

@@ -5,7 +5,7 @@ const EACH = 6; // hits a group
 const IMPORT = { icon: 'import', text: 'Import a cluster: file, text or sample', note: '', href: '/import/' };
 const PAGES = [
   { icon: 'board', text: 'All clusters', note: '', href: '/' },
-  { icon: 'learn', text: 'Learn: small cases, guess and see', note: '', href: '/learn/' },
+  { icon: 'learn', text: 'Learn: scheduling lessons', note: '', href: '/learn/' },
   { icon: 'admin', text: 'Admin: edit nodes, pods and users', note: '', href: '/admin/' },
 ];
 
@@ -13,7 +13,7 @@ const ofCluster = (base) =>
   base
     ? [
         { icon: 'export', text: 'Export: objects, Chrome trace, event log, tables', note: '', href: `${base}export/` },
-        { icon: 'learn', text: 'Save as case: this moment with a question, for Learn', note: '', href: `${base}case/` },
+        { icon: 'learn', text: 'Save as lesson: create a question from this state', note: '', href: `${base}case/` },
       ]
     : [];
 
@@ -24,7 +24,7 @@ export function itemsFor(text, { base, state, found = null, actions, verbs = [],
   const said = spoken(text.trim(), verbs, state);
   const [doing, going] = [false, true].map((leads) => actions.filter(({ key }) => key.startsWith('G ') === leads));
   const groups = [
-    { title: 'Do', items: said },
+    { title: 'Commands', items: said },
     ...likelierFirst(needle, [
       { title: 'Pods', items: joined(pods(needle, base, state), foundPods(found, base)) },
       { title: 'Nodes', items: joined(nodes(needle, base, state), foundNodes(found, base)) },
@@ -128,7 +128,7 @@ function moments(needle, base, state) {
   const number = Number(needle.replace(/^(event|at)\s*/, ''));
   const last = state?.cluster.seq ?? 0;
   if (!needle || !Number.isInteger(number) || number < 1 || number > last) return [];
-  return [{ icon: 'clock', text: `Back to event ${number}`, note: '', href: `${base}?at=${number}` }];
+  return [{ icon: 'clock', text: `Go to event ${number}`, note: '', href: `${base}?at=${number}` }];
 }
 
 function searches(text, base) {

@@ -37,7 +37,7 @@ class Palette {
       oninput: () => this.typed(),
       onkeydown: (event) => this.key(event),
     });
-    this.hits = h('div', { id: 'palette-list', role: 'listbox', 'aria-label': 'Hits', class: 'command-palette-list' });
+    this.hits = h('div', { id: 'palette-list', role: 'listbox', 'aria-label': 'Results', class: 'command-palette-list' });
     this.dialog = h(
       'dialog',
       { class: 'dialog command-palette', 'aria-label': 'Search or command' },
@@ -91,7 +91,7 @@ class Palette {
         group.items.map((item) => this.option(item, place++)),
       ),
     );
-    this.hits.replaceChildren(...(drawn.length ? drawn : [h('p', { class: 'empty' }, 'Nothing matches.')]));
+    this.hits.replaceChildren(...(drawn.length ? drawn : [h('p', { class: 'empty' }, 'No results.')]));
     this.mark();
   }
 

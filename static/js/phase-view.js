@@ -82,12 +82,12 @@ function rowsOf(rows, algorithms, shows) {
 }
 
 function sentenceOf({ pod, feasible, node_count: nodes, rows, winner, tie }, shows) {
-  if (!shows('Filter')) return `\`${pod}\` is being placed.`;
-  if (!shows('Sum') || !rows.totals) return `\`${pod}\` is being placed: ${feasible} of ${plural(nodes, 'node')} passed the filters.`;
+  if (!shows('Filter')) return `Scheduling \`${pod}\`.`;
+  if (!shows('Sum') || !rows.totals) return `Scheduling \`${pod}\`: ${feasible} of ${plural(nodes, 'node')} feasible.`;
   const best = Math.max(...rows.totals);
   if (shows('Select') && winner)
     return tie
-      ? `\`${pod}\` goes to \`${winner}\`: the draw took it among ${plural(tie.count, 'node')} that share ${best}.`
-      : `\`${pod}\` goes to \`${winner}\` with ${best}.`;
-  return `\`${pod}\` is being placed: the best total is ${best}.`;
+      ? `Selected \`${winner}\` for \`${pod}\` by random tie-break among ${plural(tie.count, 'node')} with score ${best}.`
+      : `Selected \`${winner}\` for \`${pod}\`. Score ${best}.`;
+  return `Scheduling \`${pod}\`: the highest score is ${best}.`;
 }

@@ -31,7 +31,7 @@ export function valueOf(cycle, at, layer, row) {
   if (kind === 'skip') return cycle.algorithms[at].state === 'not_scored' ? 'not scored' : 'skipped';
   const failure = failureOf(cycle, at, layer, row);
   if (failure) return `failed: ${failure}`;
-  if (kind === 'wait' || values[row] === null) return 'not back yet';
+  if (kind === 'wait' || values[row] === null) return 'in progress';
   return `${values[row]}${kind === 'raw' ? ' raw' : ''}`;
 }
 
@@ -40,12 +40,12 @@ export function linesOf(cycle, row, at) {
   const { names, raw, bins } = cycle.rows;
   const algorithm = cycle.algorithms[at];
   const name = bins[row] > 1 ? `ranks ${names[row]} (mean of ${bins[row]})` : names[row];
-  if (column(cycle, at, 'raw').kind === 'skip') return [name, algorithm.name, algorithm.state === 'not_scored' ? 'not scored: only one node passed the filters' : 'skipped: not run for this pod'];
+  if (column(cycle, at, 'raw').kind === 'skip') return [name, algorithm.name, algorithm.state === 'not_scored' ? 'not scored: only one feasible node' : 'skipped: not run for this pod'];
   const failure = failureOf(cycle, at, 'raw', row);
   if (failure) return [name, algorithm.name, `failed: ${failure}`];
   const settled = normalizedOf(cycle, at);
-  const words = [`raw ${raw[at]?.[row] ?? 'not back yet'}`];
-  if (settled) words.push(`normalised ${settled[row]}`, `weighted ${settled[row] * algorithm.weight}`);
+  const words = [`raw ${raw[at]?.[row] ?? 'in progress'}`];
+  if (settled) words.push(`normalized ${settled[row]}`, `weighted ${settled[row] * algorithm.weight}`);
   const reduce = algorithm.error ? [`reduce failed: ${algorithm.error}`] : [];
   return [name, `${algorithm.name} ×${algorithm.weight}`, words.join(', '), ...reduce];
 }

@@ -5,44 +5,44 @@ const TOP_BAR = 64; // px; what stands in it is spoken of from below, so that th
 
 export const STEPS = [
   {
-    title: 'The board: queues, decision, cluster',
-    text: 'Who waits, what is being decided, and where things run. The scheduler’s own queues, scores and nodes, number for number.',
+    title: 'The board',
+    text: 'The board shows the scheduling queues, the current cycle and the nodes.',
     at: ['#queues', '.board-tabs'],
   },
   {
-    title: 'Step once',
+    title: 'Step through a cycle',
     text: byKeys(
-      'S takes the next pod through one whole cycle, ⇧S through one phase of it. Space runs, and pauses.',
-      'These buttons take the next pod through one phase, or through one whole cycle; the last one runs, and pauses.',
+      'Press S to run one cycle, or ⇧S to run one phase. Space runs or pauses the simulation.',
+      'These buttons run one phase or one cycle. The last one runs or pauses the simulation.',
     ),
-    guest: 'Steps need a login; looking around does not.',
+    guest: 'Log in to step or run.',
     at: ['run-controls [data-command="step"]'],
   },
   {
-    title: 'Every number opens',
-    text: `A row is a node, a column an algorithm, a cell its score. ${byKeys('Click one, or press M and Enter,', 'Touch one')} for its arithmetic with this pod’s and this node’s values.`,
+    title: 'Inspect a score',
+    text: `Rows are nodes and columns are plugins. ${byKeys('Click a score, or press M and Enter,', 'Tap a score')} to see how it was calculated.`,
     without: {
       at: '.cyc-say, #cycle',
-      title: 'What is decided, and why',
-      text: 'Each cycle is told in one sentence, with what every filter refused. Where nodes are scored they stand here as a table, and every number in it opens its arithmetic.',
+      title: 'Cycle results',
+      text: 'Each cycle shows its result, the rejected nodes and a table of scores. Select a score to see its calculation.',
     },
     at: ['.matrix-win', 'score-matrix .cell-open', '.cyc-say', '#cycle'],
   },
   {
-    title: 'Why a pod waits, or went there',
-    text: 'Each pod has a page that answers in one sentence, with the message that kubectl describe would print, the evidence below it, and changes that were tried out and would place it.',
+    title: 'Diagnose a pod',
+    text: 'Each pod’s page explains why it is Pending or how its node was selected, with the scheduler’s message and suggested fixes.',
     at: ['[data-lane="unschedulable"] a.pod-card', '.cyc-say a', 'a.pod-card', '.rail a[href*="/pods/"]', '.board-tabs [data-tab="queues"]'],
   },
   {
-    title: 'Who is next, who is asleep, who makes pods',
-    text: 'The page Queue draws every lane, and which event of the cluster woke a pod. The page UDs plans UnitedDeployments of OpenKruise: how replicas are split over subsets, and what the next pass will do.',
+    title: 'Queues and UnitedDeployments',
+    text: 'The Queue page shows each queue and the events that triggered retries. The UDs page shows how OpenKruise UnitedDeployments allocate replicas to subsets, and previews the next reconcile.',
     at: ['.rail a[href*="/queue/"]', '.topbar summary[aria-label="Pages"]'],
   },
   {
-    title: 'Go back, undo, branch',
+    title: 'History, undo and branches',
     text: byKeys(
-      'Nothing is lost: drag the timeline to any event, and press End to come back. Z takes back the last action, ⇧B begins a new cluster from what is on screen.',
-      'Nothing is lost: touch any mark of the timeline to see the board as it was then. The page Time takes back the last action, and begins a new cluster from what is on screen.',
+      'Drag the timeline to view any event, and press End to return. Z undoes the last action. ⇧B creates a branch from the event shown.',
+      'Tap the timeline to view an earlier event. Use the Time page to undo an action or create a branch.',
     ),
     at: ['event-timeline'],
   },

@@ -59,18 +59,18 @@ export function startTransport(
   bind('B', 'back one event', () => {
     if (store.state.cluster.seq > 1) location.href = `${base}?at=${store.state.cluster.seq - 1}`;
   });
-  bind('E', 'step one event: whatever comes next', give('event'));
-  bind('I', 'run flat out until idle, 1,000 cycles at most', () => runFlatOut(store, base, IDLE));
+  bind('E', 'step one event', give('event'));
+  bind('I', 'run at max speed until idle (up to 1,000 cycles)', () => runFlatOut(store, base, IDLE));
   bind('Z', 'undo the last action', give('undo'));
   bind('Ctrl Z', 'undo the last action', give('undo')); // listed beside Z
-  bind('Ctrl ⇧Z', 'redo what was undone last', give('redo'));
-  bind('N', 'name a new cluster that begins here: a branch', () => {
+  bind('Ctrl ⇧Z', 'redo the last undone action', give('redo'));
+  bind('N', 'create a named branch from here', () => {
     location.href = `${base}time/${past ? `?at=${store.state.cluster.seq}` : ''}#h-undo`;
   });
-  bind('⇧B', 'branch into a new cluster from here at once', () => branch(store, base));
+  bind('⇧B', 'create a branch from here immediately', () => branch(store, base));
   bind('S', 'step one cycle', give('step'));
   bind('⇧S', 'step one phase', give('step-phase'));
-  bind('X', 'move the clock to the next timer', give('advance'));
+  bind('X', 'advance to the next timer', give('advance'));
   bind('Space', 'run or pause', () =>
     send(store, base, { command: runs(store.state) ? 'pause' : 'run' }),
   );

@@ -7,8 +7,8 @@ const wrong = () =>
 function may(apply, isChanged) {
   const fault = isChanged ? wrong() : null;
   apply.disabled = !isChanged || fault !== null;
-  if (fault) apply.title = `It cannot be applied: ${fault.textContent.trim()}`;
-  else apply.title = isChanged ? '' : 'Nothing differs from what is stored';
+  if (fault) apply.title = `Cannot apply: ${fault.textContent.trim()}`;
+  else apply.title = isChanged ? '' : 'No changes to apply';
 }
 
 function link(discard, isChanged) {

@@ -86,11 +86,11 @@ export function startParts(again) {
     event.preventDefault();
     openPhase(link.dataset.phase);
   });
-  bind('[', 'earlier phase of the pass', () => step(-1));
-  bind(']', 'later phase of the pass', () => step(1));
-  bind(',', 'earlier pass', () => document.querySelector('a[rel=prev]')?.click());
-  bind('.', 'later pass', () => document.querySelector('a[rel=next]')?.click());
-  bind('T', 'flow or table of where pods are', () =>
+  bind('[', 'previous reconcile phase', () => step(-1));
+  bind(']', 'next reconcile phase', () => step(1));
+  bind(',', 'earlier reconcile', () => document.querySelector('a[rel=prev]')?.click());
+  bind('.', 'later reconcile', () => document.querySelector('a[rel=next]')?.click());
+  bind('T', 'pod placement: flow or table', () =>
     turn(document.querySelector('[data-flow]')?.dataset.flow === 'table' ? 'flow' : 'table'),
   );
   narrow.addEventListener('change', showView);

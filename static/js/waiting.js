@@ -33,7 +33,7 @@ export function backoffOf({ backoff_start_us: start, backoff_end_us: end }, nowU
 const inAll = (seconds) => age(Math.ceil(seconds) * SECOND);
 
 export const waitWords = ({ what, at_us: at, seconds, shortened }, startUs) =>
-  `Idle until ${what} at ${clock(at, startUs, false)}, in ${inAll(seconds)}${shortened ? ': waits are not slowed down.' : ' at this speed.'}`;
+  `Idle until ${what} at ${clock(at, startUs, false)}, in ${inAll(seconds)}${shortened ? ' (idle time is shortened).' : ' at this speed.'}`;
 
 // Beside the transport.
 export const waitBrief = ({ brief, seconds }) => `Idle: ${brief} in ${inAll(seconds)}`;

@@ -61,10 +61,10 @@ async function copyText(event, link) {
     if (!answer.ok) throw new Error(answer.statusText);
     await navigator.clipboard.writeText(await answer.text());
     label.textContent = 'Copied';
-    announce('Markdown for an issue copied, all names replaced');
+    announce('Anonymized Markdown copied');
   } catch {
     label.textContent = 'Not copied';
-    announce('The text for an issue could not be copied');
+    announce('The Markdown could not be copied');
   }
   setTimeout(() => {
     label.textContent = before;

@@ -144,7 +144,7 @@ class Visitor:
 
     def log_in(self, name: str = "mira") -> "Visitor":
         page = self.open("/login/")
-        page.get_by_label("User name").fill(name)
+        page.get_by_label("Username").fill(name)
         page.get_by_label("Password").fill(PASSWORD)
         page.locator("form").get_by_role("button", name="Log in").click()
         page.wait_for_url(f"{self.site.url}/")

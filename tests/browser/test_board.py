@@ -21,7 +21,7 @@ def cluster(site: Any) -> Any:
 
 def board(visitor: Any) -> Page:
     page = visitor.open("/c/demo/")
-    expect(page.locator("connection-chip")).to_contain_text("live")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     return page
 
 
@@ -50,13 +50,13 @@ def test_a_step_through_workers_says_who_worked(visit, cluster, writer, start_wo
     start_worker()
     page = board(visit().log_in())
     page.keyboard.press("s")
-    expect(page.locator("cycle-says")).to_contain_text(re.compile(r"Map: 6 nodes in 4 ranges on \d workers?"))
+    expect(page.locator("cycle-says")).to_contain_text(re.compile(r"Map: 6 nodes in 4 ranges on \d Celery workers?"))
     expect(page.locator(PAINTED).first).to_be_visible()
 
 
 def test_phase_by_phase_nothing_is_told_too_early(visit, cluster, writer):
     page = board(visit().log_in())
-    for words in ("is being placed.", "is being placed.", "6 of 6 nodes passed the filters"):
+    for words in (re.compile(r"Scheduling \S+\."), re.compile(r"Scheduling \S+\."), "6 of 6 nodes feasible"):
         step_phase(page)
         expect(page.locator("cycle-says")).to_contain_text(words)
     figures = page.locator("score-matrix .plot-figures text")
@@ -73,7 +73,7 @@ def test_phase_by_phase_nothing_is_told_too_early(visit, cluster, writer):
 def test_map_cells_appear_range_by_range_as_the_workers_returned_them(visit, cluster, writer, start_worker):
     start_worker()
     page = board(visit().log_in())
-    for words in ("is being placed.", "is being placed.", "6 of 6 nodes passed the filters"):
+    for words in (re.compile(r"Scheduling \S+\."), re.compile(r"Scheduling \S+\."), "6 of 6 nodes feasible"):
         step_phase(page)
         expect(page.locator("cycle-says")).to_contain_text(words)
     step_phase(page)
@@ -89,7 +89,7 @@ def test_map_cells_appear_range_by_range_as_the_workers_returned_them(visit, clu
     step_phase(page)
     expect(page.locator(".matrix-head .state", has_text="next").first).to_be_visible()
     assert "map" in page.evaluate("[...window.heads]")
-    expect(page.locator("cycle-says")).to_contain_text(re.compile(r"Map: 6 nodes in \d ranges on \d workers?"))
+    expect(page.locator("cycle-says")).to_contain_text(re.compile(r"Map: 6 nodes in \d ranges on \d Celery workers?"))
 
 
 def test_two_browsers_stay_in_step(visit, cluster, writer):
@@ -112,10 +112,10 @@ def test_a_cut_connection_is_told_and_made_good(visit, cluster):
     visitor.page.route_web_socket(re.compile("/ws/"), wire)
     page = board(visitor)
     wires[-1].close()
-    expect(page.locator("connection-chip")).to_contain_text("reconnecting")
+    expect(page.locator("connection-chip")).to_contain_text("Reconnecting")
     for _ in range(3):
         elsewhere(services.cycle_step, cluster.pk)  # nobody tells this page
-    expect(page.locator("connection-chip")).to_contain_text("live")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     expect(lane(page, "active")).to_have_text("1")
     expect(page.locator("cycle-says")).to_contain_text("default/web-2")
     elsewhere(services.cycle_step, cluster.pk)
@@ -152,11 +152,11 @@ def test_a_refused_tile_keeps_its_pods_and_says_of_which_cycle_its_verdict_is(vi
     tile = page.locator("node-grid a[data-state=out]", has=page.locator("rect[class^=o]")).first
     expect(tile.locator(".node-tile-why")).to_have_text("cpu")
     words = page.locator(".node-verdicts > span")
-    expect(words).to_have_text("Verdicts of cycle 1")
+    expect(words).to_have_text("Results of cycle 1")
     expect(page.locator("node-grid .node-tile-name").first).to_have_text(re.compile(r"node-\d"))
     elsewhere(services.objects_apply, cluster.pk, [a_node("node-0", cpu="128")])
-    expect(words).to_have_text("Verdicts of cycle 1, before the cluster changed")
-    shown = page.get_by_role("switch", name="Verdicts of cycle 1")
+    expect(words).to_have_text("Results of cycle 1, before the cluster changed")
+    shown = page.get_by_role("switch", name="Results of cycle 1")
     expect(shown).to_be_checked()
     shown.uncheck()
     expect(page.locator("node-grid a[data-state=out]")).to_have_count(0)
@@ -169,7 +169,7 @@ def test_an_added_pod_appears_in_its_lane(visit, cluster):
     expect(lane(page, "active")).to_have_text("5")
     foreign = page.locator("[data-lane=foreign]")
     foreign.locator("summary").click()
-    expect(foreign).to_contain_text("It waits for a scheduler that has no profile here")
+    expect(foreign).to_contain_text("No profile matches its schedulerName")
     expect(foreign.locator("a[href$='/pods/default/alien/']")).to_be_visible()
     expect(page.locator("[data-lane=active]")).to_contain_text("fresh")
 
@@ -204,3 +204,23 @@ def test_dragging_the_timeline_on_a_phone_does_not_widen_the_page(visit, cluster
     plot.hover(position={"x": 10, "y": 10})
     expect(page.locator("event-timeline .chip")).to_contain_text("to event")
     assert page.evaluate(WIDE) == PHONE["width"]
+
+
+def test_a_crowded_board_shows_every_queue_full_names_and_full_nodes(visit, site):
+    more = [
+        a_node("busy", cpu="1"),
+        a_pod("large", cpu="900m", nodeName="busy"),
+        a_pod("long-name-" * 6 + "0", priority=10),
+    ]
+    elsewhere(lambda: a_cluster(nodes=2, pods=60, name="demo", more=more))
+    page = board(visit())
+    expect(page.locator("connection-chip")).to_have_text("Snapshot · PausedIn process")
+    expect(page.locator(".node-tile[data-full] .node-tile-name")).to_have_text("busy")
+    name = page.locator(".pod-card[data-next] .pod-card-name")
+    expect(name).to_contain_text("/long-name-")
+    assert name.evaluate("name => [name, ...name.children].every(part => part.scrollWidth <= part.clientWidth)")
+    expect(lane(page, "unschedulable")).to_be_in_viewport()
+    page.set_viewport_size(PHONE)
+    page.locator(".board-tabs [data-tab=queues]").click()
+    for queue in ("active", "backoff", "unschedulable"):
+        expect(lane(page, queue)).to_be_in_viewport()

@@ -56,8 +56,8 @@ def test_the_table_of_timings_has_every_task_and_says_whose_time_it_is(visit, cl
     assert tasks
     expect(table.locator("tbody tr")).to_have_count(len(tasks))
     assert table.locator("tbody th").all_inner_texts() == [task["label"] for task in tasks]
-    expect(table.locator("caption")).to_have_text("Time of Podium's workers, not of kube-scheduler.")
-    expect(page.locator(".gantt-note")).to_contain_text("not of kube-scheduler")
+    expect(table.locator("caption")).to_have_text("Measured in Podium, not kube-scheduler.")
+    expect(page.locator(".gantt-note")).to_contain_text("not kube-scheduler")
 
 
 PLACE = """() => {
@@ -130,14 +130,14 @@ def test_weights_rescore_at_once_and_write_nothing(visit, cluster, site):
 def test_single_letters_can_be_switched_off(visit, cluster):
     page = opened(visit())
     page.keyboard.press("?")
-    expect(page.get_by_role("dialog", name="Keys")).to_contain_text("step one cycle")
-    page.get_by_label("Single-letter keys").uncheck()
+    expect(page.get_by_role("dialog", name="shortcuts")).to_contain_text("step one cycle")
+    page.get_by_label("Single-key shortcuts").uncheck()
     page.keyboard.press("Escape")
     page.keyboard.press("t")
     expect(page.locator(".matrix-twin")).to_have_count(0)
     page.reload()
     page.keyboard.press("?")
-    expect(page.get_by_label("Single-letter keys")).not_to_be_checked()
+    expect(page.get_by_label("Single-key shortcuts")).not_to_be_checked()
 
 
 def test_the_palette_leads_to_a_node(visit, cluster):
@@ -163,18 +163,18 @@ def test_back_one_event_and_to_now_again(visit, cluster, writer):
     seq = seq_of(cluster)
     page.keyboard.press("b")
     page.wait_for_url(f"**/c/demo/?at={seq - 1}")
-    expect(page.locator("connection-chip")).to_contain_text("past")
+    expect(page.locator("connection-chip")).to_contain_text("History")
     expect(page.get_by_role("button", name="Step one cycle")).to_have_attribute("aria-disabled", "true")
     page.keyboard.press("End")
     page.wait_for_url("**/c/demo/")
-    expect(page.locator("connection-chip")).to_contain_text("live")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
 
 
 @pytest.mark.parametrize("motion", ["no-preference", "reduce"])
 def test_a_card_that_changes_lane_travels_unless_motion_is_unwelcome(visit, site, motion):
     cluster = elsewhere(lambda: a_cluster(nodes=1, pods=0, bound=0, name="demo", more=[a_pod("big", cpu="99")]))
     page = visit(reduced_motion=motion).open("/c/demo/")
-    expect(page.locator("connection-chip")).to_contain_text("live")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.evaluate("""() => {
       window.travels = 0;
       const { animate } = Element.prototype;
@@ -191,10 +191,10 @@ def test_a_long_lane_shows_its_first_cards_and_then_the_next(visit, site):
     page = visit().open("/c/demo/")
     cards = page.locator("[data-lane=active] .pod-card[data-key]")
     expect(cards).to_have_count(100)
-    page.get_by_role("button", name="Show next").click()
+    page.get_by_role("button", name="Show more").click()
     expect(cards).to_have_count(130)
     expect(cards.last.locator(".pod-card-rank")).to_have_text("130")
-    page.get_by_label("Filter pods of the queues").fill("web-12")
+    page.get_by_label("Filter queued pods").fill("web-12")
     expect(page.locator("[data-lane=active] .queue-lane-count")).to_have_text("11 of 130")
 
 
@@ -211,6 +211,6 @@ def test_where_nothing_was_scored_one_sentence_says_what_to_do_next(visit, site)
     cluster = elsewhere(lambda: a_cluster(nodes=2, pods=0, bound=0, name="demo", more=[a_pod("big", cpu="99")]))
     elsewhere(services.cycle_step, cluster.pk)
     page = visit().open(CYCLE)
-    expect(page.locator(".matrix-note")).to_contain_text("what would make it fit")
+    expect(page.locator(".matrix-note")).to_contain_text("See suggested fixes")
     expect(page.locator("#podium")).to_be_hidden()
     expect(page.locator(".score-side")).to_be_hidden()

@@ -46,13 +46,13 @@ def test_a_visitor_is_shown_the_login_and_no_button_that_does_nothing(visit, clu
 
 def test_the_tour_begins_where_it_is_offered(visit, cluster):
     page = visit().open("/c/demo/")
-    page.locator("first-cycle").get_by_role("button", name="Tour in six steps").click()
+    page.locator("first-cycle").get_by_role("button", name="Take the tour").click()
     expect(page.locator("dialog.tour")).to_be_visible()
 
 
 def test_a_key_of_two_names_is_one_row_of_the_list(visit, cluster):
     page = visit().open("/c/demo/")
-    expect(page.locator("connection-chip")).to_contain_text("live")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.keyboard.press("?")
     rows = page.locator("#keys dl > div").filter(has_text="undo the last action")
     expect(rows).to_have_count(1)

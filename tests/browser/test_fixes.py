@@ -26,7 +26,7 @@ def fragmented(site: Any) -> None:
 def test_a_fix_is_tried_looked_at_and_opened_as_a_branch_by_keys_alone(visit, writer, fragmented):
     page = visit().log_in().open(BIG)
     tried = page.locator("fix-list")
-    expect(tried.locator(".fix-says")).to_contain_text("changes tried")
+    expect(tried.locator(".fix-says")).to_contain_text("changes evaluated")
     first = tried.get_by_role("listitem").first
     expect(first).to_contain_text("Reduce CPU request to 3")
     expect(first).to_contain_text("Schedules to n1, one of 2 feasible nodes")

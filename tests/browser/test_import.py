@@ -34,10 +34,10 @@ def is_accessible_and_fits_a_phone(page: Any) -> None:
 def test_file_becomes_a_board(visit, writer, dump):
     page = visit().log_in().open("/import/")
     is_accessible_and_fits_a_phone(page)
-    page.get_by_label("File of a cluster").set_input_files(dump(a_node("n1"), a_pod("web-1")))
+    page.get_by_label("Cluster file").set_input_files(dump(a_node("n1"), a_pod("web-1")))
     assert page.get_by_label("Name of the new cluster").get_attribute("placeholder") == "my-shop"
     page.get_by_role("button", name="Import", exact=True).click()
-    expect(page.get_by_role("heading", level=1)).to_contain_text("Cluster my-shop is there: 2 objects imported")
+    expect(page.get_by_role("heading", level=1)).to_contain_text('Cluster "my-shop" imported: 2 objects')
     page.get_by_role("link", name="Open the board").click()
     expect(page.get_by_text("web-1").first).to_be_visible()
 
@@ -56,14 +56,14 @@ def test_file_may_be_dropped(visit, writer):
         json.dumps(a_node("n1")),
     )
     page.get_by_role("button", name="Import", exact=True).click()
-    expect(page.get_by_role("heading", level=1)).to_contain_text("Cluster dropped is there: 1 object imported")
+    expect(page.get_by_role("heading", level=1)).to_contain_text('Cluster "dropped" imported: 1 object')
 
 
 def test_faults_are_shown_and_the_rest_taken(visit, writer, dump):
     page = visit().log_in().open("/import/")
-    page.get_by_label("File of a cluster").set_input_files(dump(a_node("n1"), a_pod("bad", cpu="lots")))
+    page.get_by_label("Cluster file").set_input_files(dump(a_node("n1"), a_pod("bad", cpu="lots")))
     page.get_by_role("button", name="Import", exact=True).click()
-    expect(page.get_by_role("heading", level=1)).to_have_text("Nothing was stored: 1 thing in the file is wrong.")
+    expect(page.get_by_role("heading", level=1)).to_have_text("Nothing was imported: 1 error in the file.")
     expect(page.locator(".diagnostic mark").first).to_have_text('"cpu": "lots",')
     is_accessible_and_fits_a_phone(page)
     page.get_by_role("button", name="Import the 1 valid object").click()
@@ -72,7 +72,7 @@ def test_faults_are_shown_and_the_rest_taken(visit, writer, dump):
 
 def test_form_works_without_scripts(visit, writer, dump):
     page = visit(java_script_enabled=False).log_in().open("/import/")
-    page.get_by_label("File of a cluster").set_input_files(dump(a_node("n1")))
+    page.get_by_label("Cluster file").set_input_files(dump(a_node("n1")))
     page.get_by_label("Name of the new cluster").fill("plain")
     page.get_by_role("button", name="Import", exact=True).click()
     expect(page.get_by_role("link", name="Open the board")).to_be_visible()

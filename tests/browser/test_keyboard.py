@@ -33,7 +33,7 @@ def seek(page: Page, words: str) -> None:
 
 def test_a_step_its_arithmetic_and_a_moment_of_the_past_by_keys_alone(visit, cluster):
     page = visit().log_in().open("/c/demo/")
-    expect(page.locator("connection-chip")).to_contain_text("live")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.keyboard.press("s")
     expect(page.locator(".cyc-say")).to_contain_text("was scheduled to")
     words = page.locator(".cyc-say").inner_text()
@@ -59,7 +59,7 @@ def test_a_step_its_arithmetic_and_a_moment_of_the_past_by_keys_alone(visit, clu
 
     page.set_viewport_size(PHONE)
     page.goto(page.url.partition("?")[0])
-    expect(page.locator("connection-chip")).to_contain_text("live")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     assert page.evaluate(OBSCURED) == []
 
 
@@ -96,10 +96,10 @@ def test_a_case_from_its_question_to_the_next_case_by_keys_alone(visit, site):
     seek(page, "50")
     page.keyboard.press("Enter")
     expect(page.get_by_role("group", name="NodeResourcesFit on small")).to_be_focused()
-    for stage in ("Pick", "The answer"):
+    for stage in ("Select", "Answer"):
         page.keyboard.press("]")
         expect(page.get_by_role("region", name=stage, exact=True)).to_be_focused()
-    expect(page.get_by_role("region", name="The answer")).to_have_accessible_description("right It is small.")
+    expect(page.get_by_role("region", name="Answer")).to_have_accessible_description("correct The answer is small.")
     seek(page, "Fill small to 3 of 4")
     page.keyboard.press("Enter")
     expect(page.get_by_text("For bin packing")).to_be_visible()
@@ -113,13 +113,13 @@ def test_a_case_from_its_question_to_the_next_case_by_keys_alone(visit, site):
     [
         ("profiles/", "Weight of NodeAffinity", "4"),
         ("cycles/", "Pod", "default/nothing"),
-        ("time/", "Longest backoff, s", "20"),
+        ("time/", "Max backoff, s", "20"),
     ],
 )
 def test_a_form_sent_by_enter_gives_the_field_its_focus_back(visit, cluster, address, field, typed):
     elsewhere(services.cycle_step, cluster.pk)
     page = visit().log_in().open(f"/c/demo/{address}")
-    expect(page.locator("connection-chip")).to_contain_text("live")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.get_by_label(field, exact=True).fill(typed)
     with page.expect_navigation():
         page.keyboard.press("Enter")

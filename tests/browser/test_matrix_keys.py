@@ -97,7 +97,7 @@ def test_totals_stand_at_the_end_of_their_rows_and_open(page):
     expect(second).to_be_focused()
     page.keyboard.press("ArrowUp")
     page.keyboard.press("Enter")
-    expect(page.locator("#explain")).to_contain_text("best total")
+    expect(page.locator("#explain")).to_contain_text("highest score")
     page.keyboard.press("Escape")
     first = page.locator(".matrix-totals .cell-open").first
     expect(first).to_be_focused()
@@ -112,7 +112,7 @@ def test_totals_stand_at_the_end_of_their_rows_and_open(page):
 def test_the_list_of_keys_names_them(page):
     page.keyboard.press("?")
     keys = page.locator("[data-keys-list]")
-    for text in ("walk over the cells", "from cell to cell", "explain the cell", "leave the matrix"):
+    for text in ("focus the score matrix", "move between cells", "explain the score", "leave the matrix"):
         expect(keys).to_contain_text(text)
     page.keyboard.press("Escape")
     page.keyboard.press("m")

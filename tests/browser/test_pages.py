@@ -21,12 +21,12 @@ def cluster(site: Any) -> Any:
 
 def test_weights_are_saved_as_an_event_and_used_by_the_next_cycle(visit, cluster, writer):
     page = visit().log_in().open("/c/demo/profiles/")
-    expect(page.get_by_text("not saved yet")).to_be_hidden()
+    expect(page.get_by_text("unsaved changes")).to_be_hidden()
     expect(page.get_by_role("link", name="Discard")).to_be_hidden()
     page.get_by_label("Weight of NodeResourcesFit").fill("7")
-    expect(page.get_by_text("not saved yet")).to_be_visible()
+    expect(page.get_by_text("unsaved changes")).to_be_visible()
     expect(page.locator("tr[data-changed]")).to_have_count(1)
-    page.get_by_label("All algorithms of default-scheduler").scroll_into_view_if_needed()
+    page.get_by_label("All plugins of default-scheduler").scroll_into_view_if_needed()
     expect(page.get_by_role("link", name="Discard")).to_be_in_viewport()
     page.get_by_role("button", name="Save profiles").click()
     expect(page.locator(".banner-ok")).to_contain_text("Saved.")
@@ -63,7 +63,7 @@ def test_a_wrong_weight_is_told_at_its_field_and_nothing_is_saved(visit, cluster
     expect(switch).not_to_be_checked()
     field.fill("many")
     field.press("Enter")
-    expect(page.locator("h1")).to_have_text("Not saved: one thing is wrong.")
+    expect(page.locator("h1")).to_have_text("Not saved: 1 error found.")
     expect(field).to_have_attribute("aria-invalid", "true")
     expect(field).to_be_focused()
     expect(page.locator(".field-error")).to_contain_text("whole number")
@@ -73,7 +73,7 @@ def test_a_wrong_weight_is_told_at_its_field_and_nothing_is_saved(visit, cluster
     page.get_by_role("button", name="Bin packing").click()
     expect(page.get_by_label("scoringStrategy.type")).to_have_value("MostAllocated")
     page.get_by_role("button", name="Default kube-scheduler").click()
-    expect(page.get_by_text("not saved yet")).to_be_hidden()
+    expect(page.get_by_text("unsaved changes")).to_be_hidden()
     visitor.complaints = [one for one in visitor.complaints if "400" not in one]
 
 

@@ -19,14 +19,14 @@ def cluster(site: Any) -> Any:
 
 def test_links_and_keys_keep_to_the_past_and_end_leaves_it(visit, cluster, writer):
     page = visit().log_in().open(f"/c/demo/pods/?at={cluster.seq}")
-    expect(page.locator(".banner")).to_contain_text("You are in the past")
+    expect(page.locator(".banner")).to_contain_text("Viewing history")
     page.locator("td a").first.click()
     expect(page).to_have_url(re.compile(rf"/pods/default/web-0/\?at={cluster.seq}$"))
     page.wait_for_load_state()  # keys are heard once the scripts are there
     page.keyboard.press("g")
     page.keyboard.press("n")
     expect(page).to_have_url(re.compile(rf"/nodes/\?at={cluster.seq}$"))
-    expect(page.locator(".topbar [data-command=step]")).to_have_attribute("title", re.compile("This is the past"))
+    expect(page.locator(".topbar [data-command=step]")).to_have_attribute("title", re.compile("The past is read-only"))
     page.keyboard.press("End")
     expect(page).to_have_url(re.compile(r"/nodes/$"))
 
@@ -45,7 +45,7 @@ def test_an_event_is_undone_and_a_branch_made_by_key(visit, cluster, writer):
     page = visit().log_in().open("/c/demo/")
     with page.expect_response("**/commands/"):
         page.keyboard.press("e")
-    expect(page.locator("cycle-says")).to_contain_text("is being placed")
+    expect(page.locator("cycle-says")).to_contain_text("Scheduling ")
     page.keyboard.press("z")
     expect(page.locator("main run-note")).to_contain_text("Undone: the Pop of default/web-0 (cycle 1).")
     page.keyboard.press("Shift+B")
@@ -60,13 +60,13 @@ def test_the_page_of_the_time_follows_an_undo_by_key(visit, cluster, writer):
     page.get_by_role("button", name="Undo Z").click()
     expect(page.locator("[data-message]")).to_contain_text("Undone: cycle 2")
     expect(page.locator("#t-undo b").first).to_contain_text("cycle 1")
-    expect(page.locator("#t-undo")).to_contain_text("Redo brings back cycle 2")
+    expect(page.locator("#t-undo")).to_contain_text("Redo restores cycle 2")
     page.get_by_label("Name of the new cluster").fill("mine")
     page.locator("h1").click()
     page.keyboard.press("z")
     expect(page.locator("main run-note")).to_contain_text("Undone: cycle 1")
     expect(page.locator("[data-message]")).to_have_count(0)
-    expect(page.locator("#t-undo")).to_contain_text("There is nothing to undo")
+    expect(page.locator("#t-undo")).to_contain_text("Nothing to undo")
     now = elsewhere(lambda: str(type(cluster).objects.get(pk=cluster.pk).seq))
     expect(page.get_by_label("Branch from event")).to_have_value(now)
     expect(page.get_by_label("Name of the new cluster")).to_have_value("mine")

@@ -28,12 +28,12 @@ def test_candidates_victims_and_the_deciding_rule_are_shown(visit):
     preempting(a_pod("kept-1", cpu="4", nodeName="left"), a_pod("run-1", cpu="4", nodeName="right"))
     page = visit().open("/c/demo/cycles/1/")
     section = page.get_by_role("region", name="Preemption")
-    expect(section).to_contain_text("1 pod of lower priority must leave right, chosen over 1 other node")
+    expect(section).to_contain_text("1 pod of lower priority must be evicted from right, chosen over 1 other node")
     rows = section.get_by_role("table", name="Candidates").locator("tbody tr")
     expect(rows).to_have_count(2)
     expect(rows.nth(0)).to_contain_text("default/run-1")
-    expect(rows.nth(1)).to_contain_text("breaks its budget")
-    expect(section.locator("th[data-state=decides]")).to_contain_text("budgets broken")
+    expect(rows.nth(1)).to_contain_text("violates PDB")
+    expect(section.locator("th[data-state=decides]")).to_contain_text("PDB violations")
 
 
 def test_where_it_helps_nowhere_the_reasons_are_shown(visit):

@@ -31,7 +31,7 @@ def test_the_graph_counts_and_follows_the_log(visit, cluster):
     expect(page.get_by_role("link", name="Unschedulable: 1 pod")).to_be_visible()
     elsewhere(services.cycle_step, cluster.pk)
     expect(page.get_by_role("link", name="ActiveQ to In flight, 2 moves: Pop (next in queue) 2")).to_be_visible()
-    expect(page.get_by_role("link", name="Placed: 2 pods")).to_be_visible()
+    expect(page.get_by_role("link", name="Scheduled: 2 pods")).to_be_visible()
     counts = page.locator("#q-over")
     expect(counts).to_contain_text("ActiveQ 1 peak 3")
     counts.get_by_role("button", name="Table").click()
@@ -73,7 +73,7 @@ MANY = ["UnschedulableTimeout", "NodeUpdateNodeTaint", "AssignedPodDelete", "sto
 
 @pytest.fixture
 def crowded(cluster, monkeypatch):
-    """Pods have gone all ways between the lanes, each way by many events."""
+    """Pods have gone all ways between the queues, each way by many events."""
     ways = ["gated>active", "unschedulable>active", "unschedulable>backoff", "backoff>active", "error_backoff>active"]
     ways += ["in_flight>gated", "in_flight>backoff", "backoff>in_flight", "unschedulable>gone", "active>gone", ">gated"]
     moves = {Move(*way.split(">"), event): 12_345 for way in ways for event in MANY}
@@ -90,7 +90,7 @@ def test_no_label_of_the_graph_covers_anything(visit, crowded):
         assert page.evaluate(COVERED) == [33, []]
     page.set_viewport_size(PHONE)
     expect(page.locator(".queue-graph")).to_be_hidden()
-    counts = page.get_by_role("table", name="Moves between the lanes").locator("td.n").all()
+    counts = page.get_by_role("table", name="Moves between the queues").locator("td.n").all()
     assert len(counts) == 44
     assert max(one.bounding_box()["x"] + one.bounding_box()["width"] for one in counts) <= 390
     expect(page.get_by_role("table", name="Unschedulable")).to_contain_text("NodeResourcesFit")
@@ -113,7 +113,7 @@ def test_a_line_of_the_graph_opens_its_moves(visit, cluster):
 def test_the_table_says_what_the_graph_says(visit, cluster):
     page = visit().open("/c/demo/queue/")
     page.get_by_role("button", name="Table").first.click()
-    table = page.get_by_role("table", name="Moves between the lanes, by event and hint")
+    table = page.get_by_role("table", name="Moves between the queues, by event and hint")
     expect(table.get_by_role("row", name="ActiveQ In flight Pop next in queue <none> 1")).to_be_visible()
     expect(page.locator(".queue-graph")).to_be_hidden()
     page.keyboard.press("t")
@@ -127,9 +127,9 @@ def test_a_row_opens_to_everything_that_decides_about_the_pod(visit, cluster):
     lane.get_by_role("button", name="More about default/big").click()
     expect(lane).to_contain_text("1, never reset")
     expect(lane).to_contain_text("2s if it fails again")
-    expect(lane).to_contain_text("NodeResourcesFit hears of Pod/Delete")
-    lane.get_by_role("link", name="Why is it (not) retried?").click()
-    expect(page.get_by_role("heading", name="Why was it (not) retried?")).to_be_in_viewport()
+    expect(lane).to_contain_text("NodeResourcesFit is registered for Pod/Delete")
+    lane.get_by_role("link", name="Retry history").click()
+    expect(page.get_by_role("heading", name="Retry history")).to_be_in_viewport()
 
 
 def test_lanes_follow_the_news_and_can_be_filtered(visit, cluster):
@@ -138,7 +138,7 @@ def test_lanes_follow_the_news_and_can_be_filtered(visit, cluster):
     expect(active.get_by_role("link")).to_have_text(["default/web-0", "default/web-1"])
     elsewhere(services.cycle_step, cluster.pk)
     expect(active.get_by_role("link")).to_have_text(["default/web-1"])
-    page.get_by_label("Filter pods of all lanes").fill("big")
+    page.get_by_label("Filter queued pods").fill("big")
     expect(active).to_be_hidden()
     expect(page.get_by_role("table", name="Unschedulable")).to_be_visible()
 
@@ -146,17 +146,17 @@ def test_lanes_follow_the_news_and_can_be_filtered(visit, cluster):
 def test_the_screen_alone_tells_why_a_pod_was_not_retried(visit, cluster):
     page = visit().open("/c/demo/pods/default/big/?tab=history")
     story = page.locator("#story")
-    expect(story).to_contain_text("It was not retried: NodeResourcesFit, which refused it, sees no help")
+    expect(story).to_contain_text("Not retried: NodeResourcesFit, which rejected it, returned QueueSkip")
     answer = story.get_by_role("row", name="NodeResourcesFit")
-    expect(answer).to_contain_text("Skip: no help")
+    expect(answer).to_contain_text("QueueSkip")
     expect(answer).to_contain_text("node worker-3 is too small: it has 4 cpu allocatable, the pod requests 8 cpu")
     elsewhere(lambda: services.objects_apply(cluster.pk, [a_node("worker-4", cpu="16")]))
     page.reload()
     story.get_by_role("button", name="Node worker-4 added").click()
-    expect(story).to_contain_text("NodeResourcesFit sees help, so it was to be retried: it went to BackoffQ")
+    expect(story).to_contain_text("NodeResourcesFit returned Queue, so it was requeued to BackoffQ")
     expect(page).to_have_url(re.compile("event=[0-9]+#story"))
     story.get_by_role("button", name="Node worker-3 added").click()
-    expect(story).to_contain_text("It was not retried")
+    expect(story).to_contain_text("Not retried")
 
 
 def test_the_lists_and_fields_of_the_admin_fit_a_phone(visit, cluster, writer):

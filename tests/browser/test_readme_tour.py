@@ -26,7 +26,7 @@ def demo(site, writer, start_worker):
 
 
 def wait_until_live(page):
-    expect(page.locator("connection-chip")).to_contain_text("live")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
 
 
 def open_section(page, name):
@@ -59,7 +59,7 @@ def test_the_tour(demo, visit):
 
     # Step 2 also offers one phase at a time.
     page.keyboard.press("Shift+S")
-    expect(page.locator("cycle-says")).to_contain_text("is being placed.")
+    expect(page.locator("cycle-says")).to_contain_text(re.compile(r"Scheduling \S+\."))
     expect(page.get_by_role("button", name="Step one phase")).not_to_have_attribute("aria-busy", "true")
 
     # 4. Run, speed up, and open a waiting pod and a placed one.
@@ -91,7 +91,7 @@ def test_the_tour(demo, visit):
     open_section(page, "Queue")
     expect(page.get_by_role("link", name=re.compile("Unschedulable to .*NodeUpdateNodeTaint")).first).to_be_visible()
     visitor.open(f"/c/demo/pods/{WAITING}/?tab=history")
-    expect(page.get_by_role("heading", name="Why was it (not) retried?")).to_be_visible()
+    expect(page.get_by_role("heading", name="Retry history")).to_be_visible()
     expect(page.locator("#story")).to_contain_text("TaintToleration")
 
     # 7. Plan a UnitedDeployment with the slider, apply the plan, and run.
@@ -104,7 +104,7 @@ def test_the_tour(demo, visit):
     wait_until_live(page)
     banner = page.locator("[data-message]")
     expect(banner).to_contain_text("Applied")
-    expect(banner).not_to_contain_text("stands still")  # it stays on the page during the run
+    expect(banner).not_to_contain_text("Simulation paused")  # it stays on the page during the run
     with page.expect_response("**/commands/"):
         page.locator(".topbar .run-speed").select_option("10")
     page.locator(".topbar").get_by_role("button", name="Run").first.click()

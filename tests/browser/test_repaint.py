@@ -96,7 +96,7 @@ def test_keys_reach_totals_beyond_the_rows_kept_ready(visit, cluster):
 def test_a_button_of_the_head_that_goes_hands_on_the_focus(visit, cluster):
     page = board(visit())
     schedule(page, cluster, 1)
-    for name in ("Newest", "Next cycle"):
+    for name in ("Latest", "Next cycle"):
         page.keyboard.press(",")
         expect(page.locator("cycle-head h2")).to_have_text("Cycle 1")
         page.get_by_role("button", name=name).press("Enter")

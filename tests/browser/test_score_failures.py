@@ -41,8 +41,10 @@ def test_the_cell_that_failed_says_why(page):
     expect(page.locator(".matrix-tip")).to_contain_text(TOLD)
     page.mouse.down()
     page.mouse.up()
-    expect(page.locator("explain-card [role=alert]")).to_contain_text("The map of Fragile failed on glass")
-    expect(page.locator("score-matrix .matrix-note")).to_contain_text("1 score failed (Fragile). The others went on")
+    expect(page.locator("explain-card [role=alert]")).to_contain_text("Fragile failed in Map on glass")
+    expect(page.locator("score-matrix .matrix-note")).to_contain_text(
+        "1 score failed (Fragile). The other plugins finished"
+    )
     expect(page.locator("scheduler-message")).to_contain_text("Fragile.score raised LookupError: crack")
     expect(page.locator("weight-sliders")).to_be_hidden()
 

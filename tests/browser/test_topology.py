@@ -32,14 +32,14 @@ def shown(page: Page) -> None:
     spread = page.get_by_role("region", name=f"Constraint 1: domains of {ZONE}").locator("tbody tr")
     expect(spread).to_have_count(3)
     expect(spread.last).to_contain_text("3 of 1")
-    expect(spread.last).to_contain_text("too skewed")
+    expect(spread.last).to_contain_text("exceeds maxSkew")
     expect(page.get_by_role("region", name=f"Term 1: pods by {ZONE}").locator("tbody tr")).to_contain_text("conflict")
-    rows = page.get_by_role("region", name="Table of refused nodes").locator("tbody tr")
+    rows = page.get_by_role("region", name="Table of rejected nodes").locator("tbody tr")
     page.locator("refused-nodes").scroll_into_view_if_needed()
     expect(rows).to_have_count(100)
-    page.get_by_role("button", name="Show next").click()
+    page.get_by_role("button", name="Show more").click()
     expect(rows).to_have_count(130)
-    page.get_by_label("Filter refused nodes").fill("n-0")
+    page.get_by_label("Filter rejected nodes").fill("n-0")
     expect(rows).to_have_count(1)
     unfolded(page)
     for text in ("needs 1.1 more cpu (only 1 allocatable)", "PodTopologySpread", "InterPodAffinity"):
@@ -48,11 +48,11 @@ def shown(page: Page) -> None:
 
 def unfolded(page: Page) -> None:
     """The steps behind the verdicts of one node, and away again."""
-    fold = page.get_by_role("button", name="Steps of the filters on n-0")
+    fold = page.get_by_role("button", name="Filter details for n-0")
     fold.click()
     ledger = page.get_by_role("group", name="Steps of NodeResourcesFit")
     expect(ledger.locator(".formula-step", has_text="cpu").first).to_contain_text("1300m ≤ 1000m − 800m")
-    expect(ledger.locator(".formula-step").last).to_contain_text("refuses")
+    expect(ledger.locator(".formula-step").last).to_contain_text("rejects")
     assert violations_in_both(page) == []
     fold.click()
     expect(ledger).to_have_count(0)

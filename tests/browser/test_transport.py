@@ -53,7 +53,7 @@ def test_a_drag_over_the_timeline_travels_and_escape_does_not(visit, cluster, wr
     drag()
     expect(page.locator("event-timeline .chip")).to_contain_text("to event")
     page.keyboard.press("Escape")
-    expect(page.locator("event-timeline .chip")).to_have_text("at now")
+    expect(page.locator("event-timeline .chip")).to_have_text("Latest")
     page.mouse.up()
     assert "at=" not in page.url
     drag()

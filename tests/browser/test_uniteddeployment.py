@@ -62,11 +62,11 @@ def test_what_is_typed_is_planned_at_once_and_nothing_is_written(visit, running)
     expect(page.locator("#u-evidence")).to_contain_text("Pending: Insufficient cpu")
     expect(page).to_have_url(f"{page.url.partition('?')[0]}?replicas=13")
     planned(page, "elastic-pool").click()
-    expect(page.get_by_role("group", name="elastic-pool: what is planned")).to_contain_text("1 + 5")
+    expect(page.get_by_role("group", name="elastic-pool: planned replicas")).to_contain_text("1 + 5")
     page.locator("[data-sums=default-pool]").click()
-    expect(page.get_by_role("button", name="Arithmetic of default-pool")).to_be_focused()
-    page.get_by_role("button", name="Arithmetic of default-pool").press("Enter")
-    page.get_by_role("button", name="Arithmetic of spot-pool").press("Enter")
+    expect(page.get_by_role("button", name="Calculation of default-pool")).to_be_focused()
+    page.get_by_role("button", name="Calculation of default-pool").press("Enter")
+    page.get_by_role("button", name="Calculation of spot-pool").press("Enter")
     expect(page).to_have_url(re.compile("sums=spot-pool%2Celastic-pool"))
     page.reload()
     expect(planned(page, "elastic-pool")).to_have_text("6")
@@ -78,7 +78,7 @@ def test_a_column_of_the_curve_is_planned(visit, running):
     page.get_by_role("link", name="5 replicas: default-pool 4, spot-pool 1, elastic-pool 0").click()
     expect(replicas(page)).to_have_value("5")
     expect(page.locator("#u-total")).to_contain_text("-3")
-    expect(page.locator("#u-evidence")).to_contain_text("would go")
+    expect(page.locator("#u-evidence")).to_contain_text("would be deleted")
 
 
 def test_a_fault_is_told_at_its_field_in_the_webhooks_words(visit, running, writer):
@@ -89,7 +89,7 @@ def test_a_fault_is_told_at_its_field_in_the_webhooks_words(visit, running, writ
     expect(page.locator("[id='e-min.spot-pool']")).to_contain_text("must be less than or equal to maxReplicas")
     expect(field).to_have_attribute("aria-invalid", "true")
     expect(apply).to_be_disabled()
-    expect(apply).to_have_attribute("title", re.compile("It cannot be applied: .*must be less than or equal"))
+    expect(apply).to_have_attribute("title", re.compile("Cannot apply: .*must be less than or equal"))
     field.fill("1")
     expect(apply).to_be_enabled()
     expect(page.locator("[id='e-min.spot-pool']")).to_be_empty()
@@ -98,16 +98,16 @@ def test_a_fault_is_told_at_its_field_in_the_webhooks_words(visit, running, writ
 
 def test_a_plan_is_applied_and_reconciled_step_by_step(visit, cluster, writer):
     page = visit().log_in().open(f"/c/{cluster.name}/")
-    expect(page.locator("first-cycle")).to_contain_text("shop/storefront will make 8 pods")
+    expect(page.locator("first-cycle")).to_contain_text("shop/storefront will create 8 pods")
     page.locator("first-cycle").get_by_role("link", name="shop/storefront").click()
     expect(page.get_by_role("button", name="Apply plan")).to_be_disabled()
     replicas(page).fill("3")
     expect(planned(page, "default-pool")).to_have_text("3")
     click_and_load(page.get_by_role("button", name="Apply plan"))
     expect(page.locator(".banner-ok")).to_contain_text("Applied")
-    page.get_by_role("button", name="Next controller moment").click()
+    page.get_by_role("button", name="Step to next reconcile").click()
     expect(page.locator("#u-records")).to_contain_text("Create 3 Subset (CloneSet)")
-    page.get_by_role("button", name="Next controller moment").click()
+    page.get_by_role("button", name="Step to next reconcile").click()
     pods = page.get_by_role("region", name="Table of pods")
     expect(pods.get_by_text("Pending · active")).to_have_count(3)
     for _ in range(3):
@@ -135,9 +135,9 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     expect(page.get_by_label("Partition of default-pool", exact=True)).to_have_value("")
     elsewhere(run, running.pk, 20)
     expect(old).to_have_count(0)
-    history = page.get_by_role("region", name="Table of what happened")
+    history = page.get_by_role("region", name="Table of history")
     expect(history).to_contain_text("image shop/storefront:1.0 → shop/storefront:2.0; partition of default-pool")
-    history.get_by_role("row").filter(has_text="is asked for").first.get_by_role("link").first.click()
+    history.get_by_role("row").filter(has_text="rollout of revision").first.get_by_role("link").first.click()
     expect(page.locator("#u-due")).to_contain_text("at event")
     expect(page.get_by_role("region", name="Phase update")).to_contain_text("its revision differs")
     press_when_loaded(page, "]")
@@ -147,7 +147,7 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     press_when_loaded(page, "End")
     page.locator("body:has(#u-due:not(:has-text('at event')))").wait_for()
     press_when_loaded(page, "t")
-    where = page.get_by_role("region", name="Table of where pods are")
+    where = page.get_by_role("region", name="Table of pod placement")
     where.get_by_role("link", name="b-1").first.click()
     expect(page.get_by_role("heading", level=1)).to_contain_text("b-1")
 
@@ -155,9 +155,9 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
 def test_controllers_are_turned_on_where_they_are_off(visit, cluster, writer):
     elsewhere(lambda: services.controllers_switch(cluster.pk, on=False))
     page = visit().log_in().open(ADDRESS)
-    expect(page.get_by_text("Workloads make no pods in this cluster:")).to_be_visible()
-    page.get_by_role("button", name="Turn on").click()
-    expect(page.get_by_text("Workloads make no pods in this cluster:")).to_have_count(0)
+    expect(page.get_by_text("Controllers are disabled:")).to_be_visible()
+    page.get_by_role("button", name="Enable").click()
+    expect(page.get_by_text("Controllers are disabled:")).to_have_count(0)
 
 
 def test_the_list_leads_to_the_page(visit, cluster):

@@ -45,7 +45,7 @@ def wanted(cluster: Cluster) -> tuple[str, float]:
 
 def test_space_runs_and_pauses_after_a_speed_was_chosen(visit, refused, runner, writer):
     page = visit().log_in().open("/c/demo/")
-    expect(page.locator("connection-chip")).to_contain_text("live")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     speed = page.locator(".topbar .run-speed")
     speed.focus()
     speed.select_option("10")
@@ -80,10 +80,10 @@ def test_a_run_that_waits_says_for_what_and_counts_down(visit, refused):
 def test_a_visitor_without_the_permission_is_told_which_one_is_missing(visit, refused, django_user_model):
     elsewhere(lambda: django_user_model.objects.create_user("lea", password="only-for-tests-1"))
     page = visit().log_in("lea").open("/c/demo/")
-    expect(page.locator("connection-chip")).to_contain_text("live")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.keyboard.press("s")
     error = page.locator("main run-note")
-    expect(error).to_contain_text("the permission “Can change cluster” is missing")
+    expect(error).to_contain_text("you need the “Can change cluster” permission")
     expect(error.locator("a")).to_have_count(0)
 
 
@@ -91,7 +91,7 @@ def test_why_a_run_stopped_is_said_once_and_not_in_the_past(visit, refused, writ
     note = "main run-note"
     visitor = visit().log_in()
     page = visitor.open("/c/demo/")
-    expect(page.locator("connection-chip")).to_contain_text("live")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     elsewhere(services.run_start, refused.pk, 0)
     elsewhere(services.run_pause, refused.pk, "Nothing left to do.")
     expect(page.locator(note)).to_have_text("Nothing left to do.")
@@ -101,9 +101,9 @@ def test_why_a_run_stopped_is_said_once_and_not_in_the_past(visit, refused, writ
     page.get_by_role("button", name="Close this note").click()
     expect(page.locator(note)).to_be_hidden()
     visitor.open("/c/demo/pods/")
-    expect(page.locator("connection-chip")).to_contain_text("live")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     expect(page.locator(note)).to_be_hidden()
     page.evaluate("localStorage.removeItem('podium-told /c/demo/')")
     visitor.open("/c/demo/?at=1")
-    expect(page.locator("connection-chip")).to_contain_text("past")
+    expect(page.locator("connection-chip")).to_contain_text("History")
     expect(page.locator(note)).to_be_hidden()

@@ -40,21 +40,19 @@ def no_faults(page: Page) -> None:
 
 def test_a_pod_that_waits_is_explained_down_to_every_node(visit, pods):
     page = visit().open(WAITING)
-    expect(page.get_by_role("heading", level=1)).to_contain_text("waits because no node has 3 cpu allocatable.")
-    rows = page.get_by_role("region", name="Table of every node").locator("[data-node]")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("is Pending because no node has 3 cpu allocatable.")
+    rows = page.get_by_role("region", name="Table of all nodes").locator("[data-node]")
     expect(rows).to_have_count(100)
     page.get_by_role("button", name="Show 30 more").click()
     expect(rows).to_have_count(130)
-    page.get_by_label("Only nodes with this reason").select_option(
-        label="node(s) didn't match pod topology spread constraints"
-    )
+    page.get_by_label("Filter by reason").select_option(label="node(s) didn't match pod topology spread constraints")
     expect(rows).to_have_count(44)
     expect(page.locator(".why-says")).to_contain_text("44 nodes: 44 short of cpu.")
     page.get_by_label("Filter nodes").fill("n-000")
     expect(rows).to_have_count(1)
     expect(rows).to_contain_text("1.2 / 2")
     expect(rows).to_contain_text("−1.8")
-    page.get_by_role("button", name="Steps of the filters on n-000").click()
+    page.get_by_role("button", name="Filter details for n-000").click()
     expect(page.get_by_role("group", name="Steps of NodeResourcesFit")).to_contain_text("3000m ≤ 2000m − 800m")
     no_faults(page)
     page.get_by_role("tab", name="By node").focus()
@@ -62,11 +60,11 @@ def test_a_pod_that_waits_is_explained_down_to_every_node(visit, pods):
     expect(page).to_have_url(re.compile("tab=reasons"))
     expect(page.get_by_role("region", name="Table of reasons").locator("tbody tr")).to_have_count(2)
     page.keyboard.press("End")
-    expect(page.get_by_role("heading", name="Its way so far")).to_be_visible()
+    expect(page.get_by_role("heading", name="History")).to_be_visible()
     page.get_by_role("tab", name="Spread and affinity").click()
     expect(page.get_by_role("region", name=f"Constraint 1: domains of {ZONE}").locator("tbody tr")).to_have_count(3)
     page.get_by_role("tab", name="Preemption").click()
-    expect(page.locator("preemption-table")).to_contain_text("no eviction changes")
+    expect(page.locator("preemption-table")).to_contain_text("cannot resolve the rejection")
     page.get_by_role("tab", name="Request").click()
     expect(page.get_by_role("region", name="Table of resources").locator("tbody tr")).to_have_count(2)
 
@@ -82,7 +80,7 @@ def test_the_message_and_the_text_for_an_issue_can_be_taken_along(visit, pods):
     expect(page.locator("#live")).to_contain_text("Copied")
     assert "no new claims" not in page.evaluate("navigator.clipboard.readText()")
     page.get_by_role("link", name="Copy for issue").click()
-    expect(page.locator("#live")).to_contain_text("Markdown for an issue copied")
+    expect(page.locator("#live")).to_contain_text("Anonymized Markdown copied")
     text = page.evaluate("navigator.clipboard.readText()")
     assert text.startswith("### Pod `namespace-")
     assert "n-000" not in text
@@ -105,24 +103,24 @@ def test_a_placed_pod_is_compared_with_any_other_node(visit, pods):
     assert first + sum(gains) == last
     again = page.locator("would-go")
     page.route("**/again/*", lambda route: route.fulfill(body="<main>Log in</main>", content_type="text/html"), times=1)
-    again.get_by_role("button", name="Try it").click()
-    expect(again).to_contain_text("It could not be tried: the server did not tell.")
+    again.get_by_role("button", name="Run preview").click()
+    expect(again).to_contain_text("Preview failed: server error.")
     again.get_by_role("button", name="Try again").click()
     expect(again).to_contain_text("It would be scheduled to ")
-    expect(again.get_by_role("region", name="Best nodes now").locator("tbody tr").first).to_have_attribute(
+    expect(again.get_by_role("region", name="Current top nodes").locator("tbody tr").first).to_have_attribute(
         "data-state", "win"
     )
     page.set_viewport_size({"width": 390, "height": 844})
     assert table.evaluate("table => table.scrollWidth - table.clientWidth") == 0
     assert page.get_by_role("tablist").evaluate("list => list.scrollWidth - list.clientWidth") == 0
     assert versus.evaluate(HIDDEN_NAMES) == []
-    expect(page.get_by_role("region", name="Table of the best nodes").locator("tbody tr")).to_have_count(6)
+    expect(page.get_by_role("region", name="Table of top nodes").locator("tbody tr")).to_have_count(6)
 
 
 def test_the_page_of_a_pod_that_stands_open_follows_its_attempts(visit, site):
     cluster = elsewhere(lambda: cluster_create("demo", [a_node("n-0"), a_pod("small")], start_us=START_US))
     page = visit().open("/c/demo/pods/default/small/?tab=request")
-    expect(page.get_by_role("heading", level=1)).to_contain_text("for its first attempt: it is next, as ")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("for its first attempt: it is next because ")
     expect(page.locator("fix-list")).to_be_visible()
     page.get_by_role("button", name="Copy", exact=True).focus()
     row = visit().open("/c/demo/pods/").get_by_role("row").filter(has_text="small")
@@ -132,14 +130,14 @@ def test_the_page_of_a_pod_that_stands_open_follows_its_attempts(visit, site):
     expect(page.get_by_role("heading", level=1)).to_contain_text("was scheduled to n-0")
     expect(page.locator("#p-facts")).to_contain_text("Running")
     expect(page.locator("fix-list")).to_have_count(0)
-    expect(page.get_by_role("heading", name="Why here and not there?")).to_be_visible()
+    expect(page.get_by_role("heading", name="Compare nodes")).to_be_visible()
     expect(page.locator("#live")).to_contain_text("was scheduled to n-0")
     expect(page.get_by_role("tab", name="Request")).to_have_attribute("aria-selected", "true")
     expect(page.get_by_role("button", name="Copy", exact=True)).to_be_focused()
     page.get_by_role("tab", name="By node").click()
-    expect(page.get_by_role("region", name="Table of every node").locator("[data-node]")).to_have_count(1)
+    expect(page.get_by_role("region", name="Table of all nodes").locator("[data-node]")).to_have_count(1)
     expect(row).to_contain_text("Running")
     expect(row).to_contain_text("1/1")
     page.set_viewport_size({"width": 390, "height": 844})
-    expect(page.get_by_role("group", name="Transport")).to_be_visible()
+    expect(page.get_by_role("group", name="Simulation controls")).to_be_visible()
     assert page.evaluate("document.documentElement.scrollWidth") <= 390

@@ -106,3 +106,11 @@ def test_every_answer_carries_the_security_headers():
     assert "default-src 'self'" in response["Content-Security-Policy"]
     assert not {"'unsafe-inline'", "'unsafe-eval'"} & set(response["Content-Security-Policy"].split())
     assert response["Cache-Control"] == "private, no-cache"
+
+
+@pytest.mark.parametrize(("readers", "is_open"), [("everyone", True), ("nobody", False)])
+def test_the_login_page_says_whether_reading_needs_a_login(client, db, settings, readers, is_open):
+    settings.PODIUM_ANONYMOUS_READ = readers
+    page = client.get("/login/").content.decode()
+    assert ("without logging in" in page) is is_open
+    assert ("Log in to view" in page) is not is_open

@@ -169,22 +169,22 @@ def test_names_are_shown_and_never_run(browser, cluster):
 
 def test_an_empty_installation_says_how_to_begin(browser):
     page = browser.get("/").content.decode()
-    assert "No cluster yet." in page
+    assert "No clusters" in page
     assert "kubectl get" in page
 
 
 def test_a_pod_page_says_why_it_waits_and_what_it_asks_for(browser, cluster):
     page = browser.get("/c/demo/pods/default/big/").content.decode()
-    assert "<code>default/big</code> waits because all 3 nodes <b>are missing a topology label" in page
+    assert "<code>default/big</code> is Pending because all 3 nodes <b>are missing a topology label" in page
     assert "Besides, all of them have at most 3.5 of 99 cpu free." in page
     assert "0/3 nodes are available" in page
-    assert "at most 1 apart" in page
-    assert "the scheduler asks for" in page
+    assert "with maxSkew 1" in page
+    assert "effective request" in page
 
 
 def test_a_node_page_counts_what_is_requested(browser, cluster):
     page = browser.get("/c/demo/nodes/node-0/").content.decode()
-    assert "<code>node-0</code> holds" in page
+    assert "<code>node-0</code> has" in page
     assert "topology.kubernetes.io/zone=zone-0" in page
 
 
@@ -231,15 +231,15 @@ def test_the_clock_can_be_moved(writer, cluster):
 @pytest.mark.parametrize(
     ("text", "status", "words"),
     [
-        pytest.param('{"command": "step"}', 409, "No pod can be popped now", id="nothing waits"),
-        pytest.param('{"command": "fly"}', 400, "There is no command 'fly'", id="unknown"),
-        pytest.param('{"command": "speed"}', 400, "speed: is missing", id="missing"),
+        pytest.param('{"command": "step"}', 409, "No pod to schedule", id="nothing waits"),
+        pytest.param('{"command": "fly"}', 400, "Unknown command 'fly'", id="unknown"),
+        pytest.param('{"command": "speed"}', 400, "speed: is required", id="missing"),
         pytest.param('{"command": "speed", "speed": -1}', 400, "speed: must be 0", id="negative"),
-        pytest.param('{"command": "run", "speed": "fast"}', 400, "This is not a command", id="type"),
-        pytest.param('{"command": "step", "cluster": 3}', 400, "This is not a command", id="unknown field"),
+        pytest.param('{"command": "run", "speed": "fast"}', 400, "Invalid command", id="type"),
+        pytest.param('{"command": "step", "cluster": 3}', 400, "Invalid command", id="unknown field"),
         pytest.param('{"command": "cordon", "node": "nobody"}', 409, "nobody", id="no such node"),
-        pytest.param("[" * 9_000, 400, "This is not a command", id="deep"),
-        pytest.param(" " * 20_000, 413, "at most", id="large"),
+        pytest.param("[" * 9_000, 400, "Invalid command", id="deep"),
+        pytest.param(" " * 20_000, 413, "exceeds", id="large"),
         pytest.param(f'{{"command": "advance", "to_us": {10**30}}}', 409, "The clock cannot advance", id="late"),
         pytest.param(f'{{"command": "advance", "to_us": {2**63 - 1}}}', 409, "The clock cannot advance", id="int64"),
     ],
@@ -293,13 +293,13 @@ def test_a_write_needs_the_token_of_our_own_page(cluster):
     assert (answer.status_code, answer.json()) == (403, {"ok": False, "error": refusals.STALE})
     page = strict.post("/c/demo/profiles/", {})
     assert page.status_code == 403
-    assert "This page is out of date" in page.content.decode()
+    assert "CSRF verification failed" in page.content.decode()
 
 
 def test_json_addresses_refuse_in_json(browser, cluster):
     answer = browser.get("/c/demo/state.json?at=99999")
     assert (answer.status_code, answer.json()["ok"]) == (404, False)
-    assert "its log ends at" in answer.json()["error"]
+    assert "The latest event is" in answer.json()["error"]
 
 
 @pytest.mark.parametrize("address", ["/c/demo/profiles/", "/c/demo/state.json", "/c/demo/nodes/node-0/"])
@@ -358,9 +358,9 @@ def test_a_pod_in_no_queue_is_new_or_on_its_node_and_only_else_of_another_schedu
         return render_to_string("pods/_status.html", {"pod": Pod(status="Pending", **fields), "is_new": is_new})
 
     told = [chip(True), chip(False, node_name="n1"), chip(False)]
-    assert [words in one for words, one in zip(("· new", "· on its node", "· other scheduler"), told, strict=True)] == [
-        True
-    ] * 3
+    assert [
+        words in one for words, one in zip(("· new", "· assigned to a node", "· other scheduler"), told, strict=True)
+    ] == [True] * 3
 
 
 def test_a_pending_pod_says_in_the_list_where_it_waits_and_an_empty_list_what_to_do(browser):
@@ -368,10 +368,10 @@ def test_a_pending_pod_says_in_the_list_where_it_waits_and_an_empty_list_what_to
     cluster = a_cluster(nodes=0, pods=0, bound=0, name="demo", more=more)
     services.cycle_step_phase(cluster.pk)
     told = browser.get("/c/demo/pods/").content.decode()
-    assert [f"Pending · {where}" in told for where in ("other scheduler", "being tried", "active")] == [True] * 3
-    assert "No pod matches" in browser.get("/c/demo/pods/?q=nobody").content.decode()
+    assert [f"Pending · {where}" in told for where in ("other scheduler", "being scheduled", "active")] == [True] * 3
+    assert "No matching pods" in browser.get("/c/demo/pods/?q=nobody").content.decode()
     a_cluster(nodes=1, pods=0, bound=0, name="empty")
-    assert "There are no pods yet." in browser.get("/c/empty/pods/").content.decode()
+    assert "No pods" in browser.get("/c/empty/pods/").content.decode()
 
 
 def test_chips_above_the_pods_narrow_them_by_status(browser, cluster):
@@ -395,14 +395,12 @@ def test_the_history_of_a_pod_says_where_each_attempt_was_popped_from(browser):
 def test_a_cluster_a_pod_or_a_node_that_is_not_there_is_told_in_a_sentence(browser, cluster):
     answer = browser.get("/c/nowhere/pods/")
     assert answer.status_code == 404
-    assert (
-        "There is no cluster <code>nowhere</code>. It was deleted, or the link is mistyped." in answer.content.decode()
-    )
+    assert "Cluster <code>nowhere</code> not found." in answer.content.decode()
     answer = browser.get("/c/demo/pods/default/never/")
-    assert "Cluster <code>demo</code> has no pod <code>default/never</code> now." in answer.content.decode()
-    assert "Its moves" not in answer.content.decode()
+    assert "Pod <code>default/never</code> not found in cluster <code>demo</code> now." in answer.content.decode()
+    assert "Queue moves" not in answer.content.decode()
     answer = browser.get("/c/demo/nodes/never/")
-    assert "Cluster <code>demo</code> has no node <code>never</code> now." in answer.content.decode()
+    assert "Node <code>never</code> not found in cluster <code>demo</code>." in answer.content.decode()
     assert 'href="/c/demo/nodes/"' in answer.content.decode()
 
 
@@ -411,9 +409,10 @@ def test_of_a_deleted_pod_the_page_says_when_and_leads_to_its_moves(browser, clu
     seq = Cluster.objects.get(pk=cluster.pk).events.get(kind="ObjectDeleted").seq
     page = browser.get("/c/demo/pods/default/web-0/").content.decode()
     assert (
-        f"Cluster <code>demo</code> has no pod <code>default/web-0</code> now. It was deleted at event {seq}." in page
+        f"Pod <code>default/web-0</code> not found in cluster <code>demo</code> now. It was deleted at event {seq}."
+        in page
     )
-    assert f'href="/c/demo/pods/default/web-0/?at={seq - 1}">As it was at event {seq - 1}</a>' in page
+    assert f'href="/c/demo/pods/default/web-0/?at={seq - 1}">View at event {seq - 1}</a>' in page
     assert browser.get(f"/c/demo/pods/default/web-0/?at={seq - 1}").status_code == 200
     assert 'href="/c/demo/moves/?pod=default%2Fweb-0"' in page
 
@@ -421,7 +420,7 @@ def test_of_a_deleted_pod_the_page_says_when_and_leads_to_its_moves(browser, clu
 def test_an_unknown_address_says_nothing_of_the_servers_own(browser, cluster):
     answer = browser.get("/c/demo/nothing/")
     assert answer.status_code == 404
-    assert "There is nothing at this address." in answer.content.decode()
+    assert "Page not found." in answer.content.decode()
     assert "tried" not in answer.content.decode()
 
 
@@ -445,4 +444,4 @@ def test_a_pod_page_leads_to_every_score_of_its_last_attempt(browser, cluster):
     page = browser.get("/c/demo/pods/default/big/").content.decode()
     [last, *_] = browser.get("/c/demo/pods/default/big/").context["attempts"]
     assert f'<a class="button" href="/c/demo/cycles/{last["record"].number}/">' in page
-    assert "Every verdict and score" not in browser.get("/c/demo/pods/default/run-1/").content.decode()
+    assert "All filter results and scores" not in browser.get("/c/demo/pods/default/run-1/").content.decode()

@@ -137,13 +137,13 @@ test('a cell is told in words; a binned row says how many it stands for', () => 
     bins: [1, 1, 12],
     names: ['a', 'b', '51–62'],
   };
-  assert.deepEqual(linesOf(held, 0, 0), ['a', 'Fit ×1', 'raw 3, normalised 30, weighted 30']);
+  assert.deepEqual(linesOf(held, 0, 0), ['a', 'Fit ×1', 'raw 3, normalized 30, weighted 30']);
   assert.equal(linesOf(held, 2, 0)[0], 'ranks 51–62 (mean of 12)');
   assert.equal(linesOf(held, 1, 1)[2], 'skipped: not run for this pod');
-  assert.equal(linesOf(held, 1, 2)[2], 'raw not back yet');
+  assert.equal(linesOf(held, 1, 2)[2], 'raw in progress');
   assert.deepEqual(
     [valueOf(held, 0, 'total', 1), valueOf(held, 1, 'raw', 0), valueOf(held, 2, 'weighted', 0), valueOf(held, 2, 'raw', 1)],
-    ['40', 'skipped', '1 raw', 'not back yet'],
+    ['40', 'skipped', '1 raw', 'in progress'],
   );
 });
 

@@ -8,7 +8,7 @@ const note = '2 of 4 map tasks were lost, so they were computed in place.';
 test('what was lost, that the numbers hold, and what to do', () => {
   assert.equal(
     lostTasks({ note, tasks: [{ resent: false }, { resent: true }] }),
-    `${note} The numbers are the same. If a worker has died, start another: podium worker.`,
+    `${note} Results are not affected. If a worker has stopped, restart it with: podium worker.`,
   );
 });
 

@@ -86,7 +86,7 @@ test('a verb takes a word: a node by its name, or whatever the server understand
     { verb: 'cordon', what: 'node', run: (name) => done.push(name) },
     { verb: 'run until', what: 'bound, idle', run: (until) => done.push(until) },
   ];
-  const said = (text) => itemsFor(text, { ...known(), verbs }).find((group) => group.title === 'Do')?.items ?? [];
+  const said = (text) => itemsFor(text, { ...known(), verbs }).find((group) => group.title === 'Commands')?.items ?? [];
   const [{ name }] = board().map.groups[0].tiles;
   assert.deepEqual(said('cor').map((item) => item.say), ['cordon ']);
   said(`Cordon ${name}`)[0].run();

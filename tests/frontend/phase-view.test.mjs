@@ -16,7 +16,7 @@ const known = (layer) => layer.some((column) => column !== null);
 test('before the filters nothing is known of any node', () => {
   const view = back(cycle(), 'PreFilter');
   assert.deepEqual([view.rows.names, view.refusals, view.funnel, view.feasible], [[], [], [], 0]);
-  assert.match(view.sentence, /is being placed\.$/);
+  assert.match(view.sentence, /^Scheduling `\S+`\.$/);
 });
 
 test('each layer appears with its phase', () => {

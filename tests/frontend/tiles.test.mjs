@@ -24,17 +24,17 @@ const cycle = { number: 12, finished_seq: 40, outcome: 'bound' };
 const mark = (seq, track) => ({ seq, track });
 
 test('verdicts are those of the newest cycle', () => {
-  assert.equal(verdictsOf(cycle, [mark(30, 'events'), mark(40, 'cycles')]), 'verdicts of cycle 12');
+  assert.equal(verdictsOf(cycle, [mark(30, 'events'), mark(40, 'cycles')]), 'results of cycle 12');
   assert.equal(verdictsOf(null, []), '');
   const open = { ...cycle, outcome: 'open', popped_seq: 39, finished_seq: null };
-  assert.equal(verdictsOf(open, [mark(39, 'cycles')]), 'verdicts of cycle 12');
+  assert.equal(verdictsOf(open, [mark(39, 'cycles')]), 'results of cycle 12');
 });
 
 test('a change of the cluster after it makes them old', () => {
-  const old = 'verdicts of cycle 12, before the cluster changed';
+  const old = 'results of cycle 12, before the cluster changed';
   assert.equal(verdictsOf(cycle, [mark(40, 'cycles'), mark(41, 'events')]), old);
-  assert.equal(verdictsOf(cycle, [mark(41, 'events')], 40), 'verdicts of cycle 12');
-  assert.equal(verdictsOf(cycle, [mark(41, 'moves')]), 'verdicts of cycle 12');
+  assert.equal(verdictsOf(cycle, [mark(41, 'events')], 40), 'results of cycle 12');
+  assert.equal(verdictsOf(cycle, [mark(41, 'moves')]), 'results of cycle 12');
 });
 
 test('verdicts put themselves away once the pod is placed, unless somebody wants them', () => {

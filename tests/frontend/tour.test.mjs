@@ -25,7 +25,7 @@ test('where no node was scored the cells are not spoken of', () => {
 
 test('a step of which nothing is on screen is left out, one with a second place is not', () => {
   const found = present((selector) => (selector.includes('run-controls') || selector === '.matrix-win' ? null : selector));
-  assert.deepEqual(found.map(({ step }) => step.title).includes('Step once'), false);
+  assert.deepEqual(found.map(({ step }) => step.title).includes('Step through a cycle'), false);
   assert.equal(found.length, 5);
   assert.equal(found[1].element, 'score-matrix .cell-open');
 });

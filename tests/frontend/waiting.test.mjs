@@ -39,7 +39,7 @@ test('the countdown follows the clock', () => {
 test('slow motion does not slow a wait, and says so', () => {
   const wait = waitOf(state({ speed: 0.01, rate: 100 }, { unschedulable: [{ flush_us: 305 * S }] }));
   assert.deepEqual([wait.seconds, wait.shortened], [2.3, true]);
-  assert.equal(waitWords(wait, 0), 'Idle until the flush of unschedulable pods at 00:05:30, in 3s: waits are not slowed down.');
+  assert.equal(waitWords(wait, 0), 'Idle until the flush of unschedulable pods at 00:05:30, in 3s (idle time is shortened).');
 });
 
 test('nothing is said while there is work, at rest, flat out, in the past, or just before the timer', () => {

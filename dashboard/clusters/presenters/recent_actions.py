@@ -52,7 +52,7 @@ def _told(cluster: Cluster, run: Iterator[Event]) -> Iterator[RecentAction]:
         return
     for row in chain(rows, run):
         title = mark(row, {} if row.kind in DONE else row.payload)["title"]
-        yield _deed(cluster, row, title.replace("Back to", "Went back to") if row.kind == "Reset" else title)
+        yield _deed(cluster, row, title)
 
 
 def _deed(cluster: Cluster, row: Event, text: str) -> RecentAction:

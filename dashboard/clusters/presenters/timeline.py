@@ -76,7 +76,7 @@ def _acted(made: Mark, told: Sequence[Told]) -> Mark:
     """A look of a controller, with what came of it where that is known."""
     if told:
         made["sign"] = next((one.sign for one in told if one.sign != "controller"), "controller")
-        about = made["title"].removeprefix(LOOKED).removesuffix(" acted")
+        about = made["title"].removeprefix(LOOKED).removesuffix(" reconciled")
         made["title"] = f"{about}: {'; '.join(one.text for one in told).replace('`', '')}"[:200]
     return made
 
@@ -98,12 +98,12 @@ def mark(row: Event | store.Logged, payload: dict[str, Any]) -> Mark:
     elif row.kind in SCENARIO_KINDS:
         made["sign"], made["title"] = "scenario", _of_scenario(row.kind, payload)
     elif row.kind == "Reconciled":
-        made["sign"], made["title"] = "controller", f"{LOOKED}{_name(payload)} acted"
+        made["sign"], made["title"] = "controller", f"{LOOKED}{_name(payload)} reconciled"
     elif row.kind == "EventRecorded":
         made["sign"], made["title"] = "error", f"{_name(payload)}: {payload['reason']}: {payload['message']}"[:200]
     elif row.kind == "Reset":
         made["sign"], made["to_seq"] = "undo", payload["to_seq"]
-        made["title"] = f"Back to event {payload['to_seq']}"
+        made["title"] = f"Reverted to event {payload['to_seq']}"
     return made
 
 
@@ -111,8 +111,8 @@ def _of_scenario(kind: str, payload: dict[str, Any]) -> str:
     if kind == "ScenarioLoaded":
         return f"Scenario {payload['name']} planned: {count(len(payload['steps']), 'step')}"
     if kind == "ScenarioCancelled":
-        return f"Scenario cancelled: {count(payload['steps'], 'step')} will not be played"
-    refused = f", refused: {payload['refused']}" if payload.get("refused") else ""
+        return f"Scenario cancelled: {count(payload['steps'], 'step')} skipped"
+    refused = f", rejected: {payload['refused']}" if payload.get("refused") else ""
     return f"Scenario step {payload['number']}: {payload['action']} {_name(payload)}{refused}"[:200]
 
 
@@ -124,7 +124,7 @@ def _finished(made: Mark, row: Event | store.Logged, pod: str, decision: dict[st
     made["track"], made["cycle"] = "cycles", row.cycle or 0
     outcome = decision["outcome"]
     if outcome == "bound":
-        made["sign"], made["title"] = "placed", f"{pod} placed on {decision['node']}"
+        made["sign"], made["title"] = "placed", f"{pod} scheduled to {decision['node']}"
     elif decision.get("victims"):
         made["sign"], made["title"] = "preemption", f"{pod} preempts on {decision.get('nominated_node', '')}"
     else:

@@ -67,11 +67,11 @@ def cluster_edit(request: HttpRequest, cluster: str) -> HttpResponse:
     """A form for the description, and one that deletes. Each for those who may."""
     row = cluster_or_404(cluster)
     if not (may_write(request.user) or may_delete(request.user)):
-        raise PermissionDenied("You may look at this cluster but not change it.")
+        raise PermissionDenied("You do not have permission to change clusters.")
     if request.method != "POST":
         return _show(request, row, row.description)
     if not may_write(request.user):
-        raise PermissionDenied("You may delete this cluster but not change it.")
+        raise PermissionDenied("You have permission to delete this cluster, but not to change it.")
     description = request.POST.get("description", "")
     try:
         cluster_describe(row.pk, description)
@@ -86,12 +86,12 @@ def cluster_remove(request: HttpRequest, cluster: str) -> HttpResponse:
     """Deletes the cluster if its name was typed: there is no way back."""
     row = cluster_or_404(cluster)
     if not may_delete(request.user):
-        raise PermissionDenied("You may not delete clusters: ask for the permission.")
+        raise PermissionDenied("You do not have permission to delete clusters.")
     if request.POST.get("name", "").strip() != row.name:
-        fault = "This is not its name, so nothing was deleted."
+        fault = "The name does not match. Nothing was deleted."
         return _show(request, row, row.description, refusal=fault, status=400)
     cluster_delete(row.pk)
-    messages.success(request, f"Deleted {row.name} with its log.")
+    messages.success(request, f"Cluster {row.name} and its event log deleted.")
     return redirect("home")
 
 

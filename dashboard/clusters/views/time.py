@@ -34,9 +34,9 @@ SCENARIO_BYTES = 2 << 20
 STEPS_SHOWN = 100
 DEEDS_SHOWN = 12
 BRANCHES_SHOWN = 5
-LOG_IN = "Log in with the permission to change clusters."
-NO_PERMISSION = "You may look but not change: the permission “Can change cluster” is missing."
-NO_RUNNER = f"No runner is there to drive this cluster: start one with `{PROGRAM} runner`."
+LOG_IN = "Log in as a user with permission to change clusters."
+NO_PERMISSION = "Read-only: you need the “Can change cluster” permission."
+NO_RUNNER = f"No runner is available. Start one with `{PROGRAM} runner`."
 
 
 @dataclass
@@ -55,15 +55,15 @@ def time_page(request: HttpRequest, cluster: str) -> HttpResponseBase:
     if request.method != "POST":
         return _show(request, row, at, faults)
     if not may_write(request.user):
-        raise PermissionDenied("You may look at this cluster but not change it.")
+        raise PermissionDenied("You do not have permission to change clusters.")
     wanted = request.POST.get("form", "")
     if at is not None and wanted != "branch":
-        raise PermissionDenied(f"This page shows event {at}, which is the past: nothing can be written there.")
+        raise PermissionDenied(f"Event {at} is in the past and read-only.")
     try:
         if (done := FORMS[wanted](request, row, faults)) is not None:
             return done
     except KeyError:
-        faults.by_form["run"] = ["There is no such form."]
+        faults.by_form["run"] = ["Unknown form."]
     except ScenarioError as fault:
         faults.by_form["scenario"] = [str(one).removeprefix("error: ") for one in fault.faults[:20]]
     except (Invalid, Refused) as fault:
@@ -99,13 +99,13 @@ def _undo(request: HttpRequest, row: Cluster, faults: _Faults) -> HttpResponseBa
 
 
 def _say_where(request: HttpRequest, row: Cluster, done: str, seq: int) -> None:
-    said = '{}. The cluster is again as it was at <a href="{}?at={}">event {}</a>.'
+    said = '{}. Cluster restored to <a href="{}?at={}">event {}</a>.'
     messages.success(request, format_html(said, done, reverse("time", args=(row.name,)), seq, seq))
 
 
 def _branch(request: HttpRequest, row: Cluster, faults: _Faults) -> HttpResponseBase | None:
     if not may_create(request.user):
-        raise PermissionDenied("You may not create clusters, so no branch: ask for the permission to add clusters.")
+        raise PermissionDenied("Creating a branch requires permission to add clusters.")
     seq, name = _event_number(request, "seq"), request.POST.get("name", "").strip()
     branch = services.cluster_branch(row.pk, seq, name, request.user.get_username())
     announce_branch(request, row.name, branch)
@@ -117,7 +117,7 @@ def _event_number(request: HttpRequest, field: str) -> int | None:
     text = request.POST.get(field, "").strip()
     seq = whole_number(text)
     if text and seq is None:
-        raise Invalid("must be the number of an event", "event")
+        raise Invalid("must be an event number", "event")
     return seq
 
 
@@ -126,20 +126,20 @@ def _scenario(request: HttpRequest, row: Cluster, faults: _Faults) -> HttpRespon
     name, text = ("scenario", faults.text)
     if isinstance(upload, UploadedFile):
         if (upload.size or 0) > SCENARIO_BYTES:
-            raise Invalid(f"has more than {SCENARIO_BYTES >> 20} MiB", "file")
+            raise Invalid(f"exceeds {SCENARIO_BYTES >> 20} MiB", "file")
         name = (upload.name or "scenario")[:200]
         try:
             text = upload.read().decode("utf-8-sig")
         except UnicodeDecodeError:
             raise Invalid("is not UTF-8 text", "file") from None
     committed = services.scenario_load(row.pk, read_scenario(name, text), request.user.get_username())
-    messages.success(request, f"The scenario is planned (event {committed.last_seq}): a run plays it.")
+    messages.success(request, f"Scenario added (event {committed.last_seq}). Run the simulation to play it.")
     return redirect("time", cluster=row.name)
 
 
 def _cancel(request: HttpRequest, row: Cluster, faults: _Faults) -> HttpResponseBase | None:
     services.scenario_cancel(row.pk, request.user.get_username())
-    messages.success(request, "The steps that were still to come are cancelled.")
+    messages.success(request, "Remaining steps cancelled.")
     return redirect("time", cluster=row.name)
 
 
@@ -155,7 +155,7 @@ def _settings(request: HttpRequest, row: Cluster, faults: _Faults) -> HttpRespon
             return None
         wished = found
     services.profile_change(row.pk, wished[1], request.user.get_username(), wished[0])
-    messages.success(request, "Saved. It holds from the next event on; waiting pods keep their backoff.")
+    messages.success(request, "Saved. The settings apply from the next event; Pending pods keep their backoff.")
     return redirect("time", cluster=row.name)
 
 
@@ -213,7 +213,7 @@ def _state(row: Cluster, at: int | None, faults: _Faults) -> dict[str, Any]:
 def _off(request: HttpRequest, at: int | None) -> str:
     """Why the fields cannot be used, "" if they can."""
     if at is not None:
-        return "This is the past: go back to now first."
+        return "The past is read-only. Go to the latest event first."
     if may_write(request.user):
         return ""
     return NO_PERMISSION if request.user.is_authenticated else LOG_IN
@@ -230,7 +230,7 @@ def _awaited(row: Cluster) -> list[dict[str, Any]]:
 def _undoable(row: Cluster) -> dict[str, Any]:
     """What undo would take back, what further back it could, `further`, and what redo would bring back."""
     found, redo = services.undoables(row.pk, DEEDS_SHOWN), services.redoable(row.pk)
-    no_undo = "" if found else "There is nothing to undo: the cluster is as it was made."
+    no_undo = "" if found else "Nothing to undo."
     deeds = {"undo": found[0] if found else None, "no_undo": no_undo, "further": found[1:]}
     return {**deeds, "redo": redo, "no_redo": "" if redo else services.NOTHING_TO_REDO}
 
@@ -247,13 +247,13 @@ def undo_events(request: HttpRequest, cluster: str) -> HttpResponseBase:
     first, _, last = request.POST.get("range", "").partition("-")
     begun, ended = whole_number(first), whole_number(last)
     if begun is None or ended is None or begun < 2:
-        raise PermissionDenied("What is to be undone is not told.")
+        raise PermissionDenied("No events to undo were specified.")
     try:
         if row.wanted == Cluster.Wanted.RUNNING:
-            raise Refused("Pause first: the cluster is running.")
+            raise Refused("Pause the simulation first.")
         undone = services.cluster_reset(row.pk, begun - 1, request.user.get_username(), head=ended)
         button = '<button class="button" form="undo" name="redo" value="{}">Redo</button>'
-        said = "Undone: the cluster is as it was before."
+        said = "Change undone."
         messages.success(request, format_html("{} " + button, said, undone.last_seq))
     except Refused as fault:
         messages.error(request, str(fault))
@@ -263,7 +263,7 @@ def undo_events(request: HttpRequest, cluster: str) -> HttpResponseBase:
 def _redo(request: HttpRequest, row: Cluster, head: int) -> HttpResponseBase:
     try:
         services.redo(row.pk, request.user.get_username(), head)
-        messages.success(request, "Redone: what was undone counts again.")
+        messages.success(request, "Change redone.")
     except Refused as fault:
         messages.error(request, str(fault))
     return redirect(back(request, row))

@@ -19,11 +19,11 @@ def explain_cell(made: Attempt, node: str, algorithm: str) -> ExplainedCell | Fa
     """Layers, and the steps from each to the next; or, where map failed, what it said. Raises NoSuchCell."""
     place = _place(made, node)
     if algorithm not in made.names:
-        raise NoSuchCell(f"No algorithm {algorithm} scores in this profile.")
+        raise NoSuchCell(f"{algorithm} is not a score plugin of this profile.")
     if algorithm not in made.raw or not made.shows("Map"):
-        raise NoSuchCell(f"{algorithm} has not scored in this cycle.")
+        raise NoSuchCell(f"{algorithm} did not score in this cycle.")
     if fault := made.errors.cells.get(algorithm, {}).get(place):
-        return {"node": node, "algorithm": algorithm, "error": f"The map of {algorithm} failed on {node}: {fault}"}
+        return {"node": node, "algorithm": algorithm, "error": f"{algorithm} failed in Map on {node}: {fault}"}
     raw, weight = made.raw[algorithm], made.weight(algorithm)
     reduced = made.shows("Reduce") and algorithm in made.normalized
     normalized = int(made.normalized[algorithm][place]) if reduced else None
@@ -48,8 +48,8 @@ def _place(made: Attempt, node: str) -> int:
     if node in made.feasible_names:
         return made.feasible_names.index(node)
     if node in made.cycle.snapshot.row_of:
-        raise NoSuchCell(f"{node} was not scored: it did not pass the filters, or the search ended before it.")
-    raise NoSuchCell(f"There was no node {node} in this cycle.")
+        raise NoSuchCell(f"{node} was not scored: it was rejected or not evaluated.")
+    raise NoSuchCell(f"Node {node} not found in this cycle.")
 
 
 def _raw(made: Attempt, algorithm: str, place: int) -> list[StepLine]:
@@ -68,9 +68,9 @@ def explain_node(made: Attempt, node: str) -> ExplainedNode:
     """All filters, also those after the first that refuses the node. Raises NoSuchCell."""
     row = made.cycle.snapshot.row_of.get(node)
     if row is None:
-        raise NoSuchCell(f"There was no node {node} in this cycle.")
+        raise NoSuchCell(f"Node {node} not found in this cycle.")
     if not made.shows("Filter"):
-        raise NoSuchCell("No filter has looked at the nodes of this cycle yet.")
+        raise NoSuchCell("Filter has not run in this cycle yet.")
     return {"node": node, "verdict": _verdict(made, row), "filters": filters_of(made, row)}
 
 

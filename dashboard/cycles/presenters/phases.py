@@ -17,8 +17,8 @@ SHORT = {
     "InterPodAffinity": "PodAff",
     "VolumeBinding": "VolBind",
 }
-LOST = "the numbers of this cycle cannot be computed any more"
-ONLY_ONE = "only one node passed the filters, so nothing was scored"
+LOST = "this cycle can no longer be recomputed"
+ONLY_ONE = "scoring skipped: only one feasible node"
 
 
 def short_name(algorithm: str) -> str:
@@ -88,7 +88,7 @@ def _post_filter(made: Attempt) -> tuple[PhaseState, str]:
         return "skip", ""
     if result.nominated_node:
         return "done", f"{count(len(result.victims), 'victim')} on {result.nominated_node}"
-    return "fail", "found no way"
+    return "fail", "no candidates"
 
 
 def _note(made: Attempt, name: str, state: PhaseState) -> str:

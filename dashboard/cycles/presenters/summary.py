@@ -9,25 +9,29 @@ from scheduler.selectors.attempts import Attempt
 def sentence(made: Attempt) -> str:
     pod, decision = f"`{made.record.pod}`", made.record.decision
     if decision is not None and made.lost:
-        went = f"{pod} went to `{decision.node}` with {decision.total}" if decision.node else f"{pod} found no node"
-        return f"{went}. How it came to that cannot be computed any more. {made.lost}"
+        went = (
+            f"{pod} was scheduled to `{decision.node}`. Score {decision.total}"
+            if decision.node
+            else f"{pod} is unschedulable"
+        )
+        return f"{went}. Details can no longer be recomputed. {made.lost}"
     if not made.is_open:
         return finished.describe_outcome(made.cycle)
     if not made.shows("Filter"):
-        return f"{pod} is being placed."
+        return f"Scheduling {pod}."
     feasible, nodes = len(made.cycle.feasible), len(made.cycle.snapshot)
     if not feasible:
         return summarize_pending(made.cycle)
     scores = made.scores
     if scores is None:
-        return f"{pod} is being placed: {feasible} of {count(nodes, 'node')} passed the filters."
+        return f"Scheduling {pod}: {feasible} of {count(nodes, 'node')} feasible."
     if made.shows("Select"):
         return _selected(made, pod)
     if len(scores.tied) > 1:
-        return f"{pod} is being placed: {count(len(scores.tied), 'node')} lead with {int(scores.totals.max())}."
+        return f"Scheduling {pod}: {count(len(scores.tied), 'node')} tied at score {int(scores.totals.max())}."
     lead = made.feasible_names[int(scores.tied[0])]
     ahead = finished.describe_runner_up(made.feasible_names, scores)
-    return f"{pod} is being placed: `{lead}` leads with {int(scores.totals.max())}{ahead}."
+    return f"Scheduling {pod}: `{lead}` leads with score {int(scores.totals.max())}{ahead}."
 
 
 def _selected(made: Attempt, pod: str) -> str:
@@ -35,5 +39,8 @@ def _selected(made: Attempt, pod: str) -> str:
     assert scores is not None
     chosen, total = made.feasible_names[scores.winner], int(scores.totals.max())
     if len(scores.tied) > 1:
-        return f"{pod} goes to `{chosen}`: the draw took it among {count(len(scores.tied), 'node')} that share {total}."
-    return f"{pod} goes to `{chosen}` with {total}{finished.describe_runner_up(made.feasible_names, scores)}."
+        return (
+            f"Selected `{chosen}` for {pod} by random tie-break among {count(len(scores.tied), 'node')} with "
+            f"score {total}."
+        )
+    return f"Selected `{chosen}` for {pod}. Score {total}{finished.describe_runner_up(made.feasible_names, scores)}."

@@ -30,7 +30,7 @@ def found(cluster: Cluster, number: int) -> CycleRecord:
     record = cycle_record(cluster.pk, number, cluster.seq) if number < 2**62 else None
     if record is None:
         others = (reverse("cycles", args=(cluster.name,)), f"Cycles of {cluster.name}")
-        raise NotThere(f"`{cluster.name}` has no cycle {number}.", others)
+        raise NotThere(f"Cycle {number} not found in `{cluster.name}`.", others)
     return record
 
 

@@ -38,7 +38,7 @@ def may_make(view: View) -> View:
         if may_create(request.user):
             return view(request, **kwargs)
         if request.user.is_authenticated:
-            raise PermissionDenied("You may not make cases: ask for the permission to add clusters.")
+            raise PermissionDenied("Creating lessons requires permission to add clusters.")
         return redirect_to_login(request.get_full_path() if request.method == "GET" else "/learn/")
 
     return guarded
@@ -63,7 +63,7 @@ def case_save(request: HttpRequest, cluster: str) -> HttpResponseBase:
         except CaseError as fault:
             form.add_error(None, [one.message for one in fault.faults])
         except PodiumError as fault:
-            form.add_error(None, f"No case can be made of this. {fault}")
+            form.add_error(None, f"Cannot create the lesson. {fault}")
     return _form(request, row, at, form)
 
 
@@ -99,11 +99,11 @@ def case_edit(request: HttpRequest, slug: str) -> HttpResponseBase:
                 return _editor(
                     request,
                     text,
-                    [ErrorExcerpt(f"With its masked values, this case exceeds {MOST_BYTES >> 10} KiB.")],
+                    [ErrorExcerpt(f"With its masked values, this lesson exceeds {MOST_BYTES >> 10} KiB.")],
                     case,
                 )
             case_replace(case, head.title, head.question, restored)
-            messages.success(request, f"Saved “{head.title}”. Its answers were played.")
+            messages.success(request, f"Saved “{head.title}”. Its answers match the simulation.")
             return redirect("lesson", slug=slug)
         except CaseError as fault:
             faults = build_error_excerpts(text, fault.faults)
@@ -115,7 +115,7 @@ def case_edit(request: HttpRequest, slug: str) -> HttpResponseBase:
 def case_remove(request: HttpRequest, slug: str) -> HttpResponseBase:
     case = _own(request, slug)
     case_delete(case)
-    messages.success(request, f"Deleted the case “{case.title}”.")
+    messages.success(request, f"Deleted the lesson “{case.title}”.")
     return redirect("learn")
 
 
@@ -127,7 +127,7 @@ def case_file(request: HttpRequest, slug: str) -> HttpResponse:
     elif case := Case.objects.filter(slug=slug).first():
         text = _mask_text(case)
     else:
-        raise NotThere(f"There is no case `{slug}`.", ("/learn/", "All cases"))
+        raise NotThere(f"Lesson `{slug}` not found.", ("/learn/", "All lessons"))
     response = HttpResponse(text, content_type="application/yaml")
     response["Content-Disposition"] = f'attachment; filename="{slug}.yaml"'
     return response
@@ -137,16 +137,16 @@ def _mask_text(case: Case) -> str:
     try:
         return mask_case(case.text)
     except CaseError:
-        reason = "This case is not valid YAML, so it cannot be masked. An administrator can correct it."
-        raise NotThere(reason, ("/learn/", "All cases")) from None
+        reason = "This lesson is not valid YAML, so it cannot be masked. An administrator can correct it."
+        raise NotThere(reason, ("/learn/", "All lessons")) from None
 
 
 def _own(request: HttpRequest, slug: str) -> Case:
     case = Case.objects.filter(slug=slug).first()
     if case is None:
-        raise NotThere(f"There is no case `{slug}` that could be changed.", ("/learn/", "All cases"))
+        raise NotThere(f"Lesson `{slug}` not found, or not editable.", ("/learn/", "All lessons"))
     if not may_change_case(request.user, case):
-        raise PermissionDenied("This case is somebody else’s: take its file, change it, and add it as your own.")
+        raise PermissionDenied("This lesson belongs to another user. Download it and add your own copy.")
     return case
 
 
@@ -163,9 +163,9 @@ def _brought(request: HttpRequest) -> tuple[str, list[ErrorExcerpt]]:
     file = request.FILES.get("file")
     if file is None:
         text = request.POST.get("text", "").replace("\r\n", "\n")
-        return text, [] if text.strip() else [ErrorExcerpt("Choose a file, or write a case.")]
+        return text, [] if text.strip() else [ErrorExcerpt("Choose a file or enter YAML.")]
     if (file.size or 0) > MOST_BYTES:
-        return "", [ErrorExcerpt(f"{file.name} is too large: a case has at most {MOST_BYTES >> 10} KiB.")]
+        return "", [ErrorExcerpt(f"{file.name} is too large: the limit is {MOST_BYTES >> 10} KiB.")]
     try:
         return file.read().decode("utf-8-sig"), []
     except UnicodeDecodeError:

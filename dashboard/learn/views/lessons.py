@@ -94,7 +94,7 @@ def lesson_open(request: HttpRequest, slug: str) -> HttpResponse:
     """The lesson as a cluster of its own, to play with."""
     lesson, _ = found(slug)
     if not may_create(request.user):
-        raise PermissionDenied("You may not create clusters: log in, or ask for the permission to add clusters.")
+        raise PermissionDenied("You do not have permission to add clusters.")
     head = lesson.head
     cluster = cluster_create(
         next(_names(slug)),
@@ -102,13 +102,13 @@ def lesson_open(request: HttpRequest, slug: str) -> HttpResponse:
         seed=head.seed,
         configuration=head.configuration or None,
         settings=msgspec.convert(head.settings, Settings),
-        description=f"Case: {head.title}",
+        description=f"Lesson: {head.title}",
         actor=request.user.get_username(),
     )
     if head.scenario:
         steps = read_scenario(slug, msgspec.json.encode(head.scenario).decode(), strict=False)
         scenario_load(cluster.pk, steps, actor=request.user.get_username())
-    told = f"{cluster.name} is the case “{head.title}” as a cluster of its own: step, and see it decided."
+    told = f"Created cluster {cluster.name} from the lesson “{head.title}”. Step through it to see the result."
     messages.success(request, told)
     return redirect("board", cluster.name)
 
@@ -125,10 +125,10 @@ def found(slug: str) -> Found:
     try:
         one = find(slug)
     except CaseError as fault:
-        change = (reverse("case-edit", args=[slug]), "Mend it")
-        raise NotThere(f"This case can no longer be read. {fault.faults[0].message}", change) from None
+        change = (reverse("case-edit", args=[slug]), "Edit lesson")
+        raise NotThere(f"This lesson is no longer valid. {fault.faults[0].message}", change) from None
     if one is None:
-        raise NotThere(f"There is no case `{slug}`.", ("/learn/", "All cases"))
+        raise NotThere(f"Lesson `{slug}` not found.", ("/learn/", "All lessons"))
     return one
 
 

@@ -53,7 +53,7 @@ def _pod(simulation: Simulation, text: str) -> Pod:
         return _of_size(text)
     pod = simulation.pod(text if "/" in text else f"default/{text}")
     if pod is None:
-        raise Invalid(f"There is no pod {text}; a size is written as cpu=500m,memory=1Gi")
+        raise Invalid(f"Pod {text} not found. To enter requests instead, use cpu=500m,memory=1Gi")
     return pod
 
 
@@ -75,11 +75,15 @@ def _of_size(text: str) -> Pod:
 def describe_capacity(found: Capacity, fleet: Fleet) -> str:
     """`1,284 more of cpu=500m would fit, on 412 nodes; most on node-7 (12).`"""
     if not found.total:
-        return f"No more of `{found.asked}` would fit{': ' + found.message if found.message else ''}."
+        return f"No more replicas of `{found.asked}` fit{': ' + found.message if found.message else ''}."
     name, most = found.most(fleet)
     nodes = count(found.nodes, "node")
     at_least = "At least " if found.way == "at least" else ""
-    said = f"{at_least}{found.total:,} more of `{found.asked}` would fit, on {nodes}; most on `{name}` ({most:,})"
+    said = (
+        f"{at_least}{found.total:,} more of `{found.asked}` would fit on {nodes}, with the most on `{name}` ({most:,})"
+    )
     return said + (
-        "." if found.way == "counted" else ". Each was scheduled in turn, because its rules look at other pods."
+        "."
+        if found.way == "counted"
+        else ". Replicas were simulated one by one because their constraints depend on other pods."
     )

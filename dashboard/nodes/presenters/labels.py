@@ -70,10 +70,10 @@ def faults(rows: NodeRows, text: str | None) -> list[str]:
     for name in _named(text or "") if rows.objects else ():
         one = resolved(rows, name)
         if one is None:
-            told.append(f"No node has a label {name} to group by.")
+            told.append(f"Cannot group by {name}: no node has this label.")
         elif one.values > MOST_VALUES:
             told.append(
-                f"{name} has {one.values:,} values; nodes are grouped by {MOST_VALUES} at most. Search for some."
+                f"Cannot group by {name}: it has {one.values:,} values (limit {MOST_VALUES}). Filter the nodes first."
             )
     return told
 

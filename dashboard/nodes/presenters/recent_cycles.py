@@ -19,10 +19,10 @@ from scheduler.selectors.cycles import CycleRecord, counting, cycle_records
 Verdict = Literal["scored", "alone", "refused", "not_reached", "absent"]
 WORDS = {
     "scored": "scored",
-    "alone": "the only one that passed",
-    "refused": "refused",
-    "not_reached": "not looked at",
-    "absent": "not there yet",
+    "alone": "only feasible node",
+    "refused": "rejected",
+    "not_reached": "not evaluated",
+    "absent": "not created yet",
 }
 BAR_HEIGHT, BAR_PITCH = 36, 6
 
@@ -151,18 +151,18 @@ class RecentCycles:
     def told(self) -> str:
         """`scored in 31, chosen in 2, refused in 9`."""
         parts = []
-        for verdict, word in (("scored", "scored in"), ("alone", "the only one that passed in")):
+        for verdict, word in (("scored", "scored in"), ("alone", "the only feasible node in")):
             if self.counts[verdict]:
                 parts.append(f"{word} {self.counts[verdict]}")
         if self.chosen:
-            parts.append(f"chosen in {self.chosen}")
+            parts.append(f"selected in {self.chosen}")
         if self.counts["refused"]:
-            parts.append(f"refused in {self.counts['refused']}")
+            parts.append(f"rejected in {self.counts['refused']}")
         if self.counts["not_reached"]:
-            parts.append(f"not looked at in {self.counts['not_reached']}")
+            parts.append(f"not evaluated in {self.counts['not_reached']}")
         if self.counts["absent"]:
-            parts.append(f"not there yet in {self.counts['absent']}")
-        return ", ".join(parts) or "no cycle has ended yet"
+            parts.append(f"not created yet in {self.counts['absent']}")
+        return ", ".join(parts) or "no completed cycles"
 
 
 def summarize_recent_cycles(cycles: Sequence[CycleColumns], node: str) -> RecentCycles:
@@ -218,6 +218,6 @@ def _bar(at: int, one: NodeResult) -> dict[str, object]:
     kind = {"refused": "mb-no", "not_reached": "mb-off", "absent": "mb-off"}.get(one.verdict, "mb")
     word = one.reason or one.word
     figure = f"total {one.total} of {one.best}" if one.total is not None else word
-    title = f"cycle {one.number}, {one.pod}: {figure}{', chosen' if one.chosen else ''}"
+    title = f"cycle {one.number}, {one.pod}: {figure}{', selected' if one.chosen else ''}"
     place = {"x": at * BAR_PITCH, "y": BAR_HEIGHT - height, "height": height}
     return {**place, "kind": "mb-won" if one.chosen else kind, "title": title, "number": one.number}

@@ -70,7 +70,7 @@ def _selector(fleet: Fleet, text: str) -> Mask:
         negated = key.endswith("!") or key.startswith("!")
         name = key.strip("!")
         if not name:
-            raise Invalid("a label has a key")
+            raise Invalid("a label key is required")
         found = resolved(fleet.rows, name)
         if found is None:
             if equals and not negated:
@@ -98,7 +98,7 @@ def _taint(fleet: Fleet, text: str) -> Mask:
 def _figure(fleet: Fleet, free: str | None, name: str, sign: str, text: str) -> Mask:
     resource = next((one for one in fleet.resources if name in (one, one.rpartition("/")[2])), None)
     if resource is None:
-        raise Invalid(f"no node offers {name}")
+        raise Invalid(f"no node has {name}")
     compare = _COMPARE[sign]
     if text.endswith("%"):
         return _share(fleet, free, resource, compare, text)
@@ -110,6 +110,6 @@ def _share(fleet: Fleet, free: str | None, resource: str, compare: Callable[...,
     try:
         wanted = float(text[:-1]) / 100
     except ValueError:
-        raise Invalid("a percentage is a number, as in 80%") from None
+        raise Invalid("expected a percentage such as 80%") from None
     share = fleet.used.share(resource)
     return compare(1 - share if free else share, wanted)

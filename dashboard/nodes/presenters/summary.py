@@ -13,10 +13,10 @@ from scheduler.selectors.usage import CPU, MEMORY, extra_resource
 NEARLY_FULL, FULL = 0.85, 1.0
 _TAKEN = (
     (0.05, "nearly empty"),
-    (0.14, "a tenth taken"),
-    (0.22, "a fifth taken"),
-    (0.29, "a quarter taken"),
-    (0.42, "a third taken"),
+    (0.14, "about 10% requested"),
+    (0.22, "about 20% requested"),
+    (0.29, "about 25% requested"),
+    (0.42, "about 33% requested"),
 )
 _LEAST_GAP = 0.2  # between two groups that are told apart in the sentence
 
@@ -29,7 +29,7 @@ def sentence(fleet: Fleet, groups: list[Group]) -> str:
     parts = [f"{_percent(fleet, name)} of {name.rpartition('/')[2]}" for name in (CPU, MEMORY, extra) if name]
     told = f"{count(len(fleet), 'node')}, {listed(parts)} requested."
     if (fleet.states == STATES.index("cordoned")).all():
-        return f"{told} {'It is' if len(fleet) == 1 else 'All are'} cordoned: pods wait."
+        return f"{told} {'It is' if len(fleet) == 1 else 'All are'} cordoned, so new pods stay Pending."
     about = "; ".join(about_groups(groups))
     return f"{told} {about}." if about else told
 

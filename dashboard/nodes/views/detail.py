@@ -96,9 +96,9 @@ def node_lately(request: HttpRequest, cluster: Cluster, name: str) -> HttpRespon
 
 def sentence(row: Node) -> str:
     cpu, memory = percent(row.requested_milli_cpu, row.milli_cpu), percent(row.requested_memory, row.memory)
-    held = f"`{row.name}` holds {count(row.pod_count, 'pod')}"
+    held = f"`{row.name}` has {count(row.pod_count, 'pod')}"
     if row.unschedulable:
-        held += f" and takes no more: it is cordoned{'' if row.ready else ' and not ready'}"
+        held += f" and is cordoned{'' if row.ready else ' and not ready'}"
     elif not row.ready:
         held += " and is not ready"
     return f"{held}; {cpu or '0%'} of its cpu and {memory or '0%'} of its memory are requested."
@@ -125,7 +125,7 @@ def set_schedulable(request: HttpRequest, cluster: Cluster, name: str) -> HttpRe
     check(request)
     cordoned = request.POST.get("form") == "cordon"
     if request.POST.get("form") not in ("cordon", "uncordon"):
-        raise PermissionDenied("There is no such action.")
+        raise PermissionDenied("Unknown action.")
     said = f"{'Cordoned' if cordoned else 'Uncordoned'} {name}."
     return done(
         request,

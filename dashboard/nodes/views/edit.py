@@ -26,7 +26,7 @@ def node_clone(request: HttpRequest, cluster: str, name: str) -> HttpResponseBas
     raw = request.POST.get("copies", request.GET.get("copies", "1"))
     copies = whole_number(raw)
     if copies is None or not 0 < copies <= MOST_CLONES:
-        fault = f"{raw[:20] or 'Nothing'} is not a number from 1 to {MOST_CLONES}."
+        fault = f"Enter a number from 1 to {MOST_CLONES} (got {raw[:20] or 'no value'})."
         return _clones(request, row, node, copies=raw, fault=fault)
     taken = set(Node.objects.filter(cluster=row).values_list("name", flat=True))
     names = new_names(name, copies, taken)
@@ -35,7 +35,7 @@ def node_clone(request: HttpRequest, cluster: str, name: str) -> HttpResponseBas
             request,
             row,
             lambda: services.node_clone(row.pk, name, copies, request.user.get_username()),
-            f"Made {names[0] if copies == 1 else f'{copies} nodes, {names[0]} to {names[-1]}'}.",
+            f"Created {names[0] if copies == 1 else f'{copies} nodes, {names[0]} to {names[-1]}'}.",
             reverse("nodes", args=(row.name,)),
         )
     told = names[:TOLD] if copies > TOLD + 1 else names
@@ -67,7 +67,7 @@ def node_edit(request: HttpRequest, cluster: str, name: str) -> HttpResponseBase
     except Refused as fault:
         messages.error(request, str(fault))
         return redirect("nodes", cluster=row.name)
-    tell(request, f"Changed {name}.", committed, row)
+    tell(request, f"Updated {name}.", committed, row)
     if committed.events and (over := over_capacity(node_of(row, name).manifest)):
         messages.warning(request, over)
     return redirect("node", cluster=row.name, name=name)

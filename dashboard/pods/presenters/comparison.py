@@ -6,6 +6,7 @@ from scheduler.engine.analysis.weights import Flip, flips, smallest, tried
 from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.explain.placement import compare_scores, find_rival
 from scheduler.engine.explain.placement import describe_differences as in_words
+from scheduler.engine.formatting import count
 from scheduler.selectors.attempts import Attempt
 
 
@@ -21,7 +22,7 @@ def versus(made: Attempt, other: str = "") -> Versus | None:
     if not there or there == decision.node:
         return None
     if there not in made.cycle.snapshot.row_of:
-        raise LookupError(f"There was no node `{there}` when the pod was placed.")
+        raise LookupError(f"Node `{there}` did not exist when the pod was scheduled.")
     scores = made.scores
     if there not in names or scores is None:
         return _not_a_choice(made, there)
@@ -42,9 +43,9 @@ def _not_a_choice(made: Attempt, there: str) -> Versus:
     against = [format_failures(made, row, status) for status in find_failures(made, row)]
     texts = ["; ".join([*one["reasons"], *one["missing"]]) for one in against if row in made.trace.first_failures]
     why = (
-        f"`{there}` was refused: {texts[0]}."
+        f"`{there}` was rejected: {texts[0]}."
         if texts
-        else f"`{there}` was not looked at: the search had found enough nodes before it came there."
+        else f"`{there}` was not evaluated: enough feasible nodes had already been found."
     )
     return _answer(decision.node, there, why, None, texts, [], None)
 
@@ -60,7 +61,7 @@ def _compared(made: Attempt, scores: Scores, there: str) -> Versus:
     sentence = in_words(compare_scores(scores, scores.winner, place), decision.node, there)
     margin = int(scores.totals[scores.winner] - scores.totals[place])
     if not margin:
-        sentence += f" The draw among {len(scores.tied)} decided."
+        sentence += f" Random tie-break among {count(len(scores.tied), 'node')}."
     least = smallest(found)
     return _answer(decision.node, there, sentence, margin, [], parts, _flipped(made, least, there) if least else None)
 

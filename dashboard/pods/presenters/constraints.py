@@ -47,11 +47,11 @@ def toleration_text(toleration: Toleration) -> str:
 
 def _node_affinity(pod: Pod) -> Iterator[Constraint]:
     for key, value in (pod.spec.node_selector or {}).items():
-        yield Constraint("NodeAffinity", True, f"The node's label {key} is {value}.")
+        yield Constraint("NodeAffinity", True, f"Node label {key} is {value}.")
     affinity = pod.spec.affinity.node_affinity if pod.spec.affinity else None
     if affinity and affinity.required:
         terms = [term_text(term) for term in affinity.required.node_selector_terms or []]
-        yield Constraint("NodeAffinity", True, f"On the node, {listed(terms, 'or')}.")
+        yield Constraint("NodeAffinity", True, f"Requires a node where {listed(terms, 'or')}.")
     for preferred in (affinity.preferred if affinity else None) or []:
         text = f"Prefers, with weight {preferred.weight}, a node where {term_text(preferred.preference)}."
         yield Constraint("NodeAffinity", False, text)
@@ -82,7 +82,7 @@ def _ports(pod: Pod) -> Iterator[Constraint]:
         for port in container.ports or []:
             if port.host_port:
                 place = f"{port.host_ip or '0.0.0.0'}:{port.host_port}/{port.protocol or 'TCP'}"
-                yield Constraint("NodePorts", True, f"Port {place} of the node is free.")
+                yield Constraint("NodePorts", True, f"Requires host port {place}.")
 
 
 def _spread(pod: Pod) -> Iterator[Constraint]:
@@ -94,9 +94,7 @@ def _spread(pod: Pod) -> Iterator[Constraint]:
 def spread_text(one: TopologySpreadConstraint, must: bool) -> str:
     minimum = f", counting at least {count(one.min_domains, 'domain')}" if one.min_domains else ""
     begin = "Spreads" if must else "Prefers to spread"
-    return (
-        f"{begin} {selector_text(one.label_selector)} over {one.topology_key}, at most {one.max_skew} apart{minimum}."
-    )
+    return f"{begin} {selector_text(one.label_selector)} over {one.topology_key} with maxSkew {one.max_skew}{minimum}."
 
 
 def _pod_affinity(pod: Pod) -> Iterator[Constraint]:
@@ -106,7 +104,7 @@ def _pod_affinity(pod: Pod) -> Iterator[Constraint]:
         ("without", affinity.pod_anti_affinity if affinity else None),
     ):
         for term in (terms.required if terms else None) or []:
-            yield Constraint("InterPodAffinity", True, f"Goes to a {place_text(term, near)}.")
+            yield Constraint("InterPodAffinity", True, f"Requires a {place_text(term, near)}.")
         for weighted in (terms.preferred if terms else None) or []:
             text = f"Prefers, with weight {weighted.weight}, a {place_text(weighted.pod_affinity_term, near)}."
             yield Constraint("InterPodAffinity", False, text)

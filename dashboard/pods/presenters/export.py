@@ -39,8 +39,8 @@ def _head(one: Seen, names: Pseudonyms, key: str) -> Iterator[str]:
     yield f"{names.sentence(one.sentence)} {names.sentence(one.detail)}".strip() + "\n"
     size = len(found.columns.names) if found is not None and found.columns is not None else 0
     nodes = f", {count(size, 'node')}" if size else ""
-    tried = f", attempt {chosen.attempt}, cycle {chosen.number}" if chosen is not None else ", not tried yet"
-    yield f"Algorithm of {MODELLED}{tried}{nodes}. Names are replaced.\n"
+    tried = f", attempt {chosen.attempt}, cycle {chosen.number}" if chosen is not None else ", no attempts yet"
+    yield f"Simulation of {MODELLED}{tried}{nodes}. Names are anonymized.\n"
 
 
 def _message(one: Seen, names: Pseudonyms, form: Form) -> Iterator[str]:
@@ -58,7 +58,7 @@ def _nodes(one: Seen, names: Pseudonyms) -> Iterator[str]:
     for row in table.order[:LISTED_NODES]:
         yield _node(table, row, names)
     if (more := len(table.order) - LISTED_NODES) > 0:
-        yield f"\nand {count(more, 'more node')}, further from fitting."
+        yield f"\nand {count(more, 'more node')} with a larger shortfall."
     yield ""
 
 

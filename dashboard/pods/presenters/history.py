@@ -39,19 +39,19 @@ def _line(row: Event) -> Line:
     if row.kind == "PodMoved":
         return _moved(row)
     if row.kind == "CycleStarted":
-        text, popped = f"Attempt {payload['attempt']} began", POPPED[payload["source"]]
+        text, popped = f"Attempt {payload['attempt']} started", POPPED[payload["source"]]
         return Line(row.seq, row.at_us, "run", text, popped, row.cycle)
     if row.kind == "CycleFinished":
         return _finished(row)
     if row.kind == "PodNominated":
         node = payload["node"]
-        return Line(row.seq, row.at_us, "bolt", f"Nominated to {node}" if node else "Nomination taken back")
+        return Line(row.seq, row.at_us, "bolt", f"Nominated to {node}" if node else "Nomination cleared")
     texts = {
         "ObjectAdded": ("plus", "Created"),
         "ObjectUpdated": ("pen", "Changed"),
         "ObjectDeleted": ("minus", "Deleted"),
     }
-    sign, text = texts.get(row.kind, ("out", "Left the queues"))
+    sign, text = texts.get(row.kind, ("out", "Removed from the queue"))
     if payload.get("cause") == "evicted":
         text = f"Evicted from {payload['by']}"
     return Line(row.seq, row.at_us, sign, text, f"by {row.actor}" if row.actor else "")
@@ -61,7 +61,7 @@ def _moved(row: Event) -> Line:
     payload = row.payload
     target, source = (QUEUES.get(payload[end], payload[end]) for end in ("target", "source"))
     detail = named(payload["cause"]) + (f" · hint {payload['hint']}" if payload.get("hint") else "")
-    text = f"To {target}" if payload["source"] in ("", "in_flight") else f"{source} → {target}"
+    text = f"Moved to {target}" if payload["source"] in ("", "in_flight") else f"{source} → {target}"
     return Line(row.seq, row.at_us, "right", text, detail)
 
 
@@ -69,6 +69,10 @@ def _finished(row: Event) -> Line:
     decision = row.payload["decision"]
     outcome = decision["outcome"]
     text = (
-        f"Placed on {decision['node']}" if outcome == "bound" else "Refused" if outcome == "unschedulable" else "Error"
+        f"Scheduled to {decision['node']}"
+        if outcome == "bound"
+        else "Unschedulable"
+        if outcome == "unschedulable"
+        else "Error"
     )
     return Line(row.seq, row.at_us, SIGNS[outcome], text, decision.get("message", ""), row.cycle)

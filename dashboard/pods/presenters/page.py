@@ -201,23 +201,23 @@ def check_current_fit(simulation: Simulation, key: str, last: CycleRecord | None
         return NOTHING
     fitting = cycle.trace.feasible
     if not fitting:
-        untried = f"If it were tried now, no node would take it: {explain_pending(cycle).clause}."
+        untried = f"It does not currently fit on any node: {explain_pending(cycle).clause}."
         return CurrentFit(untried) if last is None else NOTHING
     many = len(fitting) > NAMED
     who = count(len(fitting), "node") if many else listed([f"`{name}`" for name in sorted(fitting)])
     if last is None:
-        return CurrentFit(f"If it were tried now, {who} would take it.")
-    unwoken = " Nothing that has happened since has woken it." if queued.place == UNSCHEDULABLE else ""
+        return CurrentFit(f"It currently fits on {who}.")
+    unwoken = " No event has triggered a retry yet." if queued.place == UNSCHEDULABLE else ""
     is_held = queued.place == GATED or bool(queued.pod.nominated_node_name)  # told with what holds it
-    lead = f"`{key}` fits now: {who} would take it, but {_but(queued.place)}."
-    return CurrentFit(f"By now {who} would take it.{unwoken}", "" if is_held else lead)
+    lead = f"`{key}` now fits on {who}, but {_but(queued.place)}."
+    return CurrentFit(f"It now fits on {who}.{unwoken}", "" if is_held else lead)
 
 
 def _but(place: str) -> str:
     """Why a pod that fits still waits."""
     if place == UNSCHEDULABLE:
-        return "nothing that has happened since its last attempt has woken it"
-    return "its turn has not come yet" if place == ACTIVE else "its backoff has not ended yet"
+        return "no event has triggered a retry since its last attempt"
+    return "it is still queued" if place == ACTIVE else "it is still in backoff"
 
 
 def _is_over(simulation: Simulation, last: CycleRecord) -> bool:
@@ -233,7 +233,9 @@ def deletion_facts(manifest: dict[str, Any], now_us: int) -> list[str]:
     except ValueError:
         return []
     asked_us = over_us - (metadata.get("deletionGracePeriodSeconds") or 0) * SECOND_US
-    left = format_html("its grace ends in {}", ahead(now_us, over_us)) if over_us > now_us else "its grace is over"
+    left = (
+        format_html("grace period ends in {}", ahead(now_us, over_us)) if over_us > now_us else "grace period expired"
+    )
     if asked_us > now_us:  # the clock of this cluster has not come as far
         return [left]
-    return [format_html("being deleted for {}", aged(now_us, asked_us)), left]
+    return [format_html("terminating for {}", aged(now_us, asked_us)), left]

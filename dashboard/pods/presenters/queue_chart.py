@@ -17,7 +17,7 @@ from scheduler.models import Cluster, Event
 from scheduler.selectors.cycles import counting
 
 STAYS = 24  # the newest are drawn
-ENDS = {BOUND: "Placed", GONE: "Left the queues"}
+ENDS = {BOUND: "Scheduled", GONE: "Removed from the queue"}
 ROWS = {place: TITLES[place] for place in (GATED, UNSCHEDULABLE, BACKOFF, ACTIVE, IN_FLIGHT)} | ENDS
 
 

@@ -31,7 +31,7 @@ def arithmetic(pod: Pod) -> Arithmetic:
     resources = [CPU, MEMORY, *sorted(named - {CPU, MEMORY})]
     units = [*(scheduler_units(have) for _, _, have, _ in parts), total]
     columns = [format_compared(name, *(line.get(name, 0) for line in units)) for name in resources]
-    heads = [*((part, note, state) for part, note, _, state in parts), ("the scheduler asks for", "", "total")]
+    heads = [*((part, note, state) for part, note, _, state in parts), ("effective request", "", "total")]
     rows = zip(heads, zip(*columns, strict=True), strict=True)
     return Arithmetic(resources, [Line(part, note, list(texts), state) for (part, note, state), texts in rows])
 
@@ -49,9 +49,9 @@ def _parts(pod: Pod) -> Any:
     if inits:
         yield from _halves(pod)
     if pod.spec.resources and pod.spec.resources.requests:
-        yield "stated for the whole pod", "in place of the sum", pod.spec.resources.requests, ""
+        yield "pod-level resources", "overrides the sum", pod.spec.resources.requests, ""
     if pod.spec.overhead:
-        yield "overhead", "of the RuntimeClass", pod.spec.overhead, ""
+        yield "overhead", "from the RuntimeClass", pod.spec.overhead, ""
 
 
 def _halves(pod: Pod) -> Any:
@@ -66,10 +66,10 @@ def _halves(pod: Pod) -> Any:
         else:
             beside = add_requests(_requests(one), sidecars)
             peak = max_requests(peak, beside)
-            lines.append((one.name, "init, beside the sidecars before it" if sidecars else "init", beside, ""))
+            lines.append((one.name, "init container plus earlier sidecars" if sidecars else "init", beside, ""))
     running = add_requests(sidecars, *map(_requests, pod.spec.containers or []))
     larger = max_requests(running, peak)
     decides = scheduler_units(larger) == scheduler_units(max_requests(running))
-    yield "while it runs", "containers and sidecars", running, "decides" if decides else ""
+    yield "while running", "containers and sidecars", running, "decides" if decides else ""
     yield from lines
     yield "larger of the two", "for each resource", larger, "" if decides else "decides"

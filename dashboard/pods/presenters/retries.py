@@ -39,10 +39,10 @@ FARTHEST = 20_000  # events between the first and the last one looked at
 VOLUMES = "PersistentVolume"  # begins the keys of volumes and of claims
 KINDS = ("Node", *RESOURCES)
 WHAT = {
-    UNSCHEDULABLE_TIMEOUT.label: "The periodic flush",
-    BACKOFF_COMPLETE: "Its backoff ended",
-    POP_FROM_BACKOFF: "Taken early from BackoffQ",
-    FORCE_ACTIVATE.label: "A retry was asked for",
+    UNSCHEDULABLE_TIMEOUT.label: "Periodic flush",
+    BACKOFF_COMPLETE: "Backoff expired",
+    POP_FROM_BACKOFF: "Popped early from BackoffQ",
+    FORCE_ACTIVATE.label: "Retry requested",
 }
 """Retries that no change of an object caused, by the cause of their move."""
 
@@ -144,7 +144,7 @@ def _what(row: Event) -> str:
         return WHAT[row.cause]
     kind, _, name = row.object_key.partition("/")
     if row.kind == "CycleFinished":
-        return f"Pod {name} placed on {row.payload['decision']['node']}"
+        return f"Pod {name} scheduled to {row.payload['decision']['node']}"
     return f"{kind} {name.removeprefix('/')} {DONE[row.kind]}" if row.kind in DONE else row.kind
 
 
@@ -195,17 +195,19 @@ def _by_timer(before: Simulation, queued: QueuedPod, move: dict[str, Any]) -> st
     settings, cause = before.settings, move["cause"]
     backoff = _clock(before, released_us(before, queued.entry.backoff_expiry_us))
     if cause == POP_FROM_BACKOFF:
-        return f"ActiveQ was empty, so it was taken from BackoffQ before its backoff ended at {backoff}, and tried."
+        return f"ActiveQ was empty, so the pod was popped from BackoffQ before its backoff expired at {backoff}."
     waited, tick = age(settings.max_unschedulable_us), age(settings.leftover_flush_us)
     why = {
-        UNSCHEDULABLE_TIMEOUT.label: f"It had waited in Unschedulable for more than {waited}: the flush, every {tick}, "
-        "takes such pods and asks no plugin.",
-        BACKOFF_COMPLETE: f"Its backoff was over at {backoff}.",
-        FORCE_ACTIVATE.label: "Somebody asked for it; no plugin is asked.",
+        UNSCHEDULABLE_TIMEOUT.label: (
+            f"The pod was Unschedulable for more than {waited}. The periodic flush (every {tick}) retries such "
+            "pods regardless of hints."
+        ),
+        BACKOFF_COMPLETE: f"Its backoff expired at {backoff}.",
+        FORCE_ACTIVATE.label: "A user requested the retry, so queueing hints were skipped.",
     }[cause]
     if move["target"] == GATED:
-        return f"{why} But {gate(queued)} holds it: it went to Gated."
-    return f"{why} It was retried: it went to {QUEUES.get(move['target'], move['target'])}."
+        return f"{why} It is blocked by {gate(queued)} and moved to Gated."
+    return f"{why} It moved to {QUEUES.get(move['target'], move['target'])}."
 
 
 def _moved(before: Simulation, queued: QueuedPod | None, told: list[Reasoned], move: dict[str, Any]) -> str:
@@ -213,44 +215,42 @@ def _moved(before: Simulation, queued: QueuedPod | None, told: list[Reasoned], m
     hint = move.get("hint", "")
     who = f"{_decided(hint, told, move)}, so it was" if hint else "It was"
     if move["target"] != BACKOFF or queued is None:
-        return f"{who} retried: it went to {target}{_at_once(queued, move)}."
+        return f"{who} requeued to {target}{_at_once(queued, move)}."
     end = released_us(before, queued.entry.backoff_expiry_us)
-    early = " Pop may take it earlier, while ActiveQ is empty." if before.settings.pop_from_backoff else ""
-    return f"{who} to be retried: it went to {target}, where its backoff ran until {_clock(before, end)}.{early}"
+    early = " It can be popped earlier if ActiveQ is empty." if before.settings.pop_from_backoff else ""
+    return f"{who} requeued to {target}, with backoff until {_clock(before, end)}.{early}"
 
 
 def _decided(hint: str, told: list[Reasoned], move: dict[str, Any]) -> str:
     own = [one for one in told if (one.answer.plugin, one.answer.event) == (hint, move["cause"])]
     if own and not any(one.is_asked for one in own):
-        return f"`{hint}` refused it and hears of new nodes, which is enough at a change of taints"
-    return f"`{hint}` sees help"
+        return f"`{hint}` rejected it and is registered for new nodes, which includes taint changes"
+    return f"`{hint}` returned Queue"
 
 
 def _at_once(queued: QueuedPod | None, move: dict[str, Any]) -> str:
     if move["target"] == ACTIVE and queued is not None and queued.place == UNSCHEDULABLE:
-        return " at once, for its backoff was over"
+        return " immediately because its backoff had expired"
     return ""
 
 
 def _nowhere(before: Simulation, key: str) -> str:
     pod = before.pod(key)
     if pod is None:
-        return "The pod did not exist then."
-    return f"It was on `{pod.node_name}` then and did not wait." if pod.node_name else "It was in no queue then."
+        return "The pod did not exist at this event."
+    return f"The pod was already on `{pod.node_name}`." if pod.node_name else "The pod was not queued."
 
 
 def _stayed(before: Simulation, queued: QueuedPod, told: list[Reasoned]) -> str:
     where = QUEUES[queued.place]
     if not told:
-        return f"Nobody was asked: such a change cannot help a pod that waits. It stayed in {where}."
+        return f"This kind of event does not trigger retries. The pod stayed in {where}."
     if queued.place == GATED and not any(one.answer.helps for one in told if one.answer.plugin == _keeper(queued)):
-        return f"It was not retried: it stayed held by {gate(queued)}, whatever others say."
+        return f"Not retried: still blocked by {gate(queued)}."
     if any(one.answer.helps for one in told):
-        return f"A plugin sees help, but the pod was stopped by a gate and stayed in {where}."
+        return f"A plugin returned Queue, but the pod is gated and stayed in {where}."
     refusing = listed([f"`{name}`" for name in dict.fromkeys(one.answer.plugin for one in told)])
-    return (
-        f"It was not retried: {_none(refusing, told)}, so it stayed in {where}.{_describe_next_flush(before, queued)}"
-    )
+    return f"Not retried: {_none(refusing, told)}. The pod stayed in {where}.{_describe_next_flush(before, queued)}"
 
 
 def _keeper(queued: QueuedPod) -> str:
@@ -260,27 +260,27 @@ def _keeper(queued: QueuedPod) -> str:
 def _none(refusing: str, told: list[Reasoned]) -> str:
     heard = any(one.answer.helps is not None for one in told)
     if len({one.answer.plugin for one in told}) == 1:
-        return f"{refusing}, which refused it, {'sees no help' if heard else 'does not listen to such events'}"
-    return f"none of {refusing}, which refused it, {'sees help' if heard else 'listens to such events'}"
+        return f"{refusing}, which rejected it, {'returned QueueSkip' if heard else 'is not registered for this event'}"
+    return f"none of the rejecting plugins ({refusing}) {'returned Queue' if heard else 'is registered for this event'}"
 
 
 def _describe_next_flush(before: Simulation, queued: QueuedPod) -> str:
     at = flushed_us(before, queued.entry.timestamp_us)
     if queued.place == GATED or at is None:
         return ""
-    return f" Without another event the flush takes it at {_clock(before, at)}."
+    return f" Next periodic retry: {_clock(before, at)}."
 
 
 def _elsewhere(before: Simulation, queued: QueuedPod) -> str:
     if queued.place == IN_FLIGHT:
-        return "It was being scheduled. The event was kept, to be weighed in case the attempt fails."
+        return "The pod was being scheduled. The event is evaluated if that attempt fails."
     if queued.place == ACTIVE:
         ahead = sum(1 for other in before.queue.active if other.order < queued.order)
-        turn = f"{count(ahead, 'pod')} ahead of it" if ahead else "as the next"
-        return f"It was in ActiveQ already, {turn}: events do not change the order there."
+        turn = f"{count(ahead, 'pod')} ahead of it" if ahead else "next in queue"
+        return f"The pod was already in ActiveQ, {turn}. Events do not change the order."
     end = _clock(before, released_us(before, queued.entry.backoff_expiry_us))
     early = ", or earlier if ActiveQ is empty" if queued.place == BACKOFF and before.settings.pop_from_backoff else ""
-    return f"It was in BackoffQ: events move nobody out of there. It goes when its backoff ends, at {end}{early}."
+    return f"The pod was in BackoffQ, which events do not affect. It is retried at {end}{early}."
 
 
 def _clock(before: Simulation, at_us: int) -> str:

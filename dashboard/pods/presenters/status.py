@@ -43,22 +43,22 @@ def describe_status(simulation: Simulation, pod: Pod, last: Last | None, now_us:
         return _queued(simulation, name, queued, last, now_us)
     if pod.is_finished:
         phase = pod.status.phase if pod.status else ""
-        return PodStatus(f"{name} has ended: {phase}.", "tick" if phase == "Succeeded" else "cross", [])
+        return PodStatus(f"{name} has terminated: {phase}.", "tick" if phase == "Succeeded" else "cross", [])
     if pod.is_terminating:
         return _going(simulation, name, pod)
     if pod.node_name:
         return _placed(simulation, name, pod, last, now_us)
     if simulation.profiles.get(pod.spec.scheduler_name) is None:
-        other = f"it asks for the scheduler `{pod.spec.scheduler_name}`, and no profile here has that name"
-        return PodStatus(f"{name} waits because {other}.", "wait", [])
-    return PodStatus(f"{name} is new: the next event puts it into a queue.", "wait", [])
+        other = f"no profile matches its schedulerName `{pod.spec.scheduler_name}`"
+        return PodStatus(f"{name} is Pending: {other}.", "wait", [])
+    return PodStatus(f"{name} is new and will be queued at the next event.", "wait", [])
 
 
 def _placed(simulation: Simulation, name: str, pod: Pod, last: Last | None, now_us: int) -> PodStatus:
-    gone = "" if _is_there(simulation, pod.node_name) else " The cluster has no such node now."
+    gone = "" if _is_there(simulation, pod.node_name) else " That node is not in the cluster."
     if last is not None and last.record.decision is not None and last.record.decision.node == pod.node_name:
         return PodStatus(last.evidence.told + gone, "tick", [_tried(last, now_us)])
-    return PodStatus(f"{name} was added with its node already set: it is on `{pod.node_name}`.{gone}", "tick", [])
+    return PodStatus(f"{name} was already assigned to `{pod.node_name}` when it was added.{gone}", "tick", [])
 
 
 def _is_there(simulation: Simulation, node: str) -> bool:
@@ -70,10 +70,10 @@ def _going(simulation: Simulation, name: str, pod: Pod) -> PodStatus:
     """Of a pod that is being deleted: that comes before where it runs and how it came there."""
     node = pod.node_name
     if not node:
-        return PodStatus(f"{name} is being deleted, so the scheduler passes it over.", "out", [])
+        return PodStatus(f"{name} is Terminating and will not be scheduled.", "out", [])
     if not _is_there(simulation, node):
-        return PodStatus(f"{name} is being deleted. The cluster has no node `{node}`, where it was.", "out", [])
-    return PodStatus(f"{name} is being deleted, and holds its room on **`{node}`** until it is gone.", "out", [])
+        return PodStatus(f"{name} is Terminating. Its node `{node}` is not in the cluster.", "out", [])
+    return PodStatus(f"{name} is Terminating. Its requests count against **`{node}`** until it is deleted.", "out", [])
 
 
 def _tried(last: Last, now_us: int) -> str:
@@ -84,21 +84,21 @@ def _queued(simulation: Simulation, name: str, queued: QueuedPod, last: Last | N
     entry, facts = queued.entry, _facts(queued, last, now_us)
     if queued.place == IN_FLIGHT:
         is_open = last is not None and last.record.decision is None
-        return PodStatus(last.evidence.told if last and is_open else f"{name} is being placed now.", "run", facts)
+        return PodStatus(last.evidence.told if last and is_open else f"{name} is being scheduled.", "run", facts)
     lane = next(lane for lane, places in PLACES.items() if queued.place in places)
     facts.append(format_html("in {}, queued {} ago", WORDS[lane], aged(now_us, entry.timestamp_us)))
     if queued.place == GATED:
-        return PodStatus(f"{name} waits because of {_held_by(queued)}.", "lock", facts)
+        return PodStatus(f"{name} is blocked by {_held_by(queued)}.", "lock", facts)
     if queued.place == UNSCHEDULABLE:
         if flush := flushed_us(simulation, entry.timestamp_us):
-            facts.append(format_html("flush in {}", ahead(now_us, flush)))
+            facts.append(format_html("periodic retry in {}", ahead(now_us, flush)))
         woken = describe_retry_events(
             simulation.settings, [*entry.unschedulable_plugins, *entry.pending_plugins], LISTED_EVENTS
         )
-        facts.append(format_html('<span title="{}">wakes on {}</span>', woken.whole, woken.short))
+        facts.append(format_html('<span title="{}">retried on {}</span>', woken.whole, woken.short))
     elif lane == "backoff":
         released = released_us(simulation, entry.backoff_expiry_us)
-        facts.append(format_html("backs off for {} more", ahead(now_us, released)))
+        facts.append(format_html("backoff ends in {}", ahead(now_us, released)))
     sign = "cross" if queued.place == UNSCHEDULABLE else "wait"
     if last is not None and last.record.decision is not None and last.record.outcome != "bound":
         return PodStatus(_again(simulation, name, queued, lane, last), sign, facts)
@@ -110,22 +110,22 @@ def _queued(simulation: Simulation, name: str, queued: QueuedPod, last: Last | N
 def _held_by(queued: QueuedPod) -> str:
     gates = [f"`{one.name}`" for one in queued.pod.spec.scheduling_gates or []]
     if not gates or queued.entry.gating_plugin != SCHEDULING_GATES:
-        return f"**{queued.entry.gating_plugin}**, which holds it back: it is not tried until that lets it go"
+        return f"**{queued.entry.gating_plugin}** and will not be scheduled until that plugin admits it"
     if len(gates) == 1:
-        return f"its gate {gates[0]}: it is not tried until that is removed"
-    return f"its gates {listed(gates)}: it is not tried until they are removed"
+        return f"scheduling gate {gates[0]} and will not be scheduled until it is removed"
+    return f"scheduling gates {listed(gates)} and will not be scheduled until they are removed"
 
 
 def _facts(queued: QueuedPod, last: Last | None, now_us: int) -> list[str]:
     priority = queued.pod.priority
-    tried = _tried(last, now_us) if last is not None else "not tried yet"
+    tried = _tried(last, now_us) if last is not None else "no attempts yet"
     return [*([f"priority {priority:,}"] if priority else []), tried]
 
 
 def _turn(simulation: Simulation, queued: QueuedPod) -> str:
     before_it = sum(1 for other in simulation.queue.active if other.order < queued.order)
     return (
-        f"it is next, as {before_others(simulation)}"
+        f"it is next because {before_others(simulation)}"
         if not before_it
         else f"{count(before_it, 'pod is', 'pods are')} ahead of it"
     )
@@ -137,13 +137,13 @@ def _again(simulation: Simulation, name: str, queued: QueuedPod, lane: str, last
     if (node := queued.pod.nominated_node_name) and (leaving := _leaving(simulation, last, node)):
         who = listed(leaving) if len(leaving) < 4 else count(len(leaving), "pod")
         have = "has" if len(leaving) == 1 else "have"
-        return f"{name} waits until {who} {have} left **`{node}`**, where preemption makes room for it."
+        return f"{name} is nominated to **`{node}`** and stays Pending until {who} {have} terminated."
     if queued.place == UNSCHEDULABLE:
-        return f"{name} waits because{_led(told(why))}" if why else last.evidence.told
-    now = "its backoff ends" if lane == "backoff" else f"its turn comes: {_turn(simulation, queued)}"
-    kept = f" `{node}` is kept free for it by preemption." if node else ""
-    said = f"No node took it at attempt {last.record.attempt}: {told(why)}" if why else last.evidence.told
-    return f"{name} is tried again when {now}.{kept} {said}"
+        return f"{name} is Pending because{_led(told(why))}" if why else last.evidence.told
+    now = "its backoff ends" if lane == "backoff" else f"it reaches the front of the queue: {_turn(simulation, queued)}"
+    kept = f" It is nominated to `{node}` after preemption." if node else ""
+    said = f"Attempt {last.record.attempt} failed: {told(why)}" if why else last.evidence.told
+    return f"{name} will be retried when {now}.{kept} {said}"
 
 
 def _leaving(simulation: Simulation, last: Last, node: str) -> list[str]:
@@ -166,4 +166,4 @@ def refused_then(name: str, record: CycleRecord, found: Evidence) -> str:
     """An attempt that is not the last: what came out of it."""
     if found.cause is None:
         return found.told
-    return f"At attempt {record.attempt} no node took {name}: {told(found.cause)}"
+    return f"{name} was unschedulable at attempt {record.attempt}: {told(found.cause)}"

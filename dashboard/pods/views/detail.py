@@ -119,7 +119,7 @@ def _chosen(request: HttpRequest, records: list[CycleRecord]) -> CycleRecord | N
         return records[0] if records else None
     found = next((record for record in records if record.attempt == asked), None)
     if found is None:
-        raise Http404(f"There is no attempt {asked} of this pod here: it has had {len(records)}.")
+        raise Http404(f"Attempt {asked} not found. Attempts so far: {len(records)}.")
     return found
 
 
@@ -216,9 +216,9 @@ def pod_or_404(cluster: Cluster, namespace: str, name: str) -> Pod:
             (reverse("pods", args=(cluster.name,)), f"Pods of {cluster.name}"),
         ]
         if past:
-            links.append((f"{reverse('moves', args=(cluster.name,))}?{urlencode({'pod': key})}", "Its moves"))
+            links.append((f"{reverse('moves', args=(cluster.name,))}?{urlencode({'pod': key})}", "Queue moves"))
         moment = f"at event {cluster.seq}" if is_past(cluster) else "now"
-        raise NotThere(f"Cluster `{cluster.name}` has no pod `{key}` {moment}. {past}", *links)
+        raise NotThere(f"Pod `{key}` not found in cluster `{cluster.name}` {moment}. {past}", *links)
     return row
 
 
@@ -227,7 +227,7 @@ def _as_it_was(cluster: Cluster, namespace: str, name: str) -> Iterator[tuple[st
     gone = Event.objects.filter(counting(cluster.pk, cluster.seq), cluster=cluster, kind="ObjectDeleted")
     seq = gone.filter(object_key=f"Pod/{namespace}/{name}").order_by("-seq").values_list("seq", flat=True).first()
     if seq is not None:
-        yield f"{reverse('pod', args=(cluster.name, namespace, name))}?at={seq - 1}", f"As it was at event {seq - 1}"
+        yield f"{reverse('pod', args=(cluster.name, namespace, name))}?at={seq - 1}", f"View at event {seq - 1}"
 
 
 @cluster_view

@@ -14,7 +14,7 @@ from scheduler.models import Cluster
 from scheduler.services.access import may_create, may_view_sensitive, may_write
 
 BODY_LIMIT = 1_000
-NOT_ALLOWED = "You may look but not branch: ask for the permissions to add and to change clusters."
+NOT_ALLOWED = "Creating a branch requires permission to add and change clusters."
 
 
 class Order(msgspec.Struct, forbid_unknown_fields=True):
@@ -52,18 +52,18 @@ def fix_branch(request: HttpRequest, cluster: str, namespace: str, name: str) ->
     if not _may_branch(request):
         return refuse(NOT_ALLOWED, 403)
     if request.content_type != "application/json":
-        return refuse("This is sent as application/json.", 415)
+        return refuse("Content-Type must be application/json.", 415)
     if int(request.META.get("CONTENT_LENGTH") or 0) > BODY_LIMIT:
-        return refuse(f"At most {BODY_LIMIT} bytes are read here.", 413)
+        return refuse(f"The request body exceeds {BODY_LIMIT} bytes.", 413)
     try:
         order = msgspec.json.decode(request.read(BODY_LIMIT + 1), type=Order)
         row = Cluster.objects.only("pk").get(name=cluster)
         pod, actor = f"{namespace}/{name}", request.user.get_username()
         branch = services.fix_branch(row.pk, order.seq, pod, order.fix, actor=actor)
     except msgspec.DecodeError as fault:
-        return refuse(f"This names no fix: {fault}.", 400)
+        return refuse(f"Invalid fix: {fault}.", 400)
     except Cluster.DoesNotExist:
-        return refuse(f"There is no cluster {cluster}.", 404)
+        return refuse(f"Cluster {cluster} not found.", 404)
     except LookupError as fault:
         return refuse(str(fault), 404)
     except Invalid as fault:

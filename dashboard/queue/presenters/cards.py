@@ -135,7 +135,7 @@ def _means(move: Mapping[str, str]) -> str:
 def why(move: Mapping[str, str]) -> str:
     """`NodeAdd · NodeResourcesFit`: the event and the hint that decided; of one that was not asked, its refusal."""
     cause, hint = move["cause"], move.get("hint", "")
-    return " · ".join(filter(None, (cause, f"{hint} refused it" if unasked(cause, hint) else hint)))
+    return " · ".join(filter(None, (cause, f"{hint} rejected it" if unasked(cause, hint) else hint)))
 
 
 class RetryEvents(NamedTuple):

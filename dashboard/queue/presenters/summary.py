@@ -9,7 +9,7 @@ from django.urls import reverse
 from dashboard.common.formatting import age, clock
 from scheduler import store
 from scheduler.engine.formatting import count
-from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, IN_FLIGHT, UNSCHEDULABLE, QueuedPod
+from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, IN_FLIGHT, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import flushed_us, released_us
 from scheduler.engine.state.owners import MANAGED, controller_of
@@ -20,33 +20,45 @@ UNITED = "UnitedDeployment"
 MILLI_US, SECOND_US = 1_000, 1_000_000
 
 
+def summarize_queue(simulation: Simulation) -> str:
+    counts = simulation.queue.counts()
+    sizes = {
+        "in flight": counts[IN_FLIGHT],
+        "active": counts[ACTIVE],
+        "in backoff": counts[BACKOFF] + counts[ERROR_BACKOFF],
+        "unschedulable": counts[UNSCHEDULABLE],
+        "gated": counts[GATED],
+    }
+    return "Scheduling queue: " + (", ".join(f"{size:,} {name}" for name, size in sizes.items() if size) or "empty")
+
+
 def next_pod(simulation: Simulation) -> str:
-    """`shop/web-1` is next: …; or why none is."""
+    """Describe the next pod in the queue, or the next retry."""
     queue = simulation.queue
     head, counts = queue.head(), queue.counts()
     if head is not None and head.place != ACTIVE:
-        return f"`{head.key}` is next, early from BackoffQ, because ActiveQ is empty."
+        return f"Next in queue: `{head.key}`, popped early from BackoffQ because ActiveQ is empty."
     if head is not None:
-        return f"`{head.key}` is next: {before_others(simulation)}."
+        return f"Next in queue: `{head.key}`, because {before_others(simulation)}."
     if counts[IN_FLIGHT]:
-        return "A pod is being scheduled; no other can be popped now."
+        return "One pod is being scheduled. No other pod is ready."
     if counts[UNSCHEDULABLE] or counts[BACKOFF] or counts[ERROR_BACKOFF]:
-        return f"No pod can be popped now: {_first_timer(simulation)}."
-    return "No pod waits to be scheduled."
+        return f"{_first_timer(simulation)}."
+    return "No pods are ready for scheduling."
 
 
 def _first_timer(simulation: Simulation) -> str:
     """Which flush comes first, when, and which of its pods goes first then."""
     found = [*_backing_off(simulation), *_left_over(simulation)]
     if not found:
-        return "the waiting ones need an event"
+        return "No retry is scheduled until the cluster changes"
     at_us = min(due_us for due_us, _ in found)
     due = sorted((queued for due_us, queued in found if due_us == at_us), key=lambda queued: queued.order)
     first, others = due[0], len(due) - 1
-    comes = "the flush of Unschedulable comes first" if first.place == UNSCHEDULABLE else "the next backoff ends"
-    before = f", before {count(others, 'other')}" if others else ""
+    comes = "periodic flush" if first.place == UNSCHEDULABLE else "backoff expiry"
+    before = f" and {count(others, 'other')}" if others else ""
     when = clock(at_us, simulation.start_us).removesuffix(".000")
-    return f"unless an event wakes one earlier, {comes}, at {when}, and `{first.key}` goes first then{before}"
+    return f"Next retry at {when} ({comes}): `{first.key}`{before}"
 
 
 def _backing_off(simulation: Simulation) -> Iterator[tuple[int, QueuedPod]]:
@@ -70,11 +82,11 @@ def before_others(simulation: Simulation) -> str:
 
 def _because(head: QueuedPod, second: QueuedPod) -> str:
     if head.pod.priority > second.pod.priority:
-        return f"its priority {head.pod.priority:,} is above all others (`{second.key}` has {second.pod.priority:,})"
+        return f"it has the highest priority, {head.pod.priority:,} (`{second.key}` has {second.pod.priority:,})"
     earlier = second.entry.timestamp_us - head.entry.timestamp_us
     if earlier > 0:
         return f"`{second.key}` has the same priority {head.pod.priority:,} and was queued {_span(earlier)} later"
-    return f"`{second.key}` has the same priority and time, and stands behind it in the heap"
+    return f"`{second.key}` has the same priority and timestamp but comes later in the heap"
 
 
 def _span(us: int) -> str:

@@ -23,8 +23,8 @@ from scheduler.models import Cluster
 
 PASSES = {
     "replicas": ("fixed", "subsets with replicas"),
-    "rest": ("the others", "an even share each; what is over goes to the largest"),
-    "min": ("pass 1", "each its minimum"),
+    "rest": ("other subsets", "equal shares; the remainder goes to the largest"),
+    "min": ("pass 1", "minimum for each subset"),
     "max": ("pass 2", "up to the maximum, in order"),
 }
 
@@ -116,7 +116,7 @@ def _sentence(read: Reading, rows: list[dict[str, Any]]) -> str:
     if view.wish.is_wrong:
         pods = sum(row["pods"] for row in rows)
         held = f"`{key[1]}/{key[2]}` has {count(pods, 'pod') if pods else 'no pods'}"
-        return f"{held}. What is wished cannot be; the plan below is the one without it."
+        return f"{held}. Your changes are invalid and are not part of the plan below."
     if view.wish.is_changed:
         return sentence.wished(moment, key, rows, done, len(view.rehearsed.gone))
     if moment.number:

@@ -6,14 +6,14 @@ from scheduler.engine.uniteddeployment.reconcile import Pass
 from scheduler.engine.uniteddeployment.revisions import selector_of
 
 CONTRADICTION = (
-    "The manual says that numbers that contradict `replicas` are ignored and shared out anew. The code does not do "
-    "that: its webhook refuses them, and the controller, where they reach it, stops with an error. Nothing is "
-    "created, updated or deleted then, no status is written, and it tries again with backoff."
+    "The OpenKruise documentation says that subset replicas that conflict with `replicas` are ignored. In "
+    "practice the webhook rejects them, and the controller fails with an error: it changes no workloads, "
+    "writes no status and retries with backoff."
 )
 
 ENDLESS = (
-    "The workloads to be made do not match the selector themselves, so the next pass will not find them and makes new "
-    "ones, without end. Give the template's `metadata.labels` what the selector asks for."
+    "The new workloads do not match the selector, so every reconcile creates more of them. Add the "
+    "selector's labels to the template's `metadata.labels`."
 )
 
 
@@ -25,10 +25,12 @@ def list_caveats(ud: UnitedDeployment, done: Pass) -> list[str]:
     kind = ud.workload_kind
     if kind is WorkloadKind.DEPLOYMENT and any(done.partitions.values()):
         found.append(
-            "A Deployment knows no partition: all its pods are rolled, and the pass writes it every time anew."
+            "Deployments do not support partitions: all pods are updated, and every reconcile rewrites the workload."
         )
     if kind is WorkloadKind.CLONE_SET and done.revisions is not None and len(done.revisions.stored) > 1:
-        found.append("Of a CloneSet template revisions get no labels, so older ones are not found: each has number 1.")
+        found.append(
+            "Revisions of a CloneSet template have no labels, so older ones are never found and each is numbered 1."
+        )
     made = [one.manifest["metadata"].get("labels") or {} for one in done.creates if one.manifest]
     if not all(map(selector_of(ud).matches, made)):
         found.append(ENDLESS)
@@ -36,5 +38,5 @@ def list_caveats(ud: UnitedDeployment, done: Pass) -> list[str]:
         left = (ud.spec.replicas or 0) - sum(done.allocation.replicas.values())
         if left > 0:
             verb = "fits" if left == 1 else "fit"
-            found.append(f"{count(left, 'replica')} {verb} in no subset. The code drops them without an error.")
+            found.append(f"{count(left, 'replica')} {verb} in no subset. The controller drops them without an error.")
     return found

@@ -117,7 +117,7 @@ def _made(manifest: Manifest) -> str:
     spec = manifest.get("spec") or {}
     subsets = (spec.get("topology") or {}).get("subsets") or ()
     replicas = spec.get("replicas")
-    asked = "no number of replicas" if replicas is None else count(replicas, "replica")
+    asked = "replicas unset" if replicas is None else count(replicas, "replica")
     return f"created with {asked} over {count(len(subsets), 'subset')}"
 
 

@@ -64,11 +64,13 @@ def _fails(simulation: Simulation, key: ObjectKey, held: dict[str, ExistingSubse
     """What goes wrong, "" if nothing: the last pass of its controller, or those of its workloads."""
     failures = simulation.work.failures
     if key in failures:
-        return "its last pass failed"
+        return "last reconcile failed"
     failing = [name for name, one in held.items() if (one.kind.label, key[1], one.workload) in failures]
     if not failing:
         return ""
-    return "its workload cannot make pods" if len(held) == 1 else f"{count(len(failing), 'workload')} cannot make pods"
+    return (
+        "its workload cannot create pods" if len(held) == 1 else f"{count(len(failing), 'workload')} cannot create pods"
+    )
 
 
 def _named(subsets: list[tuple[str, int]]) -> list[dict[str, Any]]:

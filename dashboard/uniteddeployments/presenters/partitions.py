@@ -28,6 +28,4 @@ def told(pods: int) -> str:
 
 
 def why(old: Sequence[OwnedPod], partition: int) -> str:
-    return (
-        f"up to date but for {count(len(old), 'pod')}: its partition of {partition} keeps so many at the old revision"
-    )
+    return f"up to date except for {count(len(old), 'pod')} kept at the old revision by partition {partition}"

@@ -23,7 +23,7 @@ SUMMED = 8  # subsets that a sum has room for
 
 NAMES = ("read", "allocate", "partition", "provision", "update", "status")
 NO_SUBSET = "no workload"
-UNMATCHED = "the selector does not match it any more"
+UNMATCHED = "no longer matches the selector"
 
 
 @dataclass(frozen=True)
@@ -64,7 +64,7 @@ def phases(ud: UnitedDeployment, done: Pass, now_us: int, told: Mapping[str, str
     ]
     failed = next((at for at, one in enumerate(made) if one.state == "fail"), len(made))
     for one in made[failed + 1 : -1]:
-        one.state, one.figure, one.rows, one.says = "", "", (), "Not come to: an earlier phase failed."
+        one.state, one.figure, one.rows, one.says = "", "", (), "Skipped: an earlier phase failed."
     return made
 
 
@@ -91,23 +91,23 @@ def _read(ud: UnitedDeployment, done: Pass, now_us: int) -> Phase:
             continue
         revision = f"revision {short(held.revision)}" if held.revision else "no revision"
         reads = f"{held.workload}: {held.ready_replicas} of {held.spec_replicas} ready, {revision}"
-        reads += ", matches and controlled by nobody" if held.workload in adopted else ""
+        reads += ", matches the selector and has no owner" if held.workload in adopted else ""
         gives = _found(ud, done, held, now_us)
         rows.append(Row(name, reads, f"adopted, {gives}" if held.workload in adopted else gives))
-    says = "Workloads that match its selector and that it or nobody controls are read back as subsets"
+    says = "Lists owned and orphaned workloads that match the selector"
     if ud.adaptive:
-        says += f"; a pod that has waited longer than {ud.critical_seconds} s makes its subset unschedulable"
+        says += f"; a pod Pending for more than {ud.critical_seconds} s makes its subset unschedulable"
     return Phase("read", "read subsets", f"{says}.", count(len(done.existing), "workload"), "done", rows)
 
 
 def _found(ud: UnitedDeployment, done: Pass, held: ExistingSubset, now_us: int) -> str:
     if not any(one.name == held.name for one in ud.subsets):
-        return "not in the topology any more"
+        return "removed from the topology"
     state = done.detected.get(held.name)
     if state is None:
-        return "taken as it is"
+        return "unchanged"
     late = sum(timed_out(pod, ud.critical_seconds * SECOND_US, now_us).met for pod in held.pods)
-    tail = f": {count(late, 'pod')} waited too long" if late else ""
+    tail = f": {count(late, 'pod')} timed out" if late else ""
     if state.reserved_pods:
         tail += f"; {count(state.reserved_pods, 'pod')} reserved"
     return f"{'unschedulable' if state.unschedulable else 'schedulable'}{tail}"
@@ -125,7 +125,7 @@ def _allocate(ud: UnitedDeployment, done: Pass, told: Mapping[str, str]) -> Phas
     notes = [dropped] if left > 0 else []
     figure = _numbers([str(n) for n in done.allocation.replicas.values()])
     asked = "an unspecified number of replicas" if ud.spec.replicas is None else count(ud.spec.replicas, "replica")
-    says = f"{done.allocation.allocator} shares out {asked}."
+    says = f"{done.allocation.allocator} allocates {asked}."
     return Phase("allocate", "allocate", says, figure, "done", rows, notes)
 
 
@@ -145,10 +145,10 @@ def _partition(ud: UnitedDeployment, done: Pass) -> Phase:
     asked = asked_partitions(ud)
     replicas = done.allocation.replicas if done.allocation else {}
     rows = [
-        Row(name, f"{asked.get(name, 'none')} asked for, {count(replicas.get(name, 0), 'replica')}", str(value))
+        Row(name, f"{asked.get(name, 'none')} requested, {count(replicas.get(name, 0), 'replica')}", str(value))
         for name, value in done.partitions.items()
     ]
-    says = "So many pods of each subset keep the old revision: what the strategy asks for, at most all."
+    says = "Pods kept at the old revision: the requested partition, capped at the replicas."
     figure = _numbers([str(value) for value in done.partitions.values()])
     return Phase("partition", "partition", says, figure, "done" if done.allocation else "", rows)
 
@@ -168,7 +168,7 @@ def _provision(done: Pass) -> Phase:
     ]
     made = {one.subset for one in done.creates}
     missing = set(done.allocation.replicas if done.allocation else ()) - set(done.existing) - made
-    rows += [Row(name, NO_SUBSET, "not reached: an earlier batch failed", True) for name in sorted(missing)]
+    rows += [Row(name, NO_SUBSET, "skipped: an earlier batch failed", True) for name in sorted(missing)]
     acts: tuple[Any, ...] = (*done.creates, *done.deletes)
     notes = [done.error] if any(one.failed for one in acts) else []
     says = "Missing workloads are created in batches of 1, 2, 4, …; then those of other subsets and kinds are deleted."
@@ -190,12 +190,12 @@ def _update(done: Pass) -> Phase:
         held = done.existing[one.subset]
         if one.subset in settled:
             reads = partitioned.why(settled[one.subset], one.partition)
-            rows.append(Row(one.subset, reads, f"batch {one.batch}: written as it is"))
+            rows.append(Row(one.subset, reads, f"batch {one.batch}: rewritten unchanged"))
             continue
         gives = f"batch {one.batch}: {_told(one.failed, 'written')}"
         rows.append(Row(one.subset, differences(one, held), gives, one.failed))
     notes = [f"{count(len(done.deleted_pods), 'stuck pod')} deleted."] if done.deleted_pods else []
-    says = "Workloads that differ from what they should be are written anew, in batches of 1, 2, 4, …"
+    says = "Workloads that differ from the desired state are updated in batches of 1, 2, 4, …"
     figure = count(len(done.updates), "subset") if done.updates else "none"
     return Phase("update", "update", says, figure, _acted(done.updates), rows, [*notes, *_failure(done.updates, done)])
 
@@ -208,11 +208,11 @@ def _status(before: Status, done: Pass) -> Phase:
     rows = [Row(*one) for one in describe_status_changes(before, done)] if not done.error else []
     notes = [f"{one.type} {one.reason}: {one.message}" for one in done.events]
     if done.requeue_us:
-        notes.append(f"Comes again after {done.requeue_us / SECOND_US:g} s even if nothing changes.")
+        notes.append(f"Requeued after {done.requeue_us / SECOND_US:g} s.")
     if done.error:
-        return Phase("status", "status", "Not written: the pass failed and is tried again.", "not written", "fail",
+        return Phase("status", "status", "The reconcile failed and will be retried.", "not updated", "fail",
                      rows, notes)  # fmt: skip
-    says = "What is different now is written." if rows else "Nothing is different, so nothing is written."
+    says = "Status is updated." if rows else "Status is unchanged."
     return Phase("status", "status", says, "written" if rows else "same", "done" if rows else "skip", rows, notes)
 
 

@@ -13,9 +13,9 @@ from scheduler.engine.uniteddeployment.reconcile import Pass
 from scheduler.engine.uniteddeployment.state import ExistingSubset
 
 REASONS = {"revision": "its revision differs", "patch": "its patch differs", "still updating": "it is still updating"}
-ADOPTED = "adopted: it matches, and nobody controls it"
-ADOPTED_OTHER = f"{ADOPTED}; being of another kind, it is deleted"
-RELEASED = "released with its pods: it does not match any more"
+ADOPTED = "adopted: matches the selector and has no owner"
+ADOPTED_OTHER = f"{ADOPTED}; deleted because its kind differs"
+RELEASED = "released with its pods: no longer matches the selector"
 PODS_SHOWN, SUBSETS_SHOWN = 12, 8
 
 
@@ -86,15 +86,15 @@ def summary(done: Pass, rehearsed: RolloutPreview) -> str:
     ]
     made, gone, waiting = len(rehearsed.made), len(rehearsed.gone), sum(not one.node for one in rehearsed.made)
     pods = [f"{count(made, 'new pod')}"] if made else []
-    pods += [f"{count(gone, 'pod')} would go"] if gone else []
-    pods += [f"{waiting} would wait"] if waiting else []
+    pods += [f"{count(gone, 'pod')} would be deleted"] if gone else []
+    pods += [f"{waiting} would be Pending"] if waiting else []
     kept = partitioned.told(sum(map(len, held.values()))) if held else ""
     if done.error and not acts:
-        return "it fails before it does anything"
+        return "fails before making changes"
     failed = sum(one.failed for acted in (done.creates, done.deletes, done.updates) for one in acted)
     fails = f"{failed} {'fails' if failed == 1 else 'fail'}" if failed else ""
-    done_first = ", ".join([*acts, fails] if fails else acts) or (kept and "nothing to do")
-    return "; ".join(filter(None, (done_first, ", ".join(pods), kept))) or "nothing to do"
+    done_first = ", ".join([*acts, fails] if fails else acts) or (kept and "no changes")
+    return "; ".join(filter(None, (done_first, ", ".join(pods), kept))) or "no changes"
 
 
 def _claims(done: Pass) -> Group:
@@ -118,7 +118,7 @@ def _creates(done: Pass, rehearsed: RolloutPreview) -> Iterator[Group]:
 
 
 def _create(one: Create, rehearsed: RolloutPreview, *, is_cut: bool) -> Of:
-    note = f"fails{', so later batches are not begun' if is_cut else ''}" if one.failed else ""
+    note = f"fails{', so later batches are skipped' if is_cut else ''}" if one.failed else ""
     note = note or f"replicas {one.replicas}, partition {one.partition}"
     return Of("fail" if one.failed else "add", one.subset, note, one.replicas, rehearsed.of(one.subset))
 
@@ -164,7 +164,7 @@ def _updates(done: Pass, rehearsed: RolloutPreview) -> Iterator[Group]:
         kept = [one.subset for one in mine if one.subset in settled]
         lines = _told([_update(one, done, rehearsed) for one in mine if one.subset not in settled])
         if kept:
-            lines.append(Line("skip", alike.named(kept), "written as it is: held back, see below"))
+            lines.append(Line("skip", alike.named(kept), "rewritten unchanged: held back by its partition"))
         yield Group(f"update, batch {batch} of {last}", lines)
 
 
@@ -191,12 +191,12 @@ def _held_back(done: Pass) -> Group:
     for name, old in partitioned.held_back(done).items():
         lines.append(Line("skip", name, partitioned.why(old, updates[name].partition)))
         lines += [
-            Line("skip", pod.name, f"on {pod.node_name}" if pod.node_name else "waits", is_pod=True)
+            Line("skip", pod.name, f"on {pod.node_name}" if pod.node_name else "Pending", is_pod=True)
             for pod in old[:PODS_SHOWN]
         ]
         if (more := len(old) - PODS_SHOWN) > 0:
             lines.append(Line("skip", count(more, "more pod"), is_pod=True))
-    return Group("held back by partitions; lower them to go on", lines)
+    return Group("held back by partitions; lower them to continue", lines)
 
 
 def _rest(done: Pass) -> Group:
@@ -206,18 +206,18 @@ def _rest(done: Pass) -> Group:
     for name, replicas in planned.items():
         if name not in touched:
             reached = name in done.existing
-            note = f"replicas {replicas}, nothing differs" if reached else "not reached: an earlier batch fails"
+            note = f"replicas {replicas}, up to date" if reached else "skipped: an earlier batch fails"
             found.append(Of("skip", name, note))
-    return Group("not touched", _told(found))
+    return Group("unchanged", _told(found))
 
 
 def _pods(pods: Sequence[NewPod]) -> Iterator[Line]:
     """By node where they find one, then by reason for which they wait. They have no names yet."""
     placed = Counter(one.node for one in pods if one.node)
     for node, number in list(placed.items())[:PODS_SHOWN]:
-        yield Line("add", _new(number), f"{'lands' if number == 1 else 'land'} on {node}", icon="tick", is_pod=True)
+        yield Line("add", _new(number), f"scheduled to {node}", icon="tick", is_pod=True)
     if more := sum(list(placed.values())[PODS_SHOWN:]):
-        yield Line("add", count(more, "more new pod"), f"find{'s' if more == 1 else ''} a node", is_pod=True)
+        yield Line("add", count(more, "more new pod"), "scheduled", is_pod=True)
     waiting = Counter(one.message for one in pods if not one.node)
     for message, number in waiting.items():
         note = f"{'stays' if number == 1 else 'stay'} Pending: {message}"
@@ -230,9 +230,14 @@ def _new(number: int) -> str:
 
 def _lost(pods: Sequence[LostPod]) -> Iterator[Line]:
     for one in pods[:PODS_SHOWN]:
-        yield Line("del", one.name, f"on {one.node}, would go" if one.node else "waits, would go", is_pod=True)
+        yield Line(
+            "del",
+            one.name,
+            f"on {one.node}, would be deleted" if one.node else "Pending, would be deleted",
+            is_pod=True,
+        )
     if more := pods[PODS_SHOWN:]:
-        yield Line("del", count(len(more), "more pod"), "would go", is_pod=True)
+        yield Line("del", count(len(more), "more pod"), "would be deleted", is_pod=True)
 
 
 def _more(change: int) -> str:

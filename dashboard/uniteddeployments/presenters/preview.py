@@ -78,7 +78,7 @@ def build_preview(
         planned = None
     rehearsed = RolloutPreview()
     if is_past_pass and not wished.is_changed:
-        rehearsed.why_not = "What followed is below, under What happened."
+        rehearsed.why_not = "See History below for the result."
     elif planned is not None and not planned[1].error and (wished.is_changed or plan.acts(planned[1])):
         changes = tuple(sorted((one.name, one.value) for one in wished.fields.values() if one.is_changed))
         kept_as = (cluster.pk, cluster.created, simulation.seq, key, changes if not wished.is_wrong else ())
@@ -94,7 +94,7 @@ def _warnings(simulation: Simulation, key: ObjectKey, wished: DesiredSpec) -> li
         _, done = planned_pass(simulation, key, decode(KIND, wished.manifest))  # type: ignore[arg-type]
     except (Invalid, msgspec.ValidationError):
         return []
-    return [f"The controller: {done.error}", notes.CONTRADICTION] if done.error and done.allocation is None else []
+    return [f"Controller error: {done.error}", notes.CONTRADICTION] if done.error and done.allocation is None else []
 
 
 _cache: LRUCache[Any, RolloutPreview] = LRUCache(CACHE_SIZE)
@@ -105,12 +105,12 @@ def preview_rollout(
 ) -> RolloutPreview:
     """`done`: the pass that `manifest` leads to. `kept_as`: what tells this rehearsal from others. Changes nothing."""
     if not simulation.settings.controllers:
-        return RolloutPreview(why_not="Controllers are off, so no pod would be made.")
+        return RolloutPreview(why_not="Controllers are disabled, so no pods would be created.")
     if why_not := check_preview_limits(simulation, MAX_OBJECTS):
         return RolloutPreview(why_not=why_not)
     planned = done.allocation.replicas if done.allocation else {}
     if sum(planned.values()) > MAX_REPLICAS:
-        return RolloutPreview(why_not=f"Where pods would go is told of up to {MAX_REPLICAS:,} replicas.")
+        return RolloutPreview(why_not=f"Placement preview is limited to {MAX_REPLICAS:,} replicas.")
     if count_new_pods(done, planned) > MAX_NEW_PODS:
-        return RolloutPreview(why_not=f"Where pods would go is told of up to {MAX_NEW_PODS:,} new pods at once.")
+        return RolloutPreview(why_not=f"Placement preview is limited to {MAX_NEW_PODS:,} new pods.")
     return _cache.of(kept_as, lambda: simulate_rollout(simulation, key, manifest, describe_pending_reason))

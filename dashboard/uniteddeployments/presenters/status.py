@@ -73,12 +73,12 @@ def told(before: Standing, after: Standing) -> list[Told]:
         if name not in before.held
     ]
     found += [
-        Told(f"`{name}` takes pods again: {after.back[name]}", "back") for name in before.held if name in after.back
+        Told(f"`{name}` is schedulable again: {after.back[name]}", "back") for name in before.held if name in after.back
     ]
     if before.split != after.split and any((*before.split.values(), *after.split.values())):
         found.append(Told(_split(before.split, after.split)))
     if before.asked != after.asked:
-        found.append(Told(f"revision `{short(after.asked)}` is asked for"))
+        found.append(Told(f"rollout of revision `{short(after.asked)}` started"))
     elif before.updated != after.updated and after.replicas:
         found.append(Told(_updated(after)))
     if before.current and before.current != after.current:
@@ -89,7 +89,7 @@ def told(before: Standing, after: Standing) -> list[Told]:
 def _updated(after: Standing) -> str:
     """Of the pods asked for: while one is replaced by another there are fewer, which is told."""
     there, asked = after.replicas + after.reserved, sum(after.split.values())
-    tail = f", with {there} of them there" if there < asked else f", with {there} there" if there > asked else ""
+    tail = f", {there} of them created" if there < asked else f", {there} existing" if there > asked else ""
     return f"{after.updated} of {count(asked, 'pod')} updated{tail}"
 
 

@@ -119,7 +119,7 @@ def _topology(subset: united.Subset | None) -> dict[str, Any]:
 def _selector(subset: united.Subset | None) -> str:
     """`zone In [a, b]`, as far as the controller reads it."""
     if subset is None:
-        return "not in the topology any more"
+        return "removed from the topology"
     expressions = (subset.node_selector_term or {}).get("matchExpressions") or ()
     return ", ".join(_expression(one) for one in expressions)
 
@@ -167,9 +167,9 @@ def explain_counts(
     `is_rehearsed`: whether pods that would wait were counted on a copy.
     """
     parts = {
-        "what is planned": planned,
-        "what changes": [*_changes(row, ud, done)],
-        "what there is": [*_counted(row, ud, done, is_rehearsed)],
+        "planned replicas": planned,
+        "change": [*_changes(row, ud, done)],
+        "current state": [*_counted(row, ud, done, is_rehearsed)],
     }
     return [(title, lines(steps)) for title, steps in parts.items() if steps]
 
@@ -179,38 +179,40 @@ def planned_steps(names: Sequence[str], ud: UnitedDeployment, done: Pass) -> dic
     if done.allocation is None:
         return dict.fromkeys(names, ())
     found = arithmetic.planned(ud, done.allocation, done.existing, done.detected)
-    left = Step("planned", "value", (0,), 0, "it is not in the topology any more")
+    left = Step("planned", "value", (0,), 0, "removed from the topology")
     return {name: found.get(name, [left]) for name in names}
 
 
 def _changes(row: Mapping[str, Any], ud: UnitedDeployment, done: Pass) -> Iterator[Step]:
     name, held = row["name"], done.existing.get(row["name"])
-    note = f"spec.replicas of {held.workload}" if held is not None else "it has no workload yet"
-    yield Step("asked", "value", (row["asked"],), row["asked"], note)
+    note = f"spec.replicas of {held.workload}" if held is not None else "no workload yet"
+    yield Step("desired", "value", (row["asked"],), row["asked"], note)
     if done.allocation is not None:
-        yield Step("change", "subtract", (row["planned"], row["asked"]), row["change"], "planned − asked")
+        yield Step("change", "subtract", (row["planned"], row["asked"]), row["change"], "planned − desired")
     if name in done.partitions:
         asked = asked_partitions(ud).get(name, 0)
-        note = "asked for, and planned: at most all" if asked else "none is asked for"
+        note = "requested partition, capped at the planned replicas" if asked else "not set"
         yield Step("partition", "smaller", (asked, row["planned"]), row["partition"], note)
 
 
 def _counted(row: Mapping[str, Any], ud: UnitedDeployment, done: Pass, is_rehearsed: bool) -> Iterator[Step]:
     held = done.existing.get(row["name"])
     if held is not None:
-        yield _number(row, "pods", f"pods that {held.workload} has")
+        yield _number(row, "pods", f"pods owned by {held.workload}")
         yield _number(row, "ready", "of them with the condition Ready")
         if held.ready_replicas != row["ready"]:
-            note = f"{held.workload} says so far; an adaptive split reads this"
+            note = f"reported by {held.workload}; used by the Adaptive strategy"
             yield Step("readyReplicas", "value", (held.ready_replicas,), held.ready_replicas, note)
-        yield _number(row, "updated", f"of them at revision {row['asked_revision']}, and neither ending nor ended")
+        yield _number(
+            row, "updated", f"of them at revision {row['asked_revision']}, excluding terminating and terminated pods"
+        )
         yield _number(row, "pending", "of them without a node")
         yield from _reserved(held.name, ud, done)
-        told = "another is planned" if row["is_old"] else "the newest"
-        yield Step("revision", "value", ((row["revision"],),), (row["revision"],), f"of its label: {told}")
+        told = "update planned" if row["is_old"] else "latest"
+        yield Step("revision", "value", ((row["revision"],),), (row["revision"],), f"from its label: {told}")
     if is_rehearsed:
-        note = "without a node at the end of the rehearsal, on a copy of the cluster"
-        yield Step("would wait", "value", (row["wait"],), row["wait"], note)
+        note = "unscheduled at the end of the dry run"
+        yield Step("pending after", "value", (row["wait"],), row["wait"], note)
 
 
 def _number(row: Mapping[str, Any], name: str, note: str) -> Step:
@@ -222,5 +224,5 @@ def _reserved(name: str, ud: UnitedDeployment, done: Pass) -> Iterator[Step]:
     if state is not None and ud.reserves:
         late = state.update_timeouts
         tail = f"; {late} because their update took too long" if late else ""
-        note = f"of them waiting, or ready again for too short a time{tail}"
+        note = f"of them Pending or only recently Ready{tail}"
         yield Step("reserved", "value", (state.reserved_pods,), state.reserved_pods, note)

@@ -31,7 +31,7 @@ class Moment:
         """What the sentence begins with, up to its verb."""
         name = f"`{key[1]}/{key[2]}`"
         if self.number:
-            return f"Pass {self.number} of {name}, at {self.clock},"
+            return f"Reconcile {self.number} of {name}, at {self.clock},"
         return f"At event {self.at}, {self.clock}, {name}" if self.at else name
 
 
@@ -39,20 +39,20 @@ def title(moment: Moment, rows: Rows, *, is_wished: bool, is_still: bool, lacks:
     """Of the card with the bars. `is_still`: nothing comes of the next pass; `lacks`: what is still under way."""
     before, after = sum(row["asked"] for row in rows), sum(row["planned"] for row in rows)
     if moment.number and not is_wished:
-        return f"What pass {moment.number} did"
+        return f"Result of reconcile {moment.number}"
     if before != after:
         return f"Plan from {before:,} to {after:,}"
     if is_wished:
         return "Plan"
     if not is_still:
-        return "Next pass"
+        return "Next reconcile"
     if turn is not None:
-        return "For now"
+        return "Current allocation"
     if lacks:
         return (
             "Waiting"
             if all(row["pods"] == row["asked"] == row["pending"] + row["ready"] for row in rows)
-            else "Under way"
+            else "In progress"
         )
     return "Held back" if any(row["held_back"] for row in rows) else "Settled"
 
@@ -63,9 +63,9 @@ def lacks(rows: Rows) -> str:
     leaving = sum(max(row["pods"] - row["asked"], 0) for row in rows)
     waiting = sum(row["pending"] for row in rows)
     unready = sum(row["pods"] - row["pending"] - row["ready"] for row in rows)
-    parts = [f"{count(missing, 'pod')} still to be made"] if missing else []
-    parts += [f"{count(leaving, 'pod')} still to go"] if leaving else []
-    parts += [f"{count(waiting, 'pod waits', 'pods wait')} for a node"] if waiting else []
+    parts = [f"{count(missing, 'pod')} to create"] if missing else []
+    parts += [f"{count(leaving, 'pod')} to delete"] if leaving else []
+    parts += [f"{count(waiting, 'pod')} Pending"] if waiting else []
     parts += [f"{count(unready, 'pod')} not ready yet"] if unready > 0 else []
     return ", ".join(parts)
 
@@ -77,7 +77,7 @@ def note(summary: str, done: Pass, turn: Turn | None, lacking: str, now_us: int,
     held = sum(map(len, partitioned.held_back(done).values()))
     tail = "".join(f"; {words}" for words in (held and partitioned.told(held), lacking) if words)
     if turn is None:
-        return {"words": f"the next pass has nothing to do{tail}"}
+        return {"words": f"the next reconcile makes no changes{tail}"}
     now, then = _numbers(done), _numbers(turn.done)
     return {
         "words": f"{now or 'the split stays'} until {turn.words}",
@@ -95,23 +95,23 @@ def _numbers(done: Pass) -> str:
 def of_pass(moment: Moment, key: ObjectKey, rows: Rows, done: Pass) -> str:
     """A pass of the past, with what it read: the pods of the moment at which it began."""
     pods, planned = sum(row["pods"] for row in rows), sum(row["planned"] for row in rows)
-    there = f"{count(pods, 'pod')} {'was' if pods == 1 else 'were'} there" if pods else "no pod was there yet"
+    there = f"it had {count(pods, 'pod')}" if pods else "it had no pods"
     if done.error:
-        return f"{moment.begun(key)} failed: {done.error.rstrip('.')}. When it began {there}."
+        return f"{moment.begun(key)} failed: {done.error.rstrip('.')}. At the start {there}."
     acts = _acts(done)
     if not acts:
-        asked = f"its workloads asked for {count(planned, 'pod')} already" if planned else "no pod is asked for"
-        return f"{moment.begun(key)} had nothing to do: {asked}. When it began {there}."
-    return f"{moment.begun(key)} {listed(acts)}. When it began {there}."
+        asked = f"its workloads already specified {count(planned, 'pod')}" if planned else "no replicas are desired"
+        return f"{moment.begun(key)} made no changes: {asked}. At the start {there}."
+    return f"{moment.begun(key)} {listed(acts)}. At the start {there}."
 
 
 def _acts(done: Pass) -> list[str]:
     held = partitioned.held_back(done)
     marked = [name for name, one in done.detected.items() if one.unschedulable and not one.marked]
-    found = [f"found {listed(_ticked(marked))} unschedulable"] if marked else []
+    found = [f"marked {listed(_ticked(marked))} unschedulable"] if marked else []
     found += [f"adopted {count(len(done.adopted), 'workload')}"] if done.adopted else []
     found += [f"released {count(len(done.released), 'workload')}"] if done.released else []
-    found += [f"made {count(len(done.creates), 'workload')}, {_made(done)}"] if done.creates else []
+    found += [f"created {count(len(done.creates), 'workload')}, {_made(done)}"] if done.creates else []
     found += [f"deleted {count(len(done.deletes), 'workload')}"] if done.deletes else []
     updates = [one for one in done.updates if one.subset not in held]
     scaled = [
@@ -121,7 +121,7 @@ def _acts(done: Pass) -> list[str]:
     ]
     rest = len(updates) - len(scaled)
     found += [f"scaled {listed(_few(scaled))}"] if scaled else []
-    found += [f"wrote {count(rest, 'other workload') if scaled else count(rest, 'workload')} anew"] if rest else []
+    found += [f"updated {count(rest, 'other workload') if scaled else count(rest, 'workload')}"] if rest else []
     return found
 
 
@@ -143,13 +143,13 @@ def standing(moment: Moment, key: ObjectKey, rows: Rows, replicas: int, fault: s
     pods, due = sum(row["pods"] for row in rows), sum(row["planned"] for row in rows)
     held = f"{moment.begun(key)} has {count(pods, 'pod') if pods else 'no pods'}"
     if error:
-        return f"{held}. A pass fails: {error.rstrip('.')}."
+        return f"{held}. Reconcile fails: {error.rstrip('.')}."
     if fault:
-        return f"{held}. Its last pass failed: {fault.rstrip('.')}."
+        return f"{held}. The last reconcile failed: {fault.rstrip('.')}."
     if not rows:
-        return f"{moment.begun(key)} has no subsets, so nothing is made for it."
+        return f"{moment.begun(key)} has no subsets, so no pods are created."
     if not pods:
-        asked = f"has no pods yet; {due:,} {'is' if due == 1 else 'are'} planned" if due else "is asked for no pods"
+        asked = f"has no pods yet; {due:,} {'is' if due == 1 else 'are'} planned" if due else "has 0 desired replicas"
         return f"{moment.begun(key)} {asked} over {count(len(rows), 'subset')}{_tail(rows, pods, replicas - due)}."
     return f"{held} over {count(len(rows), 'subset')}{_tail(rows, pods, replicas - due)}."
 
@@ -160,12 +160,12 @@ def _tail(rows: Rows, pods: int, dropped: int) -> str:
     kept, ready = sum(row["held_back"] for row in rows), sum(row["ready"] for row in rows)
     parts = [f"{updated or 'none'} of them updated"] if updated < pods else []
     parts += [partitioned.told(kept)] if kept else []
-    parts += [f"{pending} {'waits' if pending == 1 else 'wait'}"] if pending else []
+    parts += [f"{pending} Pending"] if pending else []
     parts += [f"{ready or 'none'} ready"] if ready < pods - pending else []
     parts += [f"`{held[0]}` is unschedulable"] if len(held) == 1 else []
     parts += [count(len(held), "subset is unschedulable", "subsets are unschedulable")] if len(held) > 1 else []
     if dropped < 0:
-        parts.append(f"{-dropped} {'pod stands' if dropped == -1 else 'pods stand'} in for reserved ones")
+        parts.append(f"{-dropped} {'pod substitutes' if dropped == -1 else 'pods substitute'} for reserved pods")
     if dropped > 0:
         parts.append(f"{count(dropped, 'more replica fits', 'more replicas fit')} in no subset")
     return f"; {', '.join(parts)}" if parts else ""
@@ -176,8 +176,8 @@ def wished(moment: Moment, key: ObjectKey, rows: Rows, done: Pass, gone: int) ->
     pods, waiting = sum(row["pods"] for row in rows), sum(row["wait"] for row in rows)
     held = f"{moment.begun(key)} has {count(pods, 'pod') if pods else 'no pods'}"
     if done.error:
-        return f"{held}. A pass fails: {done.error.rstrip('.')}."
-    tail = f"; {count(waiting, 'pod')} would wait" if waiting else ""
+        return f"{held}. Reconcile fails: {done.error.rstrip('.')}."
+    tail = f"; {count(waiting, 'pod')} would be Pending" if waiting else ""
     numbers = ", ".join(str(row["planned"]) for row in rows) if len(rows) <= 8 else f"over {count(len(rows), 'subset')}"
     if any(row["change"] for row in rows):
         return f"{held}. A plan for {sum(row['planned'] for row in rows):,} splits them {numbers}{tail}."

@@ -52,7 +52,7 @@ def turn(simulation: Simulation, key: ObjectKey, done: Pass, later: Sequence[Ahe
     for one in later[:TRIED]:
         _, then = planned_pass(simulation, key, stored, one.at_us)
         if _split(then) != _split(done):
-            words = "takes pods again" if one.sign == "back" else "counts as unschedulable"
+            words = "is schedulable again" if one.sign == "back" else "is marked unschedulable"
             return Turn(one.at_us, f"`{one.subset}` {words}", then)
     return None
 
@@ -67,7 +67,7 @@ def _back(ud: UnitedDeployment, now_us: int) -> Iterator[Ahead]:
         if held is not None and held.status == FALSE:
             at_us = from_rfc3339(held.last_transition_time) + ud.unschedulable_seconds * SECOND_US
             if at_us > now_us:
-                text = f"`{one.name}` takes pods again, {ud.unschedulable_seconds} s after it became unschedulable"
+                text = f"`{one.name}` is schedulable again, {ud.unschedulable_seconds} s after it became unschedulable"
                 yield Ahead(at_us, one.name, "back", text)
 
 
@@ -78,6 +78,6 @@ def _late(ud: UnitedDeployment, done: Pass, now_us: int, is_due: bool) -> Iterat
         waits = [span for span in spans if span is not None]
         if waits:
             who = f"{count(len(waits), 'pod')} of `{name}`"
-            then = "the subset is unschedulable then" if is_due else "no pass is due that would see it"
-            text = f"{who} will have waited {ud.critical_seconds} s for a node: {then}"
+            then = "the subset becomes unschedulable" if is_due else "no reconcile is scheduled to detect it"
+            text = f"{who} will have been Pending for {ud.critical_seconds} s: {then}"
             yield Ahead(now_us + min(waits), name, "held", text)

@@ -1,7 +1,7 @@
 // Beside a node's allocatable resources: a warning where one is more than its capacity.
 import { compared } from './amount.js';
 
-const MEANS = 'The scheduler looks at allocatable alone and would place pods up to it; a real kubelet never offers more than its capacity.';
+const MEANS = 'The scheduler uses allocatable only. A real kubelet never reports more than its capacity.';
 
 const amounts = (rows) => new Map([...rows.querySelectorAll('[data-row]')].map((row) => [...row.querySelectorAll('input[type=text]')].map((input) => input.value.trim())));
 
@@ -14,7 +14,7 @@ export function startOver() {
     const has = amounts(capacity);
     const over = [...amounts(allocatable)].filter(([name, amount]) => has.has(name) && compared(amount, has.get(name)) > 0);
     note.hidden = !over.length;
-    note.textContent = over.length ? `More than the node has: ${over.map(([name, amount]) => `${name} ${amount}, capacity ${has.get(name)}`).join('; ')}. ${MEANS}` : '';
+    note.textContent = over.length ? `Allocatable exceeds capacity: ${over.map(([name, amount]) => `${name} ${amount}, capacity ${has.get(name)}`).join('; ')}. ${MEANS}` : '';
   };
   for (const rows of [allocatable, capacity]) for (const kind of ['input', 'click']) rows.addEventListener(kind, look);
   look();

@@ -55,7 +55,7 @@ async function inStep(name, restart) {
     restart();
     return !unread;
   } catch (error) {
-    note.textContent = `The server did not answer (${error.message}); nothing is lost. Try again.`;
+    note.textContent = `The server did not respond (${error.message}). Your edits are kept. Try again.`;
     return false;
   }
 }

@@ -6,9 +6,9 @@ import { heatmap } from './heatmap.js';
 
 const [WIDTH, ROW, HEAD, FOOT, NAMES, TOTALS] = [1100, 24, 132, 48, 250, 64]; // px
 const SAYS = {
-  raw: 'raw scores (map): each column on a scale of its own, paler where that scale says nothing',
-  normalized: 'normalised scores (reduce), 0 to 100',
-  weighted: 'normalised scores times weights',
+  raw: 'raw scores (Map): each column has its own scale',
+  normalized: 'normalized scores (reduce), 0 to 100',
+  weighted: 'normalized scores times weights',
   total: 'totals and their weighted parts',
 };
 const MEANS = 'Dark is low, yellow is high; pale: equal on all nodes; hatched: skipped, not run for this pod.';

@@ -23,7 +23,7 @@ function table(term, at) {
     title: says(term),
     notes: notes(term),
     label: `Term ${at + 1}: pods by ${term.key}`,
-    heads: [term.key, '!pods', '!nodes', scores ? '!adds to the raw score' : 'verdict'],
+    heads: [term.key, '!pods', '!nodes', scores ? '!adds to the raw score' : 'result'],
     rows,
     more: term.value_count - rows.length,
   });
@@ -35,15 +35,15 @@ function says({ effect, own, key, selects, weight }) {
   const label = h('span', { class: 'mono' }, key);
   const name = h('span', { class: 'mono' }, selects);
   if (!own)
-    return [{ refuses: 'Placed pods keep ', repels: 'Placed pods would rather not have ', attracts: 'Placed pods attract ' }[effect], name, effect === 'refuses' ? ' away from their ' : ' in their ', label];
-  const verb = { needs: 'Needs ', refuses: 'Keeps away from ', attracts: 'Prefers ', repels: 'Prefers to avoid ' }[effect];
+    return [{ refuses: 'Existing pods keep ', repels: 'Existing pods prefer not to have ', attracts: 'Existing pods attract ' }[effect], name, effect === 'refuses' ? ' away from their ' : ' in their ', label];
+  const verb = { needs: 'Requires ', refuses: 'Must avoid ', attracts: 'Prefers ', repels: 'Prefers to avoid ' }[effect];
   return [verb, name, ' in the same ', label, weight ? `, weight ${Math.abs(weight)}` : ''];
 }
 
 function notes(term) {
-  const where = `${plural(term.value_count, 'value')} of ${count(term.domain_count)} ${term.value_count === 1 ? 'has' : 'have'} such pods`;
+  const where = `${plural(term.value_count, 'value')} of ${count(term.domain_count)} ${term.value_count === 1 ? 'has' : 'have'} matching pods`;
   return [
-    term.first ? 'No pod matches yet, and this one matches its own terms: it may be the first, on any node with the label.' : `${where}.`,
+    term.first ? 'No existing pod matches. This pod matches its own terms, so any node with the label is allowed.' : `${where}.`,
     `Namespace: ${term.namespaces}.`,
     term.unlabelled ? `${plural(term.unlabelled, 'node')} ${term.unlabelled === 1 ? 'lacks' : 'lack'} the label.` : '',
   ];

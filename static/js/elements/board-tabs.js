@@ -20,7 +20,7 @@ class BoardTabs extends HTMLElement {
         this.figures[at],
       ),
     );
-    this.append(h('div', { class: 'board-tabs', role: 'group', 'aria-label': 'Part of the board' }, this.tabs));
+    this.append(h('div', { class: 'board-tabs', role: 'group', 'aria-label': 'Board section' }, this.tabs));
   }
 
   update({ lanes, map, cycle, shown, ui }) {

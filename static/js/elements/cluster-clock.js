@@ -11,9 +11,9 @@ class ClusterClock extends HTMLElement {
     this.hours = h('span');
     this.whole = h('span');
     this.millis = h('span', { class: 'hide-s' });
-    this.event = h('a', { class: 'hide-m', title: 'This page as it is at this event: a link that stays' });
+    this.event = h('a', { class: 'hide-m', title: 'Permanent link to this event' });
     this.replaceChildren(
-      h('span', { title: 'Virtual clock: time since the cluster began' }, this.hours, this.whole, this.millis),
+      h('span', { title: 'Virtual time since the simulation started' }, this.hours, this.whole, this.millis),
       this.event,
     );
   }

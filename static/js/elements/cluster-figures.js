@@ -8,17 +8,17 @@ import { CORDONED, DOWN, OVER, scale, sign } from './node-legend.js';
 export function figures(map, foreign) {
   const free = map.largest_free;
   const stats = [
-    ['Pods', count(map.pods_bound), map.pods_waiting ? `+${count(map.pods_waiting)} waiting` : '', `on a node, and in the queues, gated ones included${foreign ? `; ${plural(foreign, 'pod')} more of other schedulers, Pending too` : ''}`],
+    ['Pods', count(map.pods_bound), map.pods_waiting ? `+${count(map.pods_waiting)} pending` : '', `scheduled pods, plus queued and gated pods${foreign ? `; ${plural(foreign, 'pod')} Pending for other schedulers` : ''}`],
     ['cpu', percent(map.cpu)],
     ['memory', percent(map.memory)],
   ];
   if (map.extra !== null) stats.push([shortResource(map.extra_name), percent(map.extra)]);
   if (free.node)
-    stats.push(['Largest free block', `${free.cpu} cpu`, free.node, `Free on ${free.node}: ${free.exact}`]);
+    stats.push(['Most free on a node', `${free.cpu} cpu`, free.node, `Free on ${free.node}: ${free.exact}`]);
   return stats.map(([name, figure, small, title]) =>
     h(
       'div',
-      { class: 'stat', title: title ?? 'requested, of allocatable' },
+      { class: 'stat', title: title ?? 'requests as a percentage of allocatable' },
       h('dt', {}, name),
       h('dd', {}, figure, small ? h('small', {}, ` ${small}`) : ''),
     ),
@@ -47,12 +47,13 @@ export const noNodes = () =>
     h('p', {}, mayImport() ? [h('a', { href: '/import/' }, 'Import'), ' a cluster, or '] : null, h('a', { href: adding('node') }, mayImport() ? 'add a node' : 'Add a node'), '.'),
   );
 
-const TILES = ['squares: pods, by owner in colour and fill; + for more', 'bars: cpu, then memory or the busiest extended resource'];
-const LEADS = [{ share: 0.2, look: '', marked: true }, 'leads or ties'];
-const REFUSED = [{ share: 0, look: 'off' }, 'refused'];
+const TILES = ['squares: pods by owner; + means more', 'bars: cpu, then memory or the busiest extended resource', 'yellow with a left edge: nearly full (85% or more requested)'];
+const FULL = [{ share: 0.9, look: '', full: true }, 'nearly full'];
+const LEADS = [{ share: 0.2, look: '', marked: true }, 'highest score'];
+const REFUSED = [{ share: 0, look: 'off' }, 'rejected'];
 
 // What the marks of a view mean; `view`: tiles or map.
 export const key = (view) =>
   view === 'map'
-    ? [scale('cpu'), ...[LEADS, REFUSED, CORDONED, DOWN, OVER].map((one) => sign(...one))]
+    ? [scale('cpu'), ...[LEADS, REFUSED, CORDONED, DOWN, FULL, OVER].map((one) => sign(...one))]
     : TILES.map((words) => h('span', {}, words));

@@ -1,16 +1,21 @@
-// Whether what is on screen is now: live, reconnecting, behind, or the past; and whether workers answer.
+// Whether what is on screen is now: live, reconnecting, behind, or the past; and where Map and Reduce run.
 import { h, icon } from '../dom.js';
 
 const LOOKS = {
-  connecting: ['chip', 'connecting', 'The live connection is being opened'],
-  live: ['chip chip-ok', 'live', 'Every change is shown as it happens'],
+  connecting: ['chip', 'Connecting', 'Connecting to the server'],
+  live: ['chip chip-ok', 'Running', 'The simulation is running on a snapshot of the cluster'],
+  paused: ['chip', 'Paused', 'The simulation is paused. This is a snapshot, not a live cluster'],
   reconnecting: [
     'chip chip-warn',
-    'reconnecting',
-    'The connection broke; it is tried again by itself. What is shown may be old.',
+    'Reconnecting',
+    'Connection lost. Reconnecting; this page may be out of date.',
   ],
-  behind: ['chip chip-warn', 'behind', 'News came but the state could not be fetched. Reload the page.'],
-  past: ['chip chip-warn', 'past', 'You look at an earlier event'],
+  behind: ['chip chip-warn', 'Out of date', 'Could not load the latest state. Reload the page.'],
+  past: ['chip chip-warn', 'History', 'Viewing an earlier event'],
+};
+const EXECUTORS = {
+  celery: ['Celery workers', 'Map and Reduce run on Celery workers'],
+  in_process: ['In process', 'Map and Reduce run in process, which happens above 10 cycles per second or when no Celery worker is available. The results are the same.'],
 };
 
 class ConnectionChip extends HTMLElement {
@@ -22,30 +27,31 @@ class ConnectionChip extends HTMLElement {
   }
 
   update({ link, cluster }) {
-    const key = `${link.state} ${cluster.executor}`;
+    const look = link.state === 'live' && cluster.wanted !== 'running' ? 'paused' : link.state;
+    const key = `${look} ${cluster.executor}`;
     this.since = link.state === 'reconnecting' ? link.since : 0;
     if (key === this.drawn) return;
     this.drawn = key;
-    const [looks, word, title] = LOOKS[link.state];
-    this.word = h('span', {}, word);
+    const [looks, word, title] = LOOKS[look];
+    this.word = h('span', {}, link.state === 'live' ? h('span', { class: 'connection-source' }, 'Snapshot · ') : '', word);
     const parts = [
       h(
         'span',
         { class: looks, 'data-state': link.state, title },
-        h('i', { class: link.state === 'live' ? 'dot' : 'dot dot-ring' }),
+        h('i', { class: look === 'live' ? 'dot' : 'dot dot-ring' }),
         this.word,
       ),
     ];
-    if (cluster.executor === 'in_process') {
-      const why = 'No worker answered: map and reduce ran inside the web process. Results are the same. To have workers: podium worker';
-      parts.push(h('span', { class: 'chip chip-line hide-m', title: why }, icon('info'), h('span', {}, 'in process')));
+    if (cluster.executor in EXECUTORS) {
+      const [executor, why] = EXECUTORS[cluster.executor];
+      parts.push(h('span', { class: 'chip chip-line hide-m', title: why }, icon('info'), h('span', {}, executor)));
     }
     this.replaceChildren(...parts);
   }
 
   words() {
     const seconds = Math.round((Date.now() - this.since) / 1000);
-    if (this.word && seconds >= 2) this.word.textContent = `reconnecting, ${seconds}s`;
+    if (this.word && seconds >= 2) this.word.textContent = `Reconnecting, ${seconds}s`;
   }
 }
 

@@ -6,8 +6,8 @@ import { bind } from '../keys.js';
 import { bindPhaseKeys } from './phase-keys.js';
 
 const OUTCOMES = {
-  bound: ['chip-ok', 'tick', 'placed'],
-  unschedulable: ['chip-no', 'cross', 'refused'],
+  bound: ['chip-ok', 'tick', 'scheduled'],
+  unschedulable: ['chip-no', 'cross', 'unschedulable'],
   error: ['chip-no', 'warn', 'error'],
 };
 
@@ -19,7 +19,7 @@ class CycleHead extends HTMLElement {
     bind('.', 'next cycle', () => this.turn(1));
     bindPhaseKeys(store);
     if (!store.state.past)
-      bind('End', 'back to the newest cycle', () => store.dispatch({ type: 'shown', cycle: null }));
+      bind('End', 'go to the latest cycle', () => store.dispatch({ type: 'shown', cycle: null }));
   }
 
   async turn(by) {
@@ -30,7 +30,7 @@ class CycleHead extends HTMLElement {
     if (wanted === state.cycle.number) return this.store.dispatch({ type: 'shown', cycle: null });
     const answer = await fetch(`${this.base}cycles/${wanted}.json`).catch(() => null);
     if (answer?.ok) this.store.dispatch({ type: 'shown', cycle: await answer.json() });
-    else this.store.dispatch({ type: 'command', command: { error: `Cycle ${wanted} could not be read.` } });
+    else this.store.dispatch({ type: 'command', command: { error: `Cycle ${wanted} could not be loaded.` } });
   }
 
   update({ shown, cycle, progress, cluster }) {
@@ -60,7 +60,7 @@ class CycleHead extends HTMLElement {
       this,
       h('h2', { class: 'nowrap' }, `Cycle ${now.number}`),
       h('span', { class: `chip ${looks}` }, icon(sign), h('span', {}, word)),
-      ahead ? h('span', { class: 'chip chip-acc hide-s' }, icon('run'), h('span', {}, `cycle ${ahead} is under way`)) : '',
+      ahead ? h('span', { class: 'chip chip-acc hide-s' }, icon('run'), h('span', {}, `cycle ${ahead} in progress`)) : '',
       h('span', { class: 'push' }),
       shown
         ? h(
@@ -70,7 +70,7 @@ class CycleHead extends HTMLElement {
               type: 'button',
               onclick: () => this.store.dispatch({ type: 'shown', cycle: null }),
             },
-            'Newest',
+            'Latest',
           )
         : '',
       arrow('Previous cycle', ',', 'left', -1, now.number <= 1),

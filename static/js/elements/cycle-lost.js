@@ -5,6 +5,6 @@ export const gone = (why) =>
   h(
     'div',
     { class: 'empty' },
-    h('h3', {}, 'This cannot be shown any more'),
-    h('p', {}, 'The log keeps how a cycle ended; what each algorithm said is computed again for this page. ', why),
+    h('h3', {}, 'Details unavailable'),
+    h('p', {}, 'The log stores only the result of a cycle. Plugin details are recomputed for this page. ', why),
   );

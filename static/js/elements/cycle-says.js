@@ -42,7 +42,7 @@ class CycleSays extends HTMLElement {
   }
 }
 
-const notYet = () => h('div', { class: 'empty' }, h('h3', {}, 'No pod had been scheduled yet'), h('p', {}, 'The first cycle comes later: go on along the timeline.'));
+const notYet = () => h('div', { class: 'empty' }, h('h3', {}, 'No cycles before this event'), h('p', {}, 'Move forward on the timeline to see the first cycle.'));
 
 // Who mapped and reduced. Words are parted by spaces, so that the text reads the same when it is copied.
 function tasks(cycle, timings) {
@@ -50,7 +50,7 @@ function tasks(cycle, timings) {
   const reduces = cycle.tasks.filter((task) => task.kind === 'reduce');
   if (!maps.length && !reduces.length) return '';
   const workers = new Set(maps.map((task) => task.worker));
-  const where = workers.has('core') && workers.size === 1 ? 'in process' : `on ${plural(workers.size, 'worker')}`;
+  const where = workers.has('core') && workers.size === 1 ? 'in process' : `on ${plural(workers.size, 'Celery worker')}`;
   const reducing = cycle.algorithms.filter((algorithm) => algorithm.state === 'reducing');
   const reduce = reducing.length
     ? reducing.map((one) => `${one.worker} ${one.name}`).join(', ')
@@ -61,9 +61,9 @@ function tasks(cycle, timings) {
     h('span', {}, `Map: ${plural(cycle.feasible, 'node')} in ${plural(maps.length, 'range')} ${where}`),
     maps
       .slice(0, SHOWN)
-      .flatMap((task) => [' ', h('span', { class: 'mono', title: `${task.worker} computed ${task.label} (time of Podium's workers, not of kube-scheduler)` }, `${task.worker} ${task.ms.toFixed(2)} ms`)]),
+      .flatMap((task) => [' ', h('span', { class: 'mono', title: `${task.worker} computed ${task.label} (measured in Podium, not kube-scheduler)` }, `${task.worker} ${task.ms.toFixed(2)} ms`)]),
     ' ',
-    h('span', {}, `Reduce: ${reduce}, `, h('a', { href: timings, title: 'Every phase, range and reduce on a line of time' }, 'timings')),
+    h('span', {}, `Reduce: ${reduce}, `, h('a', { href: timings, title: 'Timeline of phases and tasks' }, 'timings')),
   );
 }
 

@@ -54,7 +54,7 @@ class EventTimeline extends HTMLElement {
     const past = state.past && state.cluster.seq < head;
     setText(this.total, plural(head, 'event'));
     setText(this.time, clock(state.cluster.now_us, state.cluster.start_us, !this.small));
-    setText(this.now.lastChild, past ? `event ${count(state.cluster.seq)}` : 'at now');
+    setText(this.now.lastChild, past ? `event ${count(state.cluster.seq)}` : 'Latest');
     this.now.className = past ? 'chip chip-warn' : 'chip chip-ok';
     if (!state.marks || !width || (state.marks === this.drawnMarks && width === this.drawnWidth)) return;
     [this.drawnMarks, this.drawnWidth] = [state.marks, width];
@@ -91,7 +91,7 @@ class EventTimeline extends HTMLElement {
     setProps(this.head, { x1: end, x2: end, ...this.tall(), visibility: past && atHead ? null : 'hidden' });
     this.plot.setAttribute(
       'aria-label',
-      `${past ? `Event ${count(cluster.seq)} is shown. ` : ''}${atHead ? 'The last ' : ''}${shown.length} marks of ${plural(last, 'event')}. Enter on one shows this page as it was then, O opens the page of a cycle; arrow keys walk over them, a drag travels`,
+      `${past ? `Event ${count(cluster.seq)} is shown. ` : ''}${atHead ? 'The last ' : ''}${shown.length} marks of ${plural(last, 'event')}. Use the arrow keys or drag to move, Enter to view an event, O to open its cycle`,
     );
   }
 

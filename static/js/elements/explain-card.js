@@ -6,8 +6,8 @@ import { filterSteps } from './filter-steps.js';
 import { ledger } from './step-ledger.js';
 
 const HINT = byKeys(
-  'Click a cell or a total of the matrix (or press M, the arrow keys and Enter) to see how its number came about.',
-  'Touch a cell or a total of the matrix to see how its number came about.',
+  'Click a score or total to see its calculation (keyboard: M, arrow keys, Enter).',
+  'Tap a score or total to see its calculation.',
 );
 
 const figure = (number) => String(number).replace('-', '−');
@@ -56,7 +56,7 @@ const layer = (text, value) =>
 
 function parts(key) {
   const { raw_min: low, raw_max: high } = key;
-  const range = low === high ? 'the same on every node' : `${figure(low)} to ${figure(high)} on all nodes`;
+  const range = low === high ? 'the same on every node' : `${figure(low)} to ${figure(high)} across nodes`;
   const found = [part('Map', range, key.raw, key.steps)];
   if (key.normalized !== null) found.push(part('Reduce', reduced(key), key.normalized, key.reduce));
   if (key.weighted !== null) found.push(part('Weight', '', key.weighted, key.weigh));
@@ -65,7 +65,7 @@ function parts(key) {
 }
 
 // An algorithm without reduce has one line, which says so.
-const reduced = ({ reduce }) => (reduce.length > 1 ? 'brought to 0 … 100' : '');
+const reduced = ({ reduce }) => (reduce.length > 1 ? 'normalized to 0–100' : '');
 
 const part = (name, how, result, steps) =>
   h(

@@ -22,7 +22,7 @@ class FilterFunnel extends HTMLElement {
       return;
     }
     if (cycle.outcome === 'error' && !cycle.evaluated) {
-      this.replaceChildren(h('p', { class: 'soft' }, 'The attempt ended with an error before the filters had looked at a node.'));
+      this.replaceChildren(h('p', { class: 'soft' }, 'The attempt failed with an error before filtering.'));
       return;
     }
     const run = cycle.funnel.filter((step) => !step.skipped);
@@ -30,7 +30,7 @@ class FilterFunnel extends HTMLElement {
     const whole = Math.max(1, cycle.evaluated);
     const head =
       cycle.evaluated < cycle.node_count
-        ? `${count(cycle.evaluated)} of ${plural(cycle.node_count, 'node was', 'nodes were')} looked at.`
+        ? `${count(cycle.evaluated)} of ${plural(cycle.node_count, 'node was', 'nodes were')} evaluated.`
         : '';
     morph(
       this,
@@ -56,7 +56,7 @@ function line(step, whole, href) {
     {
       class: 'funnel-step',
       'data-state': step.lost ? null : 'pass',
-      title: `${step.plugin}: ${step.lost} refused, ${step.left} left`,
+      title: `${step.plugin}: ${step.lost} rejected, ${step.left} left`,
     },
     h('span', { class: 'clip' }, step.plugin),
     bar(
@@ -64,7 +64,7 @@ function line(step, whole, href) {
       s('rect', { class: 'left', width: step.left, height: 10 }),
       step.lost ? s('rect', { class: 'lost', x: step.left, width: step.lost, height: 10 }) : null,
     ),
-    h('span', { class: 'no' }, step.lost ? h('a', { href, title: `The nodes that ${step.plugin} refuses`, 'aria-label': `${count(step.lost)} refused by ${step.plugin}` }, `−${count(step.lost)}`) : ''),
+    h('span', { class: 'no' }, step.lost ? h('a', { href, title: `Nodes rejected by ${step.plugin}`, 'aria-label': `${count(step.lost)} rejected by ${step.plugin}` }, `−${count(step.lost)}`) : ''),
     h('span', {}, count(step.left)),
   );
 }
@@ -76,7 +76,7 @@ const end = (feasible, whole, href) =>
     h('span', {}, 'feasible'),
     bar(whole, s('rect', { class: 'left', width: feasible, height: 10 })),
     h('span'),
-    h('span', {}, feasible ? h('a', { href, 'aria-label': `${count(feasible)} feasible: their scores` }, count(feasible)) : '0'),
+    h('span', {}, feasible ? h('a', { href, 'aria-label': `${count(feasible)} feasible: show scores` }, count(feasible)) : '0'),
   );
 
 const bar = (whole, ...parts) =>

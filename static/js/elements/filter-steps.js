@@ -15,7 +15,7 @@ export function filterSteps(filters) {
     { class: 'filter-steps' },
     refusing.map((one) => filter(one, true)),
     passed.length ? many(refusing.length ? 'passes' : 'passed', passed) : '',
-    skipped.length ? h('p', { class: 'dim' }, `Not asked for this pod: ${skipped.join(', ')}.`) : '',
+    skipped.length ? h('p', { class: 'dim' }, `Skipped for this pod: ${skipped.join(', ')}.`) : '',
   );
 }
 
@@ -29,7 +29,7 @@ const many = (word, passed) =>
 
 // `open`: whether its steps stand there at once.
 function filter({ plugin, reasons, steps, nominated }, open) {
-  const counted = nominated.length ? `counting ${nominated.join(', ')}, nominated here` : '';
+  const counted = nominated.length ? `including nominated pods: ${nominated.join(', ')}` : '';
   const head = [sign(!reasons.length), h('b', {}, plugin), h('span', { class: 'soft' }, reasons.join('; ')), counted];
   if (!steps.length) return h('div', { class: 'filter-step' }, h('div', { class: 'filter-step-head' }, head));
   return h(

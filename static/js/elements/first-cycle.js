@@ -7,13 +7,13 @@ import { adding, mayImport } from '../origin.js';
 
 // The framework's words, and plain ones.
 const STEPS = [
-  ['Pop', 'takes the first pod of ActiveQ.'],
-  ['Filter', 'finds the nodes that can take it, and keeps the reason of each that cannot.'],
-  ['Map', 'scores those nodes by each algorithm, in ranges on the workers.'],
-  ['Reduce', 'brings what an algorithm found on all nodes to 0 to 100.'],
-  ['Sum', 'weighs and adds: one total a node.'],
-  ['Select', 'takes the best total; a tie is drawn by chance.'],
-  ['Bind', 'gives the pod its node. If none can take it, PostFilter looks for pods to preempt.'],
+  ['Pop', 'takes the first pod from ActiveQ.'],
+  ['Filter', 'finds feasible nodes and records why others are rejected.'],
+  ['Map', 'scores the feasible nodes with each plugin.'],
+  ['Reduce', 'normalizes each plugin’s scores to 0–100.'],
+  ['Sum', 'adds the weighted scores for each node.'],
+  ['Select', 'picks the highest total, breaking ties at random.'],
+  ['Bind', 'assigns the pod to the node. If no node is feasible, PostFilter tries preemption.'],
 ];
 const COMMANDS = {
   step: ['Step the first cycle', 'S', 'step'],
@@ -52,21 +52,21 @@ class FirstCycle extends HTMLElement {
       h(
         'section',
         { class: 'first-steps', 'aria-labelledby': 'h-first' },
-        h('h3', { id: 'h-first' }, 'What a cycle does'),
+        h('h3', { id: 'h-first' }, 'Phases of a scheduling cycle'),
         h('ol', {}, STEPS.map(([name, what]) => h('li', {}, h('b', {}, name), ' ', h('span', {}, what)))),
       ),
       h(
         'p',
         { class: 'first-more soft' },
-        h('button', { class: 'button button-quiet', type: 'button', 'data-tour-open': true }, icon('info'), 'Tour in six steps'),
-        h('a', { class: 'button button-quiet', href: '/learn/' }, icon('learn'), 'Learn on small cases'),
+        h('button', { class: 'button button-quiet', type: 'button', 'data-tour-open': true }, icon('info'), 'Take the tour'),
+        h('a', { class: 'button button-quiet', href: '/learn/' }, icon('learn'), 'Browse lessons'),
       ),
     ];
   }
 
   buttons(commands, { can_write: may }, { pending, next: then }) {
     const login = `/login/?next=${encodeURIComponent(location.pathname)}`;
-    if (!may && document.documentElement.dataset.user) return h('p', { class: 'soft' }, 'You may look but not change.');
+    if (!may && document.documentElement.dataset.user) return h('p', { class: 'soft' }, 'You have read-only access.');
     if (!may) return h('p', {}, h('a', { class: 'button button-primary', href: login }, 'Log in to step, run or branch'));
     return h(
       'p',
@@ -95,28 +95,28 @@ const podLink = (base, key) => h('a', { class: 'mono strong', href: `${base}pods
 
 // Each gives a sentence and what to add to it. Who is popped first, and why it is the first:
 function next(base, { count: size, cards: [first, second] }, { node_count: nodes }) {
-  if (!first) return ['No pod has been scheduled yet.', 'Each waits for an event, or for the end of its backoff.'];
+  if (!first) return ['No scheduling cycles yet', 'All queued pods are unschedulable or in backoff.'];
   const highest = second && first.priority > second.priority;
-  const why = !second ? '' : highest ? `Its priority, ${count(first.priority)}, is the highest of ${plural(size, 'pod')} in ActiveQ. ` : `It is the first of ${plural(size, 'pod')} in ActiveQ: by priority, then by time. `;
+  const why = !second ? '' : highest ? `Highest priority (${count(first.priority)}) of ${plural(size, 'pod')} in ActiveQ. ` : `First of ${plural(size, 'pod')} in ActiveQ, sorted by priority and queue time. `;
   const where = nodes
-    ? `The first cycle looks for its place on ${nodes === 1 ? 'the one node' : `${count(nodes)} nodes`}.`
-    : ['There is no node yet, so it will be refused: ', h('a', { href: adding('node') }, 'add one'), ' first.'];
-  return [[podLink(base, first.key), ' is scheduled next.'], [why, where].flat()];
+    ? `The cluster has ${nodes === 1 ? '1 node' : `${count(nodes)} nodes`}.`
+    : ['The cluster has no nodes: ', h('a', { href: adding('node') }, 'add one'), ' first.'];
+  return [['Next in queue: ', podLink(base, first.key)], [why, where].flat()];
 }
 
 // A cluster whose workloads have made no pod yet needs nothing but to run.
 function making([one, ...others]) {
   const name = one.href ? h('a', { class: 'mono strong', href: one.href }, one.name) : h('code', {}, one.name);
   const more = others.length ? `So will ${plural(others.length, 'more workload')}. ` : '';
-  return [[name, ` will make ${plural(one.pods, 'pod')}.`], `${more}Controllers work while the cluster runs; their pods come to the queues.`];
+  return [[name, ` will create ${plural(one.pods, 'pod')}.`], `${more}Run the simulation to start the controllers.`];
 }
 
 function noPod(base, gated) {
   const file = mayImport() ? [h('a', { href: '/import/' }, gated ? 'Import more' : 'Import some'), ', or '] : [];
   const ways = [...file, h('a', { href: adding('pod') }, file.length ? 'add one' : 'Add one'), '.'];
-  if (!gated) return ['No pod waits.', ways];
+  if (!gated) return ['No pods to schedule', ways];
   const pods = h('a', { href: `${base}queue/#lane-gated` }, plural(gated, 'pod'));
-  return [[pods, ` ${gated === 1 ? 'waits' : 'wait'} for scheduling gates to be removed.`], ['No other pod waits. ', ...ways]];
+  return [[pods, ` ${gated === 1 ? 'is' : 'are'} blocked by scheduling gates.`], ['No other pods are queued. ', ...ways]];
 }
 
 customElements.define('first-cycle', FirstCycle);

@@ -18,7 +18,7 @@ class FixList extends HTMLElement {
     this.again = h('button', { class: 'button', type: 'button', hidden: true, onclick: () => this.once(() => this.load()) }, icon('run'), 'Try again');
     this.progress = meter(0);
     this.says = h('div', { class: 'fix-says' }, this.words, this.again, this.progress);
-    this.rows = h('ol', { class: 'fixes', 'aria-label': 'Changes that were tried' });
+    this.rows = h('ol', { class: 'fixes', 'aria-label': 'Evaluated changes' });
     this.more = h('button', { class: 'button button-quiet', type: 'button', hidden: true, onclick: () => this.once(() => this.draw(true)) });
     this.foot = h('p', { class: 'fix-foot dim', hidden: true });
     this.replaceChildren(this.says, this.rows, this.more, this.foot);
@@ -31,7 +31,7 @@ class FixList extends HTMLElement {
   // The page's live state, where there is one. While a cluster runs, every moment is a new one: the person asks again.
   update({ cluster, past }) {
     if (past || !this.seq || cluster.seq === this.seq || this.dataset.state === 'trying') return;
-    if (this.dataset.state === 'done' && this.again.hidden) this.words.append(' The cluster has changed since.');
+    if (this.dataset.state === 'done' && this.again.hidden) this.words.append(' The cluster has changed since this dry run.');
     this.again.hidden = false;
     clearTimeout(this.timer);
     if (cluster.wanted !== 'running') this.timer = setTimeout(() => this.load(), PAUSE_MS);
@@ -68,7 +68,7 @@ class FixList extends HTMLElement {
   }
 
   tell({ trying, total = 0 }) {
-    this.words.textContent = total ? `Trying changes on a copy of the cluster: ${count(trying)} of ${count(total)} done` : 'Looking for changes that would help…';
+    this.words.textContent = total ? `Evaluating fixes: ${count(trying)} of ${count(total)}` : 'Searching for fixes…';
     setMeter(this.progress, total ? trying / total : 0);
     this.progress.classList.toggle('hide', !total);
     this.again.hidden = true;
@@ -80,7 +80,7 @@ class FixList extends HTMLElement {
     this.words.replaceChildren(...drawn(summary(answer, this.found)));
     if (this.dataset.pod) announce(this.words.textContent);
     this.foot.hidden = answer.can_branch || !this.found.some(({ outcome }) => outcome === 'fits');
-    this.foot.textContent = 'Who may add and change clusters can open each that fits as a branch.';
+    this.foot.textContent = 'Opening a fix as a branch requires permission to add and change clusters.';
   }
 
   fail({ error, status }) {
@@ -131,7 +131,7 @@ async function ask(address, from, at) {
   const answer = await fetch(url).catch(() => null);
   const told = answer?.headers.get('content-type')?.startsWith('application/json') ? await answer.json() : null;
   if (answer?.ok && told) return told;
-  return { status: answer?.status, error: told?.error ?? 'What would help could not be found out: the server did not answer.' };
+  return { status: answer?.status, error: told?.error ?? 'Could not load fixes: the server did not respond.' };
 }
 
 customElements.define('fix-list', FixList);

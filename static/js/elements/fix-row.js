@@ -5,10 +5,10 @@ import { rich } from '../rich.js';
 
 const VERDICTS = {
   fits: ['chip-ok', 'tick', 'fits'],
-  'no help': ['chip-no', 'cross', 'no help'],
-  unfinished: ['chip-warn', 'wait', 'not decided'],
+  'no help': ['chip-no', 'cross', 'does not fit'],
+  unfinished: ['chip-warn', 'wait', 'inconclusive'],
 };
-const ACTIONS = { change: '', add: 'new', delete: 'deleted', restart: 'deleted and made anew' };
+const ACTIONS = { change: '', add: 'new', delete: 'deleted', restart: 'recreated' };
 
 // `branch(fix, button)`: opens the change as a branch; false where that may not be done.
 export function fixRow(fix, { open, branch }) {
@@ -30,9 +30,9 @@ export function fixRow(fix, { open, branch }) {
 
 function details(fix, open) {
   const parts = fix.changes.map(changed);
-  if (fix.message) parts.push(h('p', { class: 'fix-message' }, 'The scheduler says: ', h('span', { class: 'mono' }, rich(fix.message))));
+  if (fix.message) parts.push(h('p', { class: 'fix-message' }, 'Scheduler message: ', h('span', { class: 'mono' }, rich(fix.message))));
   if (!parts.length) return null;
-  return h('details', { class: 'fix-more', open }, h('summary', {}, icon('right', 'icon-s fold-sign'), fix.outcome === 'fits' ? 'The change' : 'Details'), ...parts);
+  return h('details', { class: 'fix-more', open }, h('summary', {}, icon('right', 'icon-s fold-sign'), fix.outcome === 'fits' ? 'Diff' : 'Details'), ...parts);
 }
 
 function changed({ action, kind, namespace, name, diff }) {

@@ -14,7 +14,7 @@ export function tellForeign(node, base, { pods_foreign: pods, foreign, profiles 
     h(
       'details',
       { class: 'queue-lane', 'data-lane': 'foreign', open },
-      h('summary', { class: 'queue-lane-head' }, icon('right', 'icon-s icon-chev'), h('h3', {}, 'Other schedulers'), h('span', { class: 'queue-lane-count' }, count(pods)), h('span', { class: 'queue-lane-rule' }, 'in no queue here')),
+      h('summary', { class: 'queue-lane-head' }, icon('right', 'icon-s icon-chev'), h('h3', {}, 'Other schedulers'), h('span', { class: 'queue-lane-count' }, count(pods)), h('span', { class: 'queue-lane-rule' }, 'not queued')),
       h('div', { class: 'foreign' }, meaning(base, pods, profiles), foreign.map((one) => ofOne(base, one)), rest(base, pods, foreign, profiles)),
     ),
   );
@@ -24,9 +24,9 @@ const meaning = (base, pods, profiles) =>
   h(
     'p',
     {},
-    `${pods === 1 ? 'It waits' : 'They wait'} for a scheduler that has no profile here, so nothing here will ever place ${pods === 1 ? 'it' : 'them'}. Give the `,
+    `No profile matches ${pods === 1 ? 'its' : 'their'} schedulerName, so Podium does not schedule ${pods === 1 ? 'it' : 'them'}. Under `,
     h('a', { href: then(`${base}profiles/`) }, 'profiles'),
-    ` one of that name, or set spec.schedulerName to ${profiles.length === 1 ? profiles[0] : 'one of theirs'}.`,
+    `, add one with that name, or set spec.schedulerName to ${profiles.length === 1 ? profiles[0] : 'an existing profile'}.`,
   );
 
 const ofOne = (base, { scheduler, count: all, pods }) =>
@@ -43,7 +43,7 @@ function rest(base, pods, foreign, profiles) {
   const told = foreign.reduce((sum, one) => sum + one.count, 0);
   if (told === pods) return '';
   const none = profiles.map((name) => `spec.schedulerName!=${name}`).join(' ');
-  return h('a', { href: listed(base, none) }, `${count(pods - told)} more of further schedulers`);
+  return h('a', { href: listed(base, none) }, `${count(pods - told)} more for other schedulers`);
 }
 
 const listed = (base, q) => then(`${base}pods/?${new URLSearchParams({ status: 'Pending', q })}`);

@@ -34,7 +34,7 @@ export class Arrivals {
     announce(
       moved.length <= NAMED
         ? moved.map(([key, lane]) => `${key} moved to ${LANES[lane][0]}`).join('. ')
-        : plural(moved.length, 'pod changed its queue', 'pods changed their queue'),
+        : plural(moved.length, 'pod changed queue', 'pods changed queue'),
     );
     for (const [key] of moved) this.marked.add(key);
     setTimeout(() => {

@@ -23,21 +23,21 @@ const priority = { title: 'priority', looks: 'n', cell: (card) => count(card.pri
 const attempts = { title: 'attempts', looks: 'n', cell: (card) => String(card.attempts) };
 const queued = { title: 'queued', about: QUEUED, looks: 'n', cell: (card, { nowUs }) => age(nowUs - card.since_us) };
 const why = {
-  title: 'brought here by',
-  cell: (card, _, td) => once(td, [card.why, card.moved_seq], () => (card.why ? broughtBy(card) : [card.moved_seq ? h('span', { class: 'dim' }, 'its arrival') : ''])),
+  title: 'moved by',
+  cell: (card, _, td) => once(td, [card.why, card.moved_seq], () => (card.why ? broughtBy(card) : [card.moved_seq ? h('span', { class: 'dim' }, 'pod creation') : ''])),
 };
 const broughtBy = ({ why: name, means }) => [h('span', { class: 'mono' }, name), h('span', { class: 'dim' }, ` ${means ?? ''}`)];
 
 const nominated = { title: 'nominated', looks: 'name', cell: (card) => card.nominated_node ?? '' };
-const plugins = { title: 'refused by', cell: (card, _, td) => once(td, [card.plugins, card.reason], () => [...chips(card.plugins ?? []), ...others(card.plugins ?? []), ...said(card)]) };
+const plugins = { title: 'rejected by', cell: (card, _, td) => once(td, [card.plugins, card.reason], () => [...chips(card.plugins ?? []), ...others(card.plugins ?? []), ...said(card)]) };
 // Where there is room for one chip only; the row's details name all.
 const others = ([, ...names]) => (names.length ? [h('span', { class: 'dim lane-plus', title: names.join(', ') }, `+${names.length}`)] : []);
 const said = ({ reason }) => (reason ? [h('span', { class: 'dim lane-reason' }, reason)] : []);
 const events = {
-  title: 'waits for',
+  title: 'retried on',
   looks: 'dim',
   cell: (card, { rules }, td) => {
-    const text = short(waitsFor(card, rules), rules.hints ? 'nothing: only the flush' : 'any event');
+    const text = short(waitsFor(card, rules), rules.hints ? 'periodic flush only' : 'any event');
     return once(td, text, () => worded(text));
   },
 };
@@ -56,15 +56,15 @@ const remaining = {
 const ends = { title: 'ends at', looks: 'n dim', cell: (card, { startUs }) => clock(card.backoff_end_us, startUs) };
 const after = {
   title: 'after',
-  cell: (card) => (card.errors ? plural(card.errors, 'error', 'errors in a row') : `${card.refusals ?? 0} refused`),
+  cell: (card) => (card.errors ? plural(card.errors, 'error', 'consecutive errors') : `${card.refusals ?? 0} rejected`),
 };
 const flush = {
-  title: 'flush in',
+  title: 'retry in',
   looks: 'n',
   cell: (card, { nowUs, rules }) => (rules.leftover_flush_us ? age(card.flush_us - nowUs) : 'never'),
 };
 const gate = { title: 'gate', looks: 'name', cell: (card) => card.gate ?? '' };
-const keeper = { title: 'held by', cell: (card) => card.gate_plugin ?? '' };
+const keeper = { title: 'blocked by', cell: (card) => card.gate_plugin ?? '' };
 const phase = {
   title: 'cycle',
   cell: (card, { base }, td) =>

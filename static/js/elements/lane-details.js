@@ -8,11 +8,11 @@ export function details(card, lane, { base, nowUs, startUs, rules, at: shown }) 
     ['Queue timestamp', at(card.since_us)],
     ['First in ActiveQ', card.first_us ? at(card.first_us) : ['not yet']],
     ['Attempts', [String(card.attempts)]],
-    ['Refused attempts', [`${card.refusals ?? 0}, never reset`]],
-    ['Errors in a row', [String(card.errors ?? 0)]],
+    ['Unschedulable attempts', [`${card.refusals ?? 0}, never reset`]],
+    ['Consecutive errors', [String(card.errors ?? 0)]],
     ['Next backoff', [nextBackoff(card, rules)]],
     ['Nominated node', [card.nominated_node ?? '<none>']],
-    ['Brought here by', broughtBy(card, base, startUs)],
+    ['Moved by', broughtBy(card, base, startUs)],
   ];
   return h(
     'div',
@@ -31,28 +31,28 @@ function nextBackoff(card, rules) {
 }
 
 function broughtBy(card, base, startUs) {
-  if (!card.moved_seq) return ['nothing that the log tells'];
+  if (!card.moved_seq) return ['not recorded'];
   const seq = h('a', { href: `${base}?at=${card.moved_seq}` }, `event ${card.moved_seq}`);
-  return [card.why ?? 'its arrival', h('span', { class: 'dim' }, card.means ? ` ${card.means}` : ''), ', ', seq, ` at ${clock(card.moved_us, startUs)}`];
+  return [card.why ?? 'pod creation', h('span', { class: 'dim' }, card.means ? ` ${card.means}` : ''), ', ', seq, ` at ${clock(card.moved_us, startUs)}`];
 }
 
 function listening(card, lane, rules) {
-  if (lane === 'active') return h('p', { class: 'soft' }, 'It waits for its turn only: events do not move it.');
+  if (lane === 'active') return h('p', { class: 'soft' }, 'Ready for scheduling. Events do not change its position.');
   if (lane === 'in_flight') {
-    return h('p', { class: 'soft' }, 'Events that happen now are weighed if the attempt fails.');
+    return h('p', { class: 'soft' }, 'New events are evaluated if this attempt fails.');
   }
   if (lane === 'backoff') {
     const early = rules.pop_from_backoff && !card.errors;
-    return h('p', { class: 'soft' }, early ? EARLY : 'It waits for the end of its backoff only.');
+    return h('p', { class: 'soft' }, early ? EARLY : 'Retried when its backoff expires.');
   }
-  if (!rules.hints) return h('p', { class: 'soft' }, 'Queueing hints are off: any event of the cluster moves it.');
+  if (!rules.hints) return h('p', { class: 'soft' }, 'Queueing hints are disabled: any cluster event triggers a retry.');
   const names = [...new Set([...(card.plugins ?? []), ...(card.gate_plugin ? [card.gate_plugin] : [])])];
   const list = names.map((name) => {
     const events = rules.listens[name] ?? [];
-    const pending = card.pending?.includes(name) ? ' (pending: its yes skips the backoff)' : '';
-    return h('li', {}, h('b', {}, name), `${pending} hears of `, heard(events, rules));
+    const pending = card.pending?.includes(name) ? ' (Pending: a Queue hint skips backoff)' : '';
+    return h('li', {}, h('b', {}, name), `${pending} is registered for `, heard(events, rules));
   });
-  const intro = `Waits for ${plural(names.length, 'plugin')} to see help in an event:`;
+  const intro = `Retried on a queueing hint from ${plural(names.length, 'plugin')}:`;
   return h('div', {}, h('p', { class: 'soft' }, intro), h('ul', {}, list));
 }
 
@@ -63,14 +63,14 @@ function heard(events, rules) {
 }
 
 const EARLY =
-  'It goes when its backoff ends. If ActiveQ is empty, Pop takes the first of BackoffQ early (since v1.33).';
+  'Retried when its backoff expires, or earlier if ActiveQ is empty (since v1.33).';
 
 function links(card, base, at) {
   const moves = new URLSearchParams({ pod: card.key, ...(at ? { at } : {}) });
   return h(
     'p',
     { class: 'row row-wrap' },
-    h('a', { class: 'button', href: `${base}pods/${card.key}/${at ? `?at=${at}` : ''}#story` }, 'Why is it (not) retried?'),
-    h('a', { class: 'button', href: `${base}moves/?${moves}` }, 'All its moves'),
+    h('a', { class: 'button', href: `${base}pods/${card.key}/${at ? `?at=${at}` : ''}#story` }, 'Retry history'),
+    h('a', { class: 'button', href: `${base}moves/?${moves}` }, 'Queue moves'),
   );
 }

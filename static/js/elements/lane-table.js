@@ -103,7 +103,7 @@ class LaneTable extends HTMLElement {
     const { cluster, past } = this.store.state;
     const at = past ? `&at=${cluster.seq}` : '';
     const answer = await fetch(`${this.base}lanes/${this.lane}.json?offset=${offset}${at}`).catch(() => null);
-    if (!answer?.ok) return announce('The rest of the lane could not be read');
+    if (!answer?.ok) return announce('The rest of the queue could not be loaded');
     const { cards } = await answer.json();
     return this.store.dispatch({ type: 'more', lane: this.lane, cards });
   }

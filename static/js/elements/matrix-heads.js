@@ -5,7 +5,7 @@ import { plural } from '../format.js';
 import { column, flat } from '../scores.js';
 
 const WHOLE_LIST = 'whole list'; // scores all nodes at once
-const MORE = { skip: ': not run for this pod', flat: ': the same on every node, so it tells none apart' };
+const MORE = { skip: ': not run for this pod', flat: ': same score on every node' };
 
 export function heads(cycle, ui, store) {
   if (ui.layer === 'total') return h('div', { class: 'matrix-key' }, ...key(cycle));
@@ -27,7 +27,7 @@ function head(cycle, algorithm, at, ui, store) {
       'data-state': state,
       'aria-pressed': String(ui.sort === at),
       disabled: skip,
-      title: `${algorithm.name}, ${algorithm.whole_list ? `${WHOLE_LIST}, ` : ''}weight ${algorithm.weight}${MORE[state] ?? ': sort by it'}`,
+      title: `${algorithm.name}, ${algorithm.whole_list ? `${WHOLE_LIST}, ` : ''}weight ${algorithm.weight}${MORE[state] ?? ': sort by this plugin'}`,
       onclick: () => store.dispatch({ type: 'ui', ui: { sort: ui.sort === at ? 'total' : at } }),
     },
     h('span', { class: 'matrix-head-name' }, algorithm.short),
@@ -47,7 +47,7 @@ function stateOf(cycle, algorithm, at, layer) {
   if (algorithm.state === 'raw') return ['wait', 'next', 'wait'];
   if (algorithm.state === 'waiting') return ['wait', '', 'wait'];
   if (shown.kind === 'value' && cycle.rows.names.length > 1 && flat(shown.values)) return ['', 'equal', 'flat'];
-  return algorithm.state === 'set' ? ['tick', 'set', 'ok'] : ['', 'as is', ''];
+  return algorithm.state === 'set' ? ['', 'Normalized', 'ok'] : ['', 'Not normalized', ''];
 }
 
 export function totalHead({ settled, of, final, failed }) {
@@ -56,9 +56,9 @@ export function totalHead({ settled, of, final, failed }) {
   return h(
     'div',
     { class: 'head-total' },
-    final ? 'total' : 'sum so far',
-    h('b', {}, final ? plural(of, 'part') : `${settled} of ${of}`),
-    final ? '' : h('span', { class: 'state' }, 'settled'),
+    final ? 'total' : 'subtotal',
+    h('b', {}, final ? plural(of, 'plugin') : `${settled} of ${of}`),
+    final ? '' : h('span', { class: 'state' }, 'done'),
   );
 }
 

@@ -6,9 +6,9 @@ import { LAYERS } from './matrix-tools.js';
 export function bindKeys(matrix, ui) {
   LAYERS.forEach(([layer, text], at) => bind(String(at + 1), `layer: ${text.toLowerCase()}`, () => ui({ layer })));
   bind('T', 'heatmap or table', () => ui({ view: matrix.store.state.ui.view === 'table' ? 'heatmap' : 'table' }));
-  bind('M', 'walk over the cells of the matrix', () => matrix.spot().focus());
-  tell('↑ ↓ ← →', 'in the matrix: from cell to cell and on to the total, Home and End along the row');
-  tell('Enter', 'in the matrix: explain the cell, or the total');
-  tell('Esc', 'close what is open, leave the matrix');
+  bind('M', 'focus the score matrix', () => matrix.spot().focus());
+  tell('↑ ↓ ← →', 'in the matrix: move between cells; Home and End move within a row');
+  tell('Enter', 'in the matrix: explain the score or total');
+  tell('Esc', 'close the panel or leave the matrix');
   bind(matrix.large ? '/' : 'F', 'find a node in the matrix', () => matrix.tools.find.focus());
 }

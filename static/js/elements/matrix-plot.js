@@ -67,7 +67,7 @@ export class MatrixPlot {
   // The sketch needs no Plotly, and stays.
   tell(fault) {
     if (!this.fault.hidden) return;
-    this.fault.replaceChildren(icon('warn'), h('p', {}, `${fault.message}, so this is a sketch and cannot be saved as a picture. Reload the page.`));
+    this.fault.replaceChildren(icon('warn'), h('p', {}, `${fault.message}. This simplified chart cannot be exported. Reload the page.`));
     this.fault.hidden = false;
   }
 
@@ -123,5 +123,5 @@ function summary(cycle) {
   const lead = leader
     ? `; ${cycle.winner || leader} ${final ? 'leads' : 'leads so far'} with ${Math.max(...totals)}`
     : '';
-  return `Scores of ${plural(cycle.feasible, 'feasible node')} by ${plural(cycle.algorithms.length, 'algorithm')}${lead}. M walks over the cells, T shows the table.`;
+  return `Scores of ${plural(cycle.feasible, 'feasible node')} by ${plural(cycle.algorithms.length, 'plugin')}${lead}. Press M to navigate cells, T for the table.`;
 }

@@ -36,7 +36,7 @@ export function labelRow(node, cycle, row, sums, base) {
 }
 
 export function totalRow(node, cycle, row, sums) {
-  if (!node) return h('div', { class: 'score-matrix-total', role: 'listitem' }, h('button', { class: 'cell-open', type: 'button', tabindex: '-1', title: 'What this total is made of' }), h('i', { class: 'matrix-bar' }));
+  if (!node) return h('div', { class: 'score-matrix-total', role: 'listitem' }, h('button', { class: 'cell-open', type: 'button', tabindex: '-1', title: 'Score breakdown' }), h('i', { class: 'matrix-bar' }));
   const [figure, bar] = node.children;
   const total = sums.totals?.[row];
   const state = stateOf(cycle, row, sums.totals);

@@ -6,7 +6,7 @@ import { column } from '../scores.js';
 
 export const LAYERS = [
   ['raw', 'Raw', 'map'],
-  ['normalized', 'Normalised', 'reduce'],
+  ['normalized', 'Normalized', 'reduce'],
   ['weighted', 'Weighted', ''],
   ['total', 'Total', ''],
 ];

@@ -70,7 +70,7 @@ function cell(cycle, one, row, at, explain, layer) {
   const failure = failureOf(cycle, at, layer, row);
   if (failure) return h('td', { class: 'n no', title: failure }, opener(cycle, row, at, explain, 'failed'));
   const value = one.values?.[row];
-  if (value === null || value === undefined) return h('td', { class: 'n skip', title: 'not back yet' }, '…');
+  if (value === null || value === undefined) return h('td', { class: 'n skip', title: 'in progress' }, '…');
   const text = one.kind === 'raw' ? `raw ${value}` : String(value);
   return h('td', { class: `n${one.kind === 'raw' ? ' skip' : ''}` }, opener(cycle, row, at, explain, text));
 }

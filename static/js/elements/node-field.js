@@ -36,7 +36,7 @@ class NodeField extends HTMLElement {
   }
 
   label({ names, shade } = this.picture) {
-    return `Map of ${plural(names.length, 'node')} by requested ${shade}: arrows walk over nodes, Enter shows one. The table says the same.`;
+    return `Map of ${plural(names.length, 'node')} by requested ${shade}. Use the arrow keys to move and Enter to open a node. The table has the same data.`;
   }
 
   draw() {
@@ -96,7 +96,7 @@ class NodeField extends HTMLElement {
     const { names, share, state, pods, shade } = this.picture;
     const block = this.blockOf(at);
     const group = [block.outer, block.name].filter(Boolean).join(', ');
-    const figure = share[at] < 0 ? `offers no ${shade}` : `${shade} ${Math.floor(share[at] / 10)}%`;
+    const figure = share[at] < 0 ? `has no ${shade}` : `${shade} ${Math.floor(share[at] / 10)}%`;
     return [names[at], figure, plural(pods[at], 'pod'), STATES[state[at]], group].filter(Boolean).join(' · ');
   }
 
@@ -105,7 +105,7 @@ class NodeField extends HTMLElement {
   }
 
   point(at) {
-    setText(this.tip, at >= 0 ? this.words(at) : 'Choose a node: click or touch it, or walk with the arrows and press Enter.');
+    setText(this.tip, at >= 0 ? this.words(at) : 'Select a node for details (keyboard: arrow keys, Enter).');
   }
 
   show(at, speak = true) {

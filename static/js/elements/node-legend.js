@@ -14,7 +14,7 @@ export const sign = (cell, text) =>
 export const OVER = [{ share: 1.1, look: '' }, 'over 100%'];
 export const CORDONED = [{ share: 0, look: 'off', slash: true }, 'cordoned'];
 export const DOWN = [{ share: 0, look: 'down' }, 'not ready'];
-const NONE = [{ share: null, look: '' }, 'offers none'];
+const NONE = [{ share: null, look: '' }, 'not available'];
 
 export function legend(shade) {
   return h('p', { class: 'node-field-legend label' }, scale(shade), [OVER, CORDONED, DOWN, NONE].map((one) => sign(...one)));

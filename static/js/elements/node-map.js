@@ -2,6 +2,7 @@
 import { h, s } from '../dom.js';
 import { plural } from '../format.js';
 import { shades } from './node-shades.js';
+import { isNearlyFull } from './node-tile.js';
 
 const PITCH = 10;
 const ACROSS = 36;
@@ -11,6 +12,7 @@ export function nodeMap(group, base) {
     share: tile.cpu,
     look: tile.state === 'not_ready' ? 'down' : tile.state === 'cordoned' || tile.verdict ? 'off' : '',
     slash: tile.state === 'cordoned',
+    full: isNearlyFull(tile),
     marked: tile.lead || tile.tie,
   }));
   const high = Math.ceil(group.tiles.length / ACROSS) * PITCH;
@@ -43,5 +45,5 @@ function tileAt(picture, event, group) {
 
 function words(tile) {
   if (!tile) return '';
-  return `${tile.name}: cpu ${Math.floor(tile.cpu * 100)}%, ${plural(tile.pod_count, 'pod')}${tile.verdict ? `, refused: ${tile.verdict}` : ''}`;
+  return `${tile.name}: cpu ${Math.floor(tile.cpu * 100)}%, ${plural(tile.pod_count, 'pod')}${tile.verdict ? `, rejected: ${tile.verdict}` : ''}`;
 }

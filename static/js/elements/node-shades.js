@@ -9,10 +9,10 @@ const shadeOf = (share) => Math.min(SHADES - 1, Math.max(0, Math.round(share * (
 export const shadeClass = (shade) => `f${String(shade).padStart(2, '0')}`;
 export const placeOf = (at, across, pitch) => [(at % across) * pitch, Math.floor(at / across) * pitch];
 
-// Cells: {share (null: offers none), look: '' | 'off' | 'down', marked}. Gives the paths, back to front.
+// Cells: {share (null: offers none), look: '' | 'off' | 'down', marked, full}. Gives the paths, back to front.
 export function shades(cells, across, pitch) {
   const side = pitch - 1;
-  const lines = { off: [], down: [], cross: [], none: [], over: [], marked: [] };
+  const lines = { off: [], down: [], cross: [], none: [], over: [], full: [], marked: [] };
   const filled = Array.from({ length: SHADES }, () => []);
   cells.forEach((cell, at) => {
     const [x, y] = placeOf(at, across, pitch);
@@ -25,6 +25,7 @@ export function shades(cells, across, pitch) {
     } else if (cell.share === null) lines.none.push(square(x + 0.5, y + 0.5, side - 1));
     else filled[shadeOf(cell.share)].push(square(x, y, side));
     if (cell.share > 1 && !cell.look) lines.over.push(square(x + 1, y + 1, side - 2));
+    if (cell.full && cell.look !== 'down') lines.full.push(square(x + 2.5, y + 2.5, side - 5));
     if (cell.marked) lines.marked.push(square(x - 0.5, y - 0.5, side + 1));
   });
   const path = (name, parts) => parts.length && s('path', { class: name, d: parts.join('') });
@@ -36,6 +37,7 @@ export function shades(cells, across, pitch) {
     ...outlines('f-off', lines.off),
     path('f-down', lines.down),
     path('f-x', lines.cross),
+    ...outlines('f-full', lines.full),
     path('f-over', lines.over),
     path('f-sel', lines.marked),
   ].filter(Boolean);

@@ -5,7 +5,11 @@ import { PITCH, podSquares } from './pod-squares.js';
 
 const [NAME_PX, WORD_PX] = [6.7, 5.4]; // of a letter of the name, and of the word before squares
 const [SIGN_PX, GAP_PX] = [12, 10];
+const NEARLY_FULL = 0.85; // as in dashboard/nodes/presenters/summary.py
 const SIGNS = { lead: 'star', tie: 'star', out: 'cross', cordon: 'cordon', down: 'warn' };
+
+export const isNearlyFull = (tile) => Math.max(tile.cpu, tile.memory, tile.extra ?? 0) >= NEARLY_FULL;
+const meterClass = (share) => (share > 1 ? 'm-no' : share >= NEARLY_FULL ? 'm-warn' : '');
 
 export function nodeTile(tile, base) {
   const bars = [meter(0), meter(0)];
@@ -27,7 +31,7 @@ export function patchTile(node, tile, { whole, letters }) {
   if (node.drawnTile === tile) return;
   node.drawnTile = tile;
   const state = stateOf(tile);
-  setProps(node, { 'data-state': state, title: title(tile) });
+  setProps(node, { 'data-state': state, 'data-full': isNearlyFull(tile), title: title(tile) });
   const [name, middle] = node.children;
   setText(name.firstChild, whole ? tile.name : tile.short);
   node.sign.replaceChildren(SIGNS[state] ? icon(SIGNS[state]) : '');
@@ -37,8 +41,8 @@ export function patchTile(node, tile, { whole, letters }) {
   if (picture) setProps(picture, { 'data-beside': Boolean(why) });
   middle.replaceChildren(why ?? '', picture);
   const second = tile.extra ?? tile.memory;
-  setMeter(node.bars[0], tile.cpu, tile.cpu > 1 ? 'm-no' : '');
-  setMeter(node.bars[1], second, second > 1 ? 'm-no' : '');
+  setMeter(node.bars[0], tile.cpu, meterClass(tile.cpu));
+  setMeter(node.bars[1], second, meterClass(second));
 }
 
 function stateOf(tile) {
@@ -66,9 +70,10 @@ function title(tile) {
   const words = [`${tile.name}: cpu ${percent(tile.cpu)}, memory ${percent(tile.memory)}`];
   if (tile.extra !== null) words.push(`${shortResource(tile.extra_name)} ${percent(tile.extra)}`);
   words.push(plural(tile.pod_count, 'pod'));
+  if (isNearlyFull(tile)) words.push(`at least ${percent(NEARLY_FULL)} requested`);
   if (tile.state !== 'ready') words.push(tile.state.replace('_', ' '));
   if (tile.verdict === '') words.push('feasible');
-  if (tile.verdict) words.push(`refused: ${tile.full ?? tile.verdict}`);
+  if (tile.verdict) words.push(`rejected: ${tile.full ?? tile.verdict}`);
   if (tile.taints.length) words.push(`taints ${tile.taints.join(', ')}`);
   return words.join(', ');
 }

@@ -15,7 +15,7 @@ function legend(tiles) {
   const extra = tiles.find((tile) => tile.extra !== null);
   const others = extra && tiles.some((tile) => tile.extra === null) ? `, or ${shortResource(extra.extra_name)} where a node has it` : '';
   const second = extra && !others ? shortResource(extra.extra_name) : `memory${others}`;
-  return h('p', { class: 'node-notes dim' }, `A square is a pod, in the colour of its owner; + stands for more. Upper bar: cpu requested; lower bar: ${second}.`);
+  return h('p', { class: 'node-notes dim' }, `Squares: pods by owner; + means more. Upper bar: cpu requested; lower bar: ${second}. Yellow with a left edge: nearly full (85% or more requested).`);
 }
 
 class NodeTiles extends HTMLElement {

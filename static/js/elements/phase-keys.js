@@ -19,6 +19,6 @@ export function bindPhaseKeys(store) {
     const view = turned(shown ?? cycle, by);
     store.dispatch({ type: 'shown', cycle: view === cycle ? null : view });
   };
-  bind('[', 'back one phase of the cycle', () => turn(-1));
-  bind(']', 'forth one phase of the cycle', () => turn(1));
+  bind('[', 'previous phase of the cycle', () => turn(-1));
+  bind(']', 'next phase of the cycle', () => turn(1));
 }

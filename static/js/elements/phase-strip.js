@@ -17,7 +17,7 @@ const NAMES = [
   'Reserve',
   'Bind',
 ];
-const WHOSE = 'time of Podium, not of kube-scheduler';
+const WHOSE = 'measured in Podium, not kube-scheduler';
 const NOTE_LENGTH = 18;
 const SIGNS = { done: 'tick', fail: 'cross', skip: 'skip' };
 
@@ -64,7 +64,7 @@ function item(phase, current, running) {
       'data-now': current && running < 0,
       'aria-current': current && running >= 0 ? 'step' : null,
       'data-name': phase.state === 'idle' ? null : phase.name,
-      title: `${[phase.name, phase.note, timeOf(phase)].filter(Boolean).join(', ')}${phase.state === 'idle' ? '' : ': click to see the cycle as it stood then ([ and ])'}`,
+      title: `${[phase.name, phase.note, timeOf(phase)].filter(Boolean).join(', ')}${phase.state === 'idle' ? '' : ': click to view the cycle after this phase ([ and ])'}`,
     },
     h(
       'span',

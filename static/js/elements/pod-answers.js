@@ -13,11 +13,11 @@ class PodAnswers extends HTMLElement {
     this.hidden = true;
     this.words = h('span');
     this.link = h('a', { class: 'mono strong' });
-    this.why = h('a', {}, 'Why');
+    this.why = h('a', {}, 'Details');
     const end = () => this.drop();
     this.append(
       h('p', {}, this.link, ' ', this.words, '. ', this.why),
-      h('button', { class: 'button button-quiet button-icon', type: 'button', 'aria-label': 'Unpick the pod', title: withKey('Unpick', 'Esc'), onclick: end }, icon('cross')),
+      h('button', { class: 'button button-quiet button-icon', type: 'button', 'aria-label': 'Deselect the pod', title: withKey('Deselect', 'Esc'), onclick: end }, icon('cross')),
     );
     document.addEventListener('keydown', (event) => {
       if (event.key === 'Escape' && !event.defaultPrevented && !document.querySelector('dialog[open]')) this.drop();
@@ -36,7 +36,7 @@ class PodAnswers extends HTMLElement {
       this.store.dispatch({ type: 'answers', answers: null });
       setText(this.link, picked);
       this.link.href = this.why.href = `${this.base}pods/${picked}/`;
-      setText(this.words, 'is being asked about at every node');
+      setText(this.words, 'is being checked against all nodes');
     }
     this.ask(picked, fresh);
   }
@@ -53,7 +53,7 @@ class PodAnswers extends HTMLElement {
     if (asked !== this.asking) return;
     if (answer?.ok) this.tell(await answer.json(), fresh);
     else if (answer?.status === 404 && !fresh) this.drop(); // placed, or deleted: nodes need not answer any more
-    else setText(this.words, answer?.status === 404 ? 'does not wait any more' : 'could not be asked about');
+    else setText(this.words, answer?.status === 404 ? 'is no longer queued' : 'could not be checked');
     await new Promise((done) => setTimeout(done, PAUSE_MS));
     if (asked !== this.asking) return;
     this.asking = null;

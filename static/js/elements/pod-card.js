@@ -4,13 +4,11 @@ import { morph } from '../morph.js';
 import { age, count, left, splitKey } from '../format.js';
 import { backoffOf } from '../waiting.js';
 
-const TAIL = 6; // letters at the end of a name that tell it from its siblings, and are never cut
-
 // Empty, until `patchCard` says whose it is.
 export function podCard(base) {
   const parts = {
     rank: h('span', { class: 'pod-card-rank' }),
-    name: h('span', { class: 'pod-card-name' }, h('i'), h('i', {}, '/'), h('b'), h('b')),
+    name: h('span', { class: 'pod-card-name' }, h('i'), h('b')),
     priority: h('span'),
     attempts: h('span'),
     age: h('span'),
@@ -22,12 +20,11 @@ export function podCard(base) {
 
 function rename(node, key) {
   const [namespace, name] = splitKey(key);
-  const cut = Math.max(0, name.length - TAIL);
-  [namespace, '/', name.slice(0, cut), name.slice(cut)].forEach((text, at) => setText(node.parts.name.children[at], text));
+  [`${namespace}/`, name].forEach((text, at) => setText(node.parts.name.children[at], text));
   setProps(node, { href: `${node.base}pods/${key}/`, 'data-key': key });
 }
 
-const opens = (card) => `${card.key}: click, and every node answers; click again for its page`;
+const opens = (card) => `${card.key}: click to check it against all nodes; click again to open it`;
 
 // `context`: {lane, nowUs, arrived: Set of keys, cycle}.
 export function patchCard(node, card, context) {
@@ -38,7 +35,7 @@ export function patchCard(node, card, context) {
   setText(parts.attempts, String(card.attempts));
   setText(parts.age, age(nowUs - card.since_us));
   const state = lane === 'in_flight' ? 'flight' : context.arrived.has(card.key) ? 'arrived' : null;
-  setProps(node, { 'data-state': state, title: state === 'arrived' ? `${opens(card)}. Shaded: it came here with the newest change` : opens(card), 'data-next': lane === 'active' && card.rank === 1, 'aria-current': context.picked === card.key ? 'true' : null });
+  setProps(node, { 'data-state': state, title: state === 'arrived' ? `${opens(card)}. Highlighted: moved by the latest event` : opens(card), 'data-next': lane === 'active' && card.rank === 1, 'aria-current': context.picked === card.key ? 'true' : null });
   if (node.rankOf !== `${lane} ${card.rank}`) {
     node.rankOf = `${lane} ${card.rank}`;
     const sign = { in_flight: 'run', gated: 'lock' }[lane];
@@ -52,7 +49,7 @@ export function patchCard(node, card, context) {
     parts.why.hidden = !parts.why.firstChild;
   }
   if (lane === 'backoff') runBar(node, card, nowUs);
-  if (lane === 'unschedulable' && node.flush) setText(node.flush, `flush ${age(card.flush_us - nowUs)}`);
+  if (lane === 'unschedulable' && node.flush) setText(node.flush, `retry ${age(card.flush_us - nowUs)}`);
 }
 
 function reasons(node, card, lane, state, { cycle }) {
@@ -77,7 +74,7 @@ function refusal(node, { plugins: [first, ...others] = [], flush_us: flush, reas
     others.length && h('span', { class: 'dim nowrap', title: others.join(', ') }, `+${others.length}`),
     node.flush,
     reason && h('span', { class: 'pod-card-reason', title: reason }, reason),
-    wakes && h('span', { class: 'pod-card-wakes' }, `wakes on ${wakes}`),
+    wakes && h('span', { class: 'pod-card-wakes' }, `retried on ${wakes}`),
   ].filter(Boolean);
 }
 

@@ -4,9 +4,9 @@ import { clock, plural } from '../format.js';
 import { WORDS } from './queue-words.js';
 
 const VERDICTS = {
-  queue: ['tick', 'ok', 'Queue: try again'],
-  skip: ['cross', 'no', 'Skip: no help'],
-  deaf: ['minus', 'dim', 'does not listen'],
+  queue: ['tick', 'ok', 'Queue: retry'],
+  skip: ['cross', 'no', 'QueueSkip'],
+  deaf: ['minus', 'dim', 'not registered'],
 };
 const OUTCOMES = { moved: ['tick', 'ok'], stayed: ['cross', 'no'], not_asked: ['minus', 'dim'] };
 
@@ -14,7 +14,7 @@ class PodStory extends HTMLElement {
   connectedCallback() {
     this.start = Number(document.documentElement.dataset.start);
     this.base = document.documentElement.dataset.base;
-    this.replaceChildren(h('p', { class: 'sheet-body dim' }, 'Asking the plugins…'));
+    this.replaceChildren(h('p', { class: 'sheet-body dim' }, 'Evaluating queueing hints…'));
     this.load();
   }
 
@@ -23,7 +23,7 @@ class PodStory extends HTMLElement {
     const asked = new URLSearchParams();
     for (const name of ['event', 'at']) if (here.get(name)) asked.set(name, here.get(name));
     const answer = await fetch(`${this.dataset.url}?${asked}`).catch(() => null);
-    if (!answer?.ok) return this.replaceChildren(h('p', { class: 'sheet-body dim' }, 'The story could not be read.'));
+    if (!answer?.ok) return this.replaceChildren(h('p', { class: 'sheet-body dim' }, 'The retry history could not be loaded.'));
     this.story = await answer.json();
     return this.draw(Number(here.get('event')));
   }
@@ -32,7 +32,7 @@ class PodStory extends HTMLElement {
     const { events, left_out: leftOut } = this.story;
     const flush = this.flush();
     if (!events.length) {
-      const text = 'Nothing has happened since it was added that could wake a waiting pod.';
+      const text = 'No relevant events since the pod was created.';
       return this.replaceChildren(h('p', { class: 'sheet-body dim' }, `${text} ${flush}`));
     }
     this.chosen = h('div', { class: 'pod-story-answer', 'aria-live': 'polite' });
@@ -40,7 +40,7 @@ class PodStory extends HTMLElement {
     const list = h('ul', { class: 'pod-story-events', 'aria-label': 'Events' });
     if (flush) list.append(h('li', { class: 'dim' }, flush));
     list.append(...[...this.buttons.values()].map((button) => h('li', {}, button)));
-    if (leftOut) list.append(h('li', { class: 'dim' }, `${plural(leftOut, 'more lies', 'more lie')} too far back`));
+    if (leftOut) list.append(h('li', { class: 'dim' }, `${plural(leftOut, 'older event', 'older events')} not shown`));
     this.replaceChildren(h('div', { class: 'pod-story' }, list, this.chosen));
     const told = events.find(({ answers }) => answers.length);
     return this.choose(events.find(({ seq }) => seq === wanted) ?? told ?? events[0], false);
@@ -48,13 +48,13 @@ class PodStory extends HTMLElement {
 
   flush() {
     const { flush_us: at } = this.story;
-    return at ? `If nothing else brings it back, the periodic flush does, at ${clock(at, this.start)}.` : '';
+    return at ? `Next periodic retry: ${clock(at, this.start)}.` : '';
   }
 
   button(event) {
     const [sign, looks] = OUTCOMES[event.outcome];
     const time = h('span', { class: 'mono dim' }, clock(event.at_us, this.start));
-    const result = event.moved ? `→ ${WORDS[event.moved]}` : event.outcome === 'stayed' ? 'stayed' : 'not asked';
+    const result = event.moved ? `→ ${WORDS[event.moved]}` : event.outcome === 'stayed' ? 'stayed' : 'not evaluated';
     return h(
       'button',
       { type: 'button', onclick: () => this.choose(event, true) },
@@ -71,7 +71,7 @@ class PodStory extends HTMLElement {
     this.chosen.replaceChildren(
       h('p', { class: 'say' }, h('b', {}, event.what), ', ', then, ` at ${clock(event.at_us, this.start)}`),
       h('p', { class: 'say' }, ...sentence(event.conclusion)),
-      event.cause ? h('p', { class: 'say dim' }, 'The move is called ', h('code', {}, event.cause), event.means ? `: ${event.means}.` : '.') : '',
+      event.cause ? h('p', { class: 'say dim' }, 'Queue event: ', h('code', {}, event.cause), event.means ? `: ${event.means}.` : '.') : '',
       event.answers.length ? answers(event) : '',
     );
     if (!byPerson) return;
@@ -95,15 +95,15 @@ function answers(event) {
       h('td', {}, h('span', { class: 'mono' }, label), ' ', h('span', { class: 'dim' }, means)),
     );
   });
-  const head = ['plugin', 'its answer', 'because', 'event'].map((text) => h('th', { scope: 'col' }, text));
+  const head = ['plugin', 'queueing hint', 'because', 'event'].map((text) => h('th', { scope: 'col' }, text));
   const table = h(
     'table',
     { class: 'data-table' },
-    h('caption', { class: 'vh' }, `Answers to: ${event.what}`),
+    h('caption', { class: 'vh' }, `Queueing hints for: ${event.what}`),
     h('thead', {}, h('tr', {}, ...head)),
     h('tbody', {}, ...rows),
   );
-  return h('div', { class: 'data-table-wrap', tabindex: '0', role: 'region', 'aria-label': 'Table of answers' }, table);
+  return h('div', { class: 'data-table-wrap', tabindex: '0', role: 'region', 'aria-label': 'Table of queueing hints' }, table);
 }
 
 customElements.define('pod-story', PodStory);

@@ -44,7 +44,7 @@ class PodiumBars extends HTMLElement {
   step(cycle, place, parts, scale) {
     const win = place.node === cycle.winner;
     const differences = place.differences.map(({ algorithm, by }) => `${algorithm} ${signed(by)}`).join(' · ');
-    const note = win ? (cycle.tie ? 'chosen by the draw' : 'chosen') : differences || 'equal in every part';
+    const note = win ? (cycle.tie ? 'random tie-break' : 'chosen') : differences || 'identical scores';
     return h(
       'div',
       { class: 'podium-step', 'data-state': win ? 'win' : null },
@@ -55,7 +55,7 @@ class PodiumBars extends HTMLElement {
         h('b', {}, h('a', { href: `${this.base}nodes/${place.node}/` }, place.node)),
         h('span', { class: 'dim hide-s' }, place.zone),
         h('span', { class: 'dim clip note', title: note }, note),
-        h('button', { class: 'total cell-open', type: 'button', title: `What the total of ${place.node} is made of`, onclick: () => this.open(place.node) }, place.total),
+        h('button', { class: 'total cell-open', type: 'button', title: `Score breakdown for ${place.node}`, onclick: () => this.open(place.node) }, place.total),
       ),
       bar(cycle, place, parts, scale, this.open),
     );
@@ -90,7 +90,7 @@ function bar(cycle, place, parts, scale, open) {
           height: 24,
           onclick: () => open(place.node, cycle.algorithms[at].name),
         },
-        s('title', {}, `${cycle.algorithms[at].name} ${value}: open its arithmetic`),
+        s('title', {}, `${cycle.algorithms[at].name} ${value}: show calculation`),
       ),
       label,
     ];

@@ -3,9 +3,9 @@ import { h, icon } from '../dom.js';
 import { age, count, plural } from '../format.js';
 
 // Heads of the columns, in the order of the engine's rules, and the rules in full.
-const HEADS = ['budgets broken', 'first victim', 'sum of priorities', 'victims', 'earliest start'];
+const HEADS = ['PDB violations', 'first victim', 'sum of priorities', 'victims', 'earliest start'];
 const NOTES = [
-  'Fewest disruption budgets broken',
+  'Fewest PodDisruptionBudget violations',
   'Lowest priority of the first victim',
   'Smallest sum of (priority + 2³¹)',
   'Fewest victims',
@@ -20,7 +20,7 @@ export function candidateHead(deciding) {
     'tr',
     {},
     h('th', { class: 'stick', scope: 'col' }, 'node'),
-    h('th', { scope: 'col' }, 'who would have to leave'),
+    h('th', { scope: 'col' }, 'pods to preempt'),
     HEADS.map((text, at) =>
       h(
         'th',
@@ -70,7 +70,7 @@ function compared(one, { rules, deciding }, at, text) {
   const unused = one.out_by >= 0 && at > one.out_by;
   return h(
     'td',
-    { class: out ? 'n ruled-out' : unused ? 'n dim' : 'n', 'data-label': HEADS[at], 'data-state': at === deciding ? 'decides' : null, title: out ? `Ruled out here: ${rules[at]}` : null },
+    { class: out ? 'n ruled-out' : unused ? 'n dim' : 'n', 'data-label': HEADS[at], 'data-state': at === deciding ? 'decides' : null, title: out ? `Eliminated by: ${rules[at]}` : null },
     out ? icon('cross') : '',
     text,
   );
@@ -82,7 +82,7 @@ const leaving = (victim, base, nowUs) =>
     {},
     h('a', { class: 'mono', href: `${base}pods/${victim.pod}/` }, victim.pod),
     h('span', { class: 'dim' }, `priority ${victim.priority}, ${started(victim.started_us, nowUs)}`),
-    victim.breaks_budget ? h('span', { class: 'chip chip-no' }, icon('warn'), 'breaks its budget') : '',
+    victim.breaks_budget ? h('span', { class: 'chip chip-no' }, icon('warn'), 'violates PDB') : '',
   );
 
 const started = (startedUs, nowUs) => (startedUs === null ? 'not started' : `running for ${age(nowUs - startedUs)}`);

@@ -23,21 +23,21 @@ class PreemptionTable extends HTMLElement {
   }
 
   says(tried) {
-    if (tried.ineligible) return ['This pod may not preempt: ', h('b', {}, tried.ineligible)];
-    if (!tried.potential) return 'Every node was refused for a reason that no eviction changes.';
+    if (tried.ineligible) return ['This pod cannot preempt: ', h('b', {}, tried.ineligible)];
+    if (!tried.potential) return 'Preemption cannot resolve the rejection on any node.';
     if (!tried.nominated) {
-      return `Evictions were tried out on ${plural(tried.potential, 'node')} and would help on none.`;
+      return `Preemption was evaluated on ${plural(tried.potential, 'node')} and would not help.`;
     }
     const [best] = tried.candidates;
     const others = tried.candidate_count - 1;
     return [
-      `${plural(best.victim_count, 'pod')} of lower priority must leave `,
+      `${plural(best.victim_count, 'pod')} of lower priority must be evicted from `,
       h('a', { class: 'mono', href: `${this.base}nodes/${tried.nominated}/` }, tried.nominated),
       others ? `, chosen over ${plural(others, 'other node')}: ` : ': ',
       h('b', {}, tried.decided_by),
       tried.tied > 1 ? ` (${plural(tried.tied, 'node')} tied)` : '',
       '.',
-      tried.not_tried ? ` ${plural(tried.not_tried, 'more node was', 'more nodes were')} not tried: these were enough.` : '',
+      tried.not_tried ? ` ${plural(tried.not_tried, 'more node was', 'more nodes were')} not evaluated: enough candidates were found.` : '',
     ];
   }
 
@@ -47,7 +47,7 @@ class PreemptionTable extends HTMLElement {
       'tr',
       {},
       h('th', { class: 'n narrow', scope: 'col' }, 'nodes'),
-      h('th', { scope: 'col' }, 'not helpful, even without every pod of lower priority'),
+      h('th', { scope: 'col' }, 'rejected even with all lower-priority pods removed'),
       named ? h('th', { class: 'hide-s', scope: 'col' }, 'plugin') : '',
     );
     const rows = tried.rejected.map((one) => {

@@ -6,14 +6,14 @@ import { WORDS, placeHref } from './queue-words.js';
 // `at`: {at: seq} in the past, else {}.
 export function edgeTable(flow, base, at) {
   const rows = flow.edges.flatMap((edge) => edge.causes.map((cause) => ({ ...edge, ...cause })));
-  const none = h('tr', {}, h('td', { colspan: 5, class: 'dim' }, 'No pod has moved yet.'));
+  const none = h('tr', {}, h('td', { colspan: 5, class: 'dim' }, 'No queue moves yet.'));
   return [
-    h('dl', { class: 'flow-places', 'aria-label': 'Pods there now' }, ...flow.places.map(place(base))),
+    h('dl', { class: 'flow-places', 'aria-label': 'Current pods' }, ...flow.places.map(place(base))),
     h(
       'table',
       { class: 'data-table flow-table' },
-      h('caption', { class: 'vh' }, 'Moves between the lanes, by event and hint'),
-      h('thead', {}, h('tr', {}, head('from'), head('to'), head('event'), head('hint that decided'), head('moves', 'n'))),
+      h('caption', { class: 'vh' }, 'Moves between the queues, by event and hint'),
+      h('thead', {}, h('tr', {}, head('from'), head('to'), head('event'), head('deciding hint'), head('moves', 'n'))),
       h('tbody', {}, rows.length ? rows.map((row) => line(row, base, at)) : none),
     ),
   ];

@@ -61,7 +61,7 @@ class QueueGraph extends HTMLElement {
     keyed(this.lines, lines, ({ key, edge }) => `${key}${edge ? '' : ' nobody'}`, (one) => this.line(one), setLine);
     keyed(this.places, places, ({ name }) => name, ({ name }) => placeOf(name, placeHref(this.base, name)), setPlace);
     setProps(this.others, { hidden: !others.length });
-    setText(this.others, `Not drawn, but in the table: ${others.map(between).join(', ')}.`);
+    setText(this.others, `Shown only in the table: ${others.map(between).join(', ')}.`);
   }
 
   line({ edge }) {
@@ -78,7 +78,7 @@ const between = ({ source, target, count: moves }) => `${WORDS[source]} to ${WOR
 
 function spoken(places) {
   const all = places.filter((one) => one.count !== null).map((one) => `${WORDS[one.name]} ${count(one.count)}`);
-  return `Lanes and moves. ${all.join(', ')}. Each line is a link to its moves; the table has the same figures.`;
+  return `Queues and moves. ${all.join(', ')}. Each line links to its moves. The table has the same data.`;
 }
 
 // How wide a text on a line is, in px.

@@ -4,14 +4,14 @@ import { count } from '../format.js';
 
 export const LANES = {
   in_flight: ['In flight', '', 'No pod is being scheduled.'],
-  active: ['ActiveQ', 'priority ↓, then time', 'No pod waits to be scheduled.'],
-  backoff: ['BackoffQ', 'expiry ↑', 'No pod waits out a backoff.'],
-  unschedulable: ['Unschedulable', 'until an event helps', 'No pod was refused by every node.'],
-  gated: ['Gated', '', 'No pod is held by a gate.'],
+  active: ['ActiveQ', 'priority ↓, then time', 'No pods ready for scheduling.'],
+  backoff: ['BackoffQ', 'expiry ↑', 'No pods in backoff.'],
+  unschedulable: ['Unschedulable', 'retried on events', 'No unschedulable pods.'],
+  gated: ['Gated', '', 'No gated pods.'],
 };
 
 // What the last column counts: the second key of the order.
-export const QUEUED = 'time since it was added, or last refused';
+export const QUEUED = 'time since creation or the last failed attempt';
 
 // {root, figure, list, rest}: the parts of an empty lane.
 export function laneOf(name) {
@@ -58,7 +58,7 @@ export function restOf(lane, hidden, filtered, more) {
         'p',
         { class: 'queue-lane-more' },
         h('span', {}, `${count(hidden)} more`),
-        h('button', { class: 'button button-quiet', type: 'button', onclick: more }, 'Show next'),
+        h('button', { class: 'button button-quiet', type: 'button', onclick: more }, 'Show more'),
       ),
     );
   return made;

@@ -25,12 +25,12 @@ class QueueLanes extends HTMLElement {
     this.filter = h('input', {
       class: 'input',
       placeholder: 'Filter pods',
-      'aria-label': 'Filter pods of the queues',
+      'aria-label': 'Filter queued pods',
       type: 'search',
       oninput: () => store.dispatch({ type: 'ui', ui: { filter: this.filter.value.trim() } }),
     });
     bind('/', 'filter the queues', () => this.filter.focus());
-    this.body = h('div', { class: 'pane-body', tabindex: '0', role: 'group', 'aria-label': 'Lanes' });
+    this.body = h('div', { class: 'pane-body', tabindex: '0', role: 'group', 'aria-label': 'Queued pods' });
     this.body.addEventListener('click', (event) => this.pick(event));
     this.body.addEventListener('keydown', (event) => walkCards(this.body, event));
     this.append(
@@ -66,7 +66,7 @@ class QueueLanes extends HTMLElement {
     const storm = cluster.seq - this.seq > STORM;
     const before = storm ? null : measure(this.body, moved);
     this.seq = cluster.seq;
-    setText(this.waiting, `${count(lanes.reduce((sum, lane) => sum + lane.count, 0))} waiting`);
+    setText(this.waiting, `${count(lanes.reduce((sum, lane) => sum + lane.count, 0))} pending`);
     const context = {
       nowUs: cluster.now_us,
       picked: ui.picked,
@@ -118,7 +118,7 @@ class QueueLanes extends HTMLElement {
     const { cluster, past } = this.store.state;
     const at = past ? `&at=${cluster.seq}` : '';
     const answer = await fetch(`${this.base}lanes/${lane}.json?offset=${offset}${at}`).catch(() => null);
-    if (!answer?.ok) return announce('The rest of the lane could not be read');
+    if (!answer?.ok) return announce('The rest of the queue could not be loaded');
     const { cards } = await answer.json();
     return this.store.dispatch({ type: 'more', lane, cards });
   }

@@ -7,8 +7,8 @@ export const WORDS = {
   unschedulable: 'Unschedulable',
   gated: 'Gated',
   in_flight: 'In flight',
-  bound: 'Placed',
-  gone: 'Gone',
+  bound: 'Scheduled',
+  gone: 'Removed',
 };
 
 export function placeHref(base, name) {

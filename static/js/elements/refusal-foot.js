@@ -40,7 +40,7 @@ function refused(cycle, base) {
   return h(
     'div',
     { class: 'row row-wrap' },
-    h('span', { class: 'soft' }, `${count(lost)} refused`),
+    h('span', { class: 'soft' }, `${count(lost)} rejected`),
     cycle.refusals.slice(0, SHOWN).map((one) =>
       h(
         'a',
@@ -61,17 +61,17 @@ function refused(cycle, base) {
 }
 
 function unrefused(cycle) {
-  if (cycle.lost) return 'Who refused which node cannot be computed any more';
-  if (cycle.evaluated) return 'No node was refused';
-  return cycle.outcome === 'open' ? 'No node has been filtered yet' : 'No node was filtered';
+  if (cycle.lost) return 'Filter results can no longer be recomputed';
+  if (cycle.evaluated) return 'No nodes rejected';
+  return cycle.outcome === 'open' ? 'Filter has not run yet' : 'Filter did not run';
 }
 
 function legend(cycle, layer) {
   if (layer === 'total')
-    return h('div', { class: 'legend' }, h('span', {}, 'Each bar is a total made of its weighted parts.'));
+    return h('div', { class: 'legend' }, h('span', {}, 'Each bar shows the weighted scores that make up a total.'));
   const most = Math.max(1, ...cycle.algorithms.map((one) => (one.state === 'skip' ? 0 : one.weight)));
   const ends = {
-    raw: ['least', 'most of its column'],
+    raw: ['least', 'column maximum'],
     normalized: ['0', '100'],
     weighted: ['0', plural(most * 100, 'point')],
   }[layer];
@@ -91,11 +91,11 @@ function extras(cycle, layer, sample) {
   const even = cycle.rows.names.length > 1 && kinds.some((one) => one.kind === 'value' && flat(one.values));
   const fewer = (at) => layer === 'raw' && cycle.algorithms[at].lower_is_better;
   return [
-    kinds.some((one, at) => one.kind === 'value' && best(one.values, fewer(at)).length) && sample('cell h20', 'best, if 3 or fewer', ''),
-    kinds.some((one) => one.kind === 'skip') && sample('cell cell-skip', 'skip, not run for this pod'),
+    kinds.some((one, at) => one.kind === 'value' && best(one.values, fewer(at)).length) && sample('cell h20', 'Highest score', ''),
+    kinds.some((one) => one.kind === 'skip') && sample('cell cell-skip', 'skipped for this pod'),
     cycle.score_failures && sample('cell cell-fail', 'failed'),
-    kinds.some((one) => one.kind === 'raw') && sample('cell cell-raw', 'raw, not reduced yet'),
-    kinds.some((one) => one.kind === 'wait') && sample('cell cell-wait', 'not returned yet'),
+    kinds.some((one) => one.kind === 'raw') && sample('cell cell-raw', 'raw, before Reduce'),
+    kinds.some((one) => one.kind === 'wait') && sample('cell cell-wait', 'in progress'),
     even && sample('cell cell-quiet h20', 'same on every node'),
   ].filter(Boolean);
 }

@@ -20,7 +20,7 @@ class RefusalTable extends HTMLElement {
         h(
           'div',
           { class: 'empty' },
-          h('h3', {}, 'No node was refused'),
+          h('h3', {}, 'No nodes rejected'),
           h('p', {}, `${plural(cycle.feasible, 'node')} passed every filter.`),
         ),
       );
@@ -41,7 +41,7 @@ class RefusalTable extends HTMLElement {
     this.replaceChildren(
       h(
         'div',
-        { class: 'data-table-wrap', tabindex: '0', role: 'region', 'aria-label': 'Refusals by reason' },
+        { class: 'data-table-wrap', tabindex: '0', role: 'region', 'aria-label': 'Rejections by reason' },
         h(
           'table',
           { class: 'data-table' },
@@ -95,7 +95,7 @@ class RefusalTable extends HTMLElement {
     const every = await this.every;
     button.disabled = true;
     if (!every) {
-      names.append(' (the rest could not be read)');
+      names.append(' (the rest could not be loaded)');
       return;
     }
     const nodes = every.nodes.filter((node) => refusedBy(node, one)).map((node) => node.node);

@@ -10,14 +10,14 @@ const PAGE = 100;
 class RefusedNodes extends HTMLElement {
   connectedCallback() {
     this.base = document.documentElement.dataset.base;
-    this.box = h('input', { class: 'input', type: 'search', placeholder: 'node, zone, reason', 'aria-label': 'Filter refused nodes', oninput: () => this.typed() });
+    this.box = h('input', { class: 'input', type: 'search', placeholder: 'node, zone, reason', 'aria-label': 'Filter rejected nodes', oninput: () => this.typed() });
     this.says = h('p', { class: 'dim refused-says' });
     this.body = h('tbody');
-    this.next = h('button', { class: 'button', type: 'button', hidden: true, onclick: () => this.load(this.body.querySelectorAll('[data-node]').length) }, 'Show next');
+    this.next = h('button', { class: 'button', type: 'button', hidden: true, onclick: () => this.load(this.body.querySelectorAll('[data-node]').length) }, 'Show more');
     const heads = ['node', 'zone', 'filter', 'reason', 'distance'].map((text) => h('th', { scope: 'col', class: text === 'node' ? 'stick' : null }, text));
     this.replaceChildren(
       h('div', { class: 'refused-head' }, h('div', { class: 'filter' }, icon('search'), this.box), this.says),
-      h('div', { class: 'data-table-wrap', tabindex: '0', role: 'region', 'aria-label': 'Table of refused nodes' }, h('table', { class: 'data-table' }, h('thead', {}, h('tr', {}, heads)), this.body)),
+      h('div', { class: 'data-table-wrap', tabindex: '0', role: 'region', 'aria-label': 'Table of rejected nodes' }, h('table', { class: 'data-table' }, h('thead', {}, h('tr', {}, heads)), this.body)),
       h('div', { class: 'refused-next' }, this.next),
     );
     this.number = this.dataset.cycle;
@@ -80,12 +80,12 @@ class RefusedNodes extends HTMLElement {
       .then((answer) => (answer.ok ? answer.json() : null))
       .catch(() => null);
     if (asked !== this.question) return;
-    if (!found) return this.says.replaceChildren('The refused nodes could not be read.');
+    if (!found) return this.says.replaceChildren('The rejected nodes could not be loaded.');
     const rows = found.nodes.map((node) => this.line(node));
     if (offset) this.body.append(...rows);
     else this.body.replaceChildren(...rows);
     this.next.hidden = this.body.querySelectorAll('[data-node]').length >= found.count;
-    const text = `${plural(found.count, 'node')}, ${plural(found.reason_count, 'reason')}${found.reason_count > found.count ? ': a node may have several' : ''}.${this.first ? ' Of each the first refusal counts here.' : ''}`;
+    const text = `${plural(found.count, 'node')}, ${plural(found.reason_count, 'reason')}${found.reason_count > found.count ? ': a node may have several' : ''}.${this.first ? ' Only the first failing plugin is reported for each node.' : ''}`;
     this.says.replaceChildren(text);
     if (!first) announce(text);
   }
@@ -93,7 +93,7 @@ class RefusedNodes extends HTMLElement {
   line({ node, zone, failures }) {
     const each = (text, title = () => null) => h('td', {}, failures.map((one) => h('div', { class: 'refused-line', title: title(one) }, text(one))));
     const missing = (one) => one.missing.join('; ');
-    const open = h('button', { class: 'button button-quiet button-icon', type: 'button', 'aria-expanded': 'false', 'aria-label': `Steps of the filters on ${node}`, onclick: () => this.unfold(node, open) }, chevron());
+    const open = h('button', { class: 'button button-quiet button-icon', type: 'button', 'aria-expanded': 'false', 'aria-label': `Filter details for ${node}`, onclick: () => this.unfold(node, open) }, chevron());
     return h(
       'tr',
       { 'data-node': node },
@@ -116,7 +116,7 @@ class RefusedNodes extends HTMLElement {
     const found = await fetch(`${this.base}cycles/${this.number}/explain.json?${new URLSearchParams({ node })}`)
       .then((answer) => (answer.ok ? answer.json() : null))
       .catch(() => null);
-    cell.replaceChildren(found ? filterSteps(found.filters) : 'The steps could not be read.');
+    cell.replaceChildren(found ? filterSteps(found.filters) : 'The details could not be loaded.');
   }
 }
 

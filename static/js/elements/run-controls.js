@@ -9,7 +9,7 @@ const AT_ONCE_MS = 100; // what is done so soon needs no sign that it is being d
 const NAMES = {
   'step-phase': ['phase', 'Step one phase', '⇧S'],
   step: ['step', 'Step one cycle', 'S'],
-  advance: ['clock', 'Move the clock to the next timer', 'X'],
+  advance: ['clock', 'Advance to the next timer', 'X'],
 };
 
 class RunControls extends HTMLElement {
@@ -62,7 +62,7 @@ class RunControls extends HTMLElement {
       'Time',
     );
     this.replaceChildren(
-      h('div', { class: 'transport', role: 'group', 'aria-label': 'Transport' }, this.back, this.buttons, this.run),
+      h('div', { class: 'transport', role: 'group', 'aria-label': 'Simulation controls' }, this.back, this.buttons, this.run),
       this.speed,
       this.more,
     );

@@ -1,7 +1,7 @@
 // The message as an engineer sees it in kubectl describe, to select and copy.
 import { h, icon, announce } from '../dom.js';
 
-const COUNTED = 'Counts are reasons: a node may appear under several, so they can add up to more than the nodes.';
+const COUNTED = 'A node can have several reasons, so the counts may exceed the number of nodes.';
 
 class SchedulerMessage extends HTMLElement {
   update(state) {
@@ -11,7 +11,7 @@ class SchedulerMessage extends HTMLElement {
     if (this.dataset.when === 'refused') this.hidden = !cycle?.message || cycle.outcome === 'bound';
     if (!cycle || this.hidden) return;
     if (!cycle.message) {
-      this.replaceChildren(h('p', { class: 'soft' }, cycle.whole ? `After ${cycle.phase} there was no message yet.` : 'The cycle is open: there is no message yet.'));
+      this.replaceChildren(h('p', { class: 'soft' }, cycle.whole ? `No message yet after ${cycle.phase}.` : 'No message yet: the cycle is in progress.'));
       return;
     }
     const ok = cycle.outcome === 'bound';
@@ -38,7 +38,7 @@ class SchedulerMessage extends HTMLElement {
         copy,
         ok || cycle.outcome === 'error' // a plugin's own words are not kube-scheduler's
           ? ''
-          : h('footer', {}, `Text of kube-scheduler v1.34.${cycle.refusals.length > 1 ? ` ${COUNTED}` : ''}`),
+          : h('footer', {}, `Message format: kube-scheduler v1.34.${cycle.refusals.length > 1 ? ` ${COUNTED}` : ''}`),
       ),
     );
   }

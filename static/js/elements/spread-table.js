@@ -8,7 +8,7 @@ const DIGITS = 2;
 export const spreadTables = (rules) => rules.map(table);
 
 function table(rule, at) {
-  const heads = ['!pods', '!nodes', ...(rule.hard ? ['!skew with the pod', 'verdict'] : ['!adds to the raw score'])];
+  const heads = ['!pods', '!nodes', ...(rule.hard ? ['!skew with the pod', 'result'] : ['!adds to the raw score'])];
   const rows = rule.domains.map((domain) => [
     domain.value || '(empty)',
     count(domain.pods),
@@ -27,11 +27,11 @@ function table(rule, at) {
 }
 
 const verdict = ({ fits }) =>
-  fits ? h('span', { class: 'ok' }, icon('tick'), ' within') : h('span', { class: 'no' }, icon('cross'), ' too skewed');
+  fits ? h('span', { class: 'ok' }, icon('tick'), ' within maxSkew') : h('span', { class: 'no' }, icon('cross'), ' exceeds maxSkew');
 
 function points({ points: value, feasible }, rule) {
   if (value !== null) return rounded(value, DIGITS);
-  return rule.weight !== null && !feasible ? 'no node passed here' : 'not scored';
+  return rule.weight !== null && !feasible ? 'no feasible nodes' : 'not scored';
 }
 
 function notes(rule) {
@@ -41,19 +41,19 @@ function notes(rule) {
   ].filter(Boolean);
   const hostname = !rule.hard && rule.key === 'kubernetes.io/hostname';
   return [
-    rule.own ? '' : 'A default of the profile: the pod has no constraints of its own.',
+    rule.own ? '' : 'Profile default: the pod defines no constraints.',
     rule.hard
       ? `At most ${rule.max_skew} above the minimum, which is ${rule.least}: ${minimum(rule)}.`
       : `Fewer pods are better${rule.weight === null ? '' : `: pods × ${rounded(rule.weight, 3)}${rule.max_skew > 1 ? ` + ${rule.max_skew - 1}` : ''}`}.`,
     rule.hard ? (rule.itself ? 'The pod itself counts.' : 'The pod does not match its own selector.') : '',
-    hostname || !counting.length ? 'Every node counts.' : `Nodes ${counting.join(' and ')} count.`,
-    rule.domains.some(({ points: value }) => value !== null && rounded(value, DIGITS).startsWith('≈')) ? 'What is marked ≈ is rounded for this table; the score adds up the exact figures and rounds their sum.' : '',
+    hostname || !counting.length ? 'All nodes are included.' : `Includes nodes ${counting.join(' and ')}.`,
+    rule.domains.some(({ points: value }) => value !== null && rounded(value, DIGITS).startsWith('≈')) ? 'Values marked ≈ are rounded for display. The score rounds only the sum.' : '',
     rule.unlabelled ? `${plural(rule.unlabelled, 'node')} ${rule.unlabelled === 1 ? 'lacks' : 'lack'} the label.` : '',
-    rule.refused_count ? `${plural(rule.refused_count, 'domain')} of ${count(rule.domain_count)} would be too skewed.` : '',
+    rule.refused_count ? `${plural(rule.refused_count, 'domain')} of ${count(rule.domain_count)} would exceed maxSkew.` : '',
   ];
 }
 
 const minimum = (rule) =>
   rule.size < rule.min_domains
     ? `it has ${plural(rule.size, 'domain')} and minDomains is ${rule.min_domains}`
-    : `the fewest of ${plural(rule.size, 'domain')}`;
+    : `the lowest count among ${plural(rule.size, 'domain')}`;

@@ -18,7 +18,7 @@ function line(step) {
 }
 
 // A verdict's answer are its reasons.
-const verdict = ({ answer, holds }) => (holds ? ['nothing speaks against the node', 'passes'] : [answer, 'refuses']);
+const verdict = ({ answer, holds }) => (holds ? ['all checks passed', 'passes'] : [answer, 'rejects']);
 
 // Long names of labels and taints break after their signs.
 const broken = (name) => name.split(/(?<=[=:/])/).flatMap((part, at) => (at ? [h('wbr'), part] : [part]));

@@ -20,11 +20,11 @@ class TaskGantt extends HTMLElement {
         h(
           'div',
           { class: 'empty' },
-          h('h3', {}, 'No timings were kept'),
+          h('h3', {}, 'No timings recorded'),
           h(
             'p',
             {},
-            'Timings are measured when a cycle is stepped; the scores themselves are computed again from the log.',
+            'Timings are recorded when you step through a cycle. Scores are recomputed from the log.',
           ),
         ),
       );
@@ -46,7 +46,7 @@ class TaskGantt extends HTMLElement {
         {
           viewBox: `0 0 ${width} ${height}`,
           role: 'img',
-          'aria-label': `${plural(cycle.tasks.length, 'task')} on ${plural(workers.length, 'worker')}, ${milliseconds(end)} in all. ${WHOSE}`,
+          'aria-label': `${plural(cycle.tasks.length, 'task')} on ${plural(workers.length, 'worker')}, ${milliseconds(end)} total. ${WHOSE}`,
         },
         ticks(end, width).flatMap((ms) => tick(ms, x, height)),
         workers.flatMap((worker, at) => lane(worker, at, width)),
@@ -55,7 +55,7 @@ class TaskGantt extends HTMLElement {
       h(
         'p',
         { class: 'dim gantt-note' },
-        `${milliseconds(end)} from beginning to end, ${milliseconds(phases)} of them in the phases.${resent ? ` ${resent} sent again after the deadline.` : ''} ${lostTasks(cycle) || cycle.note} ${WHOSE}`,
+        `${milliseconds(end)} total, ${milliseconds(phases)} in phases.${resent ? ` ${resent} retried after a timeout.` : ''} ${lostTasks(cycle) || cycle.note} ${WHOSE}`,
       ),
       taskTable(tasks, open),
     );
@@ -81,7 +81,7 @@ function bar(task, at, x, room) {
   const inside = width > words;
   const shown = inside || (task.kind !== 'phase' && start + width + words < room);
   const looks = !inside ? 'lab' : task.kind === 'reduce' ? 'on-dark' : 'on';
-  const title = `${task.label}, ${task.worker}: ${milliseconds(task.ms)}${task.resent ? ', sent again' : ''}. ${WHOSE}`;
+  const title = `${task.label}, ${task.worker}: ${milliseconds(task.ms)}${task.resent ? ', retried' : ''}. ${WHOSE}`;
   return s(
     'g',
     {},

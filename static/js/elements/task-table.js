@@ -2,7 +2,7 @@
 import { h, icon } from '../dom.js';
 import { milliseconds } from '../format.js';
 
-export const WHOSE = "Time of Podium's workers, not of kube-scheduler.";
+export const WHOSE = "Measured in Podium, not kube-scheduler.";
 const HEADS = [
   ['task', ''],
   ['worker', ''],
@@ -30,7 +30,7 @@ const line = (task) =>
   h(
     'tr',
     {},
-    h('th', { scope: 'row' }, task.label, task.resent ? h('span', { class: 'dim' }, ' sent again') : ''),
+    h('th', { scope: 'row' }, task.label, task.resent ? h('span', { class: 'dim' }, ' retried') : ''),
     h('td', {}, task.worker),
     h('td', { class: 'n' }, milliseconds(task.start_ms)),
     h('td', { class: 'n' }, milliseconds(task.ms)),

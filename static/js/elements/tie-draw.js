@@ -41,24 +41,24 @@ export function tieDraw(cycle, base, open) {
       h(
         'p',
         {},
-        `${plural(all, 'node shares', 'nodes share')} the best total. The draw took lot `,
+        `${plural(all, 'node shares', 'nodes share')} the highest score. The random tie-break picked index `,
         h('b', { class: 'mono' }, drawn),
         '. Seed ',
         h('span', { class: 'mono' }, seed),
-        ': the same log always draws the same; a real scheduler is not repeatable here.',
+        ': replays give the same result, unlike a real scheduler.',
         again,
       ),
     ),
-    h('button', { class: 'button', type: 'button', title: 'What other seeds would have drawn; nothing is written', onclick: () => tryAgain(cycle, base, again) }, icon('dice'), 'Draw again'),
+    h('button', { class: 'button', type: 'button', title: 'Preview the tie-break with a different seed', onclick: () => tryAgain(cycle, base, again) }, icon('dice'), 'Try another seed'),
   );
 }
 
 const lot = (node, at, won, open) =>
   h(
     'button',
-    { class: 'tie-lot', type: 'button', 'data-state': won ? 'win' : null, title: `What the total of ${node} is made of`, onclick: () => open(node) },
+    { class: 'tie-lot', type: 'button', 'data-state': won ? 'win' : null, title: `Score breakdown for ${node}`, onclick: () => open(node) },
     node,
-    h('small', {}, `lot ${at}${won ? ', drawn' : ''}`),
+    h('small', {}, `index ${at}${won ? ', selected' : ''}`),
   );
 
 // One more seed a click, ten at most.
@@ -66,12 +66,12 @@ async function tryAgain(cycle, base, place) {
   place.draws ??= await ask(cycle, base);
   place.shown = Math.min((place.shown ?? 0) + 1, place.draws.length);
   const told = place.draws.slice(0, place.shown);
-  if (!told.length) return place.replaceChildren('The draw could not be made again.');
+  if (!told.length) return place.replaceChildren('The tie-break could not be repeated.');
   const same = told.filter(({ node }) => node === cycle.winner).length;
   const last = told.at(-1);
-  const line = ['With seed ', h('span', { class: 'mono' }, last.seed), ': lot ', h('b', { class: 'mono' }, last.lot), ', ', h('code', {}, last.node), '. '];
-  const sum = told.length > 1 ? `Of ${plural(told.length, 'other seed')} ${same} took ${cycle.winner} as well.` : 'Only tried: nothing is written.';
-  return place.replaceChildren(...line, sum, told.length === place.draws.length ? ' No more are tried.' : '');
+  const line = ['With seed ', h('span', { class: 'mono' }, last.seed), ': index ', h('b', { class: 'mono' }, last.lot), ', ', h('code', {}, last.node), '. '];
+  const sum = told.length > 1 ? `${same} of ${plural(told.length, 'other seed')} also selected ${cycle.winner}.` : 'Preview only.';
+  return place.replaceChildren(...line, sum, told.length === place.draws.length ? ' Seed limit reached.' : '');
 }
 
 async function ask(cycle, base) {

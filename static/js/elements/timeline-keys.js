@@ -23,11 +23,11 @@ export function bindView(timeline, base) {
   if (!timeline.closest('.foot')) return; // one of several
   bind('A', 'timeline: earlier', () => pan(timeline, -1));
   bind('D', 'timeline: later', () => pan(timeline, 1));
-  bind('+', 'timeline: closer', () => turn(timeline, 1));
+  bind('+', 'timeline: zoom in', () => turn(timeline, 1));
   bind('=', '', () => turn(timeline, 1)); // the same key without Shift
-  bind('-', 'timeline: more of it', () => turn(timeline, -1));
+  bind('-', 'timeline: zoom out', () => turn(timeline, -1));
   // Where the page scrolls, Home is for that.
-  if (timeline.dataset.size !== 's') bind('Home', 'the first moment: the cluster as it was made', () => first(base));
+  if (timeline.dataset.size !== 's') bind('Home', 'go to the initial state', () => first(base));
 }
 
 async function first(base) {

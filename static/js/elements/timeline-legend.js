@@ -4,8 +4,8 @@ import { shape } from './timeline-marks.js';
 
 const CYCLES = new Set(['placed', 'refused']);
 const SIGNS = [
-  ['placed', 'placed'],
-  ['refused', 'refused'],
+  ['placed', 'scheduled'],
+  ['refused', 'unschedulable'],
   ['preemption', 'preemption'],
   ['error', 'error or warning'],
   ['node', 'node change'],
@@ -13,13 +13,13 @@ const SIGNS = [
   ['move', 'queue move'],
   ['controller', 'controller'],
   ['held', 'subset unschedulable'],
-  ['back', 'subset back'],
+  ['back', 'subset schedulable'],
   ['scenario', 'scenario'],
   ['undo', 'undo or redo'],
   ['undone', 'undone'],
 ];
 const KNOWN = new Set(SIGNS.map(([sign]) => sign));
-const UNDONE = 'An undo took it back: it is in the log, and does not count';
+const UNDONE = 'Undone events stay in the log but have no effect';
 
 // Those of the marks, in the order of the legend. `off`: the seqs that an undo took back.
 export function signsOf(marks, off) {
@@ -39,7 +39,7 @@ export class TimelineLegend {
   constructor() {
     this.line = h('div', { class: 'event-key' });
     this.list = h('div', { class: 'menu-list event-key' });
-    this.fold = h('details', { class: 'menu', hidden: true }, h('summary', { class: 'button button-quiet' }, 'Signs'), this.list);
+    this.fold = h('details', { class: 'menu', hidden: true }, h('summary', { class: 'button button-quiet' }, 'Legend'), this.list);
     this.root = h('div', { class: 'event-legend hide-s' }, this.line, this.fold);
     this.fold.addEventListener('keydown', (event) => {
       if (event.key !== 'Escape' || !this.fold.open) return;

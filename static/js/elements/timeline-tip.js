@@ -34,10 +34,10 @@ export class TimelineTip {
     this.of = mark;
     const undone = link.hasAttribute('data-undone');
     this.node.replaceChildren(
-      h('div', { class: 'dim' }, h('span', { class: 'mono' }, clock(mark.at_us, this.start())), ` event ${count(mark.seq)}${undone ? ', undone since' : ''}`),
+      h('div', { class: 'dim' }, h('span', { class: 'mono' }, clock(mark.at_us, this.start())), ` event ${count(mark.seq)}${undone ? ', undone' : ''}`),
       h('div', {}, mark.title),
       mark.cycle ? h('a', { href: this.page(mark.cycle) }, `Open cycle ${mark.cycle}`) : '',
-      h('div', { class: 'dim' }, 'Click to see the cluster right after it'),
+      h('div', { class: 'dim' }, 'Click to view the cluster at this event'),
     );
     this.node.hidden = false;
     const [box, plot, own] = [link, this.plot, this.node].map((one) => one.getBoundingClientRect());

@@ -8,12 +8,12 @@ export function totalCard(opened, open) {
   const scored = parts.filter((one) => one.normalized !== null);
   const absent = parts.filter((one) => one.normalized === null);
   return [
-    h('div', { class: 'explain-card-head' }, h('h3', {}, final ? 'Total' : 'Sum so far'), h('span', { class: 'mono dim' }, node)),
+    h('div', { class: 'explain-card-head' }, h('h3', {}, final ? 'Total' : 'Subtotal'), h('span', { class: 'mono dim' }, node)),
     h('p', { class: 'total-figure mono' }, total === null ? '–' : String(total)),
     h('p', { class: 'soft' }, place(opened)),
     h(
       'div',
-      { class: 'formula total-parts', role: 'group', 'aria-label': 'Weighted parts' },
+      { class: 'formula total-parts', role: 'group', 'aria-label': 'Weighted scores' },
       scored.map((one) => line(one, open)),
       h('div', { class: 'formula-step sum' }, h('span', {}, 'sum'), h('span', {}, plural(scored.length, 'part')), h('span', {}, total ?? '–')),
     ),
@@ -33,7 +33,7 @@ const line = ({ name, weight, normalized, weighted, why }, open) =>
   );
 
 function place({ rank, behind, final, tied }) {
-  if (behind === null) return 'There is no sum yet.';
-  const where = behind ? `${behind} behind the best` : tied ? 'shares the best total; the draw decided' : 'the best total';
-  return `${rank && final ? `Rank ${rank}, ` : ''}${where}${final ? '' : ' so far'}. A figure on the right opens its arithmetic.`;
+  if (behind === null) return 'No total yet.';
+  const where = behind ? `${behind} below the highest score` : tied ? 'tied for the highest score (random tie-break)' : 'highest score';
+  return `${rank && final ? `Rank ${rank}, ` : ''}${where}${final ? '' : ' so far'}. Select a score to see its calculation.`;
 }

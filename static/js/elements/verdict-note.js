@@ -9,7 +9,7 @@ export class VerdictNote {
     };
     this.text = h('span');
     this.turn = h('input', { type: 'checkbox', role: 'switch', onchange: turn });
-    this.root = h('label', { class: 'node-verdicts switch', title: 'Show on each node what this cycle said of it', hidden: true }, this.text, this.turn);
+    this.root = h('label', { class: 'node-verdicts switch', title: 'Show the result of this cycle on each node', hidden: true }, this.text, this.turn);
   }
 
   // `words`: of which cycle; nothing is said where no node was refused.

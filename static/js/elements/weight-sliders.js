@@ -59,15 +59,15 @@ class WeightSliders extends HTMLElement {
       h(
         'button',
         { class: 'button', type: 'button', onclick: () => this.store.dispatch({ type: 'weights', weights: null }) },
-        'Weights of the profile',
+        'Reset weights',
       ),
-      h('a', { class: 'button button-quiet', href: `${this.base}profiles/` }, 'Change the profile'),
+      h('a', { class: 'button button-quiet', href: `${this.base}profiles/` }, 'Edit profile'),
     );
     this.replaceChildren(
       h(
         'article',
         { class: 'explain-card' },
-        h('h3', {}, 'What if the weights were different'),
+        h('h3', {}, 'Try different weights'),
         h(
           'div',
           { class: 'weights' },

@@ -26,7 +26,7 @@ class WhyNodes extends HTMLElement {
       .then((answer) => (answer.ok ? answer.json() : null))
       .catch(() => null);
     if (!found?.nodes) {
-      this.querySelector('.sheet-body').replaceChildren('The nodes could not be read. Reload the page to try again.');
+      this.querySelector('.sheet-body').replaceChildren('The nodes could not be loaded. Reload the page to try again.');
       return;
     }
     this.nodes = measured(found.nodes);
@@ -38,7 +38,7 @@ class WhyNodes extends HTMLElement {
     const query = asked();
     this.sort = query.get('sort') ?? 'near';
     this.box = h('input', { class: 'input', type: 'search', value: query.get('q') ?? '', placeholder: 'node, zone, reason', 'aria-label': 'Filter nodes', oninput: () => this.later() });
-    this.reason = h('select', { class: 'select why-reason', 'aria-label': 'Only nodes with this reason', onchange: () => this.draw() }, this.options(query.get('reason')));
+    this.reason = h('select', { class: 'select why-reason', 'aria-label': 'Filter by reason', onchange: () => this.draw() }, this.options(query.get('reason')));
     const csv = h('a', { class: 'button button-quiet', href: then(alike(this.dataset.csv, ['attempt', 'at'])) }, 'CSV');
     this.head.append(h('span', { class: 'push' }), h('div', { class: 'filter why-filter' }, icon('search'), this.box), this.reason, csv);
     this.heads = this.columns().map((one) => this.headOf(one));
@@ -46,7 +46,7 @@ class WhyNodes extends HTMLElement {
     this.next = h('button', { class: 'button', type: 'button', onclick: () => this.more() });
     const table = h('table', { class: 'data-table' }, h('thead', {}, h('tr', {}, this.heads)), this.body);
     this.querySelector('.sheet-body').replaceWith(
-      h('div', { class: 'data-table-wrap why-scroll', tabindex: '0', role: 'region', 'aria-label': 'Table of every node' }, table),
+      h('div', { class: 'data-table-wrap why-scroll', tabindex: '0', role: 'region', 'aria-label': 'Table of all nodes' }, table),
       h('div', { class: 'why-foot' }, this.says, this.next),
     );
   }
@@ -54,7 +54,7 @@ class WhyNodes extends HTMLElement {
   options(chosen) {
     const { reasons } = this.nodes;
     const names = [...new Set(reasons.map(([, reason]) => reason))];
-    return [h('option', { value: '' }, 'every reason'), ...names.map((name) => h('option', { value: name, selected: name === chosen }, name))];
+    return [h('option', { value: '' }, 'all reasons'), ...names.map((name) => h('option', { value: name, selected: name === chosen }, name))];
   }
 
   columns() {
@@ -65,11 +65,11 @@ class WhyNodes extends HTMLElement {
       ...(totals ? [{ key: 'total', text: 'total', class: 'n' }] : []),
       ...resources.flatMap((one) => [
         { key: one.name, text: `${shortResource(one.name)} free`, title: `${one.name}: free / allocatable`, class: 'n' },
-        ...(isShort(one) ? [{ text: 'short', title: `how much more ${one.name} it would take`, class: 'n' }] : []),
+        ...(isShort(one) ? [{ text: 'short', title: `additional ${one.name} needed`, class: 'n' }] : []),
       ]),
-      ...(hasOthers(this.nodes) ? [{ text: resources.some(isShort) ? 'other reasons' : 'why not', class: '' }] : []),
+      ...(hasOthers(this.nodes) ? [{ text: resources.some(isShort) ? 'other reasons' : 'reasons', class: '' }] : []),
       { key: 'reasons', text: 'reasons', class: 'n' },
-      ...(before ? [{ key: 'changed', text: 'attempt before', class: '' }] : []),
+      ...(before ? [{ key: 'changed', text: 'previous attempt', class: '' }] : []),
     ];
   }
 
@@ -120,12 +120,12 @@ class WhyNodes extends HTMLElement {
     const left = this.rows.length - from - PAGE;
     this.next.hidden = left <= 0;
     this.next.textContent = `Show ${Math.min(left, PAGE)} more of ${count(left)}`;
-    if (!this.rows.length) this.body.append(h('tr', {}, h('td', { class: 'dim', colspan: this.heads.length }, this.nodes.names.length ? 'No node is like that. Clear the filter to see all.' : 'The cluster had no nodes.')));
+    if (!this.rows.length) this.body.append(h('tr', {}, h('td', { class: 'dim', colspan: this.heads.length }, this.nodes.names.length ? 'No matching nodes. Clear the filter to see all.' : 'The cluster had no nodes.')));
   }
 
   line(at) {
     const name = this.nodes.names[at];
-    const open = h('button', { class: 'button button-quiet button-icon', type: 'button', 'aria-expanded': 'false', 'aria-label': `Steps of the filters on ${name}`, onclick: () => this.unfold(name, open) }, icon('right', 'fold-sign'));
+    const open = h('button', { class: 'button button-quiet button-icon', type: 'button', 'aria-expanded': 'false', 'aria-label': `Filter details for ${name}`, onclick: () => this.unfold(name, open) }, icon('right', 'fold-sign'));
     return nodeRow(this.nodes, at, open, this.base);
   }
 
@@ -140,7 +140,7 @@ class WhyNodes extends HTMLElement {
     const found = await fetch(then(`${this.base}cycles/${this.dataset.cycle}/explain.json?${new URLSearchParams({ node })}`))
       .then((answer) => (answer.ok ? answer.json() : null))
       .catch(() => null);
-    cell.replaceChildren(found ? filterSteps(found.filters) : 'The steps could not be read.');
+    cell.replaceChildren(found ? filterSteps(found.filters) : 'The details could not be loaded.');
   }
 }
 

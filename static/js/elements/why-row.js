@@ -6,14 +6,14 @@ import { hasOthers, hasPlaces, isShort } from '../why-rows.js';
 const NEW = -1;
 const LONG = 24; // letters of a name from which on it may break
 const TAIL = 10; // letters of it that stay
-const LOOKS = ['feasible', 'refused', 'not looked at'];
+const LOOKS = ['feasible', 'rejected', 'not evaluated'];
 
 export function nodeRow(nodes, at, open, base) {
   const name = nodes.names[at];
   const reasons = nodes.of[at];
   const others = reasons.filter((number) => !nodes.insufficient[number]);
   const kept = nodes.kept?.[at];
-  const against = [...others.map((number) => nodes.summaries[number]), ...(kept ? [`kept free for ${kept}`] : [])];
+  const against = [...others.map((number) => nodes.summaries[number]), ...(kept ? [`reserved for ${kept}`] : [])];
   const earlier = nodes.before?.[at];
   return h(
     'tr',
@@ -33,13 +33,13 @@ const cut = (name) => h('span', { class: 'cut', title: name }, h('span', { class
 
 const total = (nodes, at) => h('td', { class: nodes.totals[at] === null ? 'n dim' : 'n strong', 'data-label': nodes.totals[at] === null ? '' : 'total' }, nodes.totals[at] ?? LOOKS[nodes.verdicts[at]]);
 
-const told = (others, kept) => [...others.map((one) => one.join(': ')), ...(kept ? [`${kept}: nominated there by preemption`] : [])].join('\n') || null;
+const told = (others, kept) => [...others.map((one) => one.join(': ')), ...(kept ? [`${kept}: nominated after preemption`] : [])].join('\n') || null;
 
 // What is short stands in a column of its own, on a phone right behind the amount.
 function amounts(resource, at, isKept) {
   const { asked, free, allocatable, written } = resource;
   const missing = asked - free[at];
-  const lack = missing > 0 ? `−${written(missing)}`.replace('−≈', '≈−') : isKept ? 'kept' : '';
+  const lack = missing > 0 ? `−${written(missing)}`.replace('−≈', '≈−') : isKept ? 'reserved' : '';
   const amount = h('td', { class: 'n', 'data-label': shortResource(resource.name) }, written(free[at]), ' ', h('span', { class: 'dim' }, `/ ${written(allocatable[at])}`), lack ? h('span', { class: 'no only-m' }, ` ${lack}`) : '');
   if (!isShort(resource)) return [amount];
   return [amount, lack ? h('td', { class: 'n no hide-s' }, lack) : h('td', { class: 'n ok hide-s' }, icon('tick', 'icon-s inline'), h('span', { class: 'vh' }, 'enough'))];

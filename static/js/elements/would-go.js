@@ -10,24 +10,24 @@ class WouldGo extends HTMLElement {
   connectedCallback() {
     if (this.words) return;
     this.words = h('p', { role: 'status', tabindex: '-1' });
-    this.button = h('button', { class: 'button', type: 'button', onclick: () => this.load() }, icon('play'), h('span', {}, 'Try it'));
+    this.button = h('button', { class: 'button', type: 'button', onclick: () => this.load() }, icon('play'), h('span', {}, 'Run preview'));
     this.says = h('div', { class: 'would-go-says' }, this.words, this.button);
     this.told = h('div');
     this.replaceChildren(this.told, this.says);
-    this.tell('idle', 'One attempt to schedule it, as if it were next. Nothing is changed.');
+    this.tell('idle', 'Simulates one scheduling attempt without changing the cluster.');
     if ('auto' in this.dataset) this.load();
   }
 
   // The page's live state: what was found is of one moment, and whoever wants a newer one asks for it.
   update({ cluster, past }) {
     if (past || this.dataset.state !== 'done' || cluster.seq === this.seq) return;
-    this.tell('done', 'The cluster has changed since.', 'Try again');
+    this.tell('done', 'The cluster has changed since this dry run.', 'Try again');
   }
 
   async load() {
     const since = performance.now();
     const isWalked = document.activeElement === this.button; // by keys: what is told takes the place of the button
-    const wait = () => this.tell('trying', `Trying it on a copy of the cluster${waited(performance.now() - since)}…`);
+    const wait = () => this.tell('trying', `Running the preview${waited(performance.now() - since)}…`);
     wait();
     if (isWalked) this.words.focus();
     const ticks = setInterval(wait, TICK_MS);
@@ -48,7 +48,7 @@ class WouldGo extends HTMLElement {
     say.focus({ preventScroll: true });
   }
 
-  tell(state, words, button = 'Try it') {
+  tell(state, words, button = 'Run preview') {
     this.dataset.state = state;
     this.says.hidden = state === 'done' && !words;
     setText(this.words, words);
@@ -64,13 +64,13 @@ async function ask(url) {
   const late = AbortSignal.timeout(PATIENCE_MS);
   try {
     const answer = await fetch(then(url), { headers: { accept: 'text/html' }, signal: late });
-    if (answer.status === 404) return { error: 'The pod is not there any more.' };
+    if (answer.status === 404) return { error: 'The pod no longer exists.' };
     const { body } = new DOMParser().parseFromString(await answer.text(), 'text/html');
     const told = body.querySelector('[data-seq]'); // a login page has none
-    if (!answer.ok || !told) return { error: 'It could not be tried: the server did not tell. Reload the page.' };
+    if (!answer.ok || !told) return { error: 'Preview failed: server error. Reload the page.' };
     return { piece: body.childNodes, seq: Number(told.dataset.seq) };
   } catch {
-    return { error: late.aborted ? `It could not be told within ${PATIENCE_MS / 1000} seconds.` : 'It could not be tried: the server did not answer.' };
+    return { error: late.aborted ? `Preview timed out after ${PATIENCE_MS / 1000} seconds.` : 'Preview failed: the server did not respond.' };
   }
 }
 

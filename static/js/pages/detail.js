@@ -30,7 +30,7 @@ function showPreemption(preemption) {
   fetch(then(alike(preemption.dataset.url, ['attempt', 'at'])))
     .then((answer) => answer.json())
     .then((cycle) => preemption.update({ cycle }))
-    .catch(() => preemption.replaceChildren('What preemption tried could not be read.'));
+    .catch(() => preemption.replaceChildren('Preemption details could not be loaded.'));
 }
 
 async function look() {

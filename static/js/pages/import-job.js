@@ -21,7 +21,7 @@ async function ask() {
     const { ended, seconds, waits, steps: now } = await answer.json();
     if (ended) { location.reload(); return; }
     steps.update(now);
-    document.querySelector('[data-elapsed]').textContent = waits || `Working for ${age(seconds * SECOND)}`;
+    document.querySelector('[data-elapsed]').textContent = waits || `Running for ${age(seconds * SECOND)}`;
   } catch {
     wait = PATIENCE_MS;
   }

@@ -15,7 +15,7 @@ propose();
 
 takeDrops(zone, file, () => {
   propose();
-  announce(`${file.files[0].name} chosen`);
+  announce(`${file.files[0].name} selected`);
 });
 form.addEventListener('change', propose);
 
@@ -50,13 +50,13 @@ function answered(request) {
   if (answer?.ok) location.href = answer.url;
   else if (request.status === 413) failed('This file is too large for this server. Compress it with gzip.');
   else if (answer?.errors) failed(Object.values(answer.errors).flat().map((error) => error.message).join(' '));
-  else failed(answer?.error ?? 'The server did not take the file. Reload this page and try again.');
+  else failed(answer?.error ?? 'Upload failed. Reload the page and try again.');
 }
 
 function shown(loaded, total) {
   const text = form.querySelector('[data-upload-text]');
   text.textContent = loaded < total
-    ? `Sending: ${(loaded / MIB).toFixed(1)} of ${(total / MIB).toFixed(1)} MiB` : 'Sent; the server is storing it';
+    ? `Uploading: ${(loaded / MIB).toFixed(1)} of ${(total / MIB).toFixed(1)} MiB` : 'Upload complete. Saving…';
   setMeter(form.querySelector('[data-upload] svg'), total ? loaded / total : 0, 'm-acc');
 }
 

@@ -6,7 +6,7 @@ for (const card of document.querySelectorAll('[data-lesson]')) {
   const mark = card.querySelector('[data-lesson-done]');
   const how = seen[card.dataset.lesson];
   mark.hidden = !how;
-  if (how) mark.querySelector('span').textContent = how === 'yes' ? 'guessed right' : 'done';
+  if (how) mark.querySelector('span').textContent = how === 'yes' ? 'answered correctly' : 'done';
 }
 const total = document.querySelectorAll('[data-lesson]').length;
 const line = document.querySelector('[data-learn-done]');

@@ -25,7 +25,7 @@ function show() {
   bar.querySelector('[data-back]').disabled = !place;
   const ends = place === stages.length - 1;
   bar.querySelector('[data-next]').hidden = ends && !bar.dataset.after;
-  bar.querySelector('[data-next-text]').textContent = ends ? 'Next case' : 'Go on';
+  bar.querySelector('[data-next-text]').textContent = ends ? 'Next lesson' : 'Go on';
   bar.querySelector('[data-where]').textContent = `${nameOf(stages[place])} · ${place + 1} of ${stages.length}`;
 }
 
@@ -73,10 +73,10 @@ bar.addEventListener('click', ({ target }) => {
   if (target.closest('[data-back]')) go(-1);
   if (target.closest('[data-next]')) go(1);
 });
-tell('→', 'go on (also Space, Page Down)');
+tell('→', 'next (also Space, Page Down)');
 tell('←', 'back (also Page Up)');
 tell('Esc', 'leave');
-bind('F', 'full screen, and back', () => {
+bind('F', 'toggle full screen', () => {
   if (document.fullscreenElement) document.exitFullscreen();
   else document.documentElement.requestFullscreen();
 });

@@ -48,7 +48,7 @@ if (bar) {
   bar.addEventListener('click', ({ target }) => target.closest('[data-go]') && go(Number(target.closest('[data-go]').dataset.go)));
   on.addEventListener('click', ({ target }) => target.closest('[data-next]') && go(stage + 1));
   bind(']', 'next stage', () => go(stage + 1), () => stage < LAST);
-  bind('[', 'stage before', () => go(stage - 1), () => stage > 1);
+  bind('[', 'previous stage', () => go(stage - 1), () => stage > 1);
   show();
 } else if (page.dataset.right) keep(page.dataset.lesson, page.dataset.right);
 
@@ -65,4 +65,4 @@ present.addEventListener('click', () => {
   const at = new URLSearchParams(location.search).get('stage');
   if (at) present.search += `&stage=${at}`;
 });
-bind('P', 'present: large, one stage after the other', () => present.click());
+bind('P', 'presentation mode', () => present.click());

@@ -47,7 +47,7 @@ async function choose(name) {
   side.hidden = false;
   split.classList.add('node-split-open');
   fill(side, page.body);
-  announce(`${name} is shown at the side`);
+  announce(`Showing details of ${name}`);
   if (isByKeys) side.focus({ preventScroll: true });
   showLately(side);
 }
@@ -116,13 +116,13 @@ document.addEventListener('click', (event) => {
 document.addEventListener('keydown', (event) => {
   if (event.key === 'Escape' && !event.defaultPrevented && !document.querySelector('dialog[open]')) close();
 });
-tell('↑ ↓ ← →', 'on the map: walk over nodes; Page up and down: to the next group');
+tell('↑ ↓ ← →', 'on the map: move between nodes; Page Up and Page Down move between groups');
 tell('Enter', 'on the map: show the node');
-bind('T', 'the table, or back to the map', () => {
+bind('T', 'toggle table and map', () => {
   const view = form.querySelector('.segmented [aria-current]').textContent;
   for (const link of form.querySelectorAll('.segmented a')) if (link.textContent === (view === 'Table' ? 'Map' : 'Table')) link.click();
 });
-bind('V', 'bars, tiles, map, table in turn', () => (form.querySelector('.segmented [aria-current] + a') ?? form.querySelector('.segmented a')).click());
+bind('V', 'switch view: bars, tiles, map, table', () => (form.querySelector('.segmented [aria-current] + a') ?? form.querySelector('.segmented a')).click());
 
 const file = document.documentElement.dataset.base.split('/')[2];
 const field = main.querySelector('node-field');

@@ -44,7 +44,7 @@ function apply(button) {
     clearFault(field);
   }
   mark();
-  announce(`${button.dataset.preset} is filled in`);
+  announce(`Preset ${button.dataset.preset} loaded`);
 }
 
 form.addEventListener('click', ({ target }) => {

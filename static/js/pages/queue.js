@@ -30,8 +30,9 @@ async function catchUp() {
   busy = true;
   const answer = await fetch(`${base}flow.json`).catch(() => null);
   if (answer?.ok) {
-    const { next, ...part } = await answer.json();
+    const { next, title, ...part } = await answer.json();
     store.dispatch({ type: 'part', part });
+    document.getElementById('q-title').textContent = title;
     who.replaceChildren(...sentence(next));
   }
   await new Promise((done) => setTimeout(done, EVERY_MS));

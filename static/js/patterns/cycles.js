@@ -16,7 +16,7 @@ export function cyclesOf({ placed, tied, refused, preempting }) {
     reducing: running(without(reduced, [{ algorithm: 'PodTopologySpread' }, { algorithm: 'InterPodAffinity' }])),
     single: single(placed),
     failed: failed(placed),
-    lost: { ...refused, lost: 'The algorithm QuietNodes is not installed any more.' },
+    lost: { ...refused, lost: 'The plugin QuietNodes is no longer installed.' },
     ineligible: { ...preempting, preemption: { ...refused.preemption, ineligible: 'its preemptionPolicy is Never' } },
     welcome: { ...placed, refusals: [] },
     untimed: { ...placed, tasks: [] },
@@ -34,7 +34,7 @@ function single(cycle) {
   return {
     ...cycle,
     feasible: 1,
-    scoring_skipped: 'only one node passed the filters, so nothing was scored',
+    scoring_skipped: 'scoring skipped: only one feasible node',
     algorithms: cycle.algorithms.map((one) => ({ ...one, state: 'not_scored' })),
     rows: {
       names: cycle.rows.names.slice(0, 1),

@@ -14,53 +14,53 @@ export function frameSections({ board }) {
   const controls = (text, cluster, more = {}) => ({ text, tag: 'run-controls', still: true, state: { cluster, ...more } });
   const link = (text, state) => ({ text, tag: 'connection-chip', state: { link: { state, since: Date.now() - 4000 } } });
   const wait = { ...running, next_timer_us: board.cluster.now_us + 90_000_000 };
-  const until = { ...running, until: [{ aim: 'shop/huge is placed', missing: '', at_us: null }, { aim: 'cycle 400', missing: '12 more', at_us: null }] };
+  const until = { ...running, until: [{ aim: 'shop/huge is scheduled', missing: '', at_us: null }, { aim: 'cycle 400', missing: '12 more', at_us: null }] };
   const past = { ...board.cluster, seq: board.marks.at(Math.floor(board.marks.length / 2)).seq };
   return [
     {
       title: 'run-controls',
-      note: 'a button that cannot be used says why',
+      note: 'disabled buttons give a reason',
       specimens: [
         controls('ready', writable),
         controls('running', running),
-        controls('under way', writable, { command: { pending: 'step', error: '', note: '' } }),
+        controls('in progress', writable, { command: { pending: 'step', error: '', note: '' } }),
         controls('not logged in', board.cluster),
         controls('the past', { ...writable, can_write: false }, { past: true }),
       ],
     },
     {
       title: 'run-note',
-      note: 'why something was refused, or why a run stopped, until it is closed',
+      note: 'dismissible errors and run results',
       specimens: [
-        { text: 'refused', tag: 'run-note', still: true, state: { command: { pending: '', error: 'Pause first: the cluster is running', note: '' } } },
-        { text: 'told', tag: 'run-note', still: true, state: { command: { pending: '', error: '', note: 'Undone: the Pop of shop/web-0 (cycle 7).' } } },
+        { text: 'error', tag: 'run-note', still: true, state: { command: { pending: '', error: 'Pause the simulation first', note: '' } } },
+        { text: 'notice', tag: 'run-note', still: true, state: { command: { pending: '', error: '', note: 'Undone: the Pop of shop/web-0 (cycle 7).' } } },
       ],
     },
     {
       title: 'connection-chip',
-      note: 'whether what is shown is now',
+      note: 'connection and simulation state',
       columns: 'narrow',
       specimens: ['connecting', 'live', 'reconnecting', 'behind', 'past'].map((state) => link(state, state)),
     },
     { title: 'cluster-clock', note: 'virtual time', columns: 'narrow', specimens: [{ text: 'event and time', tag: 'cluster-clock' }] },
     {
       title: 'run-wait, run-until',
-      note: 'what a run waits for, and stops at',
+      note: 'next timer and stop condition',
       specimens: [
-        { text: 'waits', tag: 'run-wait', state: { cluster: wait, lanes: idle } },
-        { text: 'waits, beside the transport', tag: 'run-until', state: { cluster: wait, lanes: idle } },
+        { text: 'idle', tag: 'run-wait', state: { cluster: wait, lanes: idle } },
+        { text: 'idle, compact', tag: 'run-until', state: { cluster: wait, lanes: idle } },
         { text: 'stops at', tag: 'run-until', state: { cluster: until } },
       ],
     },
     {
       title: 'event-timeline',
-      note: 'every event, in the order of the log; walk with arrows, drag to travel',
+      note: 'events in log order; use the arrow keys or drag',
       wide: true,
       still: true,
       specimens: [
-        { text: 'at now', tag: 'event-timeline', still: true },
+        { text: 'Latest', tag: 'event-timeline', still: true },
         { text: 'in the past', tag: 'event-timeline', still: true, state: { cluster: past, past: true } },
-        { text: 'the foot of other pages', tag: 'event-timeline', still: true, props: { 'data-size': 's' } },
+        { text: 'page footer', tag: 'event-timeline', still: true, props: { 'data-size': 's' } },
       ],
     },
   ];

@@ -19,7 +19,7 @@ export function nodeSections({ board }) {
     leads: { verdict: '', lead: true },
     tied: { verdict: '', tie: true },
     refused: { verdict: 'cpu' },
-    'refused for more': { verdict: 'cpu, 2 more' },
+    'multiple reasons': { verdict: 'cpu, 2 more' },
     'six owners': { pods: [[1, 2], [9, 2], [17, 2], [3, 1], [11, 1], [19, 1]], pod_count: 9 },
     tainted: { verdict: 'taint' },
     cordoned: { state: 'cordoned' },
@@ -39,28 +39,28 @@ export function nodeSections({ board }) {
   return [
     {
       title: 'node-tile',
-      note: 'number, sign, pods by owner, two bars',
+      note: 'name, status, pods by owner and requests',
       columns: 'tiles',
       specimens: Object.entries(states).map(([text, change]) => ({ text, make: () => tileOf({ ...plain, ...change }) })),
     },
     {
       title: 'node-map',
-      note: 'a square a node, from some hundred on',
+      note: 'one square per node, for large clusters',
       specimens: [{ text: `${MANY} nodes`, make: () => h('div', { class: 'node-map' }, nodeMap({ name: 'zone-a', tiles }, '#')) }],
     },
     {
       title: 'node-field',
-      note: 'all nodes in groups, walked by arrows',
+      note: 'grouped nodes with keyboard navigation',
       wide: true,
       columns: 'two',
       specimens: [
         { text: 'two groups', make: () => fieldOf('') },
-        { text: 'a node chosen', make: () => fieldOf('node-5') },
+        { text: 'node selected', make: () => fieldOf('node-5') },
       ],
     },
     {
       title: 'node-grid',
-      note: 'the pane of the cluster',
+      note: 'cluster pane',
       wide: true,
       columns: 'two',
       specimens: [

@@ -18,7 +18,7 @@ export function queueSections(sample) {
   return [
     {
       title: 'pod-card',
-      note: 'line 1 who, line 2 why; point at one, or Tab to it',
+      note: 'name and status; hover or focus for details',
       wide: true,
       columns: 'three',
       specimens: [
@@ -34,7 +34,7 @@ export function queueSections(sample) {
     },
     {
       title: 'queue-lanes',
-      note: 'in the exact order of the scheduler',
+      note: 'in scheduling order',
       wide: true,
       columns: 'three',
       specimens: [
@@ -45,17 +45,17 @@ export function queueSections(sample) {
     },
     {
       title: 'lane-table',
-      note: 'a lane in full; each row opens',
+      note: 'full queue with expandable rows',
       wide: true,
       specimens: ['active', 'backoff', 'unschedulable', 'gated', 'in_flight'].map((lane) => ({
         text: lane.replace('_', ' '),
         tag: 'lane-table',
-        props: { 'data-lane': lane, 'aria-label': `Lane ${lane}` },
+        props: { 'data-lane': lane, 'aria-label': `Queue ${lane}` },
       })),
     },
     {
       title: 'queue-graph',
-      note: 'places, and how many pods went from one to another',
+      note: 'queues and the moves between them',
       wide: true,
       specimens: [{ text: 'with moves', tag: 'queue-graph', ui: { view: 'graph' } }],
     },

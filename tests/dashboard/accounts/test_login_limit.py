@@ -37,9 +37,9 @@ def page(response):
 
 def test_after_too_many_failures_not_even_the_right_password_is_looked_at(user, client):
     for _ in range(3):
-        assert "Capitals count" in tried(client, "wrong").content.decode()
+        assert "Both are case-sensitive" in tried(client, "wrong").content.decode()
     answer = tried(client, RIGHT, name=" ANN")
-    assert "Too many failed attempts" in answer.content.decode()
+    assert "Too many failed login attempts" in answer.content.decode()
     assert tried(client, RIGHT).status_code == 200
     assert tried(client, RIGHT, name="other").status_code == 200  # another name is another count
     assert Attempt("10.0.0.1", "ann").may_go_on()

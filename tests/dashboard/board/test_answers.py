@@ -47,7 +47,7 @@ def test_the_cause_is_the_one_that_the_page_of_the_pod_tells():
     services.cycle_step(cluster.pk)
     page = Client(SERVER_NAME="localhost").get(reverse("pod-json", args=(cluster.name, "default", "big"))).json()
     assert found
-    assert page["sentence"].startswith(f"`default/big` waits because {found}.")
+    assert page["sentence"].startswith(f"`default/big` is Pending because {found}.")
 
 
 def test_a_node_that_is_short_of_several_resources_says_how_many_reasons_there_are():
@@ -82,5 +82,5 @@ def test_the_answers_are_those_of_the_attempt_that_follows():
         name for one in found["refused"] for name in one["nodes"]
     }
     gone = browser.get(address)
-    assert (gone.status_code, gone.json()["error"]) == (404, "default/big does not wait to be scheduled.")
+    assert (gone.status_code, gone.json()["error"]) == (404, "default/big is not in the scheduling queue.")
     assert browser.get(f"{address}?at={found['seq']}").json() == found

@@ -64,7 +64,7 @@ def test_a_single_feasible_node_is_not_scored_and_that_is_said():
     cluster = a_cluster(nodes=1, pods=1, bound=0)
     services.cycle_step(cluster.pk)
     cycle = board(cluster)["cycle"]
-    assert cycle["scoring_skipped"] == "only one node passed the filters, so nothing was scored"
+    assert cycle["scoring_skipped"] == "scoring skipped: only one feasible node"
     assert cycle["sentence"] == "`default/web-0` was scheduled to `node-0`, the only feasible node."
     assert {one["state"] for one in cycle["algorithms"]} == {"not_scored"}
     assert {one["name"]: one["state"] for one in cycle["phases"]}["Map"] == "skip"

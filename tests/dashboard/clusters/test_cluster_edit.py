@@ -51,16 +51,16 @@ def test_deleting_asks_for_the_name_and_says_what_goes(cluster):
     browser = logged_in("delete_cluster")
     page = browser.get("/c/demo/edit/").content.decode()
     events = Event.objects.filter(cluster=cluster).count()
-    assert f"This deletes 1 node, 1 pod and the log of {events} events." in page
+    assert f"This deletes 1 node, 1 pod and {events} events." in page
     assert 'name="description"' not in page
     answer = browser.post("/c/demo/delete/", {"name": "other"})
     assert (answer.status_code, Cluster.objects.count()) == (400, 1)
-    assert "This is not its name, so nothing was deleted." in answer.content.decode()
+    assert "The name does not match. Nothing was deleted." in answer.content.decode()
 
 
 def test_with_its_name_the_cluster_and_its_log_are_gone(cluster):
     answer = logged_in("delete_cluster").post("/c/demo/delete/", {"name": "demo"}, follow=True)
-    assert "Deleted demo with its log." in answer.content.decode()
+    assert "Cluster demo and its event log deleted." in answer.content.decode()
     assert (Cluster.objects.count(), Event.objects.count()) == (0, 0)
 
 

@@ -81,7 +81,7 @@ def test_an_export_of_the_past_is_what_an_export_was_then():
     with pytest.raises(CommandError, match="Event 0 not found in demo: expected 1 to"):
         call_command("export_cluster", "demo", at=0)
     page = browser.get("/c/demo/export/", {"at": then}).content.decode()
-    assert f"As it was at event {then}" in page
+    assert f"State at event {then}" in page
     tables = [reverse(name, args=["demo"]) for name, _ in TABLES]
     for address in (*(f"/c/demo/{name}" for name in files), *tables):
         assert f'href="{address}?at={then}" download' in page

@@ -71,8 +71,8 @@ def test_a_scenario_has_marks_from_its_plan_to_its_end():
     assert titles(cluster, "scenario") == [
         "Scenario rush planned: 3 steps",
         "Scenario step 0: add Pod default/rush",
-        "Scenario step 1: delete Pod default/nobody, refused: Pod default/nobody does not exist",
-        "Scenario cancelled: 1 step will not be played",
+        "Scenario step 1: delete Pod default/nobody, rejected: Pod default/nobody does not exist",
+        "Scenario cancelled: 1 step skipped",
     ]
 
 
@@ -83,7 +83,7 @@ def test_controllers_have_marks_where_they_act():
         clock_advance(cluster.pk, None)
     acted = titles(cluster, "controller")
     looks = Event.objects.filter(cluster=cluster, kind="Reconciled").count()
-    assert acted[0] == "The controller of Deployment default/web acted"
+    assert acted[0] == "The controller of Deployment default/web reconciled"
     assert 0 < len(acted) < looks  # not where all was as it should be
     assert titles(cluster, "error") == []
 

@@ -47,7 +47,7 @@ def test_the_list_of_clusters_shows_it_too(admin_client, cluster):
 def test_ages_and_what_is_left_are_of_the_same_clock(admin_client, cluster):
     page = admin_client.get(f"/c/{cluster.name}/pods/default/huge-0/").content.decode()
     (since,) = re.findall(r'in Unschedulable, queued <time data-since="\d+">(\w+)</time>', page)
-    (left,) = re.findall(r'flush in <time data-until="\d+">(\w+)</time>', page)
+    (left,) = re.findall(r'periodic retry in <time data-until="\d+">(\w+)</time>', page)
     assert (since, left) == ("2m10s", "3m19s")  # five minutes, and the next tick of 30 s
 
 

@@ -42,7 +42,7 @@ def test_a_preset_changes_settings_and_backoff_together(admin_client):
     cluster = a_cluster()
     assert post(admin_client, cluster, "settings", preset="classic").status_code == 302
     assert settings_of(cluster) == (CLASSIC, {**KIND, "podMaxBackoffSeconds": 60})
-    assert "as the preset classic" in admin_client.get(f"/c/{cluster.name}/time/").content.decode()
+    assert "preset classic" in admin_client.get(f"/c/{cluster.name}/time/").content.decode()
     post(admin_client, cluster, "settings", preset="v1.34")
     assert settings_of(cluster)[1] == KIND
 
@@ -52,7 +52,7 @@ def test_a_preset_leaves_controllers_as_they_are(admin_client):
     post(admin_client, cluster, "settings", preset="classic")
     settings, _ = settings_of(cluster)
     assert (settings.controllers, settings.ready_us, settings.queueing_hints) == (True, 5_000_000, False)
-    assert "as the preset classic" in admin_client.get("/c/demo/time/").content.decode()
+    assert "preset classic" in admin_client.get("/c/demo/time/").content.decode()
     assert post(admin_client, cluster, "settings", controllers="on", ready_us="2s").status_code == 302
     assert (settings_of(cluster)[0].controllers, settings_of(cluster)[0].ready_us) == (True, 2_000_000)
 
@@ -139,7 +139,7 @@ def test_redo_is_offered_only_while_it_brings_something_back(admin_client):
     address = f"/c/{cluster.name}/time/"
     assert b"Redo brings back" not in admin_client.get(address).content
     undone = order(admin_client, cluster, "undo").json()
-    assert b"Redo brings back <b>cycle 1: default/web-0 scheduled to" in admin_client.get(address).content
+    assert b"Redo restores <b>cycle 1: default/web-0 scheduled to" in admin_client.get(address).content
     cycle_step(cluster.pk)
     assert post(admin_client, cluster, "undo", redo="1", head=str(undone["seq"])).status_code == 400
     told = order(admin_client, cluster, "redo")
@@ -154,7 +154,7 @@ def test_a_message_that_tells_of_an_undo_carries_its_redo(admin_client):
     told = admin_client.post(undo, {"range": f"{first}-{last}"}, follow=True).content.decode()
     [head] = re.findall(r'name="redo" value="(\d+)"', told)
     assert Node.objects.filter(cluster=cluster).count() == 2
-    assert b"counts again" in admin_client.post(undo, {"redo": head}, follow=True).content
+    assert b"Change redone" in admin_client.post(undo, {"redo": head}, follow=True).content
     assert Node.objects.filter(cluster=cluster).count() == 1
     assert b"Nothing to redo" in admin_client.post(undo, {"redo": str(int(head) + 1)}, follow=True).content
 
@@ -178,8 +178,8 @@ def test_a_branch_is_made_from_the_page_and_by_command(admin_client):
     assert told["cluster"] == f"{cluster.name}-at-2"
     first_page = admin_client.get(told["address"]).content.decode()
     assert f"Branch of {cluster.name} at event 2" in first_page
-    assert f'<a href="/c/{cluster.name}/">back to it</a>' in first_page
-    assert "back to it" not in admin_client.get(told["address"]).content.decode()
+    assert f'<a href="/c/{cluster.name}/">go back</a>' in first_page
+    assert "go back" not in admin_client.get(told["address"]).content.decode()
 
 
 def test_every_page_of_a_branch_says_where_it_comes_from_and_leads_to_the_same_page_there(admin_client):
@@ -214,7 +214,7 @@ def test_who_may_change_clusters_may_not_make_new_ones():
 def test_a_step_of_one_event_says_when_nothing_comes(admin_client):
     cluster = a_cluster(pods=0)
     answer = order(admin_client, cluster, "event")
-    assert (answer.status_code, answer.json()["error"][:24]) == (409, "Nothing will happen by i")
+    assert (answer.status_code, answer.json()["error"][:24]) == (409, "Nothing to do: no pod is")
 
 
 def test_a_condition_that_cannot_be_read_is_told(admin_client, monkeypatch):
@@ -236,7 +236,7 @@ def test_what_is_no_number_of_an_event_is_told(admin_client, form, field, number
     cluster = a_cluster()
     answer = post(admin_client, cluster, form, **{field: number})
     assert answer.status_code == 400
-    assert "must be the number of an event" in answer.content.decode()
+    assert "must be an event number" in answer.content.decode()
 
 
 @pytest.mark.parametrize("seconds", ["00000000011111111111", "²", "0", "-1", "9" * 5000])
@@ -249,7 +249,7 @@ def test_a_backoff_is_a_number_of_seconds(admin_client, seconds):
 def test_run_until_offers_the_speed_only_where_there_is_one(admin_client):
     cluster = a_cluster()
     Cluster.objects.update(speed=10)
-    assert "not at the chosen speed" in admin_client.get(f"/c/{cluster.name}/time/").content.decode()
+    assert "Run at max speed" in admin_client.get(f"/c/{cluster.name}/time/").content.decode()
     Cluster.objects.update(speed=0)
     assert "not at the speed" not in admin_client.get(f"/c/{cluster.name}/time/").content.decode()
 
@@ -264,7 +264,7 @@ def test_in_the_past_the_page_tells_the_time_of_then_and_not_why_the_run_stopped
     page = admin_client.get(f"/c/{cluster.name}/time/", {"at": then}).content.decode()
     assert f'data-now="{now_us}"' in page
     assert cluster.now_us > now_us
-    assert f"at event {then} of {cluster.seq}." in page
+    assert f"Event {then} of {cluster.seq}</h1>" in page
     assert "Nothing left to do" not in page
     assert "Nothing left to do" in admin_client.get(f"/c/{cluster.name}/time/").content.decode()
 
@@ -279,11 +279,13 @@ def test_steps_to_come_are_something_left_to_do(admin_client):
 def test_fields_that_are_off_give_their_reason(admin_client):
     cluster = a_cluster()
     address = f"/c/{cluster.name}/time/"
-    past, guest = "In the past nothing can be written", "with the permission to change clusters"
+    past, guest = "The past is read-only", "with permission to change clusters"
     reasons = {
-        ("This is the past: go back to now first.", past): admin_client.get(address, {"at": cluster.seq - 1}),
-        ("Log in with the permission to change clusters.", guest): Client(SERVER_NAME="localhost").get(address),
-        ("You may look but not change: the permission", "is missing"): writer().get(address),
+        ("The past is read-only. Go to the latest event first.", past): admin_client.get(
+            address, {"at": cluster.seq - 1}
+        ),
+        ("Log in as a user with permission to change clusters.", guest): Client(SERVER_NAME="localhost").get(address),
+        ("Read-only: you need", "“Can change cluster” permission"): writer().get(address),
     }
     for (reason, said), response in reasons.items():
         page = response.content.decode()

@@ -51,7 +51,7 @@ def page(client: Client, cluster: Cluster, path: str, at: int | None) -> str:
 def test_every_page_opens_in_the_past_and_says_so(admin_client, lived, path):
     cluster, then = lived
     text = page(admin_client, cluster, path, then)
-    assert "You are in the past" in text
+    assert "Viewing history" in text
     assert f'href="/c/{cluster.name}/pods/?at={then}"' in text
     assert f'data-at="{then}"' in text
 
@@ -77,7 +77,7 @@ def test_rows_of_the_past_are_those_that_the_tables_held_then():
 def test_a_pod_that_is_gone_stands_where_it_stood(admin_client, lived):
     cluster, then = lived
     assert admin_client.get(f"/c/{cluster.name}/pods/default/web-0/").status_code == 404
-    assert "placed on" in page(admin_client, cluster, "pods/default/web-0/", then).lower()
+    assert "scheduled to" in page(admin_client, cluster, "pods/default/web-0/", then).lower()
 
 
 def test_filters_and_orders_work_on_the_past(admin_client, lived):
@@ -115,7 +115,7 @@ def test_a_form_of_the_past_is_refused(admin_client, lived, path):
     cluster, then = lived
     answer = admin_client.post(f"/c/{cluster.name}/{path}?at={then}", {"form": "undo"})
     assert answer.status_code == 403
-    assert "which is the past" in answer.content.decode()
+    assert "is in the past" in answer.content.decode()
     cluster.refresh_from_db()
     assert Event.objects.filter(cluster=cluster).count() == cluster.seq
 
@@ -124,4 +124,4 @@ def test_a_command_of_the_past_is_refused(admin_client, lived):
     cluster, then = lived
     order = {"command": "step", "at": then}
     answer = admin_client.post(f"/c/{cluster.name}/commands/", order, content_type="application/json")
-    assert (answer.status_code, "nothing can be written there" in answer.json()["error"]) == (409, True)
+    assert (answer.status_code, "in the past and read-only" in answer.json()["error"]) == (409, True)

@@ -54,14 +54,14 @@ def test_what_is_not_there_in_a_cluster_that_is_keeps_its_menu(admin_client):
 def test_an_address_of_a_button_says_so_and_leads_to_its_page(admin_client, address, way):
     answer = admin_client.get(address)
     assert (answer.status_code, answer["Allow"].split(", ")[0]) == (405, "POST")
-    assert "does what a button asks for" in answer.text
+    assert "only accepts form submissions" in answer.text
     assert f'button-primary" href="{way}"' in answer.text
     assert "Content-Security-Policy" in answer
 
 
 @pytest.mark.django_db
 def test_an_address_that_can_only_be_read_says_so(admin_client):
-    assert "can only be read" in admin_client.post("/healthz").text
+    assert "is read-only" in admin_client.post("/healthz").text
     assert admin_client.post("/c/demo/state.json").json()["ok"] is False
 
 

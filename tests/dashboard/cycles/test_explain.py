@@ -59,7 +59,7 @@ def test_pods_that_wait_for_a_node_are_named_where_they_are_in_the_way():
 
 @pytest.mark.parametrize(
     ("node", "reached", "word"),
-    [("nowhere", "Select", "There was no node nowhere"), ("n1", "PreFilter", "No filter has looked")],
+    [("nowhere", "Select", "Node nowhere not found"), ("n1", "PreFilter", "Filter has not run")],
 )
 def test_what_cannot_be_told_is_said(node, reached, word):
     with pytest.raises(NoSuchCell, match=word):

@@ -69,7 +69,7 @@ def test_rows_of_the_list_can_be_told_apart():
     page = Client(SERVER_NAME="localhost").get("/c/demo/cycles/").content.decode()
     assert "<b>1</b>&nbsp;Insufficient cpu</span> <span" in page
     assert "<b>1</b>&nbsp;untolerated taint {gpu: yes}" in page
-    assert "the only one that fitted" in page
+    assert "only feasible node" in page
     assert page.count('title="0/2 nodes are available: ') == 1
     told = json.loads(Client(SERVER_NAME="localhost").get("/c/demo/cycles.json").getvalue())
     assert {(row["feasible"], row["total"]) for row in told} == {(1, None), (0, None)}  # nothing was scored

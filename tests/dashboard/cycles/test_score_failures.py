@@ -147,7 +147,7 @@ def test_the_cell_that_failed_is_explained_by_its_error(cluster):
     failed = browser.get(address, {"algorithm": "Fragile", "node": "glass"})
     assert failed.status_code == 200
     assert faults(failed.json(), FailedCell) == []
-    assert "The map of Fragile failed on glass: Fragile.score raised LookupError: crack" in failed.json()["error"]
+    assert "Fragile failed in Map on glass: Fragile.score raised LookupError: crack" in failed.json()["error"]
     assert browser.get(address, {"algorithm": "Fragile", "node": "node-0"}).json()["raw"] == 7
     unreduced = browser.get(address, {"algorithm": "NoReduce", "node": "glass"}).json()
     assert unreduced["normalized"] is None

@@ -32,7 +32,7 @@ def stored():
     return str([*Job.objects.values(), *Event.objects.values()])
 
 
-@pytest.mark.parametrize(("setting", "words"), [("", "To turn it on"), ("/nonexistent", "cannot be read")])
+@pytest.mark.parametrize(("setting", "words"), [("", "To enable it"), ("/nonexistent", "cannot be read")])
 def test_only_the_operator_names_a_kubeconfig(browser, api, settings, setting, words):
     settings.PODIUM_KUBECONFIG = setting
     job, response = post(browser, context="prod", kubeconfig=str(api.kubeconfig))
@@ -64,7 +64,7 @@ def test_the_report_tells_overfull_and_unknown_nodes_by_their_stand_ins(browser,
 def test_what_an_anonymised_import_leaves_out_is_not_quoted(browser):
     items = [a_node("n1"), a_pod("payroll-1", cpu="payroll"), a_pod("payroll-2", payroll=1)]
     text = imported(browser, text=json.dumps({"kind": "List", "items": items}), anonymise="on", skip_invalid="on")
-    assert "1 wrong object left out" in text
+    assert "1 invalid object skipped" in text
     assert "payroll" not in text + stored()
 
 

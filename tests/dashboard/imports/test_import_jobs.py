@@ -55,7 +55,7 @@ def test_cancelled_before_it_began(browser, home):
     browser.post(f"/import/{job.pk}/cancel/")
     job_run(job.pk)
     assert not Cluster.objects.exists()
-    assert "The import was cancelled. Nothing was stored." in browser.get(f"/import/{job.pk}/").content.decode()
+    assert "Import cancelled. Nothing was saved." in browser.get(f"/import/{job.pk}/").content.decode()
     assert not any((home / "uploads").iterdir())
 
 
@@ -187,7 +187,7 @@ def test_who_sees_that_it_is_done_sees_the_whole_report(browser, monkeypatch):
     seen = []
     monkeypatch.setattr(store, "identity_of", look)
     job_run(job.pk)
-    assert "is there: 1 object imported" in seen[0]
+    assert "imported: 1 object" in seen[0]
 
 
 def test_imports_take_turns(browser, home, monkeypatch):
@@ -214,7 +214,7 @@ def test_full_disk_is_told_and_leaves_nothing(browser, monkeypatch, place):
     job, _ = post(browser, file=a_file())
     job_run(job.pk)
     text = browser.get(f"/import/{job.pk}/").content.decode()
-    assert "The import failed. Nothing was stored." in text
+    assert "Import failed. Nothing was saved." in text
     assert ">Cannot write temporary data: No space left on device.<" in text
     assert not Cluster.objects.exists()
 
@@ -272,6 +272,6 @@ def test_the_notice_of_an_import_counts_its_warnings(browser):
     page = browser.get(f"/import/{job.pk}/").content.decode()
     warnings = page.count('<span class="warn">')
     assert warnings > 1
-    assert f'object imported, with <a class="warn" href="#problems-told">{warnings} warnings</a>.' in page
+    assert f'object, with <a class="warn" href="#problems-told">{warnings} warnings</a>.' in page
     assert 'id="problems-told"' in page
     assert "API server drops them" in page

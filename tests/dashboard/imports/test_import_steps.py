@@ -14,4 +14,4 @@ def test_a_file_of_which_nothing_is_made_out_was_not_read():
     report = {"fault_count": 1, "total": {"found": 0, "taken": 0}}
     steps = steps_of(Job(state=Job.State.DONE, stage="Checking objects", result={"cluster": None, "report": report}))
     assert [step["state"] for step in steps] == ["fail", "skip", "skip", "skip"]
-    assert steps[0]["note"] == "1 wrong"
+    assert steps[0]["note"] == "1 invalid"

@@ -86,7 +86,7 @@ async def test_a_browser_s_form_is_answered_with_a_page():
     page = said[1]["body"].decode()
     assert said[0]["status"] == 413
     assert page.startswith("<!doctype html>")
-    assert "at most 8 MiB" in page
+    assert "the limit is 8 MiB" in page
 
 
 async def test_odd_length_is_left_to_the_server():

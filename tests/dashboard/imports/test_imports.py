@@ -68,7 +68,7 @@ def test_file_becomes_a_cluster(browser, home):
     job_run(job.pk)
     assert Node.objects.get().cluster.name == "fresh"
     text = browser.get(f"/import/{job.pk}/").content.decode()
-    assert "1 object imported" in text
+    assert "imported: 1 object" in text
     assert 'href="/c/fresh/"' in text
     assert not any((home / "uploads").iterdir())
 
@@ -107,7 +107,7 @@ def test_script_is_answered_in_json(browser):
         ({}, "Choose a file, paste text, or pick a sample."),
         ({"text": "  \n"}, "Choose a file, paste text, or pick a sample."),
         ({"text": GOOD, "name": "A b"}, "Use lower-case letters, digits and &#x27;-&#x27;"),
-        ({"text": GOOD, "name": "taken"}, "There is a cluster taken already. Choose another name, or replace it."),
+        ({"text": GOOD, "name": "taken"}, "Cluster taken already exists. Choose another name, or replace it."),
         ({"sample": "nonsense"}, "Select a valid choice. nonsense is not one of the available choices."),
     ],
 )
@@ -145,7 +145,7 @@ def test_replacing_is_deleting_and_needs_that_permission(browser):
     a_cluster(name="mine")
     job, response = post(browser, file=a_file(), name="mine", replace="on")
     assert (job, response.status_code) == (None, 400)
-    assert "needs the permission to delete clusters" in response.content.decode()
+    assert "requires permission to delete clusters" in response.content.decode()
     job, _ = post(browser, file=a_file(), name="new", replace="on")
     a_cluster(name="new")
     job_run(job.pk)
@@ -168,7 +168,7 @@ def test_faults_are_shown_with_their_lines_and_nothing_is_stored(browser):
     job, _ = post(browser, file=a_file(BAD, "bad.yaml"))
     job_run(job.pk)
     text = browser.get(f"/import/{job.pk}/").content.decode()
-    assert "Nothing was stored: 1 thing in the file is wrong." in text
+    assert "Nothing was imported: 1 error in the file." in text
     assert "bad.yaml:14:3 " in text
     assert "  <mark>containers: []</mark>" in text
     assert "<b>: 1" not in text
@@ -184,7 +184,7 @@ def test_the_valid_rest_is_imported_by_choice(browser, home):
     assert response["location"] == f"/import/{second.pk}/"
     job_run(second.pk)
     assert (Node.objects.count(), Pod.objects.count()) == (1, 0)
-    assert "1 wrong object left out" in browser.get(f"/import/{second.pk}/").content.decode()
+    assert "1 invalid object skipped" in browser.get(f"/import/{second.pk}/").content.decode()
     assert not any((home / "uploads").iterdir())
 
 
@@ -192,7 +192,7 @@ def test_short_text_may_be_mended_in_place(browser):
     job, _ = post(browser, file=a_file(BAD), name="mended")
     job_run(job.pk)
     text = browser.get(f"/import/{job.pk}/").content.decode()
-    assert "Import the mended text" in text
+    assert "Import edited text" in text
     assert escape(BAD) in text
     again, _ = post(browser, text=BAD.replace("containers: []", "containers: [{name: main}]"), name="mended")
     job_run(again.pk)
@@ -204,8 +204,8 @@ def test_other_files_are_not_offered_for_mending(browser, content):
     job, _ = post(browser, file=a_file(content))
     job_run(job.pk)
     text = browser.get(f"/import/{job.pk}/").content.decode()
-    assert "1 thing in the file is wrong" in text
-    assert "Import the mended text" not in text
+    assert "1 error in the file" in text
+    assert "Import edited text" not in text
 
 
 def test_rest_of_a_good_file_is_not_imported_twice(browser, sent):
@@ -223,7 +223,7 @@ def test_failure_of_podium_is_told_without_its_insides(browser, monkeypatch):
     job, _ = post(browser, file=a_file())
     job_run(job.pk)
     text = browser.get(f"/import/{job.pk}/").content.decode()
-    assert "The import failed. Nothing was stored." in text
+    assert "Import failed. Nothing was saved." in text
     assert "secret detail" not in text
 
 

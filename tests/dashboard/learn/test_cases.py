@@ -82,14 +82,14 @@ def test_the_library_passes_its_own_reading(slug):
     ("text", "line", "words"),
     [
         ("", 0, "no objects found"),
-        ("apiVersion: v1\nkind: List\nitems: []\n", 0, "holds no object"),
+        ("apiVersion: v1\nkind: List\nitems: []\n", 0, "is empty"),
         ("a: [", 2, "malformed YAML"),
-        (NODE, 2, "the first document is no case"),
+        (NODE, 2, "the first document is not a lesson"),
         (GOOD.replace("title: Mine", "titel: Mine"), 1, "titel"),
         (GOOD.replace("title: Mine", "title: ''"), 3, "expected 1 to 100"),
         (GOOD.replace("theme: resources", "theme: magic"), 4, "theme: Invalid enum value 'magic'"),
-        (GOOD.replace("answer: n1", "answer: Pending"), 10, "says Pending, but the simulation comes to n1"),
-        (GOOD.replace("pod: default/web", "pod: default/nobody"), 9, "no waiting pod of this case"),
+        (GOOD.replace("answer: n1", "answer: Pending"), 10, "says Pending, but the simulation result is n1"),
+        (GOOD.replace("pod: default/web", "pod: default/nobody"), 9, "a Pending pod in this lesson"),
         (GOOD.replace("cpu: '1'", "cpu: lots"), 21, "quantities must match"),
         (GOOD.replace("spec: {c", "spec: {nodeSelectr: {}, c"), 21, '"spec.nodeSelectr", did you mean nodeSelector?'),
         (
@@ -102,15 +102,15 @@ def test_the_library_passes_its_own_reading(slug):
             11,
             "tasks[0].change[0]: strict decoding error",
         ),
-        (GOOD.replace("kind: Node", "kind: [Node]"), 13, "no Kubernetes object"),
-        (HEAD + POD, 1, "needs a node"),
-        (GOOD.replace("explanation:", "choices: [n1, n1]\nexplanation:"), 11, "n1 is there twice"),
-        (GOOD.replace("explanation:", "choices: [n2, n3]\nexplanation:"), 11, "n1 is what happens"),
+        (GOOD.replace("kind: Node", "kind: [Node]"), 13, "not a Kubernetes object"),
+        (HEAD + POD, 1, "needs at least one node"),
+        (GOOD.replace("explanation:", "choices: [n1, n1]\nexplanation:"), 11, "duplicate value n1"),
+        (GOOD.replace("explanation:", "choices: [n2, n3]\nexplanation:"), 11, "the correct answer, n1"),
         (GOOD.replace("explanation:", "seed: 1\nsettings: {cycle: 1}\nexplanation:"), 12, "settings: Object contains"),
         (GOOD.replace("explanation:", "configuration: {kind: Pod}\nexplanation:"), 11, "configuration:"),
-        (GOOD + FLEET + "spec: {x: {replicas: 100000}}\n", 1, "at most 200 pods"),
-        (GOOD + FLEET + f"spec: {{x: {[{'replicas': 200}] * 11}}}\n", 1, "2,000 pods together"),
-        (GOOD + "".join(NODE.replace("n1", f"m{one}") for one in range(MOST["nodes"])), 1, "at most 40 nodes"),
+        (GOOD + FLEET + "spec: {x: {replicas: 100000}}\n", 1, "limit for a lesson is 200"),
+        (GOOD + FLEET + f"spec: {{x: {[{'replicas': 200}] * 11}}}\n", 1, "limit for a lesson is 2,000"),
+        (GOOD + "".join(NODE.replace("n1", f"m{one}") for one in range(MOST["nodes"])), 1, "too many nodes: 41"),
         (GOOD + "#" * MOST_BYTES, 0, "too large"),
     ],
 )
@@ -131,7 +131,7 @@ def test_a_play_that_goes_on_for_too_long_is_refused(monkeypatch):
     monkeypatch.setattr("dashboard.learn.play.MOST_TIMERS", 2)
     step = "{at: %s, action: cordon, object: {apiVersion: v1, kind: Node, metadata: {name: n1}}}"
     steps = ", ".join(step % f"{minute}m" for minute in range(1, 5))
-    with pytest.raises(CaseError, match="goes on for too long"):
+    with pytest.raises(CaseError, match="exceeds the time or pod limit"):
         checked_case("case.yaml", GOOD.replace("explanation:", f"scenario: [{steps}]\nexplanation:"))
 
 
@@ -146,7 +146,7 @@ def test_a_moment_becomes_a_case_with_the_answer_of_the_simulation(cluster, scho
     assert (lesson.head.answer, outcome(lesson).answer) == (answer, answer)
     page = school.get(case.get_absolute_url(), {"guess": answer}).content.decode()
     assert 'data-right="yes"' in page
-    assert "Your cases" in page
+    assert "Your lessons" in page
 
 
 def test_the_present_has_other_pods_than_the_past(cluster, school):
@@ -162,7 +162,7 @@ def test_words_and_choices_are_ones_own_and_must_hold_the_answer(cluster, school
     words = {"title": "Too big", "question": "Where?", "explanation": "Look at cpu.", "choices": "node-0\nnode-1"}
     refused = school.post("/c/demo/case/", wish(**words))
     assert refused.status_code == 400
-    assert "Pending is what happens, and cannot be chosen" in refused.content.decode()
+    assert "must include the correct answer, Pending" in refused.content.decode()
     assert "Look at cpu." in refused.content.decode()
     school.post("/c/demo/case/", wish(**words | {"choices": "node-0\nPending"}))
     head = find("too-big").lesson.head
@@ -184,7 +184,7 @@ def test_of_a_large_cluster_the_nodes_that_matter_most_are_taken(db, school):
 
 def test_nothing_waits_nothing_to_ask(db, school):
     a_cluster(nodes=1, pods=0, bound=1, name="demo")
-    assert b"Nothing to ask here" in school.get("/c/demo/case/").content
+    assert b"No Pending pods" in school.get("/c/demo/case/").content
     assert school.post("/c/demo/case/", wish()).status_code == 200
     assert not Case.objects.exists()
 
@@ -229,7 +229,7 @@ def test_what_can_no_longer_be_read_says_so(db, school):
     Case.objects.create(slug="old", title="Old", question="?", text=GOOD.replace("ask: where", "ask: whither"))
     answer = school.get("/learn/old/")
     assert answer.status_code == 404
-    assert "can no longer be read" in answer.content.decode()
+    assert "is no longer valid" in answer.content.decode()
     assert school.get("/learn/old/edit/").status_code == 200
 
 
@@ -238,6 +238,6 @@ def test_presented_it_has_no_menus_and_needs_no_guess(db):
     page = client.get("/learn/fragments/?present&stage=2").content.decode()
     assert "frame-present" in page
     assert 'class="topbar"' not in page
-    assert "The answer" in page
-    assert "not quite" not in page
-    assert "You said" in client.get("/learn/fragments/?present&guess=node-a").content.decode()
+    assert "Answer" in page
+    assert "incorrect" not in page
+    assert "You answered" in client.get("/learn/fragments/?present&guess=node-a").content.decode()

@@ -44,7 +44,7 @@ def test_a_page_before_and_after_the_guess(browser, slug):
     lesson = LESSONS[slug]
     before = browser.get(f"/learn/{slug}/").content.decode()
     assert lesson.head.title in before.replace("&#x27;", "'")
-    assert "The answer" not in before
+    assert "Answer" not in before
     after = browser.get(f"/learn/{slug}/", {"guess": lesson.head.answer}).content.decode()
     assert 'data-right="yes"' in after
     wrong = next(one for one in lesson.choices if one != lesson.head.answer)
@@ -59,7 +59,7 @@ def test_a_number_opens_its_arithmetic(browser):
 
 
 def test_a_guess_that_is_no_choice_is_none(browser):
-    assert "The answer" not in browser.get(f"/learn/{FIRST}/", {"guess": "moon"}).content.decode()
+    assert "Answer" not in browser.get(f"/learn/{FIRST}/", {"guess": "moon"}).content.decode()
 
 
 def test_a_case_that_is_not_there_says_where_the_others_are(browser):

@@ -129,8 +129,8 @@ def test_a_preview_of_no_pod_and_of_one_speaks_of_no_pod_and_of_one(lab):
 
 def test_what_is_only_foretold_is_called_so(lab, mira):
     page = mira.get("/c/lab/nodes/node-0/drain/").content.decode()
-    assert "Where pods go is a forecast" in page
-    assert "Where pods go" not in mira.get("/c/lab/nodes/node-1/drain/").content.decode()
+    assert "Placements come from a dry run" in page
+    assert "Placements come from" not in mira.get("/c/lab/nodes/node-1/drain/").content.decode()
     cluster = rollout_create()
     run_rollout(cluster.pk, 15)
     with store.reading(cluster.pk) as simulation:
@@ -207,7 +207,7 @@ def test_every_deed_is_an_event_of_its_actor_and_can_be_undone(mira, lab, deed):
     assert Event.objects.filter(cluster=lab).order_by("-seq").values_list("actor", flat=True)[0] == "mira"
     events = re.search(r'name="range" value="([\d-]+)"', answer.content.decode()).group(1)
     undone = mira.post("/c/lab/undo/", {"range": events}, follow=True)
-    assert "Undone" in undone.content.decode()
+    assert "Change undone" in undone.content.decode()
     assert tables(lab) == before
     again = mira.post("/c/lab/undo/", {"range": events}, follow=True)
     assert "nothing was undone" in again.content.decode()
@@ -268,7 +268,7 @@ def test_labels_and_taints_are_rows_and_faults_are_told(mira, lab):
     form = {"label-key": ["pool", ""], "label-value": ["gold", ""], "taint-key": ["t", "t"], "taint-value": ["", "v"]}
     wrong = mira.post("/c/lab/nodes/node-1/edit/", {**form, "taint-effect": ["NoSchedule", "NoSchedule"]})
     assert wrong.status_code == 400
-    assert "The taint t:NoSchedule is given twice." in wrong.content.decode()
+    assert "Duplicate taint t:NoSchedule." in wrong.content.decode()
     bad = mira.post("/c/lab/nodes/node-1/edit/", {"label-key": "-x", "label-value": "1"})
     assert (bad.status_code, "metadata.labels" in bad.content.decode()) == (400, True)
     mira.post("/c/lab/nodes/node-1/edit/", {**form, "taint-effect": ["NoSchedule", "PreferNoSchedule"]})
@@ -295,15 +295,15 @@ def test_what_is_true_of_each_of_several_is_said_once(mira, lab):
 
 def test_a_form_of_the_past_says_so_and_leads_to_the_node(mira, lab):
     page = mira.get("/c/lab/nodes/node-0/drain/?at=5").content.decode()
-    assert 'href="/c/lab/nodes/node-0/">The node node-0' in page
-    assert "Ask for the permission" not in page
+    assert 'href="/c/lab/nodes/node-0/">Node node-0' in page
+    assert "Ask an administrator" not in page
 
 
 def test_a_node_that_was_not_there_yet_leads_to_those_that_were(mira, lab):
     page = mira.get("/c/lab/nodes/node-0/?at=2").content.decode()
-    assert "had no node <code>node-0</code> at event 2." in page
+    assert "Node <code>node-0</code> not found in cluster <code>lab</code> at event 2." in page
     assert 'href="/c/lab/nodes/?at=2"' in page
-    assert 'href="/c/lab/nodes/node-0/">The node now' in page
+    assert 'href="/c/lab/nodes/node-0/">Latest state of the node' in page
 
 
 @pytest.mark.parametrize(
@@ -311,7 +311,7 @@ def test_a_node_that_was_not_there_yet_leads_to_those_that_were(mira, lab):
 )
 def test_of_many_clones_the_first_and_the_last_are_named(mira, lab, copies, names):
     page = mira.get("/c/lab/nodes/node-0/clone/", {"copies": copies}).content.decode()
-    told = page.partition("names of their own: ")[2].partition("</p>")[0]
+    told = page.partition("and hostnames: ")[2].partition("</p>")[0]
     assert re.sub("<[^>]*>|[,….]", "", told).split() == names.split()
 
 

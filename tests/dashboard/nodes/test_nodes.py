@@ -140,10 +140,10 @@ def test_a_search_finds_what_it_says(lab, text):
     ("text", "fault"),
     [
         ("cpu>x", "quantities must match"),
-        ("gold>3", "no node offers gold"),
+        ("gold>3", "no node has gold"),
         ("cpu>a%", "a percentage"),
         ("moon=x", "label"),
-        ("-l !=x", "a label has a key"),
+        ("-l !=x", "a label key is required"),
     ],
 )
 def test_what_a_search_cannot_mean_is_told_and_narrows_nothing(lab, text, fault):
@@ -200,7 +200,13 @@ def test_a_node_may_be_cordoned_and_not_ready_at_once(browser, lab):
 
 @pytest.mark.parametrize(
     ("taken", "word"),
-    [(0.04, "nearly empty"), (0.09, "a tenth taken"), (0.2, "a fifth taken"), (0.25, "a quarter taken"), (0.6, "")],
+    [
+        (0.04, "nearly empty"),
+        (0.09, "about 10% requested"),
+        (0.2, "about 20% requested"),
+        (0.25, "about 25% requested"),
+        (0.6, ""),
+    ],
 )
 def test_how_full_the_emptiest_group_is_called(taken, word):
     none = np.zeros(0, np.intp)
@@ -208,7 +214,10 @@ def test_how_full_the_emptiest_group_is_called(taken, word):
     assert said == ([f"rest is {word}"] if word else [])
 
 
-@pytest.mark.parametrize(("nodes", "said"), [(1, "It is cordoned: pods wait."), (3, "All are cordoned: pods wait.")])
+@pytest.mark.parametrize(
+    ("nodes", "said"),
+    [(1, "It is cordoned, so new pods stay Pending."), (3, "All are cordoned, so new pods stay Pending.")],
+)
 def test_the_headline_says_that_no_node_takes_pods(browser, nodes, said):
     more = [a_node(f"n-{place}") | {"spec": {"unschedulable": True}} for place in range(nodes)]
     a_cluster(nodes=0, pods=0, bound=0, name="shut", more=more)
@@ -218,8 +227,8 @@ def test_the_headline_says_that_no_node_takes_pods(browser, nodes, said):
 def test_a_label_that_nodes_are_not_grouped_by_is_told(browser):
     a_cluster(nodes=0, pods=0, bound=0, name="wide", more=[a_node(f"n-{at}", rack=f"r{at}") for at in range(61)])
     assert browser.get("/c/wide/nodes/", {"group": "rack, moon,moon,,"}).context["faults"] == [
-        "rack has 61 values; nodes are grouped by 60 at most. Search for some.",
-        "No node has a label moon to group by.",
+        "Cannot group by rack: it has 61 values (limit 60). Filter the nodes first.",
+        "Cannot group by moon: no node has this label.",
     ]
 
 
@@ -244,10 +253,11 @@ def test_would_fit_says_what_the_scheduler_then_places(browser, lab):
 def test_would_fit_takes_a_pod_and_says_why_none_fits(browser, lab):
     services.objects_apply(lab.pk, [a_pod("big", cpu="64")])
     assert (
-        copies_of(browser, lab, "default/big")[1] == "No more of `default/big` would fit: no node passes its filters."
+        copies_of(browser, lab, "default/big")[1]
+        == "No more replicas of `default/big` fit: no node passes its filters."
     )
     page = browser.get("/c/lab/nodes/", {"fit": "default/nobody"})
-    assert "There is no pod default/nobody" in page.content.decode()
+    assert "Pod default/nobody not found" in page.content.decode()
 
 
 def test_copies_that_look_at_each_other_are_tried_in_turn(browser):
@@ -256,7 +266,7 @@ def test_copies_that_look_at_each_other_are_tried_in_turn(browser):
     a_cluster(nodes=5, pods=0, bound=0, name="demo", more=[a_pod("lone-0", nodeName="node-3", **lone)])
     fits, told = copies_of(browser, Cluster.objects.get(name="demo"), "lone-0")
     assert fits == {"node-0": 1, "node-1": 1, "node-2": 1, "node-3": 0, "node-4": 1}
-    assert told.startswith("4 more of `lone-0` would fit, on 4 nodes")
+    assert told.startswith("4 more of `lone-0` would fit on 4 nodes")
     own = {"labelSelector": {"matchLabels": {"app": "wide"}}, "topologyKey": "topology.kubernetes.io/zone"}
     spread = [{"maxSkew": 1, "whenUnsatisfiable": "DoNotSchedule", **own}]
     wide = a_pod("wide", cpu="500m", topologySpreadConstraints=spread)

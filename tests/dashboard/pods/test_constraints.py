@@ -27,7 +27,7 @@ NEAR = {"topologyKey": "host", "labelSelector": {"matchExpressions": [{"key": "a
         pytest.param({}, [], id="nothing"),
         pytest.param(
             {"nodeSelector": {"disk": "ssd"}},
-            [("NodeAffinity", True, "The node's label disk is ssd.")],
+            [("NodeAffinity", True, "Node label disk is ssd.")],
             id="node selector",
         ),
         pytest.param(
@@ -51,12 +51,12 @@ NEAR = {"topologyKey": "host", "labelSelector": {"matchExpressions": [{"key": "a
                     }
                 }
             },
-            [("NodeAffinity", True, "On the node, disk is ssd or nvme and gpu is set or cores > 8.")],
+            [("NodeAffinity", True, "Requires a node where disk is ssd or nvme and gpu is set or cores > 8.")],
             id="node affinity",
         ),
         pytest.param(
             {"topologySpreadConstraints": [{**SPREAD, "whenUnsatisfiable": "DoNotSchedule"}]},
-            [("PodTopologySpread", True, "Spreads pods where app is web over zone, at most 2 apart.")],
+            [("PodTopologySpread", True, "Spreads pods where app is web over zone with maxSkew 2.")],
             id="spread",
         ),
         pytest.param(
@@ -72,7 +72,7 @@ NEAR = {"topologyKey": "host", "labelSelector": {"matchExpressions": [{"key": "a
         ),
         pytest.param(
             {"containers": [{"name": "c", "ports": [{"containerPort": 80, "hostPort": 8080}]}]},
-            [("NodePorts", True, "Port 0.0.0.0:8080/TCP of the node is free.")],
+            [("NodePorts", True, "Requires host port 0.0.0.0:8080/TCP.")],
             id="host port",
         ),
     ],

@@ -123,7 +123,7 @@ def test_a_branch_has_the_change_and_the_pod_goes_where_the_trial_went(cluster, 
     [
         ({"fix": "0" * 12, "seq": 0}, 409, "This fix no longer applies. Reload the pod page."),
         ({"fix": "x", "seq": 10_000}, 404, "Event 10000 not found: the latest event is "),
-        ({"fix": 1, "seq": 1}, 400, "This names no fix: "),
+        ({"fix": 1, "seq": 1}, 400, "Invalid fix: "),
     ],
 )
 def test_what_cannot_be_opened_says_why_and_leaves_no_branch(cluster, browser, body, status, error):

@@ -49,7 +49,7 @@ def test_a_queue_that_is_chosen_is_shown_and_kept_by_the_form(browser, cluster):
 def test_an_empty_cluster_offers_what_fills_it_and_nothing_to_filter(browser):
     services.cluster_create("list", [a_node("n-0")], start_us=START_US)
     html = page(browser)
-    assert sentence(html) == "There are no pods yet."
+    assert sentence(html) == "No pods"
     assert ('role="search"' in html, "<table" in html, "Import manifests" in html) == (False, False, True)
 
 
@@ -59,12 +59,12 @@ def test_waiting_pods_say_why_in_place_of_empty_columns(browser):
         services.cycle_step(pk)
     waits, all_of_them = page(browser, "?status=Pending"), page(browser)
     assert '<td class="pod-why soft hide-s">Insufficient cpu (requests 64 CPU)</td>' in waits
-    assert ("readiness gates</th>" in waits, "nominated node</th>" in waits, "why it waits" in waits) == (
+    assert ("readiness gates</th>" in waits, "nominated node</th>" in waits, ">reason</th>" in waits) == (
         False,
         False,
         True,
     )
-    assert ("readiness gates</th>" in all_of_them, "why it waits" in all_of_them) == (True, False)
+    assert ("readiness gates</th>" in all_of_them, ">reason</th>" in all_of_them) == (True, False)
     assert all_of_them.count('only-m pod-on">Insufficient cpu (requests 64 CPU)<') == 1
 
 
@@ -73,5 +73,5 @@ def test_what_is_older_than_the_clusters_clock_says_so(browser):
     old["metadata"]["creationTimestamp"] = "2026-01-01T00:00:00Z"
     services.cluster_create("list", [old, a_pod("young")], start_us=1767225600_000000 + 175_000_000)
     told = " ".join(re.sub(r"<[^>]+>", "", browser.get("/c/list/nodes/n-0/").content.decode()).split())
-    assert "created 2m55s before the cluster's clock began" in told
-    assert "clock began" not in browser.get("/c/list/pods/default/young/").content.decode()
+    assert "Age: 2m55s (at snapshot)" in told
+    assert "(at snapshot)" not in browser.get("/c/list/pods/default/young/").content.decode()

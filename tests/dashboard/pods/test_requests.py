@@ -19,7 +19,7 @@ def test_a_plain_pod_is_its_containers_and_their_sum():
     assert [(line.part, line.amounts) for line in made.lines] == [
         ("a", ["500m", "1Gi"]),
         ("b", ["250m", "0"]),
-        ("the scheduler asks for", ["750m", "1Gi"]),
+        ("effective request", ["750m", "1Gi"]),
     ]
 
 
@@ -33,11 +33,11 @@ def test_sidecars_run_beside_containers_and_beside_later_inits():
         )
     )
     cpu = {line.part: (line.amounts[0], line.state) for line in made.lines}
-    assert cpu["while it runs"] == ("87", "decides")
+    assert cpu["while running"] == ("87", "decides")
     assert cpu["fetch"] == ("17.5", "")
     assert cpu["larger of the two"] == ("87", "")
     assert cpu["overhead"] == ("1", "")
-    assert cpu["the scheduler asks for"] == ("88", "total")
+    assert cpu["effective request"] == ("88", "total")
 
 
 def test_a_large_init_container_decides():

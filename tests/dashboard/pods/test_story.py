@@ -49,7 +49,7 @@ def test_a_node_that_is_too_small_leaves_the_pod_where_it_is():
         "node worker-3 is too small: it has 4 cpu allocatable, the pod requests 8 cpu"
     )
     assert event["conclusion"].startswith(
-        "It was not retried: `NodeResourcesFit`, which refused it, sees no help, so it stayed in Unschedulable."
+        "Not retried: `NodeResourcesFit`, which rejected it, returned QueueSkip. The pod stayed in Unschedulable."
     )
 
 
@@ -59,8 +59,8 @@ def test_a_node_with_room_brings_it_to_backoff_and_the_story_says_until_when():
     event = newest(cluster)
     assert (event["moved"], event["outcome"]) == ("backoff", "moved")
     assert event["conclusion"] == (
-        "`NodeResourcesFit` sees help, so it was to be retried: it went to BackoffQ, where its backoff ran until "
-        "00:00:02.000. Pop may take it earlier, while ActiveQ is empty."
+        "`NodeResourcesFit` returned Queue, so it was requeued to BackoffQ, with backoff until 00:00:02.000."
+        " It can be popped earlier if ActiveQ is empty."
     )
     move = Event.objects.get(cluster=cluster, object_key=f"Pod/{KEY}", cause="NodeAdd")
     assert move.target == event["moved"]
@@ -76,7 +76,7 @@ def test_at_a_change_of_taints_whoever_hears_of_new_nodes_is_retried_unasked():
     assert (told["event"], told["verdict"]) == ("NodeUpdateNodeTaint", "queue")
     assert told["because"].startswith("no hint runs: plugins registered for new nodes are retried")
     assert event["conclusion"].startswith(
-        "`NodeResourcesFit` refused it and hears of new nodes, which is enough at a change of taints, so it was"
+        "`NodeResourcesFit` rejected it and is registered for new nodes, which includes taint changes, so it was"
     )
 
 
@@ -86,14 +86,14 @@ def test_in_backoff_nobody_is_asked():
     apply(cluster, a_node("worker-5", cpu="16"))
     event = newest(cluster)
     assert (event["what"], event["outcome"], event["answers"]) == ("Node worker-5 added", "not_asked", [])
-    assert event["conclusion"].startswith("It was in BackoffQ: events move nobody out of there.")
+    assert event["conclusion"].startswith("The pod was in BackoffQ, which events do not affect.")
 
 
 def test_in_active_q_it_only_waits_for_its_turn():
     cluster = a_cluster(nodes=1, pods=0, bound=0, more=[a_pod("first", priority=10), a_pod("big", priority=9)])
     apply(cluster, a_node("worker-3"))
     assert newest(cluster)["conclusion"] == (
-        "It was in ActiveQ already, 1 pod ahead of it: events do not change the order there."
+        "The pod was already in ActiveQ, 1 pod ahead of it. Events do not change the order."
     )
 
 
@@ -107,7 +107,7 @@ def test_a_deleted_pod_and_a_bound_pod_are_events_too():
     cluster.refresh_from_db()
     told = {event["what"]: event for event in build_retry_history(cluster, KEY, cluster.seq)["events"]}
     assert told["Pod default/run-0 deleted"]["moved"] == "backoff"
-    bound = next(what for what in told if what.startswith("Pod default/tiny placed on node-"))
+    bound = next(what for what in told if what.startswith("Pod default/tiny scheduled to node-"))
     assert told[bound]["outcome"] == "not_asked"
 
 
@@ -117,7 +117,7 @@ def test_a_gate_that_does_not_listen_keeps_the_pod():
     apply(cluster, a_node("worker-3"))
     event = newest(cluster)
     assert event["answers"][0]["verdict"] == "deaf"
-    assert event["conclusion"] == ("It was not retried: it stayed held by example.org/hold, whatever others say.")
+    assert event["conclusion"] == ("Not retried: still blocked by example.org/hold.")
 
 
 def test_removing_the_gate_is_what_wakes_it():
@@ -140,7 +140,7 @@ def test_any_event_of_the_log_can_be_asked_about():
     cluster = refused()
     told = build_retry_history(cluster, KEY, cluster.seq, chosen=2)
     assert told["events"][-1]["seq"] == 2
-    assert told["events"][-1]["conclusion"] == "The pod did not exist then."
+    assert told["events"][-1]["conclusion"] == "The pod did not exist at this event."
 
 
 def test_in_the_past_later_events_are_not_told():
@@ -175,7 +175,7 @@ def test_the_flush_is_told_before_it_comes_and_once_it_came():
     cluster.refresh_from_db()
     event = newest(cluster)
     assert (event["what"], event["cause"], event["place"], event["moved"], event["outcome"], event["answers"]) == (
-        "The periodic flush",
+        "Periodic flush",
         "UnschedulableTimeout",
         "unschedulable",
         "active",
@@ -183,8 +183,8 @@ def test_the_flush_is_told_before_it_comes_and_once_it_came():
         [],
     )
     assert event["conclusion"] == (
-        "It had waited in Unschedulable for more than 5m: the flush, every 30s, takes such pods and asks no plugin. "
-        "It was retried: it went to ActiveQ."
+        "The pod was Unschedulable for more than 5m. The periodic flush (every 30s) retries such pods "
+        "regardless of hints. It moved to ActiveQ."
     )
     assert event["means"] == "max time in the unschedulable queue reached"
     assert build_retry_history(cluster, KEY, cluster.seq)["flush_us"] is None
@@ -196,8 +196,8 @@ def test_the_end_of_a_backoff_is_told():
     services.clock_advance(cluster.pk, cluster.start_us + 3_000_000)
     cluster.refresh_from_db()
     event = newest(cluster)
-    assert (event["what"], event["moved"]) == ("Its backoff ended", "active")
-    assert event["conclusion"] == "Its backoff was over at 00:00:02.000. It was retried: it went to ActiveQ."
+    assert (event["what"], event["moved"]) == ("Backoff expired", "active")
+    assert event["conclusion"] == "Its backoff expired at 00:00:02.000. It moved to ActiveQ."
 
 
 def test_a_retry_before_the_backoff_ended_is_told_as_that():
@@ -207,11 +207,13 @@ def test_a_retry_before_the_backoff_ended_is_told_as_that():
     cluster.refresh_from_db()
     event = newest(cluster)
     assert (event["what"], event["moved"], event["means"]) == (
-        "Taken early from BackoffQ",
+        "Popped early from BackoffQ",
         "in_flight",
         "popped early because ActiveQ was empty",
     )
-    assert event["conclusion"].startswith("ActiveQ was empty, so it was taken from BackoffQ before its backoff ended")
+    assert event["conclusion"].startswith(
+        "ActiveQ was empty, so the pod was popped from BackoffQ before its backoff expired"
+    )
 
 
 def test_a_retry_that_somebody_asked_for_is_told_as_that():
@@ -219,7 +221,7 @@ def test_a_retry_that_somebody_asked_for_is_told_as_that():
     services.pods_activate(cluster.pk, [KEY], "mira")
     cluster.refresh_from_db()
     event = newest(cluster)
-    assert (event["what"], event["cause"], event["moved"]) == ("A retry was asked for", "ForceActivate", "active")
+    assert (event["what"], event["cause"], event["moved"]) == ("Retry requested", "ForceActivate", "active")
 
 
 def test_a_binding_and_not_the_claim_that_it_writes_is_what_wakes():
@@ -231,7 +233,7 @@ def test_a_binding_and_not_the_claim_that_it_writes_is_what_wakes():
         services.cycle_step(cluster.pk)
     cluster.refresh_from_db()
     moved = {one["what"]: one["moved"] for one in build_retry_history(cluster, KEY, cluster.seq)["events"]}
-    assert moved["Pod default/db placed on node-0"] == "backoff"
+    assert moved["Pod default/db scheduled to node-0"] == "backoff"
     assert moved["PersistentVolumeClaim default/data changed"] == ""
 
 

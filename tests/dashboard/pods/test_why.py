@@ -49,24 +49,24 @@ def data(browser, query="", pod="big"):
 def test_the_sentence_tells_the_cause_and_the_facts_what_follows(browser, cluster):
     told = data(browser)
     assert told["sentence"] == (
-        "`default/big` waits because none of the 4 eligible nodes has **9 cpu** allocatable. Most "
+        "`default/big` is Pending because none of the 4 eligible nodes has **9 cpu** allocatable. Most "
         "allocatable: **8 cpu** on `extra`."
     )
     assert told["detail"].startswith("1 other node has capacity but has an untolerated taint")
     assert told["facts"][:1] == ["attempt 2, 0s ago"]
-    assert any(re.fullmatch(r"flush in \w+", fact) for fact in told["facts"])
-    assert any(fact.startswith("wakes on Pod/Delete, ") for fact in told["facts"])
+    assert any(re.fullmatch(r"periodic retry in \w+", fact) for fact in told["facts"])
+    assert any(fact.startswith("retried on Pod/Delete, ") for fact in told["facts"])
 
 
 def test_the_data_hold_what_the_page_shows_besides(browser, cluster):
     told = data(browser)
     assert told["request"][-1] == {
-        "part": "the scheduler asks for",
+        "part": "effective request",
         "note": "",
         "amounts": {"cpu": "9", "memory": "256Mi"},
         "state": "total",
     }
-    assert [line["text"] for line in told["history"]][-2:] == ["To ActiveQ", "Created"]
+    assert [line["text"] for line in told["history"]][-2:] == ["Moved to ActiveQ", "Created"]
 
 
 def test_every_node_has_all_reasons_and_the_nearest_miss_is_first(browser, cluster):
@@ -118,17 +118,19 @@ def test_a_cordon_counts_once_and_nodes_that_the_pod_does_not_want_come_last(bro
 def test_figures_say_of_which_attempt_they_are_and_that_the_pod_was_changed_since(browser, cluster):
     popped = cluster.events.filter(kind="CycleStarted").order_by("seq").last().seq
     page = browser.get(POD).content.decode()
-    assert f'as at attempt 2, event <a href="?at={popped}">{popped}</a>' in page
-    assert "was changed after attempt" not in page
+    assert f'; attempt 2, event <a href="?at={popped}">{popped}</a>' in page
+    assert "changed after attempt" not in page
     services.objects_apply(cluster.pk, [a_pod("big", cpu="2")], actor="mira")
-    assert "The pod was changed after attempt 2" in browser.get(POD).content.decode()
+    assert "The pod changed after attempt 2" in browser.get(POD).content.decode()
 
 
 def test_an_earlier_attempt_can_be_looked_at(browser, cluster):
     told = data(browser, "?attempt=1")
     assert (told["attempt"], told["nodes"]["before"]) == (1, None)
-    assert told["sentence"].startswith("At attempt 1 no node took `default/big`: no node has **9 cpu** allocatable.")
-    assert "You look at attempt 1" in browser.get(f"{POD}?attempt=1").content.decode()
+    assert told["sentence"].startswith(
+        "`default/big` was unschedulable at attempt 1: no node has **9 cpu** allocatable."
+    )
+    assert "Viewing attempt 1" in browser.get(f"{POD}?attempt=1").content.decode()
     assert browser.get(f"{POD}?attempt=7").status_code == 404
 
 
@@ -151,13 +153,13 @@ def test_the_table_can_be_taken_along(browser, cluster):
 def test_a_pod_that_was_never_tried_shows_no_box_without_content(browser):
     a_cluster(nodes=1, pods=0, bound=1, name="why", more=[a_pod("other", schedulerName="mine"), a_pod("next")])
     page = browser.get("/c/why/pods/default/other/").content.decode()
-    assert "waits because it asks for the scheduler <code>mine</code>, and no profile here has that name" in page
-    assert "This scheduler never tries it" in page
+    assert "is Pending: no profile matches its schedulerName <code>mine</code>" in page
+    assert "add a matching profile" in page
     assert ('id="story"' in page, "why-nodes" in page, "<fix-list" in page) == (False, False, True)
     page = browser.get("/c/why/pods/default/next/").content.decode()
     assert "waits in ActiveQ for its first attempt: " in page
     came = browser.get("/c/why/pods/default/run-0/").content.decode()
-    assert ("Where would it go now?" in came, "This scheduler never tries it" in came) == (True, False)
+    assert ("Reschedule preview</h2>" in came, "add a matching profile" in came) == (True, False)
 
 
 def test_only_a_pod_that_waits_asks_for_fixes_and_only_beside_its_last_attempt(browser, cluster):
@@ -232,7 +234,7 @@ def test_what_would_turn_it_was_tried(browser, site_of_two):
     turns = {one["algorithm"]: one["flip"] for one in found["parts"]}
     assert (turns["TaintToleration"], turns["ImageLocality"]) == (0, None)
     page = browser.get("/c/why/pods/default/p/?vs=large").content.decode()
-    assert "TaintToleration 3 → 0</b> (left out). Tried on the same state: it went to <code>large</code>" in page
+    assert "TaintToleration 3 → 0</b> (disabled). Dry run: scheduled to <code>large</code>" in page
 
 
 @pytest.fixture
@@ -252,11 +254,11 @@ def site_of_two():
 
 def test_a_node_that_was_refused_says_why_and_that_no_weight_helps(browser, site_of_two):
     found = data(browser, "?vs=closed", pod="p")["versus"]
-    assert found["sentence"] == "`closed` was refused: node(s) had untolerated taint {dedicated: ml}."
+    assert found["sentence"] == "`closed` was rejected: node(s) had untolerated taint {dedicated: ml}."
     assert (found["parts"], found["flip"], found["margin"]) == ([], None, None)
     assert browser.get("/c/why/pods/default/p.json?vs=nobody").status_code == 404
     page = browser.get("/c/why/pods/default/p/?vs=nobody")
-    assert (page.status_code, "There was no node <code>nobody</code>" in page.content.decode()) == (200, True)
+    assert (page.status_code, "Node <code>nobody</code> did not exist" in page.content.decode()) == (200, True)
 
 
 # --- free blocks ------------------------------------------------------------------------------------------------------
@@ -361,7 +363,7 @@ def test_no_name_leaks_into_the_text_for_an_issue(browser, secretive):
     assert all(secret in page for secret in ("rack-7", "topsecret", "payroll"))
     text = browser.get("/c/why/pods/prod-eu/payroll-batch/issue.md").content.decode()
     assert [secret for secret in SECRETS if secret in text] == []
-    assert "waits because the only eligible node (`node-1`) has 2 cpu free; the pod requests **4 cpu**." in text
+    assert "is Pending because the only eligible node (`node-1`) has 2 cpu free; the pod requests **4 cpu**." in text
     assert "| node-1 |" in text
     assert "{key-" in text
     assert re.search(r"\{key-\d+: value-\d+\}", text)
@@ -418,13 +420,13 @@ def test_what_a_pod_waits_for_after_preemption_is_told(browser):
     more = [a_node("a", cpu="4"), a_node("b", cpu="2"), *held, a_pod("high", cpu="4", priority=100)]
     cluster = a_cluster(nodes=0, pods=0, bound=0, name="why", more=more)
     assert data(browser, pod="high")["sentence"] == (
-        "`default/high` waits in ActiveQ for its first attempt: it is next, as no other pod is in ActiveQ."
+        "`default/high` waits in ActiveQ for its first attempt: it is next because no other pod is in ActiveQ."
     )
     services.cycle_step(cluster.pk)
     told = data(browser, pod="high")
     assert told["sentence"] == (
-        "`default/high` is tried again when its backoff ends. `a` is kept free for it by preemption. No "
-        "node took it at attempt 1: no node has **4 cpu** free. Most free: **2 cpu** on `b`."
+        "`default/high` will be retried when its backoff ends. It is nominated to `a` after preemption. "
+        "Attempt 1 failed: no node has **4 cpu** free. Most free: **2 cpu** on `b`."
     )
     assert told["messages"]["1.37"].endswith("potential placement for pod on node a, preempting 2 victims")
     assert told["preemption"]["nominated"] == "a"
@@ -438,16 +440,16 @@ def test_what_an_attempt_would_find_now_is_told(browser, cluster):
     assert data(browser)["now"] == ""
     services.objects_apply(cluster.pk, [a_node("large", cpu="64")], actor="mira")
     told = data(browser)
-    assert told["now"] == "By now `large` would take it."
-    assert told["sentence"].startswith(f"`{told['pod']}` fits now: `large` would take it, but its ")
-    assert told["detail"].startswith("At attempt 2 no node took it: ")
+    assert told["now"] == "It now fits on `large`."
+    assert told["sentence"].startswith(f"`{told['pod']}` now fits on `large`, but it is still ")
+    assert told["detail"].startswith("it was unschedulable at attempt 2: ")
     assert data(browser, f"?at={cluster.seq}")["now"] == ""
     assert data(browser, "?attempt=1")["now"] == ""
     more = [a_pod("gated", schedulingGates=[{"name": "example.com/wait"}]), a_pod("vast", cpu="900")]
     services.objects_apply(cluster.pk, more, actor="mira")
-    assert data(browser, pod="gated")["now"] == "If it were tried now, 5 nodes would take it."
+    assert data(browser, pod="gated")["now"] == "It currently fits on 5 nodes."
     assert data(browser, pod="vast")["now"] == (
-        "If it were tried now, no node would take it: none of the 5 eligible nodes has **900 cpu** allocatable."
+        "It does not currently fit on any node: none of the 5 eligible nodes has **900 cpu** allocatable."
     )
 
 
@@ -456,14 +458,14 @@ def test_how_an_attempt_that_was_open_ended_later_is_told(browser):
     services.cycle_step_phase(cluster.pk)
     opened = Cluster.objects.get(pk=cluster.pk).seq
     address = "/c/why/pods/default/web-0/"
-    assert "step or run the cluster" in browser.get(address).content.decode()
+    assert "Step or run the simulation" in browser.get(address).content.decode()
     services.cycle_step(cluster.pk)
     ended = Event.objects.get(cluster=cluster, kind="CycleFinished").seq
     page = browser.get(address, {"at": opened}).content.decode()
     assert f'<a href="?at={ended}">at event {ended}</a>' in page
-    assert "step or run the cluster" not in page
+    assert "Step or run the simulation" not in page
     history = browser.get(address, {"tab": "history"}).content.decode()
-    began = f'<a href="?tab=history&amp;at={opened}" title="This page right after it began">Attempt 1 began</a>'
+    began = f'<a href="?tab=history&amp;at={opened}" title="View at the start of this attempt">Attempt 1 started</a>'
     assert began in " ".join(history.split())
 
 
@@ -472,18 +474,18 @@ def test_a_node_that_is_gone_is_told_so(browser):
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="why", more=more)
     services.cycle_step(cluster.pk)
     assert data(browser, pod="ghost")["sentence"] == (
-        "`default/ghost` was added with its node already set: it is on `nowhere`. The cluster has no such node now."
+        "`default/ghost` was already assigned to `nowhere` when it was added. That node is not in the cluster."
     )
     services.execute(cluster.pk, DeleteObject("Node", "", "node-0"))
-    assert data(browser, pod="x")["sentence"].endswith("the only feasible node. The cluster has no such node now.")
+    assert data(browser, pod="x")["sentence"].endswith("the only feasible node. That node is not in the cluster.")
 
 
 def test_a_pod_whose_attempt_is_open_leads_to_its_cycle(browser):
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="why", more=[a_pod("next")])
     services.cycle_step_phase(cluster.pk)
     page = browser.get("/c/why/pods/default/next/").content.decode()
-    assert "is being placed." in page
-    assert '<a href="/c/why/cycles/1/">cycle 1</a>, which has not ended' in page
+    assert "Scheduling <code>default/next</code>." in page
+    assert '<a href="/c/why/cycles/1/">cycle 1</a>, which is in progress' in page
 
 
 def test_a_pod_that_is_being_deleted_says_so_and_asks_for_no_change(browser):
@@ -492,6 +494,6 @@ def test_a_pod_that_is_being_deleted_says_so_and_asks_for_no_change(browser):
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="why", more=[leaving])
     services.cycle_step(cluster.pk)
     page = browser.get("/c/why/pods/default/leaving/").content.decode()
-    assert "is being deleted, so the scheduler passes it over." in page
-    assert "held by its finalizer" in page
+    assert "is Terminating and will not be scheduled." in page
+    assert "blocked by its finalizer" in page
     assert "<fix-list" not in page

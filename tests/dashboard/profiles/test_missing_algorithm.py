@@ -81,12 +81,12 @@ def test_every_page_opens(writer, cluster, address):
 def test_a_finished_cycle_keeps_its_end_and_says_that_it_cannot_be_computed_again(writer, cluster):
     shown = writer.get("/c/demo/cycles/1.json").json()
     assert re.match(
-        r"`default/web-0` went to `node-\d` with \d+\. How it came to that cannot be computed any more\. "
+        r"`default/web-0` was scheduled to `node-\d`\. Score \d+\. Details can no longer be recomputed\. "
         "The profile default-scheduler enables Quiet, but no file",
         shown["sentence"],
     )
     assert shown["lost"].startswith("The profile default-scheduler enables Quiet, but no file")
-    assert shown["scoring_skipped"] == "the numbers of this cycle cannot be computed any more"
+    assert shown["scoring_skipped"] == "this cycle can no longer be recomputed"
     assert shown["message"].startswith("Successfully assigned default/web-0 to node-")
     assert {phase["note"] for phase in shown["phases"]} == {""}
     assert {phase["state"] for phase in shown["phases"]} <= {"done", "skip"}
@@ -94,7 +94,7 @@ def test_a_finished_cycle_keeps_its_end_and_says_that_it_cannot_be_computed_agai
 
 def test_a_refused_one_does_so_too(writer, cluster):
     shown = writer.get("/c/demo/cycles/2.json").json()
-    assert "`default/big` found no node. How it came to that cannot be computed" in shown["sentence"]
+    assert "`default/big` is unschedulable. Details can no longer be recomputed" in shown["sentence"]
     assert "Insufficient cpu" in shown["message"]
     assert shown["lost"]
 
@@ -102,13 +102,13 @@ def test_a_refused_one_does_so_too(writer, cluster):
 def test_the_profile_page_names_it_and_offers_to_switch_it_off(writer, cluster):
     page = writer.get("/c/demo/profiles/").content.decode()
     assert "<strong>Quiet</strong> is enabled in <code>default-scheduler</code>, but no file in" in page
-    assert "Switch off Quiet" in page
+    assert "Disable Quiet" in page
 
 
 def test_who_may_not_write_is_not_offered_it(cluster):
     page = Client(SERVER_NAME="localhost").get("/c/demo/profiles/").content.decode()
     assert "<strong>Quiet</strong>" in page
-    assert "Switch off Quiet" not in page
+    assert "Disable Quiet" not in page
 
 
 def test_a_step_finishes_the_open_cycle_with_an_error_and_then_is_refused(writer, cluster):
@@ -136,4 +136,4 @@ def test_switched_off_it_is_taken_out_everywhere_and_pods_are_scheduled(writer, 
 def test_nothing_else_is_saved_before_that(writer, cluster):
     answer = writer.post("/c/demo/profiles/", {"0-score-NodeAffinity-weight": "9"})
     assert answer.status_code == 400
-    assert "Switch off what is missing first" in answer.content.decode()
+    assert "Disable or reinstall the missing plugins first" in answer.content.decode()

@@ -183,7 +183,7 @@ def test_what_somebody_else_saved_meanwhile_is_not_written_over_unseen(admin_cli
     refused = admin_client.post("/c/demo/profiles/", mine)
     assert refused.status_code == 400
     assert refused.context["forms"][0].error.endswith(
-        "Save would now change NodeAffinity weight 4 → 2, ImageLocality off as a score and the order of the filters."
+        "Saving now would change NodeAffinity weight 4 → 2, ImageLocality off as a score and the order of the filters."
     )
     again = admin_client.post("/c/demo/profiles/", mine | {"base": refused.context["base"]})
     assert again.status_code == 302
@@ -194,6 +194,6 @@ def test_the_page_shows_the_whole_profile(db):
     page = Client(SERVER_NAME="localhost").get("/c/demo/profiles/").content.decode()
     for name in ("SchedulingGates", "PrioritySort", "DefaultPreemption", "DefaultBinder", "DynamicResources"):
         assert f'<td class="stick">{humped(name)}' in page
-    assert "<code>30&nbsp;s</code> at most" in page
+    assert "max <code>30&nbsp;s</code>" in page
     assert 'name="0-percentageOfNodesToScore" data-saved="100"' in page
     assert '<span class="dim">bindTimeoutSeconds</span> <code>600</code>' in page

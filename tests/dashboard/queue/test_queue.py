@@ -77,12 +77,13 @@ def test_the_places_count_the_pods_that_are_there(browser, cluster):
 def test_the_page_says_who_is_next(browser, cluster):
     page = browser.get("/c/demo/queue/").content.decode()
     assert re.search(
-        r"<code>default/web-0</code> is next: <code>\S+</code> has the same priority 0 and was queued 1 µs", page
+        r"<code>default/web-0</code>, because <code>\S+</code> has the same priority 0 and was queued 1 µs",
+        page,
     )
     for _ in range(2):
         services.cycle_step(cluster.pk)
     page = browser.get("/c/demo/queue/").content.decode()
-    assert "<code>default/big</code> is next, early from BackoffQ, because ActiveQ is empty." in page
+    assert "Next in queue: <code>default/big</code>, popped early from BackoffQ because ActiveQ is empty." in page
 
 
 def test_while_nothing_can_be_popped_the_page_says_which_timer_comes_first_and_whom_it_brings(browser):
@@ -94,14 +95,11 @@ def test_while_nothing_can_be_popped_the_page_says_which_timer_comes_first_and_w
     services.object_create(cluster.pk, more[2])
     services.cycle_step(cluster.pk)
     told = browser.get("/c/demo/flow.json").json()["next"]
-    assert told == (
-        "No pod can be popped now: unless an event wakes one earlier, the flush of Unschedulable comes first, "
-        "at 00:05:30, and `default/high` goes first then, before 1 other."
-    )
+    assert told == ("Next retry at 00:05:30 (periodic flush): `default/high` and 1 other.")
     services.clock_advance(cluster.pk)
     cluster.refresh_from_db()
     assert cluster.now_us - cluster.start_us == 330_000_000
-    assert browser.get("/c/demo/flow.json").json()["next"].startswith("`default/high` is next: ")
+    assert browser.get("/c/demo/flow.json").json()["next"].startswith("Next in queue: `default/high`, because ")
 
 
 def test_without_pods_the_page_says_where_they_come_from(browser, cluster):
@@ -116,7 +114,7 @@ def test_without_pods_the_page_says_where_they_come_from(browser, cluster):
 def test_in_the_past_the_page_says_who_was_next_then(browser, cluster):
     first = Event.objects.get(cluster=cluster, kind="CycleStarted")
     page = browser.get(f"/c/demo/queue/?at={first.seq - 1}").content.decode()
-    assert "<code>default/big</code> is next: its priority" in page
+    assert "<code>default/big</code>, because it has the highest priority" in page
 
 
 def test_a_card_in_backoff_tells_what_its_next_backoff_depends_on(browser, cluster):

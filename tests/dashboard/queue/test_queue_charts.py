@@ -43,8 +43,8 @@ def test_what_was_undone_is_no_part_of_a_pods_way(cluster, admin_client):
     assert [one.place for one in stays] == ["active", "in_flight", "unschedulable", "backoff", "active"]
     assert sum(one.length_us for one in stays) == cluster.now_us - stays[0].at_us
     page = admin_client.get("/c/demo/pods/default/big/").content.decode()
-    assert "in 2 stays" in page
-    assert "Placed on large" not in page
+    assert "in 2 visits" in page
+    assert "Scheduled to large" not in page
 
 
 @pytest.mark.parametrize("by_time", [True, False])
@@ -71,7 +71,7 @@ def test_stays_that_are_not_drawn_are_counted():
 
 
 @pytest.mark.parametrize(
-    ("query", "told"), [("over=x", "At most 2 pods"), ("over=table", "<table"), ("at=1", "No pod has waited")]
+    ("query", "told"), [("over=x", "Peak: 2 pods"), ("over=table", "<table"), ("at=1", "No pods have been queued")]
 )
 def test_the_address_says_what_is_drawn(cluster, admin_client, query, told):
     assert told in admin_client.get(f"/c/demo/queue/counts/?{query}").content.decode()

@@ -83,7 +83,7 @@ def test_where_no_pod_is_yet_the_page_says_what_is_planned(browser):
     settled = browser.get(ADDRESS)
     assert settled.context["readiness"] == {"text": "4 of 4 ready", "is_all": True}
     assert settled.context["plan_title"] == "Settled"
-    assert "the next pass has nothing to do" in settled.content.decode()
+    assert "the next reconcile makes no changes" in settled.content.decode()
 
 
 def test_a_page_shows_its_subsets_pods_and_events(browser, cluster):
@@ -93,7 +93,7 @@ def test_a_page_shows_its_subsets_pods_and_events(browser, cluster):
     assert len(answer.context["pods"]) == 4
     assert answer.context["events"][0]["message"] == "Create 2 Subset (CloneSet)"
     assert [(one["number"], one["is_current"]) for one in answer.context["revisions"]] == [(1, True)]
-    assert answer.context["groups"][0].title == "not touched"
+    assert answer.context["groups"][0].title == "unchanged"
 
 
 def test_the_plan_stands_before_everything_else(browser, cluster):
@@ -119,17 +119,16 @@ def test_the_first_pass_is_told_by_the_moment_that_made_the_split(browser):
     assert (split.seq, len(split.made)) == (first, 4)
     assert now.context["since"]["seq"] == first
     then = browser.get(ADDRESS, {"at": first})
-    assert then.context["sentence"].startswith("Pass 1 of `default/ud`, at 00:00:00.1")
-    assert (
-        "made 2 workloads, `a` with 2 and `b` with 2. When it began no pod was there yet." in then.context["sentence"]
-    )
+    assert then.context["sentence"].startswith("Reconcile 1 of `default/ud`, at 00:00:00.1")
+    assert "created 2 workloads, `a` with 2 and `b` with 2. At the start it had no pods." in then.context["sentence"]
     assert [(bar["name"], bar["total"]) for bar in then.context["bars"]] == [("pods", 0), ("asked", 4)]
     after = browser.get(ADDRESS, {"at": second})
     assert (
-        "had nothing to do: its workloads asked for 4 pods already. When it began no pod" in after.context["sentence"]
+        "made no changes: its workloads already specified 4 pods. At the start it had no pods"
+        in after.context["sentence"]
     )
     assert [(bar["name"], bar["total"]) for bar in after.context["bars"]] == [("pods", 0), ("asked", 4)]
-    assert "no pods yet; 4 planned when it began" in after.content.decode()
+    assert "no pods yet; 4 planned at the start" in after.content.decode()
     between = browser.get(ADDRESS, {"at": second - 1}).context["sentence"]
     assert between.startswith(f"At event {second - 1}, 00:00:00.1")
 
@@ -140,22 +139,24 @@ def test_every_number_of_a_subset_opens_its_arithmetic(browser, cluster):
     told = {line.name: (line.text, line.answer) for _, lines in row["sums"] for line in lines}
     assert told["to share"] == ("7 − 0", "7")
     assert (told["one more"], told["planned"]) == (("1 extra for the last 1 of 2; position 2", "1"), ("3 + 1", "4"))
-    assert (told["asked"][1], told["change"]) == ("2", ("4 − 2", "2"))
+    assert (told["desired"][1], told["change"]) == ("2", ("4 − 2", "2"))
     assert told["partition"] == ("min(9, 4)", "4")
     columns = {
         "planned",
-        "asked",
+        "desired",
         "change",
         "pods",
         "ready",
         "updated",
         "pending",
-        "would wait",
+        "pending after",
         "partition",
         "revision",
     }
     assert columns <= told.keys()
-    assert all(told[name][1] == str(row["wait" if name == "would wait" else name]) for name in columns)
+    assert all(
+        told[name][1] == str(row[{"pending after": "wait", "desired": "asked"}.get(name, name)]) for name in columns
+    )
     page = answer.content.decode()
     assert 'id="sums-a" data-swap hidden' in page
     assert 'id="sums-b" data-swap>' in page
@@ -189,14 +190,14 @@ def test_what_the_controller_says_time_and_again_is_one_line(browser):
     (line,) = answer.context["events"]
     assert line["count"] > 3
     assert f"×{line['count']}" in answer.content.decode()
-    assert answer.context["plan_summary"] == "it fails before it does anything"
+    assert answer.context["plan_summary"] == "fails before making changes"
     split = answer.content.decode().partition('id="u-planned-a" data-swap>')[2]
     assert split.startswith("–")  # nothing is planned, which is not 0
 
 
 def test_the_list_counts_pods_of_all_of_them_together(browser, cluster):
     page = browser.get("/c/demo/uniteddeployments/").content.decode()
-    assert "1 UnitedDeployment spreads pods over subsets; all 4 pods are ready." in page
+    assert "1 UnitedDeployment: all 4 pods are ready." in page
     services.objects_apply(cluster.pk, [a_united_deployment(6)])
     assert "4 of 6 pods are ready" in browser.get("/c/demo/uniteddeployments/").content.decode()
 
@@ -239,11 +240,11 @@ def test_a_search_that_finds_no_subset_says_so_wherever_subsets_are_told(browser
     made(*(f"pool-{number:03d}" for number in range(30)), replicas=30)
     run(Cluster.objects.get(name="demo").pk, 12)
     page = browser.get(ADDRESS, {"find": "nothing", "replicas": "31"}).content.decode()
-    told = page.count("No subset has <code>nothing</code> in its name.")
+    told = page.count("No subset name contains <code>nothing</code>.")
     assert told > 4  # table, steps, flow, phases, pods
     assert page.count('<a href="?replicas=31#subsets" data-all>Show all 30</a>') == told
     assert 'id="h-flow"' not in page
-    assert "It has no pods" not in page
+    assert "No pods" not in page
     assert "these 0 subsets" not in page
 
 
@@ -275,15 +276,15 @@ def test_what_cannot_be_is_not_offered_to_be_applied(cluster, admin_client):
     answer = admin_client.get(ADDRESS, wish, SERVER_NAME="localhost")
     fields = answer.context["fields"]
     assert fields["replicas"].error.endswith("must be greater than or equal to 0")  # every fault at once
-    assert fields["partition.a"].error == "Write a whole number."
-    assert 'data-apply disabled title="It cannot be applied: ' in answer.content.decode()
+    assert fields["partition.a"].error == "Enter a whole number."
+    assert 'data-apply disabled title="Cannot apply: ' in answer.content.decode()
 
 
 def test_before_it_came_the_page_says_so_of_that_event(browser, cluster):
     answer = browser.get(ADDRESS, {"at": "1"})
     assert answer.status_code == 404
     page = answer.content.decode()
-    assert "has no UnitedDeployment <code>default/ud</code> at event 1." in page
+    assert "<code>default/ud</code> not found in cluster <code>demo</code> at event 1." in page
     assert f'href="{ADDRESS}"' in page
 
 
@@ -310,7 +311,9 @@ def test_the_next_pass_shows_what_it_adopts_and_releases_and_then_does_it(browse
     groups = {one.title: [(line.op, line.name) for line in one.lines] for one in answer.context["groups"]}
     assert groups["owner references"] == [("add", "loose")]
     assert rows(answer)["a"]["asked"] == 2
-    assert answer.context["plan_summary"].startswith("1 adoption, 1 create, 1 update; 4 new pods, 2 pods would go")
+    assert answer.context["plan_summary"].startswith(
+        "1 adoption, 1 create, 1 update; 4 new pods, 2 pods would be deleted"
+    )
     read = browser.get(f"{ADDRESS}plan.json").json()["phases"][0]
     assert [(one["of"], one["out"].partition(",")[0]) for one in read["rows"]] == [
         ("a", "adopted"),
@@ -352,7 +355,7 @@ def test_the_rehearsal_tells_the_nodes_that_the_pods_will_have_and_makes_up_no_n
     services.objects_apply(cluster.pk, [a_united_deployment(7)])
     run(cluster.pk, 12)
     with store.reading(cluster.pk) as simulation:
-        real = [f"lands on {pod.node_name}" for key, pod in simulation.pods.items() if key not in before]
+        real = [f"scheduled to {pod.node_name}" for key, pod in simulation.pods.items() if key not in before]
     assert sorted(note for _, note in told) == sorted(real)
     assert {name for name, _ in told} == {"a new pod"}
     assert len(told) == 3
@@ -373,7 +376,7 @@ def test_pods_that_would_wait_are_told_with_the_decisive_reason(browser):
     ("wish", "field", "words"),
     [
         ({"replicas": "-3"}, "replicas", "must be greater than or equal to 0"),
-        ({"replicas": "many"}, "replicas", "Write a whole number."),
+        ({"replicas": "many"}, "replicas", "Enter a whole number."),
         ({"replicas.a": "150%"}, "replicas.a", "is not between 0% and 100%"),
         ({"min.a": "5", "max.a": "3"}, "min.a", "minReplicas must be less than or equal to maxReplicas"),
         ({"strategy": "Sometimes"}, "strategy", "Choose one of Fixed, Adaptive, Reserve"),
@@ -413,13 +416,13 @@ def test_writing_needs_the_permission(browser, cluster):
 def test_without_a_change_there_is_nothing_to_apply(cluster, admin_client):
     seq = head(cluster)
     page = admin_client.get(ADDRESS, SERVER_NAME="localhost").content.decode()
-    assert 'data-apply disabled title="Nothing differs from what is stored"' in page
+    assert 'data-apply disabled title="No changes to apply"' in page
     assert (
         "data-apply>Apply plan"
         in admin_client.get(ADDRESS, {"replicas": "5"}, SERVER_NAME="localhost").content.decode()
     )
     answer = admin_client.post(ADDRESS, {"form": "apply", "replicas": "4"}, SERVER_NAME="localhost", follow=True)
-    assert "Nothing differs from what is stored, so nothing was written." in answer.content.decode()
+    assert "No changes to apply." in answer.content.decode()
     assert head(cluster) == seq
 
 
@@ -429,8 +432,8 @@ def test_nothing_can_be_written_in_the_past(cluster, admin_client):
     assert answer.context["can_write"] is False
     page = answer.content.decode()
     assert "<fieldset disabled" in page
-    assert page.count('form="ud-form" disabled title="This is the past') == page.count('class="input ud-num"') > 0
-    assert "This is event 6, the past: nothing can be written there." in page
+    assert page.count('form="ud-form" disabled title="The past is read-only') == page.count('class="input ud-num"') > 0
+    assert "Event 6 is in the past and read-only." in page
     assert "data-replicas=" not in page
     assert "the past" not in admin_client.get(ADDRESS, SERVER_NAME="localhost").content.decode()
 
@@ -438,10 +441,10 @@ def test_nothing_can_be_written_in_the_past(cluster, admin_client):
 def test_controllers_are_turned_on_from_the_page_and_stepped(admin_client):
     cluster = made(controllers=False)
     answer = admin_client.get(ADDRESS, SERVER_NAME="localhost")
-    assert "Workloads make no pods in this cluster" in answer.content.decode()
+    assert "workloads do not create pods" in answer.content.decode()
     assert {name: row["planned"] for name, row in rows(answer).items()} == {"a": 2, "b": 2}
     admin_client.post(ADDRESS, {"form": "controllers", "on": "1"}, SERVER_NAME="localhost")
-    assert "Workloads make no pods" not in admin_client.get(ADDRESS, SERVER_NAME="localhost").content.decode()
+    assert "workloads do not create pods" not in admin_client.get(ADDRESS, SERVER_NAME="localhost").content.decode()
     admin_client.post(ADDRESS, {"form": "reconcile"}, SERVER_NAME="localhost")
     assert Event.objects.filter(cluster=cluster, kind="Reconciled").count() == 1
 
@@ -453,7 +456,7 @@ def test_an_injected_failure_shows_where_slow_start_stops(browser):
     assert titles == [
         ("create, batch 1 of 2", [("add", "a")]),
         ("create, batch 2 of 2", [("fail", "b"), ("add", "c")]),
-        ("not touched", [("skip", "d")]),
+        ("unchanged", [("skip", "d")]),
     ]
     assert "injected create error" in answer.context["error"]
     assert {name: row["fails"] for name, row in rows(answer).items()} == {"a": "", "b": "create", "c": "", "d": ""}
@@ -473,8 +476,8 @@ def test_what_was_not_there_is_told_in_the_frame_of_the_past(browser, cluster):
         answer = browser.get(f"/c/demo/{what}/?at=3")
         assert answer.status_code == 404
         assert answer.context["at"] == 3, what
-        assert "You are in the past:" in answer.content.decode(), what
-    assert "You are in the past:" not in browser.get("/c/demo/pods/default/other/").content.decode()
+        assert "Viewing history:" in answer.content.decode(), what
+    assert "Viewing history:" not in browser.get("/c/demo/pods/default/other/").content.decode()
 
 
 def test_the_curve_has_a_column_for_every_number_with_the_allocators_answer(browser):
@@ -499,7 +502,7 @@ def test_numbers_that_contradict_one_another_are_told_in_the_controllers_words(b
     bypassing_the_webhook(a_united_deployment(4, ({"name": "a", "replicas": 3}, {"name": "b", "replicas": 3})))
     page = browser.get(ADDRESS).content.decode()
     assert "specified subsets&#x27; replica (6) is greater than UnitedDeployment replica (4)" in page
-    assert "The manual says that numbers that contradict" in page
+    assert "subset replicas that conflict with" in page
     columns = browser.get(ADDRESS).context["curve"]["columns"]
     assert {one["replicas"] for one in columns if not one["is_wrong"]} == {6}
 
@@ -542,30 +545,30 @@ def test_it_is_exported_in_either_version(browser, cluster):
 
 def test_a_wish_without_measure_is_planned_but_not_rehearsed(browser, cluster):
     answer = browser.get(ADDRESS, {"replicas": "999999999"})
-    assert answer.context["rehearsed"].why_not == "Where pods would go is told of up to 1,000 replicas."
+    assert answer.context["rehearsed"].why_not == "Placement preview is limited to 1,000 replicas."
     assert {name: row["planned"] for name, row in rows(answer).items()} == {"a": 499_999_999, "b": 500_000_000}
 
 
 def test_a_wish_of_many_new_pods_is_not_rehearsed_while_the_page_waits(browser, cluster):
     answer = browser.get(ADDRESS, {"replicas": "305"})
-    assert answer.context["rehearsed"].why_not == "Where pods would go is told of up to 300 new pods at once."
+    assert answer.context["rehearsed"].why_not == "Placement preview is limited to 300 new pods."
     assert sum(row["planned"] for row in rows(answer).values()) == 305
 
 
 def test_the_list_tells_that_workloads_cannot_make_pods(browser):
     run(made("a", "n" * 60, "m" * 60).pk, 12)
     page = browser.get("/c/demo/uniteddeployments/")
-    assert page.context["rows"][0]["fails"] == "2 workloads cannot make pods"
-    assert "2 workloads cannot make pods" in page.content.decode()
+    assert page.context["rows"][0]["fails"] == "2 workloads cannot create pods"
+    assert "2 workloads cannot create pods" in page.content.decode()
 
 
 def test_the_list_tells_that_a_pass_failed_until_one_ends_well(browser):
     cluster = made(annotations={"podium.dev/fail-create": "b"})
     run(cluster.pk, 5)
-    assert "its last pass failed" in browser.get("/c/demo/uniteddeployments/").content.decode()
+    assert "last reconcile failed" in browser.get("/c/demo/uniteddeployments/").content.decode()
     services.objects_apply(cluster.pk, [a_united_deployment(4, ("a", "b"))])
     run(cluster.pk, 5)
-    assert "its last pass failed" not in browser.get("/c/demo/uniteddeployments/").content.decode()
+    assert "last reconcile failed" not in browser.get("/c/demo/uniteddeployments/").content.decode()
 
 
 def test_a_percentage_that_is_rounded_is_told_as_such(browser):

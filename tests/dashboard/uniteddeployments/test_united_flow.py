@@ -15,8 +15,8 @@ def test_the_flow_foretells_until_there_are_pods(browser):
     before = browser.get(ADDRESS)
     run(cluster.pk, 12)
     after = browser.get(ADDRESS)
-    assert b"where its pods would go" in before.content
-    assert b"where its pods are" in after.content
+    assert b"planned pod placement" in before.content
+    assert b"current pod placement" in after.content
     assert before.context["flow"]["rows"] == after.context["flow"]["rows"] != []
 
 

@@ -45,7 +45,7 @@ def test_a_subset_that_cannot_take_its_pods_is_seen_to_give_them_up_and_to_come_
     run(adaptive.pk, 20)
     answer = browser.get(ADDRESS)
     assert [(one["one"].sign, one["one"].subset) for one in answer.context["ahead"]] == [("held", "a")]
-    assert answer.context["ahead"][0]["one"].text.startswith("2 pods of `a` will have waited 30 s")
+    assert answer.context["ahead"][0]["one"].text.startswith("2 pods of `a` will have been Pending for 30 s")
     run(adaptive.pk, 40)
     answer = browser.get(ADDRESS)
     (moved,) = [one for one in told(answer) if "unschedulable" in one[1]]
@@ -58,8 +58,8 @@ def test_a_subset_that_cannot_take_its_pods_is_seen_to_give_them_up_and_to_come_
     assert (narrow["width"], narrow["lanes"][0]["anchor"]) == (360, "start")  # a phone has the names above the lanes
     assert all(0 <= mark["x"] <= 360 for mark in narrow["marks"])
     run(adaptive.pk, 300)
-    (back,) = [one for one in told(browser.get(ADDRESS)) if "takes pods again" in one[1]]
-    assert back[1].startswith("`a` takes pods again: unschedulable subset recovered after 300.000000 seconds")
+    (back,) = [one for one in told(browser.get(ADDRESS)) if "is schedulable again" in one[1]]
+    assert back[1].startswith("`a` is schedulable again: unschedulable subset recovered after 300.000000 seconds")
     assert browser.get(ADDRESS).context["ahead"] == []
 
 
@@ -73,15 +73,18 @@ def test_a_split_that_a_timer_will_change_is_not_called_settled(browser, adaptiv
     run(adaptive.pk, 50)
     answer = browser.get(ADDRESS)
     note = answer.context["plan_note"]
-    assert (answer.context["plan_title"], note["words"]) == ("For now", "3 / 1 until `a` takes pods again")
+    assert (answer.context["plan_title"], note["words"]) == (
+        "Current allocation",
+        "3 / 1 until `a` is schedulable again",
+    )
     assert note["then"] == ", then 3 / 3"
     assert "4m" in note["left"]
     assert answer.context["readiness"] == {"text": "4 of 6 ready", "is_all": False}
     services.controllers_step(adaptive.pk)
     services.controllers_step(adaptive.pk)
     moment = browser.get(ADDRESS).context
-    assert (moment["plan_title"], moment["plan_summary"]) == ("Waiting", "nothing to do")
-    assert moment["plan_note"]["words"].startswith("the next pass has nothing to do; 2 pods")
+    assert (moment["plan_title"], moment["plan_summary"]) == ("Waiting", "no changes")
+    assert moment["plan_note"]["words"].startswith("the next reconcile makes no changes; 2 pods")
 
 
 def test_the_timeline_has_marks_where_a_subset_becomes_unschedulable_and_where_it_is_back(adaptive):
@@ -89,7 +92,7 @@ def test_the_timeline_has_marks_where_a_subset_becomes_unschedulable_and_where_i
     adaptive.refresh_from_db()
     whole = {one["sign"]: one["title"] for one in marks(adaptive.pk, adaptive.seq) if one["sign"] in ("held", "back")}
     assert whole["held"].startswith("UnitedDeployment default/ud: a became unschedulable: timeout pending pods found")
-    assert whole["back"].startswith("UnitedDeployment default/ud: a takes pods again: ")
+    assert whole["back"].startswith("UnitedDeployment default/ud: a is schedulable again: ")
     held = next(one for one in marks(adaptive.pk, adaptive.seq) if one["sign"] == "held")
     news = marks(adaptive.pk, adaptive.seq, after=held["seq"] - 1)
     assert next(one for one in news if one["seq"] == held["seq"]) == held
@@ -121,14 +124,14 @@ def test_a_pass_of_the_past_is_the_one_that_was(browser, adaptive):
     run(adaptive.pk, 40)
     looks = list(Event.objects.filter(cluster=adaptive, kind="Reconciled", object_key="UnitedDeployment/default/ud"))
     first = pass_at(browser, looks[0].seq)
-    assert (first["number"], first["open"], first["title"]) == (1, "provision", "What pass 1 did")
+    assert (first["number"], first["open"], first["title"]) == (1, "provision", "Result of reconcile 1")
     assert first["provision"] == (
         "done",
         [("a", "batch 1: created with 3 replicas"), ("b", "batch 2: created with 1 replica")],
     )
     (moved,) = [row for row in looks if row.at_us // SECOND == (adaptive.start_us + 30 * SECOND) // SECOND][:1]
     then = pass_at(browser, moved.seq)
-    assert then["read"][1] == [("a", "unschedulable: 2 pods waited too long"), ("b", "schedulable")]
+    assert then["read"][1] == [("a", "unschedulable: 2 pods timed out"), ("b", "schedulable")]
     assert then["allocate"][1] == [("a", "1"), ("b", "3")]
     ready = "it has 1 ready pod and keeps it; its minimum is 0"
     assert then["because"] == [ready, f"{ready}; it has no maximum"]
@@ -210,7 +213,7 @@ def test_what_the_page_shows_is_given_as_data(browser, adaptive):
     looks = Event.objects.filter(cluster=adaptive, kind="Reconciled", object_key="UnitedDeployment/default/ud")
     moved = next(row.seq for row in looks if row.at_us // SECOND == adaptive.start_us // SECOND + 30)
     answer = browser.get(f"{ADDRESS}plan.json", {"at": str(moved)}).json()
-    assert answer["phases"][0]["rows"][0]["out"] == "unschedulable: 2 pods waited too long"
+    assert answer["phases"][0]["rows"][0]["out"] == "unschedulable: 2 pods timed out"
     (moment,) = [one for one in answer["history"] if one["seq"] == moved]
     assert (moment["split"], moment["unschedulable"], len(moment["gone"])) == ({"a": 1, "b": 3}, ["a"], 2)
     assert browser.get("/c/demo/uniteddeployments/default/other/plan.json").status_code == 404
@@ -240,7 +243,7 @@ def test_the_first_sentence_says_that_the_last_pass_failed_until_one_succeeds(br
     services.objects_apply(cluster.pk, [a_united_deployment(1, name=name)])
     run(cluster.pk, 3)
     sentence = browser.get(f"/c/demo/uniteddeployments/default/{name}/").context["sentence"]
-    assert "Its last pass failed: metadata.labels: Invalid value" in sentence
+    assert "The last reconcile failed: metadata.labels: Invalid value" in sentence
     services.objects_apply(cluster.pk, [a_united_deployment(1)])
     run(cluster.pk, 3)
     assert "failed" not in browser.get(ADDRESS).context["sentence"]
