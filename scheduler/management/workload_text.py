@@ -2,11 +2,12 @@
 
 from typing import Any
 
+from scheduler.engine.formatting import count
 from scheduler.management.text import section
 
 
 def describe_workload(report: dict[str, Any]) -> list[str]:
-    counts = [f"{report['scheduled']:,} of {report['desired']:,} replicas scheduled"]
+    counts = [f"{report['scheduled']:,} of {count(report['desired'], 'replica')} scheduled"]
     counts += [
         f"{report[key]:,} {label}"
         for key, label in (("pending", "Pending"), ("not_created", "not created"))

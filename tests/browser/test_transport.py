@@ -86,5 +86,5 @@ def test_phases_of_a_cycle_are_turned_back_and_forth(visit, cluster, writer):
     expect(says).to_contain_text("3 of 3 nodes passed the filters.")
     for _ in range(7):
         page.keyboard.press("]")
-    expect(page.locator("cycle-head")).to_contain_text("placed")
+    expect(page.locator("cycle-head")).to_contain_text("scheduled")
     expect(says).to_contain_text("was scheduled to node-")

@@ -7,7 +7,7 @@ from dashboard.cycles.schemas import Refusal
 from dashboard.queue.schemas import Card
 from tests.dashboard.shapes import faults
 
-REFUSAL = {"plugin": "NodeName", "reason": "r", "code": "Unschedulable", "count": 2, "nodes": ["a"]}
+REFUSAL = {"plugin": "NodeName", "reason": "r", "summary": "r", "code": "Unschedulable", "count": 2, "nodes": ["a"]}
 
 
 def test_a_fitting_value_has_no_faults():

@@ -18,7 +18,7 @@ test('each condition with what is missing; of a moment the clock tells it', () =
   assert.deepEqual(untilWords(cluster), [
     'cycle 12 is over (3 to go)',
     'a pod is placed',
-    'it is 00:01:30 (29 s to go)',
+    'it is 00:01:30 (29 s remaining)',
   ]);
 });
 

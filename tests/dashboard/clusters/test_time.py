@@ -302,7 +302,7 @@ def test_what_a_run_stops_at_is_told_in_words(admin_client):
     cluster = a_cluster(pods=1)
     run_start(cluster.pk, 10, "time=+90s,cycle=+5")
     page = admin_client.get(f"/c/{cluster.name}/time/").content.decode()
-    assert "Runs until it is <code>00:01:30</code>, or until cycle 5 is over (5 to go)" in page
+    assert "Runs until it is <code>00:01:30</code>, or until cycle 5 is complete (5 remaining)" in page
 
 
 def test_a_fault_of_a_scenario_is_told_by_its_line(admin_client):

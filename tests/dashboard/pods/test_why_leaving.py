@@ -96,4 +96,4 @@ def test_what_is_lost_with_a_node_is_told_before_what_comes_back(browser):
     cluster = a_cluster(nodes=1, pods=0, bound=0, name="why", more=[kept, a_pod("alone", nodeName="node-0")])
     with store.reading(cluster.pk) as simulation:
         told = delete_preview(simulation, cluster.pk, "node-0").sentence
-    assert "; 1 would be lost and 1 would return to the queue; it would find no node." in told
+    assert "; 1 would not be recreated; 1 would stay Pending." in told

@@ -367,7 +367,7 @@ def test_pods_that_would_wait_are_told_with_the_decisive_reason(browser):
     answer = browser.get(ADDRESS, {"replicas": "5"})
     assert answer.context["total"]["wait"] == 2
     lines = [line for one in answer.context["groups"] for line in one.lines if line.icon == "wait"]
-    message = "Pending: insufficient cpu, asks for 3 (all 3 nodes)"
+    message = "Pending: Insufficient cpu on all 3 nodes (requests 3 CPU)"
     assert sum(int(line.name.split()[0].replace("a", "1")) for line in lines) == 2
     assert {line.note.partition(" ")[2] for line in lines} == {message}
 
@@ -574,8 +574,8 @@ def test_the_list_tells_that_a_pass_failed_until_one_ends_well(browser):
 def test_a_percentage_that_is_rounded_is_told_as_such(browser):
     made({"name": "a", "replicas": "30%"}, {"name": "b", "replicas": "25%"}, "c", replicas=10)
     page = browser.get(ADDRESS).content.decode()
-    assert "asks for 30% of 10<" in page.replace("\n", "")
-    assert "asks for 25% of 10, rounded" in page
+    assert "fixed at 30% of 10<" in page.replace("\n", "")
+    assert "fixed at 25% of 10, rounded" in page
 
 
 def test_the_curve_counts_in_round_numbers(browser):
