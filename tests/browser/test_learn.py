@@ -63,4 +63,4 @@ def test_a_case_file_is_dropped_and_mended(visit: Any, writer: Any) -> None:
     page.locator("#text").fill(text)
     page.get_by_role("button", name="Add the lesson").click()
     expect(page.get_by_role("heading", level=1)).to_have_text("Fragmented CPU")
-    expect(page).to_have_url(f"{visitor.site.url}/learn/free-in-all-but-in-pieces/")
+    expect(page).to_have_url(f"{visitor.site.url}/learn/fragmented-cpu/")

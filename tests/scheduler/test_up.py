@@ -161,7 +161,7 @@ def test_up_starts_everything_and_stops_it_without_orphans(up, home):
     second = up().wait_until_ready()
     assert " admin  " not in second.text
     assert "First start" not in second.text
-    assert "Gathering" not in second.text
+    assert "Collecting" not in second.text
     assert second.seconds < 20  # 3 s on a machine that does nothing else
     assert second.stop(signal.SIGTERM) == 0
 

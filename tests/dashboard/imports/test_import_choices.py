@@ -7,8 +7,10 @@ import pytest
 
 from scheduler.models import Event, Job, QueueEntry
 from scheduler.services.import_jobs import job_run
-from tests.dashboard.import_page import BAD, GOOD, browser, home, post, sent, user
+from tests.dashboard.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
 from tests.manifests.api_server import PODS, TOKEN, api
+from tests.manifests.test_describe import NODE, POD
+from tests.manifests.test_input_forms import as_zip
 from tests.scheduler.builders import a_node, a_pod
 from tests.sensitive import CANARY, build_pod
 
@@ -99,3 +101,11 @@ def test_a_redacted_import_keeps_no_value_in_its_report_or_upload(browser, home)
 
 def test_corrected_text_is_still_redacted(browser):
     assert '<input type="hidden" name="redact"' in imported(browser, text=BAD, redact="on")
+
+
+def test_an_uploaded_archive_with_describe_text_is_imported(browser):
+    archive = as_zip({"nodes.txt": NODE, "pod.txt": POD, "Makefile": "all:"})
+    text = imported(browser, file=a_file(archive, "bundle.zip"))
+    assert "kubectl describe omits affinity" in text
+    assert "bundle.zip/Makefile" in text
+    assert QueueEntry.objects.count() == 1
