@@ -19,6 +19,7 @@ from scheduler.conformance import (
     run_united_deployment_vector,
     tables,
 )
+from scheduler.conformance.versions import replay_attempt, report_attempt
 from scheduler.engine.config import InvalidConfiguration
 from scheduler.engine.config.catalogue import FEATURE_GATES
 from scheduler.manifests.configuration import configuration_document
@@ -56,6 +57,8 @@ def cases_of(path: Path) -> Iterator[Case]:
         yield Case(f"ud-{path.parent.name}", name, comparable(data), partial(run_united_deployment_vector, data))
     elif "kind" in data:
         yield _vector(path.parent.name, name, data)
+    elif "version" in data and "objects" in data:
+        yield Case(data["version"], name, data["expected"], lambda: report_attempt(replay_attempt(data)))
     elif "valid" in data and "about" in data:
         yield _configuration(name, data)
     else:

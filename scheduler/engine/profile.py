@@ -16,6 +16,7 @@ from scheduler.engine import config
 from scheduler.engine.config import DEFAULT_SCHEDULER_NAME
 from scheduler.engine.config.recorded import Faults, read_recorded
 from scheduler.engine.framework.profile import Profile
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 
 class Profiles(msgspec.Struct, frozen=True):
@@ -30,24 +31,26 @@ class Profiles(msgspec.Struct, frozen=True):
     effective: dict[str, Any] = {}
 
     @classmethod
-    def default(cls) -> Profiles:
+    def default(cls, behavior: Behavior = DEFAULT_BEHAVIOR) -> Profiles:
         """kube-scheduler without a configuration file."""
-        return _default()
+        return _default(behavior)
 
     @classmethod
-    def from_configuration(cls, configuration: Mapping[str, Any] | None) -> Profiles:
+    def from_configuration(
+        cls, configuration: Mapping[str, Any] | None, behavior: Behavior = DEFAULT_BEHAVIOR
+    ) -> Profiles:
         """The profiles of a KubeSchedulerConfiguration (v1). None or {} gives the defaults.
 
         Raises `config.InvalidConfiguration`, which has a `stage` and all `errors`.
         """
-        return _of(config.read(configuration)) if configuration else _default()
+        return _of(config.read(configuration, behavior)) if configuration else _default(behavior)
 
     @classmethod
-    def recorded(cls, configuration: Mapping[str, Any] | None) -> Profiles:
+    def recorded(cls, configuration: Mapping[str, Any] | None, behavior: Behavior = DEFAULT_BEHAVIOR) -> Profiles:
         """The profiles of a configuration from a log, whatever has become of its algorithms: see `Profile.faults`."""
         if not configuration:
-            return _default()
-        read, faults = read_recorded(configuration)
+            return _default(behavior)
+        read, faults = read_recorded(configuration, behavior)
         return _of(read, faults)
 
     @property
@@ -72,15 +75,15 @@ class Profiles(msgspec.Struct, frozen=True):
 
 
 @cache
-def _default() -> Profiles:
-    return _of(config.read(config.DEFAULT_DOCUMENT))
+def _default(behavior: Behavior) -> Profiles:
+    return _of(config.read(config.DEFAULT_DOCUMENT, behavior))
 
 
 def _of(configuration: config.Configuration, faults: Sequence[Faults] = ()) -> Profiles:
     effective = configuration.effective
     faults = faults or [{}] * len(effective["profiles"])
     profiles = [
-        _profile(profile, expanded, effective["percentageOfNodesToScore"], found)
+        _profile(profile, expanded, effective["percentageOfNodesToScore"], found, configuration.behavior)
         for profile, expanded, found in zip(effective["profiles"], configuration.expanded, faults, strict=True)
     ]
     return Profiles(
@@ -91,7 +94,9 @@ def _of(configuration: config.Configuration, faults: Sequence[Faults] = ()) -> P
     )
 
 
-def _profile(effective: dict[str, Any], expanded: config.Expanded, percentage: int, faults: Faults) -> Profile:
+def _profile(
+    effective: dict[str, Any], expanded: config.Expanded, percentage: int, faults: Faults, behavior: Behavior
+) -> Profile:
     arguments = {
         entry["name"]: {key: one for key, one in (entry["args"] or {}).items() if key not in ("apiVersion", "kind")}
         for entry in effective["pluginConfig"]
@@ -103,4 +108,5 @@ def _profile(effective: dict[str, Any], expanded: config.Expanded, percentage: i
         arguments,
         effective.get("percentageOfNodesToScore", percentage),
         faults,
+        behavior,
     )

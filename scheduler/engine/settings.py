@@ -5,6 +5,13 @@ from __future__ import annotations
 import msgspec
 
 from scheduler.engine.clock import SECOND_US
+from scheduler.engine.versions import (
+    DEFAULT_VERSION,
+    Behavior,
+    describe_unsupported,
+    get_behavior,
+    normalize_version,
+)
 
 
 class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -39,6 +46,19 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     controllers: bool = False
     controller_us: int = 100_000
     ready_us: int = SECOND_US
+    kube_version: str | msgspec.UnsetType = msgspec.UNSET
+    kube_version_source: str | msgspec.UnsetType = msgspec.UNSET
+
+    @property
+    def behavior(self) -> Behavior:
+        return get_behavior(self.kube_version or DEFAULT_VERSION)
+
+    def describe_version(self) -> str:
+        """Say which version is simulated, and why."""
+        if not self.kube_version:
+            return f"Simulating Kubernetes {DEFAULT_VERSION}, the default: no version was set or detected."
+        source = f", detected from {self.kube_version_source}" if self.kube_version_source else ""
+        return describe_unsupported(self.kube_version) or f"Simulating Kubernetes {self.kube_version}{source}."
 
 
 CLASSIC = Settings(
@@ -59,6 +79,29 @@ PRESETS: dict[str, tuple[Settings, dict[str, int]]] = {
 
 
 def with_controllers(settings: Settings, of: Settings) -> Settings:
-    """Presets are about the scheduler: controllers stay as they are in `of`."""
-    kept = {name: getattr(of, name) for name in ("controllers", "controller_us", "ready_us")}
+    """Presets are about the scheduler: controllers and the version stay as they are in `of`."""
+    kept = {
+        name: getattr(of, name)
+        for name in ("controllers", "controller_us", "ready_us", "kube_version", "kube_version_source")
+    }
     return msgspec.structs.replace(settings, **kept)
+
+
+def set_version(settings: Settings, version: str, source: str = "") -> Settings:
+    """Switch to a version ("" keeps it). Queue settings follow it, unless they were customized. Raises Invalid."""
+    if not version:
+        return settings
+    old, new = _get_queue_gates(settings.behavior), _get_queue_gates(get_behavior(version))
+    gates = new if all(getattr(settings, name) == value for name, value in old.items()) else {}
+    return msgspec.structs.replace(
+        settings, kube_version=normalize_version(version), kube_version_source=source, **gates
+    )
+
+
+def _get_queue_gates(behavior: Behavior) -> dict[str, bool]:
+    return {
+        "queueing_hints": behavior.queueing_hints,
+        "pop_from_backoff": behavior.pop_from_backoff,
+        "async_preemption": behavior.async_preemption,
+        "single_backoff_queue": not behavior.pop_from_backoff,
+    }

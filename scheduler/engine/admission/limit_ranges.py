@@ -1,10 +1,8 @@
 """What a LimitRange forbids. Source: v1.34.1 plugin/pkg/admission/limitranger; the messages are the API server's."""
 
 from collections.abc import Iterator
-from contextlib import suppress
-from typing import Any, Literal
+from typing import Literal
 
-from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import (
     LimitRange,
     LimitRangeItem,
@@ -13,8 +11,7 @@ from scheduler.engine.objects import (
     ResourceList,
     ResourceRequirements,
 )
-from scheduler.engine.objects.base import read_field
-from scheduler.engine.values.quantity import canonical, parse
+from scheduler.engine.values.quantity import canonical, parse, read_quantities
 from scheduler.engine.values.requests import aggregate_requests
 
 Side = Literal["requests", "limits"]
@@ -31,15 +28,6 @@ def sum_resources(pod: Pod, side: Side) -> ResourceList:
         (one.restart_policy == "Always", get_resources(one.resources, side)) for one in pod.spec.init_containers or ()
     ]
     return aggregate_requests(containers, init) | get_resources(pod.spec.resources, side)
-
-
-def read_quantities(value: Any) -> ResourceList:
-    """Return the valid quantities of a field that an earlier release stored unchecked."""
-    valid: ResourceList = {}
-    for name, amount in read_field(value, ResourceList, {}).items():
-        with suppress(Invalid):
-            valid[name] = canonical(amount)
-    return valid
 
 
 def check_limit_range(limit_range: LimitRange, new: Pod | PersistentVolumeClaim) -> Iterator[str]:

@@ -5,12 +5,12 @@ Source: v1.34.1 pkg/quota/v1/evaluator/core and the resourcequota admission plug
 
 from typing import TypeAlias
 
-from scheduler.engine.admission.limit_ranges import Side, get_resources, read_quantities, sum_resources
+from scheduler.engine.admission.limit_ranges import Side, get_resources, sum_resources
 from scheduler.engine.objects import Container, PersistentVolumeClaim, Pod, ResourceList
 from scheduler.engine.objects.admitting import ResourceQuota, ResourceQuotaSpec, ScopeRequirement
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.storage import CLASS
-from scheduler.engine.values.quantity import canonical, parse, subtract
+from scheduler.engine.values.quantity import canonical, parse, read_quantities, subtract
 from scheduler.engine.values.requests import add_requests, is_extended_resource
 
 Consumer: TypeAlias = Pod | PersistentVolumeClaim

@@ -184,10 +184,14 @@ class PodInfo:
         self.pod = pod
         self.key = pod.key
         self.shape = _shape_of(spec)
-        has_status = pod.status is not None and (pod.status.container_statuses or pod.status.init_container_statuses)
+        has_status = pod.status is not None and (
+            pod.status.container_statuses or pod.status.init_container_statuses or pod.status.resources
+        )
         self.placed = Placed(pod) if has_status else self.shape.placed
         self.priority = spec.priority or 0
-        self.has_volumes = any(one != Volume(one.name) for one in spec.volumes or ())
+        self.has_volumes = any(
+            one != Volume(one.name, empty_dir=one.empty_dir, image=one.image) for one in spec.volumes or ()
+        )
         self.kind = _kind(self.namespace, tuple(sorted(pod.labels.items())), self.shape, pod.is_terminating)
 
     def __reduce__(self) -> tuple[Any, ...]:
@@ -224,6 +228,17 @@ class PodInfo:
     @property
     def node_name(self) -> str:
         return self.pod.node_name
+
+    @property
+    def volume_images(self) -> tuple[str, ...]:
+        volumes = self.pod.spec.volumes
+        return (
+            tuple(str(one.image.get("reference")) for one in volumes if isinstance(one.image, dict)) if volumes else ()
+        )
+
+    @property
+    def needs_host_network_user_namespace(self) -> bool:
+        return self.pod.spec.host_users is False and bool(self.pod.spec.host_network)
 
     @property
     def ports(self) -> tuple[HostPort, ...]:

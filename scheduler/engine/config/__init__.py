@@ -16,6 +16,7 @@ from scheduler.engine.config.expand import CrashError, Expanded, expand
 from scheduler.engine.config.types import Manifest
 from scheduler.engine.config.validate import validate
 from scheduler.engine.errors import Invalid, aggregate
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 __all__ = ["DEFAULT_DOCUMENT", "DEFAULT_SCHEDULER_NAME", "Configuration", "Expanded", "InvalidConfiguration", "read"]
 
@@ -36,12 +37,15 @@ class Configuration(msgspec.Struct, frozen=True):
 
     effective: Manifest
     expanded: tuple[Expanded, ...]
+    behavior: Behavior = DEFAULT_BEHAVIOR
 
 
-def read(document: Any) -> Configuration:
+def read(document: Any, behavior: Behavior = DEFAULT_BEHAVIOR) -> Configuration:
     """The configuration that a document (JSON or YAML, parsed) stands for. Raises InvalidConfiguration."""
     try:
-        effective = defaulted(decode(document))
+        effective = defaulted(
+            decode(_drop_placement(document) if behavior.placement_extension_points else document), behavior
+        )
     except Invalid as error:
         raise InvalidConfiguration("load", [error]) from None
     if errors := list(validate(effective)):
@@ -49,7 +53,7 @@ def read(document: Any) -> Configuration:
     _ignore_extender_resources(effective)
     for profile in effective["profiles"]:
         profile["pluginConfig"] = [as_written(entry) for entry in profile["pluginConfig"]]
-    return Configuration(effective, tuple(_built(profile) for profile in effective["profiles"]))
+    return Configuration(effective, tuple(_built(profile, behavior) for profile in effective["profiles"]), behavior)
 
 
 def _ignore_extender_resources(effective: Manifest) -> None:
@@ -70,10 +74,21 @@ def _ignore_extender_resources(effective: Manifest) -> None:
         fit["args"] = {**(fit["args"] or {}), "ignoredResources": list(names)}
 
 
-def _built(profile: Manifest) -> Expanded:
+def _built(profile: Manifest, behavior: Behavior) -> Expanded:
     try:
-        return expand(profile)
+        return expand(profile, behavior)
     except Invalid as error:
         stage = "panic" if isinstance(error, CrashError) else "build"
         where = f"initializing profiles: creating profile for scheduler name {profile['schedulerName']}"
         raise InvalidConfiguration(stage, [Invalid(f"{where}: {error}")]) from None
+
+
+def _drop_placement(document: Any) -> Any:
+    """Remove the extension points of gang scheduling, which is off by default."""
+    if isinstance(document, dict):
+        return {
+            key: _drop_placement(value)
+            for key, value in document.items()
+            if key not in ("placementGenerate", "placementScore")
+        }
+    return [_drop_placement(value) for value in document] if isinstance(document, list) else document

@@ -11,6 +11,7 @@ import re
 
 from scheduler.engine import plugins
 from scheduler.engine.framework import IN_TREE, Plugin
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 POINTS = (
     "preFilter",
@@ -74,10 +75,23 @@ FEATURE_GATES: dict[str, bool] = {
 """The feature gates that scheduling depends on, at their v1.34 defaults: the ones that this engine is written for."""
 
 
-def known_plugins() -> dict[str, frozenset[str]]:
+def get_default_plugins(behavior: Behavior) -> dict[str, int]:
+    """Return `DEFAULT_MULTI_POINT` as it is in a version."""
+    weights = DEFAULT_MULTI_POINT | {"DynamicResources": behavior.dynamic_resources_weight}
+    if not behavior.dynamic_resources:
+        del weights["DynamicResources"]
+    return weights | ({"NodeDeclaredFeatures": 0} if behavior.node_declared_features else {})
+
+
+def known_plugins(behavior: Behavior = DEFAULT_BEHAVIOR) -> dict[str, frozenset[str]]:
     """The extension points of every plugin that a configuration may name."""
     own = {name: _points_of(plugin) for name, plugin in plugins.registry().items() if name not in IN_TREE}
-    return {**own, **IN_TREE}
+    known = {**own, **IN_TREE}
+    if behavior.dynamic_resources_weight:
+        known["DynamicResources"] |= {"score"}
+    if not behavior.node_declared_features:
+        del known["NodeDeclaredFeatures"]
+    return known
 
 
 def _points_of(plugin: type[Plugin]) -> frozenset[str]:

@@ -9,10 +9,11 @@ from typing import Any
 
 from scheduler.engine.config.args_defaults import args_defaulted
 from scheduler.engine.config.args_types import ARGS
-from scheduler.engine.config.catalogue import DEFAULT_MULTI_POINT, POINTS
+from scheduler.engine.config.catalogue import POINTS, get_default_plugins
 from scheduler.engine.config.decode import API_VERSION, DURATIONS, KIND
 from scheduler.engine.config.durations import printed, signed_us
 from scheduler.engine.config.types import Manifest
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 DEFAULT_SCHEDULER_NAME = "default-scheduler"
 _SECTIONS = (*POINTS, "multiPoint")
@@ -34,7 +35,7 @@ _CLIENT_CONNECTION = {
 }
 
 
-def defaulted(configuration: Manifest) -> Manifest:
+def defaulted(configuration: Manifest, behavior: Behavior = DEFAULT_BEHAVIOR) -> Manifest:
     """A new, complete configuration from a decoded one."""
     given = configuration.get("profiles") or [{}]
     name = {"schedulerName": DEFAULT_SCHEDULER_NAME} if len(given) == 1 else {}
@@ -50,7 +51,7 @@ def defaulted(configuration: Manifest) -> Manifest:
         "percentageOfNodesToScore": configuration.get("percentageOfNodesToScore", 0),
         "podInitialBackoffSeconds": configuration.get("podInitialBackoffSeconds", 1),
         "podMaxBackoffSeconds": configuration.get("podMaxBackoffSeconds", 10),
-        "profiles": [_profile(one, name) for one in given],
+        "profiles": [_profile(one, name, behavior) for one in given],
     }
     if extenders := configuration.get("extenders"):
         effective["extenders"] = [_extender(one) for one in extenders]
@@ -85,11 +86,11 @@ def _is_zero(value: Any) -> bool:
 # --- plugins ----------------------------------------------------------------------------------------------------------
 
 
-def _profile(given: Manifest, name: Manifest) -> Manifest:
+def _profile(given: Manifest, name: Manifest, behavior: Behavior) -> Manifest:
     own = {"schedulerName": "", **name, **{key: given[key] for key in ("schedulerName",) if key in given}}
     percentage = {key: given[key] for key in ("percentageOfNodesToScore",) if key in given}
     sections = given.get("plugins", {})
-    defaults = [{"name": plugin, "weight": weight} for plugin, weight in DEFAULT_MULTI_POINT.items()]
+    defaults = [{"name": plugin, "weight": weight} for plugin, weight in get_default_plugins(behavior).items()]
     plugins = {
         section: merged(defaults if section == "multiPoint" else [], sections.get(section, {})) for section in _SECTIONS
     }

@@ -16,6 +16,7 @@ from scheduler.engine.config.defaults import needed_plugins
 from scheduler.engine.config.types import Manifest
 from scheduler.engine.errors import Invalid, aggregate
 from scheduler.engine.framework import MAX_NODE_SCORE
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 _INT64 = 2**64
 _MAX_TOTAL_SCORE = 2**63 - 1
@@ -33,19 +34,19 @@ class CrashError(Invalid):
     """kube-scheduler itself crashes on this configuration."""
 
 
-def expand(profile: Manifest) -> Expanded:
+def expand(profile: Manifest, behavior: Behavior = DEFAULT_BEHAVIOR) -> Expanded:
     """`profile`: one of a defaulted, valid configuration. Raises Invalid with kube-scheduler's text."""
-    sections, known = profile["plugins"], known_plugins()
+    sections, known = profile["plugins"], known_plugins(behavior)
     _check_fit(profile)
     instantiated = sorted(needed_plugins(sections) & known.keys())
-    specific = {point: _specific(point, sections[point]) for point in POINTS}
-    expanded = {point: tuple(_with_multi_point(point, specific[point], sections)) for point in POINTS}
+    specific = {point: _specific(point, sections[point], behavior) for point in POINTS}
+    expanded = {point: tuple(_with_multi_point(point, specific[point], sections, behavior)) for point in POINTS}
     name = profile["schedulerName"]
     if (count := len(expanded["queueSort"])) != 1:
         raise Invalid(f'only one queue sort plugin required for profile with scheduler name "{name}", but got {count}')
     if not expanded["bind"]:
         raise Invalid(f'at least one bind plugin is needed for profile with scheduler name "{name}"')
-    return Expanded(expanded, _weights(sections), tuple(instantiated))
+    return Expanded(expanded, _weights(sections, behavior), tuple(instantiated))
 
 
 def _check_fit(profile: Manifest) -> None:
@@ -63,13 +64,13 @@ def _names(plugin_set: Manifest, field: str = "enabled") -> list[str]:
     return [one["name"] for one in plugin_set.get(field, ())]
 
 
-def _specific(point: str, plugin_set: Manifest) -> list[str]:
+def _specific(point: str, plugin_set: Manifest, behavior: Behavior) -> list[str]:
     """The plugins that are listed at the point itself."""
     names = _names(plugin_set)
     for number, name in enumerate(names):
-        if name not in known_plugins():
+        if name not in known_plugins(behavior):
             raise _missing(point, name)
-        if point not in known_plugins()[name]:
+        if point not in known_plugins(behavior)[name]:
             raise Invalid(f'plugin "{name}" does not extend {type_name(point)} plugin')
         if name in names[:number]:
             raise Invalid(f'plugin "{name}" already registered as "{type_name(point)}"')
@@ -82,7 +83,7 @@ def _missing(point: str, name: str) -> Invalid:
     return Invalid(f'{type_name(point)} "{name}" does not exist' + (f"; {fault}" if fault else ""))
 
 
-def _with_multi_point(point: str, specific: list[str], sections: Manifest) -> Iterator[str]:
+def _with_multi_point(point: str, specific: list[str], sections: Manifest, behavior: Behavior) -> Iterator[str]:
     """First what overrides multiPoint, then multiPoint, then whatever else is listed at the point."""
     disabled = _names(sections[point], "disabled")
     if "*" in disabled or not _names(sections["multiPoint"]):
@@ -91,9 +92,9 @@ def _with_multi_point(point: str, specific: list[str], sections: Manifest) -> It
     overriding: set[str] = set()
     general: list[str] = []
     for name in _names(sections["multiPoint"]):
-        if name not in known_plugins():
+        if name not in known_plugins(behavior):
             raise _missing(point, name)
-        if point not in known_plugins()[name] or name in disabled:
+        if point not in known_plugins(behavior)[name] or name in disabled:
             continue
         if name in specific:
             overriding.add(name)
@@ -106,13 +107,13 @@ def _with_multi_point(point: str, specific: list[str], sections: Manifest) -> It
     yield from (name for name in specific if name not in overriding)
 
 
-def _weights(sections: Manifest) -> dict[str, int]:
+def _weights(sections: Manifest, behavior: Behavior) -> dict[str, int]:
     """The first mention of a plugin fixes its weight, 0 means 1. The sum is watched in wrapping int64."""
     weights: dict[str, int] = {}
     total = 0
     for reference in (*sections["score"].get("enabled", ()), *sections["multiPoint"].get("enabled", ())):
         name, weight = reference["name"], reference["weight"] or 1
-        if name in weights or "score" not in known_plugins()[name]:
+        if name in weights or "score" not in known_plugins(behavior)[name]:
             continue
         if weight * MAX_NODE_SCORE > _wrapped(_MAX_TOTAL_SCORE - total):
             raise Invalid("total score of Score plugins could overflow")

@@ -457,7 +457,7 @@ def format_fit_error(cycle: Cycle, diagnosis: Diagnosis, *, post_filter: bool = 
     """The FitError's text; `post_filter` appends what PostFilter said."""
     result = cycle.post_filter_result
     said = result.status.message if post_filter and result else ""
-    return fit_error(len(cycle.snapshot), diagnosis.reasons(), diagnosis.pre_filter_message, said)
+    return fit_error(len(cycle.snapshot), diagnosis.count_reported_reasons(), diagnosis.pre_filter_message, said)
 
 
 def _build_error_decision(cycle: Cycle) -> Decision:

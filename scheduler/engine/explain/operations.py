@@ -112,6 +112,7 @@ FORMULAS: dict[str, Callable[..., Any]] = {
     "ratio_mean": _ratio_mean,
     "fraction": lambda requested, capacity: min(1.0, float(requested) / float(capacity)),
     "deviation": _deviation,
+    "balance_change": lambda after, before: 50 + (50 + after - before) // 2,
     "evenness": lambda deviation: int((1 - deviation) * float(MAX_NODE_SCORE)),
     "domain_weight": lambda domains: golang.log(float(domains + 2)),
     "spread_term": lambda pods, weight, max_skew: float(pods) * weight + float(max_skew - 1),

@@ -86,7 +86,13 @@ class EnabledPlugins:
 
     def of(self, pod: PodInfo) -> PluginsForPod:
         """Found out once for all pods of one sort: of one shape and node name, with or without volumes."""
-        sort = (pod.shape.key, bool(pod.pod.spec.volumes), pod.node_name)
+        sort = (
+            pod.shape.key,
+            bool(pod.pod.spec.volumes),
+            pod.node_name,
+            pod.volume_images,
+            pod.needs_host_network_user_namespace,
+        )
         asked = self._asked.get(sort)
         if asked is None:
             if len(self._asked) >= _KEPT_SORTS:

@@ -11,6 +11,7 @@ from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.framework.cluster_event import RESOURCES, ClusterEvent, event_of
 from scheduler.engine.objects import KubernetesObject, Node, Pod
 from scheduler.engine.objects.pods import uid_of
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 
 class HintContext(msgspec.Struct, frozen=True):
@@ -18,6 +19,11 @@ class HintContext(msgspec.Struct, frozen=True):
 
     arguments: Mapping[str, Mapping[str, Any]] = {}
     snapshot: Snapshot | None = None
+    behavior: Behavior = DEFAULT_BEHAVIOR
+
+    def counts_as_assigned(self, pod: Pod) -> bool:
+        """Whether the hints of affinity and spread treat the pod as being on a node."""
+        return is_placed(pod) if self.behavior.extended_affinity_hints else bool(pod.node_name)
 
 
 EventObject: TypeAlias = KubernetesObject | None

@@ -25,4 +25,5 @@ IN_TREE: dict[str, frozenset[str]] = {
     "NodeResourcesBalancedAllocation": _SCORING,
     "ImageLocality": frozenset({"score"}),
     "DefaultBinder": frozenset({"bind"}),
+    "NodeDeclaredFeatures": _STATEFUL,
 }

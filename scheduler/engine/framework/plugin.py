@@ -14,6 +14,7 @@ from scheduler.engine.framework.status import SUCCESS, Status
 from scheduler.engine.framework.watch import watch
 from scheduler.engine.values.arrays import Int64Array, Reads
 from scheduler.engine.values.step import Step
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
@@ -43,6 +44,8 @@ class Plugin:
     score_reads: ClassVar[Reads] = "cluster"
     lower_is_better: ClassVar[bool] = False
     whole_list: ClassVar[bool] = False
+    kube_behavior: Behavior = DEFAULT_BEHAVIOR
+    """Of the simulated Kubernetes version. It is set after `__init__`."""
 
     def __init_subclass__(cls) -> None:
         super().__init_subclass__()

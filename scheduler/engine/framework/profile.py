@@ -6,6 +6,8 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
+
 
 class Profile(msgspec.Struct, frozen=True):
     """One scheduler. `plugins` and `weights` are in effective order; `arguments` are plain data per plugin.
@@ -19,6 +21,7 @@ class Profile(msgspec.Struct, frozen=True):
     arguments: dict[str, dict[str, Any]] = {}
     percentage_of_nodes_to_score: int = 0
     faults: dict[str, str] = {}
+    behavior: Behavior = DEFAULT_BEHAVIOR
 
     def enabled(self, point: str) -> tuple[str, ...]:
         """Names of the plugins at an extension point (`filter`, `preScore`, …) in the order in which they run."""

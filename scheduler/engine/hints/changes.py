@@ -40,7 +40,10 @@ def node_changes(old: Node, new: Node) -> list[ClusterEvent]:
         (Action.UPDATE_NODE_ALLOCATABLE, not _equal_quantities(old.allocatable, new.allocatable)),
         (Action.UPDATE_NODE_LABEL, old.labels != new.labels),
         (Action.UPDATE_NODE_TAINT, old.taints != new.taints),
-        (Action.UPDATE_NODE_CONDITION, _conditions(old) != _conditions(new)),
+        (
+            Action.UPDATE_NODE_CONDITION,
+            _conditions(old) != _conditions(new) or _get_features(old) != _get_features(new),
+        ),
         (Action.UPDATE_NODE_ANNOTATION, old.annotations != new.annotations),
     )
     return [event_of(NODE, action) for action, changed in actions if changed]
@@ -72,3 +75,8 @@ def _equal_quantities(old: Mapping[str, Quantity], new: Mapping[str, Quantity]) 
 
 def _conditions(node: Node) -> dict[str, str]:
     return {one.type: one.status for one in (node.status.conditions if node.status else None) or ()}
+
+
+def _get_features(node: Node) -> object:
+    """Declared features have no action of their own here; they count as a condition."""
+    return node.status and node.status.declared_features

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from scheduler.engine.objects.base import KubernetesObject, ResourceList, Value
 
 
@@ -33,6 +35,7 @@ class NodeStatus(Value, frozen=True):
     allocatable: ResourceList | None = None
     images: list[ContainerImage] | None = None
     conditions: list[NodeCondition] | None = None
+    declared_features: Any = None
 
 
 class Node(KubernetesObject, frozen=True):

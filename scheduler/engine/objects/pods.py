@@ -38,6 +38,7 @@ class Container(Value, frozen=True):
     resources: ResourceRequirements | None = None
     ports: list[ContainerPort] | None = None
     restart_policy: str | None = None
+    restart_policy_rules: Any = None
 
 
 class PodSchedulingGate(Value, frozen=True):
@@ -66,6 +67,7 @@ class Volume(Value, frozen=True):
     portworx_volume: dict[str, Any] | None = None
     vsphere_volume: dict[str, Any] | None = None
     empty_dir: Any = None
+    image: Any = None
 
 
 class PodResourceClaim(Value, frozen=True):
@@ -94,6 +96,7 @@ class PodSpec(Value, frozen=True):
     restart_policy: str | None = None
     resource_claims: list[PodResourceClaim] | None = None
     active_deadline_seconds: Any = None
+    host_users: Any = None
 
 
 class PodCondition(Value, frozen=True):
@@ -119,6 +122,8 @@ class PodStatus(Value, frozen=True):
     init_container_statuses: list[ContainerStatus] | None = None
     resource_claim_statuses: list[dict[str, Any]] | None = None
     extended_resource_claim_status: dict[str, Any] | None = None
+    resources: Any = None
+    allocated_resources: Any = None
 
 
 class Pod(KubernetesObject, frozen=True):

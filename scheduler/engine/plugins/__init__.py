@@ -133,6 +133,7 @@ def build(profile: Profile) -> tuple[dict[str, Plugin], dict[str, str]]:
             continue
         try:
             instances[name] = _instance(plugin, profile)
+            instances[name].kube_behavior = profile.behavior
         except Exception as problem:  # whatever an algorithm does when it is made: it is named, and not used
             missing[name] = f"it failed to initialize: {type(problem).__name__}: {problem}"
     return instances, missing

@@ -10,10 +10,12 @@ import numpy as np
 from scheduler.engine.framework import (
     SKIP,
     CycleContext,
+    Int64Array,
     Nodes,
     Plugin,
     PostFilterResult,
     PreFilterResult,
+    ScoreContext,
     Status,
     Step,
     Verdict,
@@ -57,6 +59,12 @@ class DynamicResources(Plugin):
         if cycle.pod.pod.spec.resource_claims:
             return PostFilterResult(NOT_MODELLED)
         return PostFilterResult(unschedulable("no new claims to deallocate"))
+
+    def score(self, cycle: ScoreContext, nodes: Nodes) -> Int64Array:
+        return np.zeros(len(nodes), np.int64)
+
+    def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
+        return [Step("score", "value", (0,), 0, "the pod has no prioritized device requests")]
 
     @staticmethod
     def events_to_register() -> tuple[Registration, ...]:

@@ -23,16 +23,20 @@ class ImageLocality(Plugin):
     weight = 1
     score_reads = "pods"
 
-    def shape_key(self, pod: PodInfo) -> tuple[str, ...]:
-        return tuple(pod_images(pod))
+    def shape_key(self, pod: PodInfo) -> tuple[int | str, ...]:
+        return (len(pod_images(pod)), *self._list_images(pod))
+
+    def _list_images(self, pod: PodInfo) -> list[str]:
+        volumes = pod.volume_images if self.kube_behavior.image_volumes else ()
+        return [*pod_images(pod), *map(normalized_image_name, volumes)]
 
     def score(self, cycle: ScoreContext, nodes: Nodes) -> Int64Array:
-        images, total = pod_images(cycle.pod), np.zeros(len(nodes), np.int64)
+        images, total = self._list_images(cycle.pod), np.zeros(len(nodes), np.int64)
         if not any(name in cycle.images for name in images):
             return total
         for name in images:
             total += self._share(cycle, nodes, name)
-        highest = MAX_CONTAINER_THRESHOLD * len(images)
+        highest = MAX_CONTAINER_THRESHOLD * len(pod_images(cycle.pod))
         clipped = np.maximum(np.minimum(total, highest), MIN_THRESHOLD)
         return MAX_NODE_SCORE * (clipped - MIN_THRESHOLD) // (highest - MIN_THRESHOLD)
 
@@ -47,7 +51,7 @@ class ImageLocality(Plugin):
         return where_present
 
     def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
-        nodes, images = Nodes(cycle.columns, np.array([row], np.int64)), pod_images(cycle.pod)
+        nodes, images = Nodes(cycle.columns, np.array([row], np.int64)), self._list_images(cycle.pod)
         steps = []
         for number, name in enumerate(images):
             image, has = cycle.images.get(name), bool(nodes.take(nodes.columns[("image", name)])[0])
@@ -55,7 +59,7 @@ class ImageLocality(Plugin):
             size = image.size if image and has else 0
             share = int(float(size) * (float(count) / float(cycle.node_count)))
             steps.append(Step(f"image {number}", "image_share", (size, count, cycle.node_count), share, name))
-        highest = MAX_CONTAINER_THRESHOLD * len(images)
+        highest = MAX_CONTAINER_THRESHOLD * len(pod_images(cycle.pod))
         total = sum(step.result for step in steps)
         clipped = max(min(total, highest), MIN_THRESHOLD)
         score = MAX_NODE_SCORE * (clipped - MIN_THRESHOLD) // (highest - MIN_THRESHOLD)

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import TYPE_CHECKING
 
 import numpy as np
 
+from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.pod_info import HostPort
 from scheduler.engine.formatting import list_names, listed
 from scheduler.engine.framework import (
@@ -56,13 +57,13 @@ class NodePorts(Plugin):
     filter_reads = "pods"
 
     def shape_key(self, pod: PodInfo) -> tuple[HostPort, ...]:
-        return pod.ports
+        return self._get_ports(pod)
 
     def concerns(self, pod: PodInfo) -> bool:
-        return bool(pod.ports)
+        return bool(self._get_ports(pod))
 
     def pre_filter(self, cycle: CycleContext) -> PreFilterResult:
-        return PreFilterResult() if cycle.pod.ports else PreFilterResult(SKIP)
+        return PreFilterResult() if self._get_ports(cycle.pod) else PreFilterResult(SKIP)
 
     def without_pre_filter(self, cycle: CycleContext) -> Status:
         return error('reading "PreFilterNodePorts" from cycleState: not found')
@@ -70,27 +71,42 @@ class NodePorts(Plugin):
     def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
         refused = np.zeros(len(nodes), np.bool_)
         for place in np.flatnonzero(nodes.take(nodes.columns[("ports",)])).tolist():
-            used = cycle.snapshot.infos[int(nodes.rows[place])].ports
-            refused[place] = any(conflicts(wanted, used) for wanted in cycle.pod.ports)
+            used = self._get_used_ports(cycle.snapshot.infos[int(nodes.rows[place])])
+            refused[place] = any(conflicts(wanted, used) for wanted in self._get_ports(cycle.pod))
         return Verdict.where(refused, _TAKEN)
 
     def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """Another number for each port that is taken on the node with the fewest of them, or no host port at all."""
         infos = [cycle.snapshot.infos[row] for row in rows[:LOOKED_AT].tolist()]
-        taken = [[port for port in dict.fromkeys(cycle.pod.ports) if conflicts(port, info.ports)] for info in infos]
+        taken = [
+            [port for port in dict.fromkeys(self._get_ports(cycle.pod)) if conflicts(port, self._get_used_ports(info))]
+            for info in infos
+        ]
         best = min(range(len(infos)), key=lambda at: len(taken[at]))
-        used = {port for _, _, port in infos[best].ports} | {port for _, _, port in cycle.pod.ports}
+        used = {port for _, _, port in self._get_used_ports(infos[best])} | {
+            port for _, _, port in self._get_ports(cycle.pod)
+        }
         return suggest_other_ports(cycle.pod.pod, [port for _, _, port in taken[best]], used)
 
     def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         """Each port that the pod wants against those in use there with the same number."""
-        used = sorted(cycle.snapshot.infos[row].ports)
+        used = sorted(self._get_used_ports(cycle.snapshot.infos[row]))
         steps = [
             Step(_text(port), "port_free", (port, same), not conflicts(port, same))
-            for port in dict.fromkeys(cycle.pod.ports)
+            for port in dict.fromkeys(self._get_ports(cycle.pod))
             for same in [tuple(one for one in used if one[2] == port[2])]
         ]
         return with_verdict(steps, [(step.name, _TAKEN.message) for step in steps])
+
+    def _get_ports(self, pod: PodInfo) -> tuple[HostPort, ...]:
+        return (
+            pod.ports if self.kube_behavior.sidecar_host_ports or not pod.ports else host_ports(pod.pod, sidecars=False)
+        )
+
+    def _get_used_ports(self, node: NodeInfo) -> Collection[HostPort]:
+        if self.kube_behavior.sidecar_host_ports:
+            return node.ports
+        return {port for pod in node.pods for port in self._get_ports(pod) if port in node.ports}
 
     def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
         ports, holders = _find_used_ports(cycle, failure.rows)

@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
 
 
+HALF = MAX_NODE_SCORE // 2
 Float64Array = NDArray[np.float64]
 
 
@@ -48,6 +49,8 @@ class NodeResourcesBalancedAllocation(Plugin):
         return tuple(pod.shape.requests.items())
 
     def pre_score(self, cycle: CycleContext) -> Status:
+        if not self.kube_behavior.balance_skips_best_effort:
+            return SUCCESS
         return SUCCESS if any(cycle.pod.shape.requests.get(one.name, 0) for one in self.resources) else SKIP
 
     def without_pre_score(self, cycle: CycleContext) -> Status:
@@ -55,26 +58,45 @@ class NodeResourcesBalancedAllocation(Plugin):
 
     def score(self, cycle: ScoreContext, nodes: Nodes) -> Int64Array:
         found = allocations(nodes, self.resources, cycle.pod.shape.requests, nonzero=False)
-        return ((1 - _deviation(found, len(nodes))) * float(MAX_NODE_SCORE)).astype(np.int64)
+        after = _score_balance(found, len(nodes))
+        if not self.kube_behavior.balance_scores_change:
+            return after
+        return HALF + (HALF + after - _score_balance(_remove_pod(found, cycle.pod), len(nodes))) // 2
 
     def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
         nodes = Nodes(cycle.columns, np.array([row], np.int64))
         found = allocations(nodes, self.resources, cycle.pod.shape.requests, nonzero=False)
-        steps = [
-            Step(one.name, "fraction", (int(one.requested[0]), int(one.capacity[0])), float(_fraction(one)[0]))
-            for one in found
-            if one.capacity[0]
-        ]
-        deviation = float(_deviation(found, 1)[0])
+        if not self.kube_behavior.balance_scores_change:
+            return _explain_balance(found, "", "score")
+        score = int(self.score(cycle, nodes)[0])
         return [
-            *steps,
-            Step("deviation", "deviation", tuple(step.name for step in steps), deviation, "standard deviation"),
-            Step("score", "evenness", ("deviation",), int((1 - deviation) * float(MAX_NODE_SCORE))),
+            *_explain_balance(_remove_pod(found, cycle.pod), " before", "balance before"),
+            *_explain_balance(found, " after", "balance after"),
+            Step("score", "balance_change", ("balance after", "balance before"), score, "75 means no change"),
         ]
 
     @staticmethod
     def events_to_register() -> tuple[Registration, ...]:
         return ()
+
+
+def _remove_pod(found: list[Allocation], pod: PodInfo) -> list[Allocation]:
+    return [one._replace(requested=one.requested - pod.requests.get(one.name, 0)) for one in found]
+
+
+def _score_balance(found: list[Allocation], size: int) -> Int64Array:
+    return ((1 - _deviation(found, size)) * float(MAX_NODE_SCORE)).astype(np.int64)
+
+
+def _explain_balance(found: list[Allocation], suffix: str, name: str) -> list[Step]:
+    steps = [
+        Step(one.name + suffix, "fraction", (int(one.requested[0]), int(one.capacity[0])), float(_fraction(one)[0]))
+        for one in found
+        if one.capacity[0]
+    ]
+    fractions = tuple(step.name for step in steps)
+    deviation = Step(f"deviation{suffix}", "deviation", fractions, float(_deviation(found, 1)[0]), "standard deviation")
+    return [*steps, deviation, Step(name, "evenness", (deviation.name,), int(_score_balance(found, 1)[0]))]
 
 
 def _fraction(one: Allocation) -> Float64Array:

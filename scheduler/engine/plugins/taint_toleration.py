@@ -36,6 +36,7 @@ from scheduler.engine.framework.hints import (
     is_own_update,
     on_event,
 )
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.framework.scale import default_scale
 from scheduler.engine.objects import Node, Pod, Taint, Toleration
 from scheduler.engine.runtime.filtering import find_eligible_nodes
@@ -48,6 +49,7 @@ from scheduler.engine.values.taints import (
     plain,
     prefer_no_schedule_untolerated,
 )
+from scheduler.engine.versions import Behavior
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
@@ -75,7 +77,7 @@ class TaintToleration(Plugin):
             untolerated = first_untolerated(nodes.columns.taint_sets.values[number], _tolerations(cycle.pod))
             if untolerated is not None:
                 table[number] = len(statuses)
-                statuses.append(_refusal(untolerated))
+                statuses.append(_refusal(untolerated, self.kube_behavior))
         return Verdict.of(table[sets], tuple(statuses))
 
     def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
@@ -92,7 +94,7 @@ class TaintToleration(Plugin):
             )
             for taint in hard
         ]
-        return with_verdict(steps, [(_text(taint), _refusal(taint).message) for taint in hard])
+        return with_verdict(steps, [(_text(taint), _refusal(taint, self.kube_behavior).message) for taint in hard])
 
     def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
         taints = find_untolerated_taints(cycle)
@@ -174,7 +176,9 @@ def _tolerations(pod: PodInfo) -> list[Toleration]:
     return pod.pod.spec.tolerations or []
 
 
-def _refusal(taint: Taint) -> Status:
+def _refusal(taint: Taint, behavior: Behavior) -> Status:
+    if not behavior.names_untolerated_taint:
+        return unresolvable(ReasonCode.UNTOLERATED_TAINT.messages[1])
     return unresolvable(f"node(s) had untolerated taint {{{taint.key}: {taint.value or ''}}}")
 
 

@@ -50,7 +50,6 @@ _MODES = ("spec", "accessModes")
 
 ONE_POD = "ReadWriteOncePod"
 _DISK = unschedulable(ReasonCode.DISK_CONFLICT.message)
-_IN_USE = unschedulable(ReasonCode.READ_WRITE_ONCE_POD.message)
 
 
 @dataclass(slots=True)
@@ -88,11 +87,16 @@ class VolumeRestrictions(Plugin):
     def without_pre_filter(self, cycle: CycleContext) -> Status:
         return error('cannot read "PreFilterVolumeRestrictions" from cycleState')
 
+    @property
+    def _in_use(self) -> Status:
+        current, legacy = ReasonCode.READ_WRITE_ONCE_POD.messages
+        return unschedulable(legacy if self.kube_behavior.legacy_read_write_once_pod_message else current)
+
     def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
         state: _State = cycle.state[self.name]
         others = np.full(len(nodes), 2 if state.users > 0 else 0, np.int16)
         index = np.where(_disk_conflicts(cycle, state.disks, nodes), 1, others).astype(np.int16)
-        return Verdict.of(index, (SUCCESS, _DISK, _IN_USE))
+        return Verdict.of(index, (SUCCESS, _DISK, self._in_use))
 
     def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """The claims that it needs; a claim for one pod that several may share, where one of them has it."""
@@ -117,7 +121,7 @@ class VolumeRestrictions(Plugin):
         ]
         users = Step("claims in use", "none", (state.users,), state.users <= 0, "ReadWriteOncePod claims of the pod")
         reasons = [(step.name, _DISK.message) for step in steps]
-        return with_verdict([*steps, users], [*reasons, (users.name, _IN_USE.message)])
+        return with_verdict([*steps, users], [*reasons, (users.name, self._in_use.message)])
 
     def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
         return "cannot mount its volume while another pod uses it"

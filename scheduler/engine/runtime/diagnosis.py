@@ -34,6 +34,7 @@ class Diagnosis:
     unschedulable_plugins: tuple[str, ...]
     pending_plugins: tuple[str, ...]
     evaluated: int
+    counts_absent: bool = True
 
     def all_groups(self) -> Iterator[tuple[Status, Int64Array]]:
         yield from self.groups
@@ -43,6 +44,14 @@ class Diagnosis:
     def reasons(self) -> dict[str, int]:
         """Nodes by reason."""
         return histogram((status.reasons, len(rows)) for status, rows in self.all_groups())
+
+    def count_reported_reasons(self) -> dict[str, int]:
+        """The same as the FitError has them: older versions omit the nodes that PreFilter excluded."""
+        return (
+            self.reasons()
+            if self.counts_absent
+            else histogram((status.reasons, len(rows)) for status, rows in self.groups)
+        )
 
     def refusals(self, names: list[str]) -> tuple[Refusal, ...]:
         """Nodes by plugin, reason and code, most frequent first. `names`: of all rows."""
@@ -72,6 +81,7 @@ def diagnose(cycle: CycleContext) -> Diagnosis:
         tuple(sorted(plugins - {""})),
         tuple(sorted(pending)),
         len(cycle.found.feasible) + recorded,
+        cycle.profile.behavior.counts_excluded_nodes,
     )
 
 

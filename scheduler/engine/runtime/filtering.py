@@ -24,7 +24,15 @@ if TYPE_CHECKING:
 
 
 ELIGIBILITY_FILTERS = frozenset(
-    {"NodeUnschedulable", "NodeName", "TaintToleration", "NodeAffinity", "VolumeZone", "VolumeBinding"}
+    {
+        "NodeUnschedulable",
+        "NodeName",
+        "TaintToleration",
+        "NodeAffinity",
+        "VolumeZone",
+        "VolumeBinding",
+        "NodeDeclaredFeatures",
+    }
 )
 """What refuses a node for what it is, whatever runs on it: one more of its sort would be refused as well."""
 

@@ -127,7 +127,7 @@ def _evict(state: SimulationState, preemptor: Pod, victims: list[str]) -> None:
     state.preempting.discard(uid_of(preemptor))
     for key in victims[-1:]:
         _evict_one(state, key, preemptor.key)
-    if are_gone:
+    if are_gone and state.settings.behavior.activates_preemptor_without_victims:
         state.control.activate([state.pods[preemptor.key]])
 
 

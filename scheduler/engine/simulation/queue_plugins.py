@@ -64,7 +64,9 @@ def _build_preemption_gate(preempting: Container[str]) -> PreEnqueue:
 def build_hints(state: SimulationState) -> Hints:
     plugins = {profile.scheduler_name: _list_enabled_plugins(profile) for profile in state.profiles}
     objects = cast("Snapshot", _CurrentObjects(state))
-    contexts = {profile.scheduler_name: HintContext(profile.arguments, objects) for profile in state.profiles}
+    contexts = {
+        profile.scheduler_name: HintContext(profile.arguments, objects, profile.behavior) for profile in state.profiles
+    }
     return Hints(plugins, contexts, enabled=state.settings.queueing_hints)
 
 

@@ -120,7 +120,7 @@ class Simulation(SimulationState):
         self.configuration = configuration
         if settings is not None:
             self.settings = msgspec.convert(settings, Settings)
-        self.profiles = Profiles.recorded(configuration)
+        self.profiles = Profiles.recorded(configuration, self.settings.behavior)
         self.queue.reconfigure(self.settings, self._backoff())
         gates = build_gates(self.profiles, self.preempting)
         me = proxy(self)  # with a reference to itself, a dropped state would wait for the garbage collector
@@ -141,17 +141,16 @@ class Simulation(SimulationState):
 
 def check_configuration(configuration: dict[str, Any], settings: dict[str, Any] | None) -> None:
     """Raises Invalid where either cannot be read."""
-    profiles, most = Profiles.from_configuration(configuration), LONGEST_US // SECOND_US
+    try:
+        behavior = msgspec.convert(settings or {}, Settings).behavior
+    except msgspec.ValidationError as problem:
+        raise Invalid(str(problem), "settings") from problem
+    profiles, most = Profiles.from_configuration(configuration, behavior), LONGEST_US // SECOND_US
     if profiles.max_backoff_seconds > most:
         raise Invalid(f"must be no more than {most} (292 years, the longest Go duration)", "podMaxBackoffSeconds")
     for profile in profiles:
         if fault := line_up(profile).fault:
             raise Invalid(fault)
-    if settings is not None:
-        try:
-            msgspec.convert(settings, Settings)
-        except msgspec.ValidationError as problem:
-            raise Invalid(str(problem), "settings") from problem
 
 
 def _update_object(simulation: Simulation, command: UpdateObject) -> None:
@@ -161,7 +160,8 @@ def _update_object(simulation: Simulation, command: UpdateObject) -> None:
 
 
 def _change_profile(simulation: Simulation, command: ChangeProfile) -> None:
-    check_configuration(command.configuration, command.settings)
+    settings = msgspec.to_builtins(simulation.settings) if command.settings is None else command.settings
+    check_configuration(command.configuration, settings)
     simulation.emit(ProfileChanged(command.configuration, command.settings))
     simulation_objects.queue_anew(simulation)
 

@@ -77,7 +77,7 @@ def _containers(spec: PodSpec) -> Iterator[Invalid]:
     for number, container in enumerate((*containers, *init)):
         is_init = number >= len(containers)
         path = f"spec.initContainers[{number - len(containers)}]" if is_init else f"spec.containers[{number}]"
-        yield from _container(path, container, is_init)
+        yield from _container(path, container)
         if container.name and container.name in names[:number]:
             yield duplicate(f"{path}.name", container.name)
         if spec.host_network:
@@ -85,15 +85,12 @@ def _containers(spec: PodSpec) -> Iterator[Invalid]:
     yield from _host_ports(containers)
 
 
-def _container(path: str, container: Container, is_init: bool) -> Iterator[Invalid]:
+def _container(path: str, container: Container) -> Iterator[Invalid]:
     if not container.name:
         yield required(f"{path}.name")
     else:
         yield from spelled(f"{path}.name", container.name, syntax.dns_label)
-    if is_init:
-        yield from one_of(f"{path}.restartPolicy", container.restart_policy, ("Always",))
-    elif container.restart_policy:
-        yield forbidden(f"{path}.restartPolicy", "may not be set for non-init containers")
+    yield from one_of(f"{path}.restartPolicy", container.restart_policy, ("Always", "Never", "OnFailure"))
     for number, port in enumerate(container.ports or ()):
         yield from _port(f"{path}.ports[{number}]", port)
     yield from resources.container(f"{path}.resources", container.resources)

@@ -6,13 +6,15 @@ Source: apimachinery api/resource v0.34.1. Numbers beyond int64, where the origi
 from __future__ import annotations
 
 import re
+from contextlib import suppress
 from fractions import Fraction
 from functools import lru_cache
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import BINARY_SHIFTS, BINARY_SUFFIXES, factor_out
-from scheduler.engine.objects import Quantity
+from scheduler.engine.objects import Quantity, ResourceList
+from scheduler.engine.objects.base import read_field
 
 DECIMAL_SI, BINARY_SI, DECIMAL_EXPONENT = "DecimalSI", "BinarySI", "DecimalExponent"
 MAX_INT64 = 2**63 - 1
@@ -197,3 +199,12 @@ def round_up_to_milli(q: Quantity) -> Quantity:
 def format_bytes(count: int) -> str:
     """Bytes for people, exact: `1536Mi`, `512`."""
     return canonical_form(Fraction(count), BINARY_SI)
+
+
+def read_quantities(value: Any) -> ResourceList:
+    """Return the valid quantities of a field that an earlier release stored unchecked."""
+    valid: ResourceList = {}
+    for name, amount in read_field(value, ResourceList, {}).items():
+        with suppress(Invalid):
+            valid[name] = canonical(amount)
+    return valid

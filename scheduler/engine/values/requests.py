@@ -12,6 +12,7 @@ from typing import NamedTuple, TypeAlias
 
 from scheduler.engine.objects import Container, ContainerStatus, Node, Pod, Quantity, ResourceList
 from scheduler.engine.values import quantity, syntax
+from scheduler.engine.values.quantity import read_quantities
 
 CPU, MEMORY, EPHEMERAL_STORAGE, PODS = "cpu", "memory", "ephemeral-storage", "pods"
 NONZERO_DEFAULTS: Mapping[str, Quantity] = {CPU: "100m", MEMORY: "200Mi"}
@@ -122,10 +123,11 @@ def pod_requests(
 def _shape(pod: Pod, status_resources: bool, pod_level: bool) -> _Shape:
     spec = pod.spec
     resizing = _Resizing(pod) if status_resources and pod.status is not None else None
+    requests = spec.resources.requests if pod_level and spec.resources is not None else None
     return _Shape(
         tuple(_container_items(one, resizing) for one in spec.containers or ()),
         tuple(_init_container_items(one, resizing) for one in spec.init_containers or ()),
-        _items(spec.resources.requests) if pod_level and spec.resources is not None else (),
+        _items(resizing.resize_pod(requests) if resizing and requests else requests),
         _items(spec.overhead),
     )
 
@@ -150,11 +152,21 @@ class _Resizing:
     def __init__(self, pod: Pod) -> None:
         status = pod.status
         assert status is not None
+        self.status = status
         found = (status.container_statuses or []) + (status.init_container_statuses or [])
         self.statuses: dict[str, ContainerStatus] = {one.name: one for one in found}
         pending = (condition for condition in status.conditions or () if condition.type == "PodResizePending")
         first = next(pending, None)
         self.is_infeasible = first is not None and first.reason == "Infeasible"
+
+    def resize_pod(self, stated: ResourceList) -> ResourceList:
+        """The same for pod-level requests. Only clusters whose scheduler reads these status fields fill them in."""
+        if not isinstance(self.status.resources, dict):
+            return stated
+        held = max_requests(
+            read_quantities(self.status.resources.get("requests")), read_quantities(self.status.allocated_resources)
+        )
+        return held if self.is_infeasible else max_requests(stated, held)
 
     def requests(self, name: str, stated: ResourceList | None) -> ResourceList | None:
         status = self.statuses.get(name)
@@ -195,12 +207,12 @@ def _allocatable(items: _Items) -> Mapping[str, int]:
     return scheduler_units(dict(items))
 
 
-def host_ports(pod: Pod) -> tuple[tuple[str, str, int], ...]:
+def host_ports(pod: Pod, *, sidecars: bool = True) -> tuple[tuple[str, str, int], ...]:
     """`(ip, protocol, port)` of every port that the pod binds on its node; sidecars first, then containers."""
-    sidecars = (one for one in pod.spec.init_containers or () if one.restart_policy == "Always")
+    running = (one for one in pod.spec.init_containers or () if sidecars and one.restart_policy == "Always")
     return tuple(
         (port.host_ip or "0.0.0.0", port.protocol or "TCP", port.host_port)
-        for container in (*sidecars, *(pod.spec.containers or ()))
+        for container in (*running, *(pod.spec.containers or ()))
         for port in container.ports or ()
         if port.host_port is not None and port.host_port > 0
     )

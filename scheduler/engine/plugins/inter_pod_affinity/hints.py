@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from scheduler.engine.framework.hints import EventObject, HintContext, HintResult, as_node, as_pod
+from scheduler.engine.framework.hints import EventObject, HintContext, HintResult, as_node, as_pod, is_same_pod
 from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import Node, Pod, PodAffinityTerm
 from scheduler.engine.objects.base import namespace_of
@@ -15,13 +15,17 @@ _NEEDS_ALL = "a deleted pod helps only if it matched every required anti-affinit
 
 def may_fit_after_pod_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
     before, after = as_pod(old), as_pod(new)
-    if any(one is not None and not one.node_name for one in (before, after)):
+    is_extended = about.behavior.extended_affinity_hints
+    if is_extended and is_same_pod(waiting, after):
+        return True
+    if any(one is not None and not about.counts_as_assigned(one) for one in (before, after)):
         return False
     attracted, repelled = _affinity(waiting), _anti_affinity(waiting)
     if before is None:
         return after is not None and _matches_all(attracted, waiting, after)
     if after is None:
-        return _matches_all(repelled, waiting, before)
+        kept_it_out = is_extended and _matches_all(_anti_affinity(before), before, waiting)
+        return kept_it_out or _matches_all(repelled, waiting, before)
     came = not _matches_all(attracted, waiting, before) and _matches_all(attracted, waiting, after)
     return came or (_matches_all(repelled, waiting, before) and not _matches_all(repelled, waiting, after))
 

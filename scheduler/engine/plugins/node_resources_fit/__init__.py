@@ -116,7 +116,7 @@ class NodeResourcesFit(Plugin):
                 bits |= short.astype(np.int64) << len(reasons)
                 hopeless |= amount > allocatable
                 reasons.append(_reason(name))
-        return _verdict(bits, hopeless, reasons)
+        return _verdict(bits, hopeless & self.kube_behavior.oversized_request_is_unresolvable, reasons)
 
     def checked(self, pod: PodInfo) -> list[tuple[str, int]]:
         """What Filter compares: the basic resources that the pod asks for, then its scalar ones by name."""

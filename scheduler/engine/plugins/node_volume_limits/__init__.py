@@ -54,9 +54,11 @@ class _Demand(NamedTuple):
 class _State:
     """What the pod brings and what nodes allow: the same whatever pods are on the nodes."""
 
-    def __init__(self, snapshot: Snapshot, pod: Pod) -> None:
+    def __init__(self, snapshot: Snapshot, pod: Pod, counts_portworx: bool) -> None:
         csi_nodes = CSINodes(snapshot)
         self.plugins, self.limited = csi_nodes.plugins(), csi_nodes.limited() > 0
+        if counts_portworx:
+            self.plugins = np.where(self.plugins > 0, len(COUNTED) - 1, 0)
         self.new = [counting.volumes_of(snapshot, pod, plugins, is_new=True) for plugins in COUNTED]
         drivers = {driver for one in self.new if not isinstance(one, Status) for driver in one.values()}
         self.limits: dict[str, Int64Array] = {driver: csi_nodes.limit(driver) for driver in sorted(drivers)}
@@ -86,7 +88,7 @@ class NodeVolumeLimits(Plugin):
         pod = cycle.pod.pod
         if not any(counting.is_counted(volume) for volume in pod.spec.volumes or ()):
             return PreFilterResult(SKIP)
-        cycle.state[self.name] = _State(cycle.snapshot, pod)
+        cycle.state[self.name] = _State(cycle.snapshot, pod, self.kube_behavior.portworx_always_migrated)
         return PreFilterResult()
 
     def without_pre_filter(self, cycle: CycleContext) -> Status:

@@ -20,7 +20,7 @@ from scheduler.engine.plugins.pod_topology_spread.constraints import (
 
 def may_fit_after_pod_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
     before, after = as_pod(old), as_pod(new)
-    if any(one is not None and not _involved(one, waiting) for one in (before, after)):
+    if any(one is not None and not _involved(one, waiting, about) for one in (before, after)):
         return False
     constraints = get_hard_constraints(waiting, about)
     if before is None or after is None:
@@ -45,8 +45,8 @@ def may_fit_after_node_change(waiting: Pod, old: EventObject, new: EventObject, 
     return before.taints != after.taints or any(before.labels.get(key) != after.labels.get(key) for key in keys)
 
 
-def _involved(one: Pod, waiting: Pod) -> bool:
-    return is_same_pod(waiting, one) or (bool(one.node_name) and namespace_of(one) == namespace_of(waiting))
+def _involved(one: Pod, waiting: Pod, about: HintContext) -> bool:
+    return is_same_pod(waiting, one) or (about.counts_as_assigned(one) and namespace_of(one) == namespace_of(waiting))
 
 
 def get_hard_constraints(waiting: Pod, about: HintContext) -> Sequence[Constraint]:

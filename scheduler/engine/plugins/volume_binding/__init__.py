@@ -6,7 +6,7 @@ Source: v1.34.1 plugins/volumebinding.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from functools import cached_property
+from functools import cache, cached_property
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -61,17 +61,20 @@ if TYPE_CHECKING:
 
 
 _UNBOUND = unresolvable(ReasonCode.UNBOUND_CLAIM.message)
-_UNREACHABLE = ReasonCode.VOLUME_NODE_AFFINITY.message
 _NO_VOLUME = ReasonCode.NO_VOLUME.message
 _NO_ROOM = ReasonCode.INSUFFICIENT_STORAGE.message
 _GONE = ReasonCode.VOLUME_NOT_FOUND.message
-_REASONS = (_UNREACHABLE, _NO_VOLUME, _NO_ROOM, _GONE)
-_STATUSES = tuple(
-    unresolvable(*(reason for reason in _REASONS if reason in (bound, waiting))) if bound or waiting else Status()
-    for bound in ("", _UNREACHABLE, _GONE)
-    for waiting in ("", _NO_VOLUME, _NO_ROOM)
-)
-"""By 3 times what is wrong with bound claims plus what is wrong with waiting ones."""
+
+
+@cache
+def _build_statuses(unreachable: str) -> tuple[Status, ...]:
+    """Indexed by 3 times the failure of bound claims plus the failure of unbound ones."""
+    reasons = (unreachable, _NO_VOLUME, _NO_ROOM, _GONE)
+    return tuple(
+        unresolvable(*(reason for reason in reasons if reason in (bound, waiting))) if bound or waiting else Status()
+        for bound in ("", unreachable, _GONE)
+        for waiting in ("", _NO_VOLUME, _NO_ROOM)
+    )
 
 
 @dataclass
@@ -79,22 +82,23 @@ class _State:
     """The pod's claims. The pods on nodes play no part in the answer, so it is worked out once for all rows."""
 
     snapshot: Snapshot
+    unreachable: str
     bound: list[PersistentVolumeClaim] = field(default_factory=list)
     waiting: list[PersistentVolumeClaim] = field(default_factory=list)
 
     @cached_property
     def verdict(self) -> Verdict:
-        nodes = self.snapshot.columns.all_nodes
+        nodes, statuses = self.snapshot.columns.all_nodes, _build_statuses(self.unreachable)
         bound, texts = binding.of_bound(self.snapshot, nodes, self.bound)
         failures = [error(text) for text in texts]
         try:
             index = 3 * bound + binding.of_waiting(self.snapshot, nodes, self.waiting)
         except Invalid as problem:
-            index = np.full(len(nodes), len(_STATUSES) + len(failures), np.int16)
+            index = np.full(len(nodes), len(statuses) + len(failures), np.int16)
             failures.append(error(f"error creating internal label selector for claim: {problem}"))
         untold = bound >= binding.UNTRANSLATABLE
-        index[untold] = bound[untold] - binding.UNTRANSLATABLE + len(_STATUSES)
-        return Verdict.of(index, (*_STATUSES, *failures))
+        index[untold] = bound[untold] - binding.UNTRANSLATABLE + len(statuses)
+        return Verdict.of(index, (*statuses, *failures))
 
 
 class VolumeBinding(Plugin):
@@ -111,7 +115,8 @@ class VolumeBinding(Plugin):
             return PreFilterResult(SKIP)
         if fault := next((fault for claim in claims if (fault := _fault(pod, claim))), ""):
             return PreFilterResult(unresolvable(fault))
-        state = _State(snapshot)
+        current, legacy = ReasonCode.VOLUME_NODE_AFFINITY.messages
+        state = _State(snapshot, legacy if self.kube_behavior.legacy_volume_affinity_message else current)
         status = _classify(state, [claim.found for claim in claims if claim.found is not None])
         cycle.state[self.name] = state
         return PreFilterResult(status)
@@ -144,13 +149,14 @@ class VolumeBinding(Plugin):
         status = state.verdict.statuses[state.verdict.index[row]]
         if status.code is Code.ERROR:
             return said(status.reasons, "a claim or its volume cannot be read")
-        bound = explaining.of_bound(explaining.Explained(cycle.snapshot, row), state.bound, _UNREACHABLE, _GONE)
+        bound = explaining.of_bound(explaining.Explained(cycle.snapshot, row), state.bound, state.unreachable, _GONE)
         waiting = explaining.of_waiting(explaining.Explained(cycle.snapshot, row), state.waiting, _NO_VOLUME, _NO_ROOM)
         steps = with_verdict(bound.steps, bound.refusals, name="bound claims")
         steps += with_verdict(waiting.steps, waiting.refusals, name="unbound claims")
         wrong = {reason for step in steps if step.op == "first_reason" for reason in step.result}
-        reasons = tuple(reason for reason in _REASONS if reason in wrong)
-        return [*steps, Step("verdict", "in_order", (_REASONS, "bound claims", "unbound claims"), reasons)]
+        order = (state.unreachable, _NO_VOLUME, _NO_ROOM, _GONE)
+        reasons = tuple(reason for reason in order if reason in wrong)
+        return [*steps, Step("verdict", "in_order", (order, "bound claims", "unbound claims"), reasons)]
 
     def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
         return {

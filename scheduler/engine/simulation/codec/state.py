@@ -22,6 +22,7 @@ from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.work import Work
+from scheduler.engine.versions import DEFAULT_VERSION, get_behavior
 
 CHECKPOINT_FORMAT = 5
 """Format 4 has the same layout but fewer fields of objects, so the store replays the log instead of using it."""
@@ -68,6 +69,7 @@ class OpenCycleData(msgspec.Struct, array_like=True):
     nominated: dict[str, list[Pod]]
     configuration: dict[str, Any]
     cluster: ClusterData | None
+    version: str = DEFAULT_VERSION
 
 
 class WorkData(msgspec.Struct, array_like=True):
@@ -225,14 +227,16 @@ def _take_cycle(state: Simulation, opened: OpenCycle) -> OpenCycleData:
         start_index=opened.start_index,
         nominated={node: list(pods) for node, pods in opened.nominated.items()},
         configuration=opened.configuration,
+        version=opened.profile.behavior.version,
         cluster=None if is_current else codec_cluster.take_snapshot(opened.snapshot),
     )
 
 
 def _restore_cycle(state: Simulation, data: OpenCycleData) -> OpenCycle:
     cluster = state.cluster if data.cluster is None else codec_cluster.restore(data.cluster)
-    same = data.configuration == state.configuration
-    profiles = state.profiles if same else Profiles.recorded(data.configuration)
+    behavior = get_behavior(data.version)
+    same = data.configuration == state.configuration and behavior == state.settings.behavior
+    profiles = state.profiles if same else Profiles.recorded(data.configuration, behavior)
     return OpenCycle(
         number=data.number,
         pod=data.pod,

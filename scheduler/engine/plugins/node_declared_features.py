@@ -1,0 +1,64 @@
+"""Rejects nodes that do not declare a feature that the pod needs. Source: v1.36 plugins/nodedeclaredfeatures."""
+
+from typing import Any
+
+import numpy as np
+
+from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.framework import PASSED, CycleContext, Nodes, Plugin, PreFilterResult, Step, Verdict, unresolvable
+from scheduler.engine.framework.checks import with_verdict
+from scheduler.engine.framework.cluster_event import NODE, POD, Action
+from scheduler.engine.framework.failures import FilterFailure
+from scheduler.engine.framework.hints import Registration, is_own_update, on_event
+from scheduler.engine.framework.reasons import ReasonCode
+from scheduler.engine.objects import Node
+from scheduler.engine.objects.base import read_field
+
+_MISSING = unresolvable(ReasonCode.REQUIRED_FEATURES.message)
+
+
+class NodeDeclaredFeatures(Plugin):
+    name = "NodeDeclaredFeatures"
+    short = "Features"
+
+    def concerns(self, pod: PodInfo) -> bool:
+        return bool(_list_required(pod))
+
+    def pre_filter(self, cycle: CycleContext) -> PreFilterResult:
+        return PASSED
+
+    def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
+        required = set(_list_required(cycle.pod))
+        return Verdict.where(
+            np.array([not required.issubset(_list_declared(node)) for node in nodes.objects], np.bool_), _MISSING
+        )
+
+    def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
+        declared = _list_declared(cycle.snapshot.columns.nodes[row])
+        steps = [Step(name, "one_of", ((name,), declared), name in declared) for name in _list_required(cycle.pod)]
+        return with_verdict(steps, [(step.name, _MISSING.message) for step in steps])
+
+    def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        return f"{failure.inflect('does', 'do')} not declare {' and '.join(_list_required(cycle.pod))}"
+
+    @staticmethod
+    def events_to_register() -> tuple[Registration, ...]:
+        return on_event(NODE, Action.ADD | Action.UPDATE_NODE_CONDITION), on_event(POD, Action.UPDATE, is_own_update)
+
+
+def _list_required(pod: PodInfo) -> list[str]:
+    spec = pod.pod.spec
+    restarts_all = any(
+        rule.get("action") == "RestartAllContainers"
+        for container in (*(spec.containers or ()), *(spec.init_containers or ()))
+        for rule in read_field(container.restart_policy_rules or [], list[dict[str, Any]], [])
+    )
+    needed = {
+        "RestartAllContainersOnContainerExits": restarts_all,
+        "UserNamespacesHostNetworkSupport": pod.needs_host_network_user_namespace,
+    }
+    return [name for name, is_needed in needed.items() if is_needed]
+
+
+def _list_declared(node: Node) -> tuple[str, ...]:
+    return tuple(read_field(node.status and node.status.declared_features, list[str], []))

@@ -1,0 +1,123 @@
+"""How kube-scheduler's default behavior differs between Kubernetes versions. No other code compares version numbers."""
+
+import re
+from collections.abc import Iterable
+from functools import lru_cache
+from typing import Any
+
+import msgspec
+
+from scheduler.engine.errors import Invalid
+
+DEFAULT_VERSION = "1.34.1"
+RECORDED_PATCHES = {31: 4, 32: 3, 33: 4, 34: 3, 35: 6, 36: 3}
+"""The supported minor versions, each with the patch release that Podium was compared with."""
+_VERSION = re.compile(r"v?1\.([0-9]{1,3})(?:\.([0-9]{1,4}))?(?:[-+][\w.+-]*)?")
+
+
+class Behavior(msgspec.Struct, frozen=True):
+    """The defaults are those of 1.31. `version` is the one simulated."""
+
+    version: str = ""
+    # Feature gates of the queue
+    queueing_hints: bool = False
+    pop_from_backoff: bool = False
+    async_preemption: bool = False
+    # Messages
+    names_untolerated_taint: bool = True
+    counts_excluded_nodes: bool = False
+    legacy_volume_affinity_message: bool = True
+    legacy_read_write_once_pod_message: bool = True
+    # Filters
+    oversized_request_is_unresolvable: bool = False
+    sidecar_host_ports: bool = False
+    portworx_always_migrated: bool = False
+    node_declared_features: bool = False
+    # Scores
+    balance_skips_best_effort: bool = False
+    balance_scores_change: bool = False
+    image_volumes: bool = False
+    equal_tie_chances: bool = True
+    # Dynamic resource allocation
+    dynamic_resources: bool = False
+    dynamic_resources_weight: int = 0
+    extended_resources_from_devices: bool = False
+    # Queue and configuration
+    activates_preemptor_without_victims: bool = True
+    extended_affinity_hints: bool = False
+    placement_extension_points: bool = False
+
+
+_CHANGES: dict[tuple[int, int], dict[str, Any]] = {
+    (32, 0): {"queueing_hints": True, "counts_excluded_nodes": True},
+    (33, 0): {
+        "pop_from_backoff": True,
+        "async_preemption": True,
+        "legacy_volume_affinity_message": False,
+        "balance_skips_best_effort": True,
+    },
+    (34, 0): {
+        "legacy_read_write_once_pod_message": False,
+        "oversized_request_is_unresolvable": True,
+        "sidecar_host_ports": True,
+        "dynamic_resources": True,
+    },
+    (34, 2): {"names_untolerated_taint": False, "activates_preemptor_without_victims": False},
+    (35, 0): {"equal_tie_chances": False, "dynamic_resources_weight": 2},
+    (36, 0): {
+        "portworx_always_migrated": True,
+        "node_declared_features": True,
+        "balance_scores_change": True,
+        "image_volumes": True,
+        "extended_resources_from_devices": True,
+        "extended_affinity_hints": True,
+        "placement_extension_points": True,
+    },
+}
+"""By the (minor, patch) release that introduced them."""
+_NEWER_DIFFERENCES = (
+    "Known differences from 1.37: VolumeBinding scores free storage, a node that lacks a CSI driver can be rejected, "
+    "resized pods and image volumes are counted differently, gated pods keep nominations, and messages are reworded."
+)
+
+
+def parse_version(text: str) -> tuple[int, int]:
+    """Return (minor, patch) of `1.36`, `1.36.3` or `v1.33.4-eks-abc`. Raises Invalid."""
+    if (match := _VERSION.fullmatch(text.strip())) is None:
+        raise Invalid(f"{text[:40]!r} is not a Kubernetes version such as 1.36 or 1.36.3")
+    return int(match[1]), int(match[2]) if match[2] else RECORDED_PATCHES.get(int(match[1]), 0)
+
+
+def normalize_version(text: str) -> str:
+    return "1.{}.{}".format(*parse_version(text))
+
+
+def find_newest_version(texts: Iterable[object]) -> str:
+    """Return the newest of the readable versions, or "". No kubelet may be newer than its control plane."""
+    readable = {text for text in texts if isinstance(text, str) and _VERSION.fullmatch(text)}
+    return normalize_version(max(readable, key=parse_version)) if readable else ""
+
+
+@lru_cache(maxsize=64)
+def get_behavior(version: str) -> Behavior:
+    """Return the behavior of a version, or of the nearest supported one. Raises Invalid."""
+    minor, patch = parse_version(version)
+    if minor not in RECORDED_PATCHES:
+        minor, patch = min(RECORDED_PATCHES.items(), key=lambda release: abs(release[0] - minor))
+    changes = {
+        name: value for since, fields in _CHANGES.items() if since <= (minor, patch) for name, value in fields.items()
+    }
+    return Behavior(f"1.{minor}.{patch}", **changes)
+
+
+def describe_unsupported(version: str) -> str:
+    """Return a warning if the version is simulated as another one, else ""."""
+    minor, _ = parse_version(version)
+    if minor in RECORDED_PATCHES:
+        return ""
+    detail = _NEWER_DIFFERENCES if minor > max(RECORDED_PATCHES) else "Results can differ."
+    return f"Kubernetes {version} is not supported and is simulated as {get_behavior(version).version}. {detail}"
+
+
+DEFAULT_BEHAVIOR = get_behavior(DEFAULT_VERSION)
+NEWEST_BEHAVIOR = get_behavior(f"1.{max(RECORDED_PATCHES)}")

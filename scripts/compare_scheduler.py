@@ -1,0 +1,48 @@
+"""Compare Podium with a real kube-scheduler on seeded random clusters: verdict, message, scores and victims.
+
+    python -m scripts.compare_scheduler BIN_DIR [--probes 500] [--seed 1] [--keep DIR]
+
+BIN_DIR holds etcd, kubectl and the Kubernetes servers. `--keep` saves each difference as a conformance vector.
+"""
+
+import argparse
+import gzip
+import json
+import sys
+import tempfile
+from collections import Counter
+from pathlib import Path
+
+from tests.cluster.control_plane import ControlPlane
+from tests.cluster.differential import compare_probes
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("binaries", type=Path)
+    parser.add_argument("--probes", type=int, default=500)
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--keep", type=Path)
+    options = parser.parse_args()
+    counts = Counter[str]()
+    with tempfile.TemporaryDirectory() as directory, ControlPlane(options.binaries, Path(directory)) as plane:
+        plane.start_api_server()
+        for vector, difference in compare_probes(plane, options.probes, options.seed):
+            counts["different" if difference else "equal"] += 1
+            counts[
+                "preempting" if "victims" in vector else "scheduled" if vector["expected"]["best"] else "pending"
+            ] += 1
+            if difference:
+                print(f"{vector['pod']}: {difference}", flush=True)
+            if difference and options.keep:
+                file = options.keep / vector["version"] / f"{vector['pod'].partition('/')[2]}.json.gz"
+                file.parent.mkdir(parents=True, exist_ok=True)
+                file.write_bytes(gzip.compress(json.dumps(vector).encode(), mtime=0))
+            if (counts["equal"] + counts["different"]) % 100 == 0:
+                print(vector["version"], dict(counts), file=sys.stderr)
+    print(dict(counts))
+    return bool(counts["different"])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
