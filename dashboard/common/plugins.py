@@ -62,7 +62,7 @@ class PluginInfo:
 def list_plugins(profile: Profile) -> list[PluginInfo]:
     """All that the profile enables, in the order in which a pod meets them first, then those that it leaves out."""
     enabled = [name for point in POINTS for name in profile.plugins.get(point, ())]
-    return [_algorithm(profile, name) for name in dict.fromkeys([*enabled, *known_plugins()])]
+    return [_algorithm(profile, name) for name in dict.fromkeys([*enabled, *known_plugins(profile.behavior)])]
 
 
 def _algorithm(profile: Profile, name: str) -> PluginInfo:
@@ -73,7 +73,7 @@ def _algorithm(profile: Profile, name: str) -> PluginInfo:
 
 
 def _points(profile: Profile, name: str) -> Iterator[Point]:
-    implemented, known = set(known_plugins().get(name, ())), plugins.registry().get(name)
+    implemented, known = set(known_plugins(profile.behavior).get(name, ())), plugins.registry().get(name)
     if known and known.implements("normalize"):
         implemented.add("normalize")
     for point in POINTS:

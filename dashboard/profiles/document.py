@@ -11,6 +11,7 @@ from django.core.exceptions import ValidationError
 from scheduler.admin.fields import YamlField
 from scheduler.engine import config
 from scheduler.engine.objects import null_free
+from scheduler.engine.versions import NEWEST_BEHAVIOR
 from scheduler.manifests.export import yaml_text
 from scheduler.manifests.locate import field_line
 
@@ -36,7 +37,7 @@ class Document:
         self.text = text.replace("\r\n", "\n").lstrip("\n")
         try:
             wished: dict[str, Any] = YamlField(error_messages={"required": "Paste a configuration."}).clean(text)
-            config.read(wished)
+            config.read(wished, NEWEST_BEHAVIOR)
         except ValidationError as error:
             self.errors = error.messages
         except config.InvalidConfiguration as error:

@@ -214,7 +214,11 @@ def _prepare(points: dict[str, Any], lines: list[Line], profile: Profile, point:
     before = BEFORE[point]
     on = {line.name for line in lines if line.enabled}
     off = set(profile.enabled(point)) - on
-    wanted = [name for name in on if before in known_plugins().get(name, ()) and name not in profile.enabled(before)]
+    wanted = [
+        name
+        for name in on
+        if before in known_plugins(profile.behavior).get(name, ()) and name not in profile.enabled(before)
+    ]
     given = points.get(before, {}).get("enabled", [])
     listed = [one for one in given if one["name"] not in off] + [{"name": name} for name in sorted(wanted)]
     if listed != given:

@@ -17,6 +17,7 @@ from scheduler.admin.undoing import note
 from scheduler.engine.config.decode import API_VERSION, KIND
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.profile import Profiles
+from scheduler.engine.versions import NEWEST_BEHAVIOR
 from scheduler.models import Cluster, Profile
 from scheduler.services import profile_change
 
@@ -44,7 +45,7 @@ class ProfileForm(ModelForm):
         before = self.instance.scheduler_name if self.instance.pk else ""
         self.result = with_profile(configuration_of(cluster.pk), profile, before)
         try:
-            Profiles.from_configuration(self.result)
+            Profiles.from_configuration(self.result, NEWEST_BEHAVIOR)
         except Invalid as fault:
             self.add_error("configuration", str(fault))
         return cleaned

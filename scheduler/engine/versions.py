@@ -121,3 +121,4 @@ def describe_unsupported(version: str) -> str:
 
 DEFAULT_BEHAVIOR = get_behavior(DEFAULT_VERSION)
 NEWEST_BEHAVIOR = get_behavior(f"1.{max(RECORDED_PATCHES)}")
+"""Accepts every configuration that any version does, so it serves to check one before the version is known."""

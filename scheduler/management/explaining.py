@@ -67,7 +67,9 @@ class Explainer:
 
     def __init__(self, given: Input, key: str | None, *, workloads: bool = True) -> None:
         start_us = newest_us(given.manifests) or START_US
-        self.simulation = simulation = load_simulation(given.manifests, given.configuration, start_us=start_us)
+        self.simulation = simulation = load_simulation(
+            given.manifests, given.configuration, start_us=start_us, settings=given.settings
+        )
         pods = {pod.key: pod for pod in simulation.pods.values() if not pod.is_finished}
         self.workloads: list[dict[str, Any]] = []
         key = key if not key or "/" in key else f"default/{key}"

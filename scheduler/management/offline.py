@@ -3,14 +3,18 @@
 import re
 from argparse import ArgumentParser
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from scheduler.engine.config import InvalidConfiguration
 from scheduler.engine.config.adapt import adapt_configuration
+from scheduler.engine.errors import Invalid
 from scheduler.engine.plugins import line_up
 from scheduler.engine.profile import Profiles
+from scheduler.engine.settings import Settings
+from scheduler.engine.versions import NEWEST_BEHAVIOR
+from scheduler.management.version_option import add_version_option
 from scheduler.manifests.configuration import choose_configuration, configuration_document
 from scheduler.manifests.faults import Fault, FileError
 from scheduler.manifests.kinds import KUBECTL
@@ -41,6 +45,7 @@ class Input:
     configuration: dict[str, Any]
     profiles: Profiles
     notes: list[str]
+    settings: Settings = field(default_factory=Settings)
 
 
 def add_arguments(parser: ArgumentParser) -> None:
@@ -57,11 +62,17 @@ def add_arguments(parser: ArgumentParser) -> None:
         help="KubeSchedulerConfiguration, or a ConfigMap containing one (default: the default profile)",
     )
     parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and use the rest")
+    add_version_option(parser)
     parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
 
 
 def read(
-    filenames: Iterable[str], config: Path | None, progress: Progress | None = None, *, skip_invalid: bool = False
+    filenames: Iterable[str],
+    config: Path | None,
+    progress: Progress | None = None,
+    *,
+    skip_invalid: bool = False,
+    kube_version: str = "",
 ) -> Input:
     """Raises Unreadable, which lists every fault."""
     configuration, profiles, warnings = _load_configuration(config)
@@ -77,7 +88,7 @@ def read(
         raise Unreadable(errors)
     if config is None and reader.configurations:
         configuration, warnings = choose_configuration(reader.configurations)
-        profiles = Profiles.from_configuration(configuration)
+        profiles = Profiles.from_configuration(configuration, NEWEST_BEHAVIOR)
     elif reader.configurations:
         warnings.append("--config overrides the scheduler configuration in the input.")
     if errors:
@@ -89,12 +100,21 @@ def read(
     ignored = [f"skipped: {count:,} {kind}: {why}" for (kind, why), count in sorted(reader.report.ignored.items())]
     found = [*reader.warnings.notices(), *reader.unknown.told(), *notices(manifests, profiles.by_name)]
     warnings = [*map(str, found), *warnings]
-    return Input(manifests, configuration, profiles, [*ignored, *(f"warning: {one}" for one in warnings)])
+    try:
+        settings = reader.build_settings(kube_version)
+        profiles = Profiles.from_configuration(configuration, settings.behavior)
+    except Invalid as error:
+        raise Unreadable([f"error: {error}"]) from None
+    return Input(manifests, configuration, profiles, [*ignored, *(f"warning: {one}" for one in warnings)], settings)
 
 
 def read_configuration(path: Path | None) -> tuple[dict[str, Any], Profiles]:
     """The document and its profiles. Raises Unreadable."""
-    return _load_configuration(path)[:2]
+    document = _load_configuration(path)[0]
+    try:
+        return document, Profiles.from_configuration(document)
+    except Invalid as error:
+        raise Unreadable([f"error: {path}: {error}"]) from None
 
 
 def _load_configuration(path: Path | None) -> tuple[dict[str, Any], Profiles, list[str]]:
@@ -120,7 +140,7 @@ def _load_configuration(path: Path | None) -> tuple[dict[str, Any], Profiles, li
         raise Unreadable(reader.report.faults)
     try:
         document, changes = adapt_configuration(found[0] if found else configuration_document(str(path), text))
-        profiles = Profiles.from_configuration(document)
+        profiles = Profiles.from_configuration(document, NEWEST_BEHAVIOR)
     except InvalidConfiguration as error:
         raise Unreadable(_fault(str(path), text, one) for one in error.errors) from None
     if faults := [fault for profile in profiles if (fault := line_up(profile).fault)]:

@@ -24,6 +24,7 @@ class OfflineCommand(BaseCommand):
     """Subclasses set `lesson`, shown below the options, and write `answer`."""
 
     lesson = ""
+    schedules = True
     requires_system_checks: list[str] = []
 
     def create_parser(self, prog_name: str, subcommand: str, **options: Any) -> Any:
@@ -38,9 +39,13 @@ class OfflineCommand(BaseCommand):
             self._note(plugin_files.warnings())
             with told_on(self.stderr) as progress:
                 given = offline.read(
-                    options["filename"], options["config"], progress, skip_invalid=options["skip_invalid"]
+                    options["filename"],
+                    options["config"],
+                    progress,
+                    skip_invalid=options["skip_invalid"],
+                    kube_version=options.get("kube_version", ""),
                 )
-            self._note(given.notes)
+            self._note([*given.notes, given.settings.describe_version()] if self.schedules else given.notes)
             self.answer(given, options)
             self.stdout.flush()
         except Unreadable as fault:

@@ -4,6 +4,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
+from msgspec.structs import replace
+
 from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.analysis.dry_run import DryRun
 from scheduler.engine.analysis.expansion import (
@@ -20,6 +22,7 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import node_sums
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.queue.entry import GATED
+from scheduler.engine.settings import set_version
 from scheduler.engine.simulation.batch import SETTINGS, START_US, iterate_attempts, list_queued_pods
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.parts import OpenCycle
@@ -94,7 +97,10 @@ def prepare(given: Input, seed: int, scenario: ScenarioFile | None = None, *, wo
     """
     start_us = newest_us(given.manifests) or START_US
     start_us += -start_us % SECOND_US
-    simulation, _ = Simulation.create("simulate", seed, start_us, given.configuration, SETTINGS)
+    settings = set_version(SETTINGS, given.settings.kube_version or "")
+    if not settings.pop_from_backoff:  # only the flush brings a pod back from backoff
+        settings = replace(settings, backoff_flush_us=SECOND_US)
+    simulation, _ = Simulation.create("simulate", seed, start_us, given.configuration, settings)
     run = Run(simulation, {})
     for kind, manifest in admit_all(given.manifests):
         if kind == "Pod" and _is_pending(manifest):
@@ -174,7 +180,7 @@ def attempts(
 
 def _tried(run: Run, look: Callable[[Cycle, OpenCycle], Told], smallest_name: bool, most: int) -> Iterator[Told]:
     """All attempts that can be made now."""
-    wait = wait_for_rollout(run.simulation) if run.simulation.settings.controllers else None
+    wait = wait_for_rollout(run.simulation)
     for attempt in iterate_attempts(run.simulation, look, smallest_name=smallest_name, wait=wait):
         run.popped.append(attempt.pod)
         run.evicted += attempt.decision.victims

@@ -140,3 +140,12 @@ def _fails(path: str, wanted: list[str], manifest: dict[str, Any]) -> bool:
         return False
     kinds = tuple(_PYTHON_TYPES[name] for name in wanted if name in _PYTHON_TYPES)
     return not isinstance(value, kinds) or (isinstance(value, bool) and "bool" not in wanted)
+
+
+def is_newer_value(manifest: dict[str, Any], fault: Invalid) -> bool:
+    """Whether the fault is an unknown enum value that an API server has accepted, and so must come from a newer one."""
+    metadata = manifest.get("metadata")
+    was_stored = isinstance(metadata, dict) and metadata.get("uid") and metadata.get("creationTimestamp")
+    return bool(was_stored) and (
+        fault.message.startswith("Unsupported value") or fault.message.endswith("selector operator")
+    )

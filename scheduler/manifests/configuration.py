@@ -10,6 +10,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
 from scheduler.engine.plugins import line_up
 from scheduler.engine.profile import Profiles
+from scheduler.engine.versions import NEWEST_BEHAVIOR
 from scheduler.manifests.faults import Fault, FileError
 from scheduler.manifests.limits import DEFAULT, MIB, Limits
 from scheduler.manifests.yaml_reader import read_yaml
@@ -59,11 +60,11 @@ def choose_configuration(found: dict[str, Any]) -> tuple[dict[str, Any], list[st
         return {}, [f"Found {len(found)} scheduler configurations ({places}). Using the default profile instead."]
     document, warnings = adapt_configuration(document)
     try:
-        if DEFAULT_SCHEDULER_NAME not in Profiles.from_configuration(document).by_name:
+        if DEFAULT_SCHEDULER_NAME not in Profiles.from_configuration(document, NEWEST_BEHAVIOR).by_name:
             # A second scheduler runs alongside the default one.
             sort = document["profiles"][0].get("plugins", {}).get("queueSort", {})
             document["profiles"].insert(0, {"schedulerName": DEFAULT_SCHEDULER_NAME, "plugins": {"queueSort": sort}})
-        profiles = Profiles.from_configuration(document)
+        profiles = Profiles.from_configuration(document, NEWEST_BEHAVIOR)
         for profile in profiles:
             if fault := line_up(profile).fault:
                 raise Invalid(str(fault))
@@ -73,5 +74,5 @@ def choose_configuration(found: dict[str, Any]) -> tuple[dict[str, Any], list[st
     for extender in document.get("extenders", ()):
         extender.pop("tlsConfig", None)
         extender["urlPrefix"] = re.sub(r"//[^/]*@", "//", extender.get("urlPrefix", ""))
-    warnings += Profiles.from_configuration(document).not_modelled
+    warnings += Profiles.from_configuration(document, NEWEST_BEHAVIOR).not_modelled
     return document, [f"Using the scheduler configuration at {place}.", *warnings]

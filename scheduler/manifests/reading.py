@@ -13,9 +13,12 @@ from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.admission.new_pods import is_unapplied
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects import ObjectKey, key_of, kind_of, strip_nulls
+from scheduler.engine.objects.base import read_field
+from scheduler.engine.settings import Settings, set_version
+from scheduler.engine.versions import find_newest_version
 from scheduler.manifests import kinds
 from scheduler.manifests.archives import is_archive, read_archive
-from scheduler.manifests.check import class_needed, complaints, told, unknown_class
+from scheduler.manifests.check import class_needed, complaints, is_newer_value, told, unknown_class
 from scheduler.manifests.configuration import find_configurations
 from scheduler.manifests.describe import (
     OMISSIONS,
@@ -100,6 +103,8 @@ class Reader:
         self.items = self.expected = self.yaml_bytes = 0
         self.sources = 0
         self.warnings = InputWarnings()
+        self.server_version = ""
+        self._kubelet_versions: set[str] = set()
         self.configurations: dict[str, Any] = {}  # scheduler configurations among the objects, by location
         self._described: list[DescribedItem] = []
         self._generated: Counter[str] = Counter()
@@ -160,6 +165,14 @@ class Reader:
                 raise Refused(f"{stage}: {about(key)} would become invalid: {wrong[0]}.")
             entry.place, entry.order = self.texts.put(msgspec.json.encode(manifest)), order_of(manifest)
             self.entries[key_of(entry.kind, manifest)] = entry
+
+    def build_settings(self, kube_version: str = "") -> Settings:
+        """Return settings for the given version, or else for the one that the input shows. Raises Invalid."""
+        if kube_version:
+            return set_version(Settings(), kube_version)
+        if self.server_version:
+            return set_version(Settings(), self.server_version, "the API server")
+        return set_version(Settings(), find_newest_version(self._kubelet_versions), "the newest kubelet")
 
     def leave_out(self, key: ObjectKey, why: str) -> None:
         """A checked entry counts as ignored after all."""
@@ -385,6 +398,9 @@ class Reader:
     def _put_aside(self, kind: str, manifest: Manifest, item: Item) -> Entry:
         unknown = unknown_fields(manifest)
         strip_nulls(manifest)
+        if kind == "Node":
+            info = read_field(manifest.get("status"), dict, {}).get("nodeInfo")
+            self._kubelet_versions.add(str(read_field(info, dict, {}).get("kubeletVersion")))
         return Entry(
             kind,
             self.texts,
@@ -399,7 +415,12 @@ class Reader:
         )
 
     def _complaints(self, kind: str, manifest: Manifest) -> list[Invalid]:
-        return complaints(kind, manifest, null_free=True, webhooks=self.webhooks)
+        faults = complaints(kind, manifest, null_free=True, webhooks=self.webhooks)
+        newer = [fault for fault in faults if is_newer_value(manifest, fault)]
+        for fault in newer:
+            example = f"{about(key_of(kind, manifest))}: {fault.path}"
+            self.warnings.add("Values that Podium does not know are not simulated, so results may differ.", example)
+        return [fault for fault in faults if fault not in newer]
 
     # --- what is wrong ------------------------------------------------------------------------------------------------
 

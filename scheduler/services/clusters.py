@@ -11,7 +11,6 @@ from django.db import IntegrityError, transaction
 from scheduler import store
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
-from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
@@ -79,7 +78,6 @@ def _begun(
     settings: Settings | None = None,
 ) -> tuple[Simulation, list[Happened]]:
     now = time.time_ns() // 1_000 if start_us is None else start_us
-    Profiles.from_configuration(configuration or {})
     return Simulation.create(name, seed, now, configuration or {}, settings or Settings())
 
 

@@ -21,6 +21,7 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.policies import find_forbidden
 from scheduler.engine.values.requests import PODS, node_allocatable
+from scheduler.engine.versions import NEWEST_BEHAVIOR
 from scheduler.manifests.anonymize import anonymise_objects
 from scheduler.manifests.configuration import choose_configuration
 from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME, demo_manifests, rollout_manifests
@@ -58,6 +59,7 @@ def cluster_import(
     reschedule: bool = False,
     anonymise: bool = False,
     redact: bool = False,
+    kube_version: str = "",
     actor: str = "",
     progress: Progress | None = None,
     before_commit: Callable[[Imported], None] | None = None,
@@ -88,7 +90,9 @@ def cluster_import(
         if anonymise and reader.configurations:
             reader.configurations.clear()
             reader.report.warnings.append(Notice("The scheduler configuration cannot be anonymised and is not used."))
-        return _import(name, reader, wanted, replace, actor, progress, before_commit)
+        return _import(
+            name, reader, reader.build_settings(kube_version), wanted, replace, actor, progress, before_commit
+        )
 
 
 def _redact_objects(reader: Reader) -> None:
@@ -106,6 +110,7 @@ def _redact_objects(reader: Reader) -> None:
 def _import(
     name: str,
     reader: Reader,
+    settings: Settings,
     wanted: bool,
     replace: bool,
     actor: str,
@@ -113,7 +118,7 @@ def _import(
     before_commit: Callable[[Imported], None] | None,
 ) -> Imported:
     configuration, warnings = choose_configuration(reader.configurations)
-    report, seen = reader.report, ImportNotices(Profiles.from_configuration(configuration).by_name)
+    report, seen = reader.report, ImportNotices(Profiles.from_configuration(configuration, NEWEST_BEHAVIOR).by_name)
     report.warnings += map(Notice, warnings)
     supply = Supply(reader, seen)
     cluster = None
@@ -125,10 +130,12 @@ def _import(
             before_commit(Imported(report, stored))
 
     if supply and wanted:
+        report.notes.append(settings.describe_version())
         cluster = cluster_create(
             name,
             supply,
             configuration=configuration,
+            settings=settings,
             start_us=supply.newest_us,
             actor=actor,
             progress=progress,

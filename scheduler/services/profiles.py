@@ -6,9 +6,12 @@ import msgspec
 
 from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.errors import Invalid
+from scheduler.engine.events import Event
 from scheduler.engine.profile import Profiles
-from scheduler.engine.settings import Settings
-from scheduler.services.commit import Committed, execute
+from scheduler.engine.settings import Settings, set_version
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.versions import NEWEST_BEHAVIOR
+from scheduler.services.commit import Committed, execute, write
 
 NAME_LENGTH = 253  # what the table of profiles holds
 
@@ -20,8 +23,20 @@ def profile_change(
 
     `settings`: of clock and queue; None leaves them.
     """
-    for number, profile in enumerate(Profiles.from_configuration(configuration)):
+    for number, profile in enumerate(Profiles.from_configuration(configuration, NEWEST_BEHAVIOR)):
         if len(profile.scheduler_name) > NAME_LENGTH:
             raise Invalid(f"must be no more than {NAME_LENGTH} characters", f"profiles[{number}].schedulerName")
     plain = None if settings is None else msgspec.to_builtins(settings)
     return execute(cluster_id, ChangeProfile(configuration, plain), actor=actor)
+
+
+def change_version(cluster_id: int, version: str, actor: str = "") -> Committed:
+    """Simulate another Kubernetes version from now on. Earlier cycles keep their numbers. Raises `Invalid`."""
+
+    def decide(simulation: Simulation) -> list[Event]:
+        settings = set_version(simulation.settings, version)
+        if settings.kube_version == simulation.settings.kube_version:
+            return []
+        return simulation.handle(ChangeProfile(simulation.configuration, msgspec.to_builtins(settings)))
+
+    return write(cluster_id, decide, actor=actor)

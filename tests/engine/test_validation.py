@@ -97,7 +97,7 @@ POD_TERM = "spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecu
         ("Pod", pod(containers=[CONTAINER, CONTAINER]), "spec.containers[1].name", 'Duplicate value: "c"'),
         ("Pod", pod(initContainers=[CONTAINER]), "spec.initContainers[0].name", 'Duplicate value: "c"'),
         ("Pod", pod(containers=[{}]), "spec.containers[0].name", "Required value"),
-        ("Pod", with_container(restartPolicy="Always"), "spec.containers[0].restartPolicy", "non-init containers"),
+        ("Pod", with_container(restartPolicy="Often"), "spec.containers[0].restartPolicy", "Unsupported value"),
         ("Pod", requesting(cpu="lots"), "spec.containers[0].resources.requests[cpu]", "quantities must match"),
         (
             "Pod",

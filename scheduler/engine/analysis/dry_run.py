@@ -20,7 +20,7 @@ DEFAULT_BUDGET = Budget(steps=3_000, virtual_us=600 * SECOND_US)
 
 def wait_until_settled(simulation: Simulation) -> int | None:
     """Wait for pods in backoff, drains and controllers that are due soon, but not for periodic retries."""
-    is_busy = len(simulation.queue.backing_off) > 0 or is_controller_due(simulation, QUIET_US)
+    is_busy = simulation.has_pods_in_backoff or is_controller_due(simulation, QUIET_US)
     is_busy = is_busy or any(step.action == DRAIN for _, step in simulation.agenda.steps())
     return simulation.next_timer_us if is_busy else None
 

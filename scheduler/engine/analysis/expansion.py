@@ -82,7 +82,7 @@ def wait_for_rollout(simulation: Simulation) -> Wait:
         is_due = any(
             key not in work.failures or (work.reconciles.moment_of(key) or 0) <= soon_us for key in work.reconciles
         )
-        is_busy = is_due or len(work.readying) or len(state.queue.backing_off)
+        is_busy = is_due or len(work.readying) or state.has_pods_in_backoff
         return state.next_timer_us if is_busy and state.now_us < deadline_us else None
 
     return wait

@@ -89,8 +89,6 @@ def known_plugins(behavior: Behavior = DEFAULT_BEHAVIOR) -> dict[str, frozenset[
     known = {**own, **IN_TREE}
     if behavior.dynamic_resources_weight:
         known["DynamicResources"] |= {"score"}
-    if not behavior.node_declared_features:
-        del known["NodeDeclaredFeatures"]
     return known
 
 

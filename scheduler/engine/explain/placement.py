@@ -58,7 +58,8 @@ def _describe_selection(cycle: Cycle) -> str:
         return ""
     score = f". Score {scores.totals.max()}{describe_runner_up(names, scores)}"
     if tied := [f"`{names[place]}`" for place in scores.tied.tolist() if place != scores.winner]:
-        return f"{score}. Random tie-break with {list_some(tied, 1)}"
+        caveat = "" if cycle.profile.behavior.equal_tie_chances else " (the real chances are unequal in this version)"
+        return f"{score}. Random tie-break with {list_some(tied, 1)}{caveat}"
     return f"{score}. {describe_deciding_plugins(scores)}"
 
 

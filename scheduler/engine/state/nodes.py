@@ -38,7 +38,7 @@ def evict_from_node(state: SimulationState, name: str, *, ignore_budgets: bool =
     _evict_pods(state, evictions, name)
     api.save()
     due_us = state.work.next_us()
-    is_busy = state.can_schedule or len(state.queue.backing_off) or (due_us or LATEST_US) < state.now_us + PATIENCE_US
+    is_busy = state.can_schedule or state.has_pods_in_backoff or (due_us or LATEST_US) < state.now_us + PATIENCE_US
     if is_busy and any(one.fate == "blocked" for one in evictions):
         state.emit(ScenarioLoaded(f"drain {name}", [ScenarioStep(state.now_us + RETRY_US, DRAIN, "Node", "", name)]))
 

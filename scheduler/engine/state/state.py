@@ -143,6 +143,11 @@ class SimulationState(ABC):
             return stored
         return {"kind": key[0], **msgspec.to_builtins(found)}
 
+    @property
+    def has_pods_in_backoff(self) -> bool:
+        """Whether a rejected pod is about to be retried. Pods that failed with an error would be retried for ever."""
+        return any(not queued.entry.consecutive_errors for queued in self.queue.backing_off)
+
     def get_profile(self, pod: Pod) -> Profile:
         """Return the profile that the pod names, or else the first one."""
         return self.profiles.get(pod.spec.scheduler_name) or self.profiles.first

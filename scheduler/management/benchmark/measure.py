@@ -9,6 +9,7 @@ import numpy as np
 from scheduler.engine.commands import AddObject
 from scheduler.engine.events import CycleFinished, Event, ObjectDeleted
 from scheduler.engine.formatting import count
+from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.driver import Driver, wait_for_any_timer
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.management.benchmark.workloads import Manifest, Size, Workload
@@ -34,9 +35,9 @@ class Figures:
     yardstick_us: float
 
 
-def measure(workload: Workload, size: Size, percentage: int) -> Figures:
+def measure(workload: Workload, size: Size, percentage: int, kube_version: str = "") -> Figures:
     """The yardstick is timed right before and right after, and the better of the two counts. Raises StuckError."""
-    simulation = set_up(workload, size, percentage)
+    simulation = set_up(workload, size, percentage, kube_version)
     before = yardstick_us()
     begun = perf_counter_ns()
     attempts = run(simulation, size.pods)
@@ -51,7 +52,7 @@ def measure(workload: Workload, size: Size, percentage: int) -> Figures:
     )
 
 
-def set_up(workload: Workload, size: Size, percentage: int) -> Simulation:
+def set_up(workload: Workload, size: Size, percentage: int, kube_version: str = "") -> Simulation:
     """All nodes, the pods that are bound already, and all waiting pods, in this order.
 
     The scheduler's cache is filled then, as that of kube-scheduler is before its loop begins.
@@ -61,7 +62,7 @@ def set_up(workload: Workload, size: Size, percentage: int) -> Simulation:
         "kind": "KubeSchedulerConfiguration",
         "percentageOfNodesToScore": percentage,
     }
-    simulation, _ = Simulation.create("benchmark", SEED, START_US, configuration)
+    simulation, _ = Simulation.create("benchmark", SEED, START_US, configuration, set_version(Settings(), kube_version))
     for manifest in workload.manifests(size):
         simulation.handle(AddObject(manifest["kind"], manifest))
     simulation.cluster.snapshot()

@@ -7,8 +7,10 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
 
+from scheduler.engine.versions import DEFAULT_VERSION
 from scheduler.management.benchmark import WORKLOADS, Size, StuckError, measure
 from scheduler.management.benchmark.yardstick import REFERENCE_US
+from scheduler.management.version_option import add_version_option, warn_if_unsupported
 
 
 class Command(BaseCommand):
@@ -28,14 +30,25 @@ class Command(BaseCommand):
         )
         parser.add_argument("--bound", type=int, default=0, metavar="B", help="number of pods already scheduled")
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
+        add_version_option(parser, DEFAULT_VERSION)
 
     def handle(
-        self, *, nodes: int, pods: int, workload: str, percentage: int, bound: int, output: str, **_: Any
+        self,
+        *,
+        nodes: int,
+        pods: int,
+        workload: str,
+        percentage: int,
+        bound: int,
+        output: str,
+        kube_version: str,
+        **_: Any,
     ) -> None:
         if nodes < 1 or pods < 1 or bound < 0:
             raise CommandError("at least one node and one pod are required, and numbers must not be negative")
+        warn_if_unsupported(kube_version)
         try:
-            figures = asdict(measure(WORKLOADS[workload], Size(nodes, pods, bound), percentage))
+            figures = asdict(measure(WORKLOADS[workload], Size(nodes, pods, bound), percentage, kube_version))
         except StuckError as problem:
             raise CommandError(str(problem)) from problem
         inputs = {"workload": workload, "nodes": nodes, "pods": pods, "bound": bound, "percentage": percentage}

@@ -12,6 +12,7 @@ from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import count
 from scheduler.management.migrated import initialize_empty_database
 from scheduler.management.progress import told_on
+from scheduler.management.version_option import add_version_option
 from scheduler.manifests.faults import FileError
 from scheduler.manifests.kinds import KUBECTL
 from scheduler.manifests.limits import DEFAULT
@@ -48,6 +49,7 @@ class Command(BaseCommand):
         parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and import the rest")
         parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
+        add_version_option(parser)
 
     def handle(self, *args: Any, **options: Any) -> None:
         try:
@@ -62,6 +64,7 @@ class Command(BaseCommand):
                     reschedule=options["pods"] == "reschedule",
                     anonymise=options["anonymise"],
                     redact=options["redact"],
+                    kube_version=options["kube_version"],
                     progress=progress,
                 )
         except FileError as error:

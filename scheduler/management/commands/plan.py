@@ -22,6 +22,7 @@ def replicas(text: str) -> int:
 
 class Command(OfflineCommand):
     help = "Show what one reconcile of OpenKruise's UnitedDeployment controller would do. Needs no database."
+    schedules = False
     lesson = """\
 examples:
   %(prog)s -f ud.yaml                  show the allocation per subset and the planned actions

@@ -10,7 +10,9 @@ from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.simulation import until
 from scheduler.management.running import cluster_named, wait_until_paused
+from scheduler.management.version_option import add_version_option, warn_if_unsupported
 from scheduler.services import run_pause, run_start
+from scheduler.services.profiles import change_version
 from scheduler.services.write_failures import STOP_REASON
 
 INTERRUPTED = 130
@@ -27,6 +29,7 @@ class Command(BaseCommand):
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("cluster", help="cluster name")
+        add_version_option(parser, "the cluster's, which this option changes")
         parser.add_argument(
             "--until",
             action="append",
@@ -47,7 +50,10 @@ class Command(BaseCommand):
         cluster = cluster_named(options["cluster"])
         if (most := options["max_cycles"]) is not None:
             options["until"].append(f"cycle=+{most}")
+        warn_if_unsupported(options["kube_version"])
         try:
+            if options["kube_version"]:
+                change_version(cluster.pk, options["kube_version"])
             run_start(cluster.pk, options["speed"], ",".join(options["until"]))
             cluster = wait_until_paused(cluster.pk)
         except PodiumError as error:

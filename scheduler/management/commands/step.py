@@ -7,7 +7,9 @@ from django.core.management.base import BaseCommand, CommandError
 
 from scheduler.engine.errors import PodiumError
 from scheduler.management.running import cluster_named
+from scheduler.management.version_option import add_version_option, warn_if_unsupported
 from scheduler.services import cycle_step, cycle_step_phase, event_step
+from scheduler.services.profiles import change_version
 
 
 class Command(BaseCommand):
@@ -16,6 +18,7 @@ class Command(BaseCommand):
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("cluster", help="cluster name")
+        add_version_option(parser, "the cluster's, which this option changes")
         parser.add_argument("--by", choices=("cycle", "phase", "event"), default="cycle")
         parser.add_argument("-n", "--count", type=int, default=1, metavar="N", help="number of steps (default 1)")
 
@@ -23,7 +26,10 @@ class Command(BaseCommand):
         if options["count"] < 1:
             raise CommandError(f"-n {options['count']}: must be at least 1.")
         cluster = cluster_named(options["cluster"])
+        warn_if_unsupported(options["kube_version"])
         try:
+            if options["kube_version"]:
+                change_version(cluster.pk, options["kube_version"])
             for _ in range(options["count"]):
                 if not (line := _step(cluster.pk, options["by"])):
                     self.stdout.write("No more steps to run.")

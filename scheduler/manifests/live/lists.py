@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from scheduler.engine.errors import Refused
+from scheduler.engine.versions import find_newest_version
 from scheduler.manifests.faults import FileError
 from scheduler.manifests.live.kubeconfig import Context
 from scheduler.manifests.reading import Reader
@@ -72,7 +73,18 @@ def read_live(context: Context, reader: Reader) -> None:
                 status = next((one for one in tried if one != HTTPStatus.NOT_FOUND), HTTPStatus.NOT_FOUND)
                 if status == HTTPStatus.FORBIDDEN or (status == HTTPStatus.NOT_FOUND and group not in CUSTOM):
                     left_out.setdefault(status, []).append(name)
+        reader.server_version = _read_version(api, reader)
     reader.report.warnings += [Notice(_WARNINGS[why], len(names), tuple(names)) for why, names in left_out.items()]
+
+
+def _read_version(api: "Api", reader: Reader) -> str:
+    status, body = api.get("/version", {}, partial(reader.tell_reading, "the version"))
+    try:
+        return find_newest_version(
+            [msgspec.json.decode(body, type=dict).get("gitVersion")] if status == HTTPStatus.OK else []
+        )
+    except msgspec.DecodeError:
+        return ""
 
 
 def _roots(api: "Api", reader: Reader, group: str) -> list[str]:
