@@ -35,6 +35,8 @@ class ClusterState(TypedDict):
     until: list[Until]  # of a run that goes; any of them stops it
     speed: float
     rate: float  # virtual seconds a real second now: the speed, or more while a run below 1 waits
+    kube_version: str
+    version_note: str
     profiles: list[str]
     node_count: int
     pod_count: int

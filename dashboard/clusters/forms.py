@@ -9,7 +9,8 @@ import msgspec
 
 from scheduler.engine.clock import duration_us
 from scheduler.engine.errors import Invalid
-from scheduler.engine.settings import PRESETS, Settings, with_controllers
+from scheduler.engine.settings import PRESETS, Settings, set_version, with_controllers
+from scheduler.engine.versions import DEFAULT_VERSION, normalize_version
 
 SWITCHES = {
     "queueing_hints": "Queueing hints: retry a pod only on relevant events",
@@ -56,7 +57,8 @@ def written(us: int) -> str:
 
 def lines(settings: Settings, configuration: Mapping[str, Any]) -> tuple[list[Line], list[Line]]:
     """The fields with text, and the switches."""
-    texts = [Line(name, label, written(getattr(settings, name))) for name, label in DURATIONS.items()]
+    texts = [Line("kube_version", "Kubernetes version", settings.kube_version or DEFAULT_VERSION)]
+    texts += [Line(name, label, written(getattr(settings, name))) for name, label in DURATIONS.items()]
     for name, label in BACKOFF.items():
         texts.append(Line(name, f"{label}, s", str(configuration.get(name) or BACKOFF_DEFAULTS[name])))
     return texts, [Line(name, label, getattr(settings, name)) for name, label in SWITCHES.items()]
@@ -82,19 +84,31 @@ def with_kind(configuration: dict[str, Any]) -> dict[str, Any]:
 
 
 def posted(
-    data: Mapping[str, str], texts: list[Line], switches: list[Line], configuration: dict[str, Any]
+    data: Mapping[str, str], texts: list[Line], switches: list[Line], configuration: dict[str, Any], current: Settings
 ) -> tuple[Settings, dict[str, Any]] | None:
     """What was sent; None where a field is wrong, which its line says then."""
     values: dict[str, Any] = {}
     for line in texts:
         line.value = data.get(line.name, line.value).strip()
-        values[line.name] = _read(line)
+        values[line.name] = _read_version(line) if line.name == "kube_version" else _read(line)
     for line in switches:
         line.value = values[line.name] = data.get(line.name) == "on"
     if any(line.error for line in texts):
         return None
     wished = configuration | {name: values.pop(name) for name in BACKOFF}
-    return msgspec.convert(values, Settings), with_kind(wished)
+    version = values.pop("kube_version")
+    settings = msgspec.structs.replace(current, **values)
+    if version != (current.kube_version or DEFAULT_VERSION):
+        settings = set_version(settings, version)
+    return settings, with_kind(wished)
+
+
+def _read_version(line: Line) -> str:
+    try:
+        return normalize_version(line.value)
+    except Invalid as error:
+        line.error = f"{error}."
+        return ""
 
 
 def _read(line: Line) -> int:

@@ -15,7 +15,7 @@ from scheduler.engine.config.catalogue import known_plugins
 from scheduler.engine.framework.profile import Profile
 
 NOT_HERE = "Stored in the profile, but not simulated."
-NO_SCORE = "Does not score in v1.34, so its weight has no effect."
+NO_SCORE = "Does not score in this version, so its weight has no effect."
 
 POINTS = (
     "preEnqueue",

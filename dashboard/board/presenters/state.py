@@ -13,6 +13,7 @@ from dashboard.nodes.schemas import ClusterView
 from dashboard.queue.presenters.cards import lanes
 from dashboard.queue.schemas import Lane
 from scheduler import execution, store
+from scheduler.engine.settings import Settings
 from scheduler.engine.simulation import until
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
@@ -33,7 +34,7 @@ class BoardSnapshot(NamedTuple):
     now_us: int
     next_timer_us: int | None
     waits: bool
-    cycle_us: int
+    settings: Settings
     profiles: list[str]
     pod_count: int
     foreign: list[Foreign]
@@ -66,7 +67,7 @@ def _draw(simulation: Simulation, cluster_id: int, cycle: CycleView | None, on_t
         simulation.now_us,
         simulation.next_timer_us,
         not simulation.can_schedule,
-        simulation.settings.cycle_us,
+        simulation.settings,
         [profile.scheduler_name for profile in simulation.profiles],
         len(simulation.pods),
         find_other_scheduler_pods(simulation),
@@ -103,6 +104,8 @@ def cluster_state(cluster: Cluster, seen: BoardSnapshot, *, can_write: bool = Fa
         "until": until,
         "speed": cluster.speed,
         "rate": _rate(cluster.speed, seen, until),
+        "kube_version": seen.settings.behavior.version,
+        "version_note": seen.settings.describe_version(),
         "profiles": seen.profiles,
         "node_count": seen.map["node_count"],
         "pod_count": seen.pod_count,
@@ -125,7 +128,7 @@ def _executor(cluster: Cluster, seen: BoardSnapshot) -> Literal["celery", "in_pr
     if seen.cycle and (report := execution.report_of(cluster.pk, seen.cycle["number"])):
         return report["executor"]
     is_finished = seen.cycle is not None and seen.cycle["finished_seq"] is not None
-    if is_finished and not is_watchable(cluster.speed, seen.cycle_us):  # fast runs keep no reports
+    if is_finished and not is_watchable(cluster.speed, seen.settings.cycle_us):  # fast runs keep no reports
         return "in_process"
     return execution.executor_now()
 

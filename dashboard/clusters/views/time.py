@@ -150,11 +150,13 @@ def _settings(request: HttpRequest, row: Cluster, faults: _Faults) -> HttpRespon
         wished = time_form.preset(name, configuration, settings)
     else:
         faults.lines = time_form.lines(settings, configuration)
-        found = time_form.posted(request.POST.dict(), *faults.lines, configuration)
+        found = time_form.posted(request.POST.dict(), *faults.lines, configuration, settings)
         if found is None:
             return None
         wished = found
     services.profile_change(row.pk, wished[1], request.user.get_username(), wished[0])
+    if wished[0].kube_version != settings.kube_version:
+        messages.info(request, wished[0].describe_version())
     messages.success(request, "Saved. The settings apply from the next event; Pending pods keep their backoff.")
     return redirect("time", cluster=row.name)
 

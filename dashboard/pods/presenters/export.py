@@ -19,7 +19,6 @@ from scheduler.models import Cluster
 VERDICTS = {FEASIBLE: "feasible", REFUSED: "refused"}
 
 LISTED_NODES = 40
-MODELLED = "kube-scheduler v1.34.1"
 
 
 def issue(cluster: Cluster, one: Seen, form: Form) -> str:
@@ -27,20 +26,21 @@ def issue(cluster: Cluster, one: Seen, form: Form) -> str:
     seq = one.chosen.popped_seq if one.chosen is not None else cluster.seq
     with store.reading(cluster.pk, seq) as simulation:
         names = build_pseudonyms(simulation, one.row.manifest)
+        version = simulation.settings.behavior.version
     key = f"{names.name('namespace', one.row.namespace)}/{names.name('pod', one.row.name)}"
     return "\n".join(
-        [*_head(one, names, key), *_message(one, names, form), *_nodes(one, names), *_manifest(one, names)]
+        [*_head(one, names, key, version), *_message(one, names, form), *_nodes(one, names), *_manifest(one, names)]
     )
 
 
-def _head(one: Seen, names: Pseudonyms, key: str) -> Iterator[str]:
+def _head(one: Seen, names: Pseudonyms, key: str, version: str) -> Iterator[str]:
     chosen, found = one.chosen, one.found
     yield f"### Pod `{key}`: {one.row.status}\n"
     yield f"{names.sentence(one.sentence)} {names.sentence(one.detail)}".strip() + "\n"
     size = len(found.columns.names) if found is not None and found.columns is not None else 0
     nodes = f", {count(size, 'node')}" if size else ""
     tried = f", attempt {chosen.attempt}, cycle {chosen.number}" if chosen is not None else ", no attempts yet"
-    yield f"Simulation of {MODELLED}{tried}{nodes}. Names are anonymized.\n"
+    yield f"Simulation of kube-scheduler v{version}{tried}{nodes}. Names are anonymized.\n"
 
 
 def _message(one: Seen, names: Pseudonyms, form: Form) -> Iterator[str]:

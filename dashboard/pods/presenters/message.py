@@ -2,19 +2,20 @@
 
 from dashboard.pods.schemas import Form
 from scheduler.engine.cycle.decision import Decision
+from scheduler.engine.framework.reasons import strip_deallocation_note
 
-FORMS: dict[Form, str] = {"1.33": "before 1.34", "1.34": "v1.34 – 1.36", "1.37": "from v1.37"}
+FORMS: dict[Form, str] = {"1.33": "before 1.34 (approximate)", "1.34": "v1.34.1", "1.37": "v1.37 (approximate)"}
 DEFAULT: Form = "1.34"
-_CLAIMS = "no new claims to deallocate"
-"""What DynamicResources says of every pod without claims: from 1.34 to 1.36."""
 
 
-def messages(decision: Decision) -> dict[Form, str]:
-    """{} for a decision without a message. A preemption that succeeds is told from 1.37 on."""
+def messages(decision: Decision, *, has_version: bool = False) -> dict[Form, str]:
+    """Return the message by form. If the cluster's version is known, every form is the exact message."""
     message = decision.message
     if not message:
         return {}
-    plain = message.replace(f" {_CLAIMS}, ", " ").removesuffix(f" {_CLAIMS}")
+    if has_version:
+        return dict.fromkeys(FORMS, message)
+    plain = strip_deallocation_note(message)
     newest = f"{plain} {_placement(decision)}" if decision.nominated_node and decision.victims else plain
     return {"1.33": plain, "1.34": message, "1.37": newest}
 

@@ -114,10 +114,11 @@ def seen(cluster: Cluster, row: Pod, pod: TypedPod, records: list[CycleRecord], 
         if pod.is_terminating:
             stands = stands._replace(facts=[*deletion_facts(row.manifest, cluster.now_us), *stands.facts])
         is_foreign = simulation.profiles.get(pod.spec.scheduler_name) is None
+        has_version = bool(simulation.settings.kube_version)
         is_last = not records or chosen is records[0]
         outlook = check_current_fit(simulation, row.key, records[0] if records else None) if is_last else NOTHING
     decision = chosen.decision if chosen is not None else None
-    told = messages(decision) if decision is not None and decision.outcome != "bound" else {}
+    told = messages(decision, has_version=has_version) if decision is not None and decision.outcome != "bound" else {}
     return Seen(row, pod, records, chosen, found, before, stands, told, outlook, is_foreign)
 
 

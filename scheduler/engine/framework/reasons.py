@@ -238,3 +238,8 @@ def _decode_section(text: str, whole: str, preemption: FitError | None, truncate
         preemption=preemption,
         truncated=truncated,
     )
+
+
+def strip_deallocation_note(message: str) -> str:
+    """Remove what DynamicResources appends, from 1.34 to 1.36, for every pod without claims."""
+    return re.sub(r" no new claims to deallocate(,|$)", "", message)

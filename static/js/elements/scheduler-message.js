@@ -38,7 +38,7 @@ class SchedulerMessage extends HTMLElement {
         copy,
         ok || cycle.outcome === 'error' // a plugin's own words are not kube-scheduler's
           ? ''
-          : h('footer', {}, `Message format: kube-scheduler v1.34.${cycle.refusals.length > 1 ? ` ${COUNTED}` : ''}`),
+          : h('footer', {}, `Simulated, in the format of kube-scheduler.${cycle.refusals.length > 1 ? ` ${COUNTED}` : ''}`),
       ),
     );
   }

@@ -89,4 +89,4 @@ def test_every_page_names_the_same_scheduler(cluster):
     browser = Client(SERVER_NAME="localhost")
     for address in ("/c/demo/", "/c/demo/pods/", "/c/demo/queue/", "/c/demo/profiles/"):
         page = browser.get(address).content.decode()
-        assert '<profile-name>default-scheduler <span class="dim">v1.34</span></profile-name>' in page, address
+        assert "<profile-name>default-scheduler</profile-name>" in page, address

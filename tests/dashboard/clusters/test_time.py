@@ -310,3 +310,11 @@ def test_a_fault_of_a_scenario_is_told_by_its_line(admin_client):
     assert answer.status_code == 400
     [told] = answer.context["faults"]["scenario"]
     assert told.startswith("scenario:1: [0].at: 'soon' is not a valid time")
+
+
+def test_the_version_is_a_setting_that_presets_and_bad_input_leave_alone(admin_client):
+    cluster = a_cluster()
+    post(admin_client, cluster, "settings", kube_version="1.36")
+    assert b"not a Kubernetes version" in post(admin_client, cluster, "settings", kube_version="new").content
+    post(admin_client, cluster, "settings", preset="classic")
+    assert store.state_at(cluster.pk).settings.kube_version == "1.36.3"
