@@ -34,6 +34,7 @@ class Behavior(msgspec.Struct, frozen=True):
     portworx_always_migrated: bool = False
     node_declared_features: bool = False
     # Scores
+    scores_running_sidecars: bool = False
     balance_skips_best_effort: bool = False
     balance_scores_change: bool = False
     image_volumes: bool = False
@@ -49,7 +50,7 @@ class Behavior(msgspec.Struct, frozen=True):
 
 
 _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
-    (32, 0): {"queueing_hints": True, "counts_excluded_nodes": True},
+    (32, 0): {"queueing_hints": True, "counts_excluded_nodes": True, "scores_running_sidecars": True},
     (33, 0): {
         "pop_from_backoff": True,
         "async_preemption": True,

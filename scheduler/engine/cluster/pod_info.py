@@ -21,8 +21,10 @@ from scheduler.engine.objects import (
     TopologySpreadConstraint,
     Volume,
 )
-from scheduler.engine.values.requests import PODS, host_ports, pod_requests
+from scheduler.engine.values.requests import PODS, compute_legacy_nonzero, host_ports, pod_requests
 
+SIDECAR_SHARE = "sidecar:"
+"""Prefix of the `nonzero` columns that hold what `compute_legacy_nonzero` leaves out."""
 HostPort: TypeAlias = tuple[str, str, int]
 Amounts: TypeAlias = tuple[tuple[str, int], ...]
 """Resources in scheduler units (milli for cpu), in a fixed order; `pods` is never among them."""
@@ -169,6 +171,11 @@ class Placed:
             *((("requested", name), amount) for name, amount in (*self.requested, (PODS, 1))),
             *((("nonzero", name), amount) for name, amount in self.nonzero),
         )
+        if any(one.restart_policy == "Always" for one in pod.spec.init_containers or ()):
+            legacy = compute_legacy_nonzero(pod)
+            self.by_column += tuple(
+                (("nonzero", SIDECAR_SHARE + name), amount - legacy.get(name, 0)) for name, amount in self.nonzero
+            )
 
 
 class PodInfo:

@@ -11,6 +11,7 @@ from typing import NamedTuple
 import msgspec
 
 from scheduler.engine.cluster.nodes import Nodes
+from scheduler.engine.cluster.pod_info import SIDECAR_SHARE
 from scheduler.engine.values.arrays import Int64Array
 from scheduler.engine.values.requests import CPU, EPHEMERAL_STORAGE, MEMORY, is_scalar_resource
 
@@ -37,7 +38,12 @@ class Allocation(NamedTuple):
 
 
 def allocations(
-    nodes: Nodes, resources: tuple[ResourceSpec, ...], requests: Mapping[str, int], *, nonzero: bool
+    nodes: Nodes,
+    resources: tuple[ResourceSpec, ...],
+    requests: Mapping[str, int],
+    *,
+    nonzero: bool,
+    sidecars: bool = True,
 ) -> list[Allocation]:
     """Requested (with the pod) and allocatable, for every resource that counts for this pod.
 
@@ -51,5 +57,7 @@ def allocations(
             continue
         kind = "nonzero" if nonzero and one.name in (CPU, MEMORY) else "requested"
         requested = nodes.take(columns[(kind, one.name)]) + amount
+        if kind == "nonzero" and not sidecars:
+            requested -= nodes.take(columns[(kind, SIDECAR_SHARE + one.name)])
         found.append(Allocation(one.name, one.weight or 1, requested, nodes.take(columns[("allocatable", one.name)])))
     return found

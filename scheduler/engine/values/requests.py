@@ -221,3 +221,15 @@ def host_ports(pod: Pod, *, sidecars: bool = True) -> tuple[tuple[str, str, int]
 def pod_request_list(pod: Pod) -> ResourceList:
     """The pod's requests as exact quantities of every resource, with what running containers hold now."""
     return _total(_shape(pod, True, True), {})
+
+
+def compute_legacy_nonzero(pod: Pod) -> dict[str, int]:
+    """Return a bound pod's non-zero requests as 1.31 sums them: sidecars count only during initialization."""
+    shape = _shape(pod, False, False)
+    total = add_requests(*({**NONZERO_DEFAULTS, **dict(items)} for items in shape.containers))
+    sidecars = ResourceList()
+    for is_sidecar, items in shape.init_containers:
+        running = add_requests(sidecars, dict(items))
+        sidecars = running if is_sidecar else sidecars
+        total = max_requests(total, {**NONZERO_DEFAULTS, **running})
+    return scheduler_units(add_requests(total, dict(shape.overhead)))

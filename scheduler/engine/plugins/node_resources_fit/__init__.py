@@ -176,8 +176,12 @@ class NodeResourcesFit(Plugin):
     def pre_score(self, cycle: CycleContext) -> Status:
         return SUCCESS
 
+    def _get_allocations(self, cycle: ScoreContext, nodes: Nodes) -> list[Allocation]:
+        sidecars = self.kube_behavior.scores_running_sidecars
+        return allocations(nodes, self.resources, cycle.pod.shape.scoring_requests, nonzero=True, sidecars=sidecars)
+
     def score(self, cycle: ScoreContext, nodes: Nodes) -> Int64Array:
-        found = allocations(nodes, self.resources, cycle.pod.shape.scoring_requests, nonzero=True)
+        found = self._get_allocations(cycle, nodes)
         combine = ratio_mean if self.type == "RequestedToCapacityRatio" else weighted_mean
         return combine([(self._of_resource(one), one.capacity > 0, one.weight) for one in found], len(nodes))
 
@@ -194,7 +198,7 @@ class NodeResourcesFit(Plugin):
         if self.type == "RequestedToCapacityRatio":
             note = "Score for the requested % of allocatable"
         steps, mean = list[Step](), list[object]()
-        for one in allocations(nodes, self.resources, cycle.pod.shape.scoring_requests, nonzero=True):
+        for one in self._get_allocations(cycle, nodes):
             if not one.capacity[0]:
                 continue
             inputs: tuple[object, ...] = (int(one.requested[0]), int(one.capacity[0]))
