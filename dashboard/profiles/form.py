@@ -157,7 +157,7 @@ def _weigh(line: Line, typed: str, was_off: bool) -> None:
     elif typed == line.saved["weight"]:  # a configuration may hold more than the form takes
         return
     elif not re.fullmatch(r"[0-9]{1,6}", typed) or not 0 <= int(typed) <= MOST:
-        line.error = f"Enter a weight from 1 to {MOST}, or 0 to disable the plugin."
+        line.error = f"Enter a whole number from 1 to {MOST}, or 0 to disable the plugin."
     elif int(typed) == 0:
         line.enabled = False
 

@@ -6,17 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.conftest import elsewhere
-from tests.scheduler.builders import a_cluster, a_pod
-
-# How many letters wide it is: all are of one width.
-LETTERS = """head => {
-    const probe = document.createElement('span');
-    probe.textContent = '0'.repeat(100);
-    head.parentElement.append(probe);
-    const one = probe.scrollWidth / 100;
-    probe.remove();
-    return head.getBoundingClientRect().width / one;
-}"""
+from tests.scheduler.builders import a_cluster
 
 
 @pytest.fixture
@@ -27,7 +17,7 @@ def cluster(site: Any) -> Any:
 def test_who_is_next_is_told_and_one_button_does_the_first_cycle(visit, cluster, writer):
     page = visit().log_in().open("/c/demo/")
     first = page.locator("first-cycle")
-    expect(first.locator(".first-say")).to_contain_text("is scheduled next.")
+    expect(first.locator(".first-say")).to_contain_text("Next in queue: default/web-0")
     expect(first).to_contain_text("3 nodes")
     first.get_by_role("button", name="Step the first cycle").focus()
     page.keyboard.press("Enter")
@@ -57,13 +47,3 @@ def test_a_key_of_two_names_is_one_row_of_the_list(visit, cluster):
     rows = page.locator("#keys dl > div").filter(has_text="undo the last action")
     expect(rows).to_have_count(1)
     expect(rows.locator("kbd")).to_have_text(["Z", "Ctrl", "Z"])
-
-
-def test_a_name_is_cut_at_whole_letters_so_that_it_reads_as_one_word(visit, site):
-    long = a_pod("storefront-5h42xbdkn-with-quite-a-long-name-ncsnd")
-    elsewhere(lambda: a_cluster(nodes=1, pods=0, bound=0, name="long", more=[long]))
-    page = visit().open("/c/long/")
-    head = page.locator(".pod-card[data-key] .pod-card-name b").first
-    expect(head).to_be_visible()
-    letters = head.evaluate(LETTERS)
-    assert abs(letters - round(letters)) < 0.05

@@ -43,7 +43,7 @@ def test_a_saved_profile_is_taken_back_and_the_form_follows(visit, cluster, writ
     weight.fill("7")
     page.get_by_role("button", name="Save profiles").click()
     page.get_by_role("button", name="Undo", exact=True).click()
-    expect(page.locator(".banner-ok")).to_contain_text("Undone")
+    expect(page.locator(".banner-ok")).to_contain_text("Change undone")
     expect(weight).to_have_value("1")
     weight.fill("9")
     page.get_by_role("button", name="Save profiles").click()
@@ -72,7 +72,7 @@ def test_a_wrong_weight_is_told_at_its_field_and_nothing_is_saved(visit, cluster
     expect(page.locator("[data-changed]")).to_have_count(1)  # the switch
     page.get_by_role("button", name="Bin packing").click()
     expect(page.get_by_label("scoringStrategy.type")).to_have_value("MostAllocated")
-    page.get_by_role("button", name="Default kube-scheduler").click()
+    page.get_by_role("button", name="Default The kube-scheduler").click()
     expect(page.get_by_text("unsaved changes")).to_be_hidden()
     visitor.complaints = [one for one in visitor.complaints if "400" not in one]
 

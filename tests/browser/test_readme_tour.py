@@ -45,7 +45,9 @@ def test_the_tour(demo, visit):
 
     # 2. Step: Celery workers score the nodes.
     page.keyboard.press("s")
-    expect(page.locator("cycle-says")).to_contain_text(re.compile(r"was scheduled to .*Map: .* on \d workers?", re.S))
+    expect(page.locator("cycle-says")).to_contain_text(
+        re.compile(r"was scheduled to .*Map: .* on \d Celery workers?", re.S)
+    )
     expect(active).to_have_text("16")
 
     # 3. Click a cell of the heatmap.

@@ -83,7 +83,7 @@ def test_phases_of_a_cycle_are_turned_back_and_forth(visit, cluster, writer):
     for _ in range(7):  # from Bind to Filter
         page.keyboard.press("[")
     expect(page.locator("cycle-head")).to_contain_text("Filter")
-    expect(says).to_contain_text("3 of 3 nodes passed the filters.")
+    expect(says).to_contain_text("3 of 3 nodes feasible.")
     for _ in range(7):
         page.keyboard.press("]")
     expect(page.locator("cycle-head")).to_contain_text("scheduled")

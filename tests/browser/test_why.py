@@ -60,7 +60,7 @@ def test_a_pod_that_waits_is_explained_down_to_every_node(visit, pods):
     expect(page).to_have_url(re.compile("tab=reasons"))
     expect(page.get_by_role("region", name="Table of reasons").locator("tbody tr")).to_have_count(2)
     page.keyboard.press("End")
-    expect(page.get_by_role("heading", name="History")).to_be_visible()
+    expect(page.get_by_role("heading", name="History", exact=True)).to_be_visible()
     page.get_by_role("tab", name="Spread and affinity").click()
     expect(page.get_by_role("region", name=f"Constraint 1: domains of {ZONE}").locator("tbody tr")).to_have_count(3)
     page.get_by_role("tab", name="Preemption").click()
