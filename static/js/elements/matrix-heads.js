@@ -47,7 +47,7 @@ function stateOf(cycle, algorithm, at, layer) {
   if (algorithm.state === 'raw') return ['wait', 'next', 'wait'];
   if (algorithm.state === 'waiting') return ['wait', '', 'wait'];
   if (shown.kind === 'value' && cycle.rows.names.length > 1 && flat(shown.values)) return ['', 'equal', 'flat'];
-  return algorithm.state === 'set' ? ['', 'Normalized', 'ok'] : ['', 'Not normalized', ''];
+  return algorithm.state === 'set' ? ['', 'Normal\u00adized', 'ok'] : ['', 'Not normal\u00adized', ''];
 }
 
 export function totalHead({ settled, of, final, failed }) {
