@@ -1,9 +1,10 @@
 """A fix of a pending pod, carried out on a branch: what was tried in memory becomes a cluster to go on with."""
 
 from scheduler import store
-from scheduler.engine.analysis.fixes.edits import build_commands
+from scheduler.engine.analysis.fixes.execution import apply_plan, enable_controllers
+from scheduler.engine.analysis.fixes.plan import Plan, plan_fix
 from scheduler.engine.analysis.fixes.search import Search
-from scheduler.engine.commands import ActivatePods, AddObject, Command, UpdateObject
+from scheduler.engine.commands import AddObject, Command, UpdateObject
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.framework.fixes.change import Fix
@@ -13,21 +14,21 @@ from scheduler.services.admit import Admission
 from scheduler.services.branch import cluster_branch
 from scheduler.services.clusters import cluster_delete
 from scheduler.services.commit import write
-from scheduler.services.objects import manifest_of
 
 TITLE_LENGTH = 120
 
 
 def fix_branch(cluster_id: int, seq: int, pod: str, fix_id: str, actor: str = "") -> Cluster:
-    """A branch at `seq` with the fix of this id done and the pod in activeQ; nothing has been scheduled yet.
+    """A branch at `seq` with the fix applied as in its trial, and the pod or its replacement not yet scheduled.
 
     Raises `Refused` (also where no such fix is found for that state), `Invalid`, `Cluster.DoesNotExist`.
     """
     with store.reading(cluster_id, seq) as simulation:
         fix = found(simulation, pod, fix_id)
+        plan = plan_fix(simulation, pod, fix.edits, simulation)
     branch = cluster_branch(cluster_id, seq, actor=actor)
     try:
-        write(branch.pk, lambda state: _carried_out(branch.pk, state, pod, fix), actor=actor)
+        write(branch.pk, lambda state: _apply_fix(state, pod, plan), actor=actor)
     except PodiumError:
         cluster_delete(branch.pk)
         raise
@@ -45,12 +46,10 @@ def found(simulation: Simulation, pod: str, fix_id: str) -> Fix:
     raise Refused("This fix no longer applies. Reload the pod page.")
 
 
-def _carried_out(branch_id: int, state: Simulation, pod: str, fix: Fix) -> list[Happened]:
-    first, then = build_commands(state, fix.edits, lambda key: manifest_of(branch_id, key))
-    events = [event for command in first for event in state.handle(_admitted(state, command))]
-    if state.queued(pod) is not None:
-        events += state.handle(ActivatePods((pod,)))
-    return events + [event for command in then for event in state.handle(_admitted(state, command))]
+def _apply_fix(state: Simulation, pod: str, plan: Plan) -> list[Happened]:
+    events = [event for command in enable_controllers(state) for event in state.handle(command)]
+    apply_plan(state, pod, plan, lambda command: events.extend(state.handle(_admitted(state, command))))
+    return events
 
 
 def _admitted(state: Simulation, command: Command) -> Command:

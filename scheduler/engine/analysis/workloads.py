@@ -13,6 +13,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Pod, Workload, kind_of
 from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.objects import owners_of
 from scheduler.engine.state.owners import MANAGED, controller_of, guess_deployment
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
@@ -88,6 +89,21 @@ def summarize_workloads(state: SimulationState) -> dict[ObjectKey, WorkloadSumma
             sum(_count_desired(state, key[0], one) for key, one in tops.items()) if tops else len(summary.pods)
         )
     return summaries
+
+
+def summarize_workload(state: SimulationState, key: ObjectKey) -> WorkloadSummary:
+    """Summarize one workload that has a controller here. With controllers on, only what it owns is read."""
+    summary, owners, keys = WorkloadSummary(key), owners_of(state), [key]
+    for member in keys:
+        found = state.cluster.get(*member)
+        if isinstance(found, Pod) and not found.is_finished and not found.is_terminating:
+            summary.pods.append(found)
+        elif found is not None and member[0] in MANAGED and member not in summary.members:
+            summary.members[member] = found
+            keys.extend(owners.of(member))
+    summary.ready = sum(is_ready(state, pod) for pod in summary.pods)
+    summary.desired = _count_desired(state, key[0], summary.members[key]) if summary.members else 0
+    return summary
 
 
 def _count_desired(state: SimulationState, kind: str, workload: KubernetesObject) -> int:

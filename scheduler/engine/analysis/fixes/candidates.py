@@ -7,7 +7,7 @@ from itertools import islice
 
 import numpy as np
 
-from scheduler.engine.analysis.fixes.moving import make_room
+from scheduler.engine.analysis.fixes.moving import make_room, suggest_waiting
 from scheduler.engine.analysis.fixes.near_misses import Near
 from scheduler.engine.analysis.fixes.new_nodes import suggest_new_nodes
 from scheduler.engine.analysis.fixes.priority import higher_priority
@@ -28,7 +28,9 @@ def candidates(near: Near) -> list[Candidate]:
         return in_order(_distinct((fix,) for fix in _of_pre_filter(near)))
     single = [*_near_misses(near), *_settled_by_one(near)]
     proposed = [(fix,) for fix in single or _combined(near)]
-    found = _distinct([*proposed, *suggest_new_nodes(near), *make_room(near), *higher_priority(near)])
+    found = _distinct(
+        [*suggest_waiting(near), *proposed, *suggest_new_nodes(near), *make_room(near), *higher_priority(near)]
+    )
     return in_order(found)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from scheduler.engine.analysis.fixes.making import Lookup, Making
-from scheduler.engine.commands import AddObject, ChangeProfile, Command, DeleteObject, UpdateObject
+from scheduler.engine.commands import AddObject, ChangeProfile, Command, DeleteObject, InitializeObjects, UpdateObject
 from scheduler.engine.framework.fixes.change import Arguments, Clone, Create, Edit, Patch, Restart
 from scheduler.engine.framework.fixes.manifests import with_arguments
 from scheduler.engine.objects.patch import reset_pod
@@ -26,6 +26,8 @@ def build_commands(
         kind, namespace, name = edit.key
         if isinstance(edit, Patch):
             first.append(UpdateObject(kind, making.make(edit)))
+            if kind == "StorageClass":  # a new default applies to existing claims
+                first.append(InitializeObjects((edit.key,)))
         elif isinstance(edit, Clone | Create):
             first.append(AddObject(kind, making.make(edit)))
         elif isinstance(edit, Arguments):

@@ -18,7 +18,6 @@ from scheduler.engine.framework import Code, Int64Array
 from scheduler.engine.framework.fixes.change import Candidate, Delete, Effort, Fix, Restart, pod_key
 from scheduler.engine.plugins.default_preemption.budgets import Budgets
 from scheduler.engine.plugins.default_preemption.victims import Victims, select_victims
-from scheduler.engine.state.owners import controller_of
 from scheduler.engine.values.requests import PODS
 
 if TYPE_CHECKING:
@@ -50,6 +49,20 @@ def make_room(near: Near) -> list[Candidate]:
     lowest = sorted(ways, key=lambda one: max(pod.priority for pod in one.pods))
     deleted = [_deleted(cycle, one) for one in lowest[:1]]
     return [(*movable, *deleted)] if ways else []
+
+
+def suggest_waiting(near: Near) -> list[Candidate]:
+    """Wait for terminating pods that hold what the pod needs."""
+    cycle, fixes = near.cycle, list[Fix]()
+    for row, info in enumerate(cycle.snapshot.infos if near.may_preempt else ()):
+        if len(fixes) < WAYS and (leaving := [pod for pod in info.pods if pod.pod.is_terminating]):
+            found = select_victims(cycle, {row: leaving}, Budgets(cycle.snapshot)).get(row)
+            if isinstance(found, Victims) and found.pods:
+                title = f"Wait for {_names(found.pods)} to terminate on `{cycle.snapshot.names[row]}`"
+                note = "If that takes longer than the grace period, check the finalizers and the kubelet."
+                edits = tuple(Delete(pod_key(pod.pod)) for pod in found.pods)
+                fixes.append(Fix("wait", title, edits, Effort.SLIP, note=note))
+    return [tuple(fixes)] if fixes else []
 
 
 def is_movable(pod: PodInfo) -> bool:
@@ -195,15 +208,10 @@ def _names(pods: Sequence[PodInfo]) -> str:
 def _moved(cycle: Cycle, way: _Way) -> Fix:
     name = cycle.snapshot.names[way.row]
     edits = tuple(Restart(pod_key(pod.pod)) for pod in way.pods)
-    bare = [pod for pod in way.pods if not any(one.controller for one in pod.pod.metadata.owner_references or ())]
-    note = f"No controller will recreate {_names(bare)}." if bare else ""
-    return Fix("move", f"Move {_names(way.pods)} off `{name}`", edits, Effort.MOVE, len(way.pods), note=note)
+    return Fix("move", f"Move {_names(way.pods)} off `{name}`", edits, Effort.MOVE, len(way.pods))
 
 
 def _deleted(cycle: Cycle, way: _Way) -> Fix:
     name = cycle.snapshot.names[way.row]
     edits = tuple(Delete(pod_key(pod.pod)) for pod in way.pods)
-    owners = {owner[2]: owner[0] for pod in way.pods if (owner := controller_of(pod.pod)) is not None}
-    whose = listed([f"{kind} `{owner}`" for owner, kind in owners.items()])
-    note = f"Scale {whose} down, or the pods will be recreated." if owners else ""
-    return Fix("delete", f"Delete {_names(way.pods)} on `{name}`", edits, Effort.EVICT, len(way.pods), note=note)
+    return Fix("delete", f"Delete {_names(way.pods)} on `{name}`", edits, Effort.EVICT, len(way.pods))

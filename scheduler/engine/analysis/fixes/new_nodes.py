@@ -15,7 +15,7 @@ from scheduler.engine.framework import Int64Array
 from scheduler.engine.framework.fixes.change import Candidate, Clone, Effort, Fix, Put
 from scheduler.engine.framework.fixes.manifests import fresh_node, put
 from scheduler.engine.framework.fixes.requests import amount_of
-from scheduler.engine.objects import Node, decode
+from scheduler.engine.objects import Node, Pod, decode
 from scheduler.engine.runtime.filtering import find_eligible_nodes
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable, pod_requests
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from scheduler.engine.cycle.schedule_one import Cycle
 
 
-ROUNDS, NAMED = 2, 3
+ROUNDS, NAMED = 3, 3
 
 
 def suggest_new_nodes(near: Near) -> list[Candidate]:
@@ -106,49 +106,57 @@ def _larger(cycle: Cycle, rows: Int64Array) -> Fix:
     return Fix("larger-node", f"Add one node like `{name}`, but with {more}", (clone,), Effort.GROW, 1, note=note)
 
 
-def enlarge_for_competitors(simulation: Simulation, key: str, fix: Fix, result: Result) -> Iterator[tuple[Fix, Result]]:
+def enlarge_for_competitors(
+    simulation: Simulation, key: str, fix: Fix, result: Result, prepared: Simulation | None = None
+) -> Iterator[tuple[Fix, Result]]:
     """Larger nodes in place of the one that `fix` adds, each tried, until the pod fits or nobody else comes first."""
     rivals = set[str]()
+    if fix.kind not in ("add-node", "larger-node") or len(fix.edits) != 1 or key not in simulation.pods:
+        return
     for _ in range(ROUNDS):
-        more = _find_competitors(fix, result) - rivals
-        if result.fits or not more or key not in simulation.pods:
+        rivals |= _find_competitors(fix, result) & simulation.pods.keys()
+        if result.fits or not (rivals or result.daemons):
             return
-        rivals |= more
-        fix = _add_capacity(simulation, key, fix, sorted(rivals))
-        result = simulate_fix(simulation, key, fix.edits)
+        larger = _add_capacity(simulation, key, fix, sorted(rivals), result.daemons)
+        if larger.edits == fix.edits:
+            return
+        fix, result = larger, simulate_fix(simulation, key, larger.edits, prepared)
         yield fix, result
 
 
 def _find_competitors(fix: Fix, result: Result) -> set[str]:
     """Waiting pods that take the one node that is new."""
-    if fix.kind not in ("add-node", "larger-node") or len(fix.edits) != 1:
-        return set()
     (edit,) = fix.edits
     return {pod for pod, node in result.rivals if isinstance(edit, Clone) and node == edit.name}
 
 
-def _add_capacity(simulation: Simulation, key: str, fix: Fix, rivals: list[str]) -> Fix:
+def _add_capacity(simulation: Simulation, key: str, fix: Fix, rivals: list[str], daemons: tuple[Pod, ...]) -> Fix:
     (edit,) = fix.edits
     assert isinstance(edit, Clone), "room on a node that is not new"
     origin = build_lookup(simulation)(edit.key)
     have = node_allocatable(_read_node(put(origin, edit.puts)))
     needed: Counter[str] = Counter()
-    for pod in (key, *rivals):
-        needed.update(pod_requests(simulation.pods[pod]))
+    for pod in (*(simulation.pods[one] for one in (key, *rivals)), *daemons):
+        needed.update(pod_requests(pod))
     short = {name: amount for name, amount in needed.items() if amount > have.get(name, 0)}
+    if not short:
+        return fix
     status = origin.get("status") or {}
     field = "allocatable" if status.get("allocatable") is not None else "capacity"
     larger = tuple(Put(("status", field, name), format_amount(name, amount)) for name, amount in short.items())
     puts = {one.path: one for one in (*edit.puts, *larger)}
     own = pod_requests(simulation.pods[key])
-    sizes = {str(path[-1]): amount_of(one.value, str(path[-1])) for path, one in puts.items()}
+    sizes = {str(path[-1]): amount_of(one.value, str(path[-1])) for path, one in puts.items() if path[0] == "status"}
     told = {name: format_compared(name, amount, own.get(name, amount))[0] for name, amount in sizes.items()}
-    with_ = listed([f"**{text}** {name.rpartition('/')[2]}" for name, text in told.items()])
+    labels = [f"`{path[-1]}={one.value}`" for path, one in puts.items() if path[0] == "metadata"]
+    with_ = listed([*labels, *(f"**{text}** {name.rpartition('/')[2]}" for name, text in told.items())])
     title = f"Add one node like `{edit.key[2]}`, but with {with_}"
     shown = [f"`{one}`" for one in rivals[:NAMED]]
     shown += [count(len(rivals) - NAMED, "other")] if len(rivals) > NAMED else []
-    note = f"{listed(shown)} {'is' if len(rivals) == 1 else 'are'} scheduled first: the node needs capacity for both."
-    if len(rivals) > 1:
+    shown += [count(len(daemons), "DaemonSet pod")] if daemons else []
+    others = len(rivals) + len(daemons)
+    note = f"{listed(shown)} {'is' if others == 1 else 'are'} scheduled first: the node needs capacity for both."
+    if others > 1:
         note = note.replace("for both", "for all of them")
     return Fix("larger-node", title, (Clone(edit.key, edit.name, tuple(puts.values())),), Effort.GROW, 1, note=note)
 

@@ -32,7 +32,10 @@ def _is_below(near: Near) -> bool:
 
 def _classes(near: Near) -> list[PriorityClass]:
     found = near.cycle.snapshot.kind("PriorityClass").values()
-    return sorted((one for one in found if isinstance(one, PriorityClass)), key=lambda one: one.value)
+    return sorted(
+        (one for one in found if isinstance(one, PriorityClass) and one.preemption_policy != "Never"),
+        key=lambda one: one.value,
+    )
 
 
 def _of_class(near: Near, one: PriorityClass) -> Fix:
@@ -53,10 +56,18 @@ def _of_new_class(near: Near, value: int) -> Fix:
 
 
 def _raised(near: Near, name: str, value: int, title: str, first: tuple[Edit, ...]) -> Fix:
-    puts = (Put(("spec", "priority"), value), Put(("spec", "priorityClassName"), name))
+    puts = (
+        Put(("spec", "priority"), value),
+        Put(("spec", "priorityClassName"), name),
+        Put(("spec", "preemptionPolicy")),
+    )
     return Fix("priority", title, (*first, *pod_patch(near.cycle.pod.pod, *puts)), Effort.EVICT, 1)
 
 
 def _may_preempt(near: Near) -> Fix:
-    patch = pod_patch(near.cycle.pod.pod, Put(("spec", "preemptionPolicy"), "PreemptLowerPriority"))
-    return Fix("preempt", "Set preemptionPolicy to PreemptLowerPriority", patch, Effort.EVICT)
+    """The policy comes from the class: the API server refuses a pod that states another one."""
+    value = near.cycle.pod.priority
+    same = next((one for one in _classes(near) if one.value == value), None)
+    fix = _of_class(near, same) if same else _of_new_class(near, value)
+    which = f"PriorityClass `{same.name}`" if same else "a new PriorityClass"
+    return Fix("preempt", f"Use {which}, which has the same priority and allows preemption", fix.edits, Effort.EVICT)

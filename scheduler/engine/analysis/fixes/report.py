@@ -11,12 +11,12 @@ import msgspec
 from scheduler.engine.analysis.fixes.making import Lookup, Making
 from scheduler.engine.analysis.fixes.search import Tried, cost
 from scheduler.engine.analysis.fixes.trial import Moved, Result
+from scheduler.engine.analysis.workloads import WORKLOAD_KINDS
 from scheduler.engine.formatting import capitalize, count, list_names, list_some
-from scheduler.engine.framework.fixes.change import Arguments, Clone, Create, Edit, Patch, Restart, pod_key
+from scheduler.engine.framework.fixes.change import Arguments, Clone, Create, Edit, Patch, Restart
 from scheduler.engine.framework.fixes.manifests import profile_of, with_arguments
 from scheduler.engine.framework.reasons import FitError, decode_fit_error
 from scheduler.engine.objects import ObjectKey, Pod
-from scheduler.engine.state.owners import controller_of
 
 Action: TypeAlias = Literal["change", "add", "delete", "restart"]
 
@@ -46,6 +46,11 @@ def fix_report(one: Tried, pod: Pod) -> dict[str, Any]:
         "also": [{"pod": key, "node": node} for key, node in result.also],
         "message": "" if result.fits else result.message,
         "edits": msgspec.to_builtins(one.fix.edits),
+        "commands": list(one.commands),
+        "manual": result.plan.manual,
+        "risk": one.risk.name.lower(),
+        "risks": [risk.text for risk in one.risks],
+        "replicas": msgspec.to_builtins(result.replicas),
     }
 
 
@@ -60,7 +65,10 @@ def describe_result(one: Tried) -> str:
         return "No result within the simulation limit."
     if result.fits:
         return describe_success(result)
-    return capitalize(_describe_failure(one))
+    replicas, reason = result.replicas, _describe_failure(one)
+    if replicas and 0 < replicas.scheduled < replicas.desired:
+        return f"Only {replicas.scheduled} of {replicas.desired} replicas scheduled; {reason}"
+    return capitalize(reason)
 
 
 def describe_success(result: Result) -> str:
@@ -68,9 +76,9 @@ def describe_success(result: Result) -> str:
 
 
 def describe_caveats(one: Tried, pod: Pod) -> str:
-    patches_pod = any(isinstance(edit, Patch) and edit.key == pod_key(pod) for edit in one.fix.edits)
-    owner = controller_of(pod)
-    where = f"Also update the pod template of {owner[0]} `{owner[2]}`." if patches_pod and owner else ""
+    changed = (edit.key for edit in one.result.plan.changes if edit.key[0] in WORKLOAD_KINDS)
+    names = [f"{kind} `{name}`" for kind, _, name in dict.fromkeys(changed) if f"{kind} `{name}`" not in one.fix.title]
+    where = f"Changes {list_some(names)}." if names else ""
     return " ".join(part for part in (one.fix.note, where) if part)
 
 
@@ -83,6 +91,8 @@ def _describe_placement(result: Result) -> str:
         for part in (_describe_moves(result.moved), _describe_victims(result.preempted), _describe_other_pods(result))
         if part
     ]
+    if (replicas := result.replicas) and replicas.desired > 1:
+        parts.append(f"{replicas.scheduled} of {replicas.desired} replicas scheduled")
     if result.ahead:
         parts.append(f"{count(result.ahead, 'pod is', 'pods are')} ahead in the queue and may use the capacity")
     return "; ".join(parts)
@@ -93,7 +103,7 @@ def _describe_moves(moved: Sequence[Moved]) -> str:
         return ""
     shown = [f"`{one.pod}` → `{one.after}`" for one in moved[:MAX_MOVES]]
     more = [f"{len(moved) - MAX_MOVES} more"] if len(moved) > MAX_MOVES else []
-    return f"{', '.join(shown + more)}; no PodDisruptionBudget is violated"
+    return ", ".join(shown + more)
 
 
 def _describe_victims(preempted: Sequence[Moved]) -> str:

@@ -7,13 +7,17 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from scheduler.engine.analysis.fixes.candidates import MOST, candidates, in_order, suggest_enqueue_fixes
+from scheduler.engine.analysis.fixes.execution import get_daemon_node
+from scheduler.engine.analysis.fixes.kubectl import write_commands
 from scheduler.engine.analysis.fixes.near_misses import Near
 from scheduler.engine.analysis.fixes.new_nodes import enlarge_for_competitors
-from scheduler.engine.analysis.fixes.trial import Result, apply_edits, simulate_fix
+from scheduler.engine.analysis.fixes.replicas import extend_to_replicas, suggest_rollout_fixes
+from scheduler.engine.analysis.fixes.risks import Level, Risk, assess_risks
+from scheduler.engine.analysis.fixes.trial import Result, apply_edits, prepare_trials, simulate_fix
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.formatting import listed
-from scheduler.engine.framework.fixes.change import Candidate, Effort, Fix
+from scheduler.engine.framework.fixes.change import Candidate, Clone, Edit, Effort, Fix, Patch
 from scheduler.engine.framework.fixes.combining import together
 from scheduler.engine.objects import Pod
 from scheduler.engine.simulation.simulation import Simulation
@@ -28,6 +32,12 @@ class Tried:
     place: int
     fix: Fix
     result: Result
+    risks: tuple[Risk, ...] = ()
+    commands: tuple[str, ...] = ()
+
+    @property
+    def risk(self) -> Level:
+        return max((one.level for one in self.risks), default=Level.LOW)
 
 
 class Search:
@@ -54,7 +64,14 @@ class Search:
     @cached_property
     def candidates(self) -> list[Candidate]:
         """What is worth a try; [] where it fits as it is. Raises PluginError."""
-        return _candidates(self.simulation, self.pod, self.cycle)
+        found = _candidates(self.simulation, self.pod, self.cycle)
+        if get_daemon_node(self.pod):
+            found = [one for one in found if not any(map(_leaves_node, one[0].edits))]
+        return found if len(self.cycle.feasible) else [*suggest_rollout_fixes(self._prepared, self.pod), *found]
+
+    @cached_property
+    def _prepared(self) -> Simulation:
+        return prepare_trials(self.simulation)
 
     @cached_property
     def silent(self) -> list[str]:
@@ -63,7 +80,7 @@ class Search:
 
     def as_it_is(self) -> Result:
         """What becomes of the pod if nothing is changed, when its turn comes."""
-        return simulate_fix(self.simulation, self.key, ())
+        return simulate_fix(self.simulation, self.key, (), self._prepared)
 
     def tried(self, first: int = 0) -> Iterator[Tried]:
         """Each candidate from `first` on, tried when asked for: the first of its fixes that helps, else the first.
@@ -74,25 +91,36 @@ class Search:
             yield self.try_candidate(place)
 
     def try_candidate(self, place: int) -> Tried:
-        outcomes = list[Tried]()
-        for fix in self.candidates[place]:
-            result = simulate_fix(self.simulation, self.key, fix.edits)
-            outcomes.append(Tried(place, fix, _without_place(result)))
-            if outcomes[-1].result.fits:
-                return outcomes[-1]
-        first = outcomes[0]
-        for fix, result in enlarge_for_competitors(self.simulation, self.key, first.fix, first.result):
-            if result.fits:
-                return Tried(place, fix, result)
-        return first
+        trials = self._try_variants(self.candidates[place])
+        fix, result = first = next(trials)
+        if not result.fits:
+            fix, result = next((one for one in trials if one[1].fits), first)
+        commands = write_commands(self.simulation, result.plan) if result.outcome != "no help" else ()
+        return Tried(place, fix, result, assess_risks(self.simulation, self.pod, fix, result), tuple(commands))
+
+    def _try_variants(self, candidate: Candidate) -> Iterator[tuple[Fix, Result]]:
+        yield (last := self._try(candidate[0]))
+        yield from map(self._try, candidate[1:])
+        for larger in enlarge_for_competitors(self.simulation, self.key, *last, self._prepared):
+            yield (last := larger)
+        yield from map(self._try, extend_to_replicas(self._prepared, self.cycle, *last))
+
+    def _try(self, fix: Fix) -> tuple[Fix, Result]:
+        return fix, _without_place(simulate_fix(self.simulation, self.key, fix.edits, self._prepared))
 
     def fix(self, fix_id: str) -> Fix | None:
         """The one of this id among all that may be told."""
         for fix in (one for candidate in self.candidates for one in candidate):
             if fix.id == fix_id:
                 return fix
-        found = (one.fix for one in self.tried() if one.fix.kind == "larger-node")
-        return next((one for one in found if one.id == fix_id), None)
+        return next((one.fix for one in self.tried() if one.fix.id == fix_id), None)
+
+
+def _leaves_node(edit: Edit) -> bool:
+    """Whether an edit only offers another node, which is of no use to a DaemonSet's pod."""
+    if isinstance(edit, Patch):
+        return any("nodeAffinity" in one.path for one in edit.puts) and edit.key[0] == "Pod"
+    return isinstance(edit, Clone) and edit.key[0] == "Node"
 
 
 def _candidates(simulation: Simulation, pod: Pod, cycle: Cycle, depth: int = 0) -> list[Candidate]:
@@ -150,12 +178,11 @@ def _without_place(result: Result) -> Result:
 
 
 def ranked(found: list[Tried]) -> list[Tried]:
-    """What helps first, the least effort first; then what does not."""
+    """What helps first, the lowest risk first; then what does not."""
     order = {"fits": 0, "unfinished": 1, "no help": 2}
     return sorted(found, key=lambda one: (order[one.result.outcome], *cost(one), one.place))
 
 
 def cost(one: Tried) -> tuple[int, int, float]:
-    """Others that lose their place weigh more than the effort."""
-    lost = sum(not moved.after for moved in (*one.result.moved, *one.result.preempted))
-    return int(lost > 0), one.fix.effort, one.fix.size
+    """Risk weighs more than effort."""
+    return int(one.risk), one.fix.effort, one.fix.size

@@ -1,31 +1,45 @@
-"""Tests one suggested fix with a dry run that ends when the pod is scheduled or rejected."""
+"""Tests one suggested fix with a dry run that ends when the pod, or its whole workload, is scheduled or rejected."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from typing import Any, Literal, TypeAlias
 
 from scheduler.engine.analysis.dry_run import DryRun
 from scheduler.engine.analysis.fixes.crowd import fits_anywhere, poppable, thin_out
 from scheduler.engine.analysis.fixes.edits import build_commands
+from scheduler.engine.analysis.fixes.execution import apply_plan, enable_controllers, get_daemon_node
+from scheduler.engine.analysis.fixes.plan import Plan, find_workload, plan_fix
+from scheduler.engine.analysis.workloads import (
+    WorkloadSummary,
+    explain_missing_pods,
+    find_top_owner,
+    summarize_workload,
+)
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.commands import ActivatePods
+from scheduler.engine.commands import AddObject, Command
 from scheduler.engine.cycle.decision import Decision
-from scheduler.engine.errors import PodiumError
-from scheduler.engine.framework.fixes.change import CONFIGURATION, Edit, Restart
+from scheduler.engine.errors import PodiumError, Refused
+from scheduler.engine.formatting import list_names
+from scheduler.engine.framework.fixes.change import CONFIGURATION, Clone, Edit, Restart, pod_key
 from scheduler.engine.framework.fixes.manifests import profile_of
-from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects import ObjectKey, PersistentVolumeClaim, Pod, Workload
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.queue.entry import ACTIVE, GATED, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.simulation.driver import Budget, wait_for_any_timer
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.objects import has_active_controller
+from scheduler.engine.state.objects import has_active_controller, read
+from scheduler.engine.state.owners import MANAGED
+from scheduler.engine.state.policies import Policies
+from scheduler.engine.state.work import Work
 
 Outcome: TypeAlias = Literal["fits", "no help", "unfinished"]
 MAX_PODS_AHEAD, MAX_STEPS_AFTER, MAX_ATTEMPTS = 30, 20, 3
 BUDGET = Budget(steps=200, virtual_us=120 * SECOND_US)
-REPLACEMENT_WAIT_US = 10 * SECOND_US
+REPLACEMENT_WAIT_US, RECONCILE_WAIT_US = 10 * SECOND_US, 600 * SECOND_US
+ROLLOUT_BUDGET = Budget(steps=3_000)
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,13 +53,23 @@ class Moved:
 
 
 @dataclass(frozen=True, slots=True)
+class Replicas:
+    """A workload's pods after a trial. A rollout can have Pending pods beyond the desired number."""
+
+    desired: int
+    scheduled: int
+    pending: int
+
+
+@dataclass(frozen=True, slots=True)
 class Result:
     """`node`: where the pod landed, of `feasible` nodes. `message`: the scheduler's word where it did not, or what is
     wrong with the change. `ahead`: how many pods come first, if these are too many; then it was tried out of turn.
 
     `moved`: pods that started anew because of the change; `preempted`: that had to give way; `also`: other waiting pods
     that were placed, with their nodes; where the pod does not fit, those that went before it. `rivals`: where it does
-    not fit, those that took room, with their nodes, also by preemption.
+    not fit, those that took room, with their nodes, also by preemption. `restarted`: other running pods that were
+    replaced. `daemons`: the pods that a new node starts with.
     """
 
     outcome: Outcome
@@ -59,6 +83,10 @@ class Result:
     also: tuple[tuple[str, str], ...] = ()
     rivals: tuple[tuple[str, str], ...] = ()
     decision: Decision | None = None
+    plan: Plan = field(default_factory=Plan)
+    replicas: Replicas | None = None
+    restarted: tuple[str, ...] = ()
+    daemons: tuple[Pod, ...] = ()
 
     @property
     def fits(self) -> bool:
@@ -76,13 +104,31 @@ def build_lookup(simulation: Simulation) -> Any:
     return look_up
 
 
-def simulate_fix(base: Simulation, key: str, edits: Sequence[Edit]) -> Result:
-    """Apply the edits to a fork and return what happens to the pending pod `key`."""
+def prepare_trials(base: Simulation) -> Simulation:
+    """Return a fork in which each controller reacts once a fix touches its workload."""
+    state = fork(base)
+    if not state.settings.controllers and not state.unseen_quota_usage:
+        Policies(state).keep_reported_usage()
+    for command in enable_controllers(state):
+        state.handle(command)
+        state.work = Work()
+    workloads = ((kind, one) for kind in MANAGED for one in state.objects(kind) if isinstance(one, Workload))
+    state.ignored_workloads = frozenset(get_key(kind, one) for kind, one in workloads if not one.spec.template)
+    return state
+
+
+def simulate_fix(base: Simulation, key: str, edits: Sequence[Edit], prepared: Simulation | None = None) -> Result:
+    """Return what the edits' plan does for the pending pod `key`. `prepared` saves repeating `prepare_trials`."""
+    plan, prepared = Plan(changes=list(edits)), prepared or prepare_trials(base)
     try:
-        first, then = build_commands(base, edits, build_lookup(base))
-        return _Trial(DryRun(base, [*first, ActivatePods((key,)), *then]), key, edits).evaluate()
+        plan = plan_fix(prepared, key, edits, original=base)
+        workload = find_workload(base, base.pods[key]) if edits else None
+        changed = [step.key for step in plan.steps if step.key[0] in MANAGED]
+        run = DryRun(prepared)
+        trial = _RolloutTrial(run, key, edits, workload, changed) if workload or changed else _Trial(run, key, edits)
+        return trial.try_plan(plan)
     except PodiumError as error:
-        return Result("no help", message=str(error))
+        return Result("no help", message=str(error), plan=plan)
 
 
 def apply_edits(base: Simulation, edits: Sequence[Edit]) -> Simulation | None:
@@ -99,6 +145,34 @@ class _Trial:
         self.restarted = [f"{edit.key[1]}/{edit.key[2]}" for edit in edits if isinstance(edit, Restart)]
         self.pods_ahead = 0
         self.is_crowded = False
+
+    def try_plan(self, plan: Plan) -> Result:
+        run, before = self.run, self.run.before
+        apply_plan(self.state, self.key, plan, self._admit_and_apply)
+        nodes = [step.name for step in plan.steps if isinstance(step, Clone) and step.key[0] == "Node"]
+        daemons = tuple(info.pod for name in nodes[:1] for info in self.state.cluster.pods_on(name))
+        result = self.evaluate()
+        displaced = {*self.restarted, *run.preempted}
+        touched = {step.key for step in plan.steps} - plan.unapplied
+        stopped = [pod for key in run.deleted if key not in displaced and (pod := before.pod(key)) and pod.node_name]
+        restarted = tuple(pod.key for pod in stopped if {pod_key(pod), find_workload(before, pod)} & touched)
+        if result.fits and (stranded := self._list_stranded(plan)):
+            result = replace(result, outcome="no help", message=f"{list_names(stranded)} could not be rescheduled.")
+        return replace(result, plan=plan, restarted=restarted, daemons=daemons)
+
+    def _admit_and_apply(self, command: Command) -> None:
+        if isinstance(command, AddObject):
+            new = read(command.kind, command.manifest)
+            if isinstance(new, Pod | PersistentVolumeClaim) and (error := Policies(self.state).admit(new)):
+                raise Refused(f"Admission would refuse the change: {error}")
+        self.run.apply([command])
+
+    def _list_stranded(self, plan: Plan) -> list[str]:
+        """Return the Pending pods that the plan created by changing other pods or workloads."""
+        touched = {step.key for step in plan.steps} - {find_workload(self.run.before, self.run.before.pods[self.key])}
+        keys = [key for key in dict.fromkeys(self.run.created) if key != self.key]
+        pending = [pod for key in keys if (pod := self.state.pod(key)) and not pod.node_name]
+        return [pod.key for pod in pending if {pod_key(pod), find_workload(self.state, pod)} & touched]
 
     def evaluate(self) -> Result:
         run = self.run
@@ -143,7 +217,7 @@ class _Trial:
         run, deadline_us = self.run, self.state.now_us + REPLACEMENT_WAIT_US
 
         def drop_bystanders() -> bool:
-            kept = set(run.find_replacements(self.restarted).values())
+            kept = set(run.created)
             if not thin_out(self.state, kept, feared=priority):
                 for queued in poppable(self.state):
                     if queued.key not in kept:
@@ -151,7 +225,8 @@ class _Trial:
             return False
 
         def wait_for_replacements(state: Simulation) -> int | None:
-            missing = set(self.restarted) - run.find_replacements(self.restarted).keys()
+            displaced = [key for key in (*self.restarted, *run.preempted) if key in run.before.pods]
+            missing = set(displaced) - run.find_replacements(displaced).keys()
             expected = any(has_active_controller(run.before, run.before.pods[key]) for key in missing)
             return state.next_timer_us if expected and state.now_us < deadline_us else None
 
@@ -205,3 +280,73 @@ class _Trial:
         pod, origin = self.state.pod(replacement), self.run.before.pod(key)
         before = (origin.node_name if origin is not None else "") or self.run.bound.get(key, "")
         return Moved(key, before, pod.node_name if pod else "", pod is not None and not pod.node_name)
+
+
+class _RolloutTrial(_Trial):
+    """Runs until the pod's workload, and the `changed` ones, have settled. Every replica has to be scheduled."""
+
+    def __init__(
+        self, run: DryRun, key: str, edits: Sequence[Edit], workload: ObjectKey | None, changed: list[ObjectKey]
+    ) -> None:
+        super().__init__(run, key, edits)
+        self.workload, self.pod = workload, run.before.pods[key]
+        self.watched = {find_top_owner(run.before, one) for one in (pod_key(self.pod), *changed)}
+        self.skipped = 0
+
+    def evaluate(self) -> Result:
+        run, state, node = self.run, self.state, get_daemon_node(self.pod)
+        run.run_until(self._drop_bystanders, ROLLOUT_BUDGET, self._wait)
+        if self.workload:
+            summary = summarize_workload(state, self.workload)
+        else:
+            summary = WorkloadSummary(pod_key(self.pod), pods=list(filter(None, [state.pod(self.key)])), desired=1)
+        # A DaemonSet's pods on other nodes have causes of their own, unless the fix took their place away.
+        nodes = {node, *(pod.node_name for key in run.deleted if (pod := run.before.pod(key)))}
+        pending = [pod.key for pod in summary.pending if not node or get_daemon_node(pod) in nodes]
+        bound = [pod.key for pod in summary.pods if pod.key in run.bound and node in ("", pod.node_name)]
+        is_failing = any(key in state.work.failures for key in summary.members)
+        fits = bool(bound) and not pending and not is_failing and bool(node or not summary.missing)
+        if pending or self.key not in bound:
+            self.key = (pending[::-1] or bound or [self.key])[0]
+        outcome: Outcome = "unfinished" if run.is_exhausted else "fits" if fits else "no help"
+        result = self._build_result(outcome, run.seconds, self._list_other_bindings())
+        if not fits and (is_failing or not pending):
+            reason = explain_missing_pods(state, replace(summary, desired=len(summary.pods) + 1))
+            result = replace(result, message=f"No replacement pod is created{f': {reason}' if reason else '.'}")
+        self.key = self.pod.key
+        replicas = Replicas(summary.desired, len(summary.pods) - len(summary.pending), len(summary.pending))
+        return replace(result, ahead=self.skipped, replicas=replicas if self.workload else None)
+
+    def _is_watched(self, key: ObjectKey) -> bool:
+        return find_top_owner(self.state, key) in self.watched
+
+    def _list_other_bindings(self) -> dict[str, str]:
+        pods = (pod for key in self.run.bound if (pod := self.state.pod(key)) and key in self.run.before.pods)
+        return {pod.key: pod.node_name for pod in pods if not self._is_watched(pod_key(pod))}
+
+    def _drop_bystanders(self) -> bool:
+        """Other pods take their turns until there are too many. Then those that fit nowhere are dropped, or all."""
+        state, head = self.state, self.state.queue.head()
+        if head is None or state.open_cycle is not None or self._is_watched(pod_key(head.pod)):
+            return False
+        self.pods_ahead += 1
+        if self.pods_ahead > MAX_PODS_AHEAD:
+            kept = {one.key for one in poppable(state) if self._is_watched(pod_key(one.pod))}
+            thin_out(state, kept)
+            for queued in poppable(state):
+                if queued.key not in kept:
+                    state.queue.remove(queued.key)
+                    self.skipped += 1
+        return False
+
+    def _wait(self, state: Simulation) -> int | None:
+        before, work, limit_us = self.run.before, state.work, state.now_us + RECONCILE_WAIT_US
+        self.watched |= {find_top_owner(before, pod_key(pod)) for key in self.run.preempted if (pod := before.pod(key))}
+        retried = [one.key for one in state.queue.backing_off if not one.entry.consecutive_errors]
+        busy = [pod_key(pod) for key in (*work.readying, *state.preempting, *retried) if (pod := state.pod(key))]
+        busy += [
+            key
+            for key in work.reconciles
+            if (work.reconciles.moment_of(key) or 0) <= (state.now_us + SECOND_US if key in work.failures else limit_us)
+        ]
+        return state.next_timer_us if any(map(self._is_watched, busy)) else None

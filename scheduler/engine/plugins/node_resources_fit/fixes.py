@@ -43,11 +43,11 @@ def ask_for_less(
         if names not in seen and len(fixes) < WAYS:
             seen.add(names)
             targets = {name: int(room[name][place]) for name in names}
-            fixes += _ask(cycle, targets, float(share[place]))
+            fixes += suggest_requests(cycle, targets, float(share[place]))
     return fixes
 
 
-def _ask(cycle: CycleContext, targets: Mapping[str, int], share: float) -> Iterator[Fix]:
+def suggest_requests(cycle: CycleContext, targets: Mapping[str, int], share: float) -> Iterator[Fix]:
     found = lowered(cycle.pod.pod, targets)
     if found is None:
         return

@@ -8,10 +8,11 @@ from difflib import get_close_matches
 import msgspec
 
 from scheduler.engine.framework import CycleContext
-from scheduler.engine.framework.fixes.change import Create, Edit, Effort, Fix, Put, pod_patch
+from scheduler.engine.framework.fixes.change import Clone, Edit, Effort, Fix, Patch, Put, pod_patch
 from scheduler.engine.framework.fixes.combining import merged, together
 from scheduler.engine.objects import ObjectKey, PersistentVolumeClaim, Pod, StorageClass
 from scheduler.engine.objects.base import namespace_of
+from scheduler.engine.objects.storage import IS_DEFAULT, is_default
 from scheduler.engine.volumes.claims import (
     WAIT_FOR_FIRST_CONSUMER,
     Claim,
@@ -125,6 +126,8 @@ def _unbound(cycle: CycleContext, claim: PersistentVolumeClaim) -> Iterator[Fix]
     suitable = [one for one in volumes if not wanted or one.volume.name == wanted]
     for one in suitable[:NEAREST]:
         yield from mended(claim, one, binds=True)
+    if claim.spec.storage_class_name is None and not class_name(claim) and not wanted:
+        yield from _suggest_default_class(cycle)
     if found is None and class_name(claim):
         yield from _other_class(cycle, claim)
     late = late_class(cycle.snapshot, class_name(claim))
@@ -148,15 +151,19 @@ def _other_class(cycle: CycleContext, claim: PersistentVolumeClaim) -> Iterator[
         yield Fix("class", title, (_class(name, like),), Effort.NODE, 2)
 
 
-def _class(name: str, like: StorageClass) -> Create:
-    manifest = {
-        "apiVersion": "storage.k8s.io/v1",
-        "kind": CLASS,
-        "metadata": {"name": name},
-        "provisioner": like.provisioner,
-        "volumeBindingMode": like.volume_binding_mode,
-    }
-    return Create((CLASS, "", name), manifest)
+def _class(name: str, like: StorageClass) -> Clone:
+    """The copy keeps the parameters, but not the annotation that marks a default."""
+    return Clone((CLASS, "", like.name), name, (Put(("metadata", "annotations")),))
+
+
+def _suggest_default_class(cycle: CycleContext) -> Iterator[Fix]:
+    """A claim that names no class gets the default as soon as there is one."""
+    found = list(classes(cycle.snapshot))
+    if found and not is_default(found[0]):
+        name = (late_class(cycle.snapshot) or found[0]).name
+        patch = Patch((CLASS, "", name), (Put(("metadata", "annotations", IS_DEFAULT[0]), "true"),))
+        note = "The claim names no class, and the cluster has no default class."
+        yield Fix("default-class", f"Make StorageClass `{name}` the default", (patch,), Effort.SETTING, 1, note=note)
 
 
 def of_class(claim: PersistentVolumeClaim, name: str, effort: Effort, size: float, note: str) -> Fix:

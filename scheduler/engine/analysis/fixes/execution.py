@@ -1,0 +1,139 @@
+"""Applies a plan to a simulation, for a trial or for a branch."""
+
+from collections.abc import Callable
+
+from msgspec import to_builtins
+
+from scheduler.engine.admission.admission import admit, assign_identity
+from scheduler.engine.analysis.fixes.edits import build_commands
+from scheduler.engine.analysis.fixes.plan import Plan, Recreate, Step, Wait, find_workload
+from scheduler.engine.analysis.workloads import summarize_workload
+from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.commands import (
+    ActivatePods,
+    AddObject,
+    AdvanceClock,
+    ChangeProfile,
+    Command,
+    DeleteObject,
+    InitializeObjects,
+    UpdateObject,
+)
+from scheduler.engine.controllers.making import context_of
+from scheduler.engine.controllers.volumes import CLAIM
+from scheduler.engine.errors import Refused
+from scheduler.engine.framework.fixes.change import Clone, Delete, Patch, Put, pod_key
+from scheduler.engine.framework.fixes.manifests import put
+from scheduler.engine.objects import ObjectKey, Pod, Workload
+from scheduler.engine.objects.patch import reset_pod
+from scheduler.engine.objects.pods import MIRROR
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.owners import MANAGED, controller_of
+from scheduler.engine.workloads.daemon_template import node_of
+
+_RECONCILES = 4  # enough for a change to reach the pods from a UnitedDeployment
+
+
+def enable_controllers(state: Simulation) -> list[Command]:
+    """Return the command that switches controllers on, if they are off and there is a workload to control."""
+    workloads = (one for kind in MANAGED for one in state.objects(kind))
+    if state.settings.controllers or not any(isinstance(one, Workload) and one.spec.template for one in workloads):
+        return []
+    return [ChangeProfile(state.configuration, to_builtins(state.settings) | {"controllers": True})]
+
+
+def get_daemon_node(pod: Pod) -> str:
+    """Return the node that a DaemonSet's pod belongs to, or "" for any other pod."""
+    is_daemon = (owner := controller_of(pod)) and owner[0] == "DaemonSet"
+    return pod.node_name or node_of(to_builtins(pod.spec)) if is_daemon else ""
+
+
+def apply_plan(state: Simulation, key: str, plan: Plan, handle: Callable[[Command], object]) -> None:
+    """Apply the steps through `handle`, and leave the pod `key`, or its workload's pods, ready to be scheduled.
+
+    Only the pods that a step waits for are bound: moved pods, and DaemonSet pods of new nodes. Raises PodiumError.
+    """
+    workload, execution = find_workload(state, state.pods[key]), _Execution(state, handle)
+    for step in plan.steps:
+        execution.apply(step)
+    if claims := tuple(step.key for step in plan.steps if isinstance(step, Recreate) and step.key[0] == CLAIM):
+        handle(InitializeObjects(claims))
+    execution.start_daemons([step for step in plan.steps if isinstance(step, Clone) and step.key[0] == "Node"])
+    if any(step.key[0] in MANAGED or isinstance(step, Delete) for step in plan.steps):
+        execution.run_controllers()
+    keys = [pod.key for pod in summarize_workload(state, workload).pending] if workload else [key]
+    handle(ActivatePods(tuple(one for one in keys if state.queued(one))))
+
+
+class _Execution:
+    def __init__(self, state: Simulation, handle: Callable[[Command], object]) -> None:
+        self.state, self.handle = state, handle
+        self.moved: list[str] = []
+        self.shrunk: dict[ObjectKey, set[str]] = {}  # the pods that were Pending before one was deleted
+
+    def apply(self, step: Step) -> None:
+        if isinstance(step, Recreate):
+            self._recreate(step)
+        elif isinstance(step, Delete) or (isinstance(step, Wait) and step.until == "deleted"):
+            self._delete(step.key)
+        elif not isinstance(step, Wait):
+            for command in build_commands(self.state, [step], self.state.get_manifest)[0]:
+                self.handle(command)
+        elif step.until == "rescheduled":
+            self.run_controllers()
+            for key, pending in self.shrunk.items():
+                self.moved += [pod.key for pod in summarize_workload(self.state, key).pending if pod.key not in pending]
+            for pod in self.moved:
+                self._bind(self.state.pods[pod])
+            self.moved, self.shrunk = [], {}
+
+    def run_controllers(self) -> None:
+        if len(self.state.work.reconciles):
+            self.handle(AdvanceClock(self.state.now_us + _RECONCILES * self.state.settings.controller_us))
+
+    def start_daemons(self, clones: list[Clone]) -> None:
+        """Static pods, and the pods of DaemonSets that are not in the input, are copied from the original node."""
+        state, names = self.state, {clone.name for clone in clones}
+        if not clones:
+            return
+        for clone in clones:
+            for pod in [info.pod for info in state.cluster.pods_on(clone.key[2]) if not info.pod.is_terminating]:
+                if MIRROR in pod.annotations or (get_daemon_node(pod) and not find_workload(state, pod)):
+                    name = Put(("metadata", "name"), f"{pod.name[:180]}-{clone.name}")
+                    puts = [name, Put(("spec", "nodeName"), clone.name)]
+                    self.handle(AddObject("Pod", put(reset_pod(state.get_manifest(pod_key(pod))), puts)))
+        self.run_controllers()
+        for pod in [one.pod for one in state.queue.active if get_daemon_node(one.pod) in names]:
+            if message := self._bind(pod):
+                raise Refused(f"DaemonSet pod `{pod.key}` does not fit on the new node ({message})")
+
+    def _delete(self, key: ObjectKey) -> None:
+        found = self.state.cluster.get(*key)
+        if isinstance(found, Pod) and found.node_name and (workload := find_workload(self.state, found)):
+            self.shrunk.setdefault(workload, {pod.key for pod in summarize_workload(self.state, workload).pending})
+        if found is not None:
+            self.handle(DeleteObject(*key))
+
+    def _recreate(self, step: Recreate) -> None:
+        if step.orphan:
+            self.apply(Patch(step.key, step.puts))
+            return
+        state, kind, old = self.state, step.key[0], self.state.get_manifest(step.key)
+        manifest = reset_pod(put(old, step.puts))
+        if kind == "Pod" and (pod := state.pods["/".join(step.key[1:])]):
+            self.moved += [pod.key] if pod.node_name else []
+            if any(volume.ephemeral for volume in pod.spec.volumes or ()):  # its claims stand in for new ones
+                manifest["metadata"]["uid"] = pod.uid
+        self.handle(DeleteObject(*step.key))
+        manifest = assign_identity(kind, admit(kind, manifest, context_of(state)), to_rfc3339(state.now_us))
+        self.handle(AddObject(kind, manifest))
+
+    def _bind(self, pod: Pod) -> str:
+        """Schedule a pod ahead of the queue. Return the scheduler's message if no node takes it."""
+        decision = self.state.new_cycle(pod).run()
+        if not decision.node:
+            return decision.message
+        ready = {"type": "Ready", "status": "True", "lastTransitionTime": to_rfc3339(self.state.now_us)}
+        puts = [Put(("spec", "nodeName"), decision.node), Put(("status",), {"phase": "Running", "conditions": [ready]})]
+        self.handle(UpdateObject("Pod", put(self.state.get_manifest(pod_key(pod)), puts)))
+        return ""

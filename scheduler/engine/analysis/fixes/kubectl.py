@@ -1,0 +1,147 @@
+"""Writes a plan as shell commands. They hold names and changed fields only; whole objects come from the cluster."""
+
+import json
+import re
+import shlex
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from scheduler.engine.analysis.fixes.patches import find_differences, get_path
+from scheduler.engine.analysis.fixes.plan import Plan, Recreate, Step, Wait, list_removed_taints
+from scheduler.engine.framework.fixes.change import Clone, Create, Delete, Patch, Path, Put
+from scheduler.engine.framework.fixes.manifests import Manifest, put
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.owners import is_orphan
+from scheduler.engine.volumes.claims import BIND_COMPLETED
+
+RESCHEDULE_SECONDS = 5
+_RESOURCES = {
+    "AdvancedStatefulSet": "statefulset.apps.kruise.io",
+    "PersistentVolume": "pv",
+    "PersistentVolumeClaim": "pvc",
+}
+_BOUND = ("metadata", "annotations", BIND_COMPLETED)
+_JOB_UID = {"labels": {"controller-uid": None, "batch.kubernetes.io/controller-uid": None}}
+
+
+def write_commands(state: Simulation, plan: Plan) -> list[str]:
+    """Return lines for `bash -e`, or none if a part of the plan needs more than kubectl."""
+    return [] if plan.manual else [line for step in plan.steps for line in _write_step(state, step)]
+
+
+def _write_step(state: Simulation, step: Step) -> Iterator[str]:
+    key, found = step.key, state.cluster.get(*step.key)
+    before = state.get_manifest(key) if found else {}
+    match step:
+        case Patch():
+            puts = [one for one in step.puts if one.path[0] != "status" and one.path != _BOUND]
+            yield from _patch_node(key, before, puts) if key[0] == "Node" else _patch(key, before, puts)
+        case Create():
+            manifest = put(step.manifest, [Put(("status",))])
+            if get_path(manifest, _BOUND):
+                manifest = put(manifest, [Put(_BOUND)])
+            yield f"printf %s {shlex.quote(_encode(manifest))} | kubectl create -f -"
+        case Clone():
+            patch = _build_patch(before, [Put(("metadata", "name"), step.name), *step.puts])
+            yield f"{_kubectl('get', key, '-o', 'json')} | {_patch_locally('-', patch)} | kubectl create -f -"
+        case Recreate() if key[0] != "Pod" or (found and is_orphan(found)):
+            yield _save(key)
+            yield _recreate(step, before)
+        case Delete() | Recreate():
+            if key[0] != "Pod" or (found and is_orphan(found)):
+                yield _save(key)
+            yield _kubectl("delete", key, "--ignore-not-found")
+        case Wait(until="deleted"):
+            yield _kubectl("wait", key, "--for=delete", "--timeout=15m")
+        case Wait(until="observed"):
+            generation = _kubectl("get", key, "-o", "jsonpath={.metadata.generation}")
+            yield f'{_kubectl("wait", key, "--for=jsonpath={.status.observedGeneration}")}="$({generation})"'
+        case Wait():
+            yield f"sleep {RESCHEDULE_SECONDS}"
+
+
+def _kubectl(verb: str, key: ObjectKey, *arguments: str) -> str:
+    kind, namespace, name = key
+    scope = ["-n", namespace] if namespace else []
+    return shlex.join(["kubectl", verb, f"{_RESOURCES.get(kind, kind.lower())}/{name}", *scope, *arguments])
+
+
+def _encode(value: Any) -> str:
+    return json.dumps(value, separators=(",", ":"))
+
+
+def _patch(key: ObjectKey, before: Manifest, puts: Sequence[Put]) -> Iterator[str]:
+    if patch := _build_patch(before, puts):
+        yield _kubectl("patch", key, *patch)
+
+
+def _patch_node(key: ObjectKey, before: Manifest, puts: Sequence[Put]) -> Iterator[str]:
+    for taint in list_removed_taints(before, puts):
+        yield shlex.join(["kubectl", "taint", "node", "--", key[2], f"{taint['key']}:{taint.get('effect', '')}-"])
+    for one in puts:
+        if one.path == ("spec", "unschedulable"):
+            yield _kubectl("cordon" if one.value else "uncordon", key)
+        elif one.path[:-1] == ("metadata", "labels") and one.value is not None:
+            yield _kubectl("label", key, "--overwrite", "--", f"{one.path[-1]}={one.value}")
+        elif one.path[:2] != ("spec", "taints"):
+            yield from _patch(key, before, [one])
+
+
+def _build_patch(before: Manifest, puts: Sequence[Put]) -> list[str]:
+    """Return the arguments of a merge patch or, for items of lists, of a JSON patch that checks their names."""
+    changes = list(find_differences(before, put(before, puts)))
+    if any(isinstance(part, int) for one in changes for part in one.path):
+        items = (one.path[: at + 1] for one in changes for at, part in enumerate(one.path) if isinstance(part, int))
+        names = {(*path, "name"): get_path(before, (*path, "name")) for path in items}
+        tests = [{"op": "test", "path": _to_pointer(path), "value": name} for path, name in names.items() if name]
+        return ["--type=json", "-p", _encode([*tests, *(_build_operation(before, one) for one in changes)])]
+    patch: dict[Any, Any] = {}
+    for one in changes:
+        parent = patch
+        for part in one.path[:-1]:
+            parent = parent.setdefault(part, {})
+        parent[one.path[-1]] = one.value
+    return ["--type=merge", "-p", _encode(patch)] if patch else []
+
+
+def _build_operation(before: Manifest, change: Put) -> Manifest:
+    if change.value is None:
+        return {"op": "remove", "path": _to_pointer(change.path)}
+    if not isinstance(change.path[-1], int):
+        return {"op": "add", "path": _to_pointer(change.path), "value": change.value}
+    if get_path(before, change.path) is None:
+        return {"op": "add", "path": _to_pointer((*change.path[:-1], "-")), "value": change.value}
+    return {"op": "replace", "path": _to_pointer(change.path), "value": change.value}
+
+
+def _to_pointer(path: Path) -> str:
+    return "".join("/" + str(part).replace("~", "~0").replace("/", "~1") for part in path)
+
+
+def _name_backup(key: ObjectKey) -> str:
+    return re.sub(r"[^a-z0-9.-]", "_", "_".join(key).lower())[:240] + ".backup.json"
+
+
+def _save(key: ObjectKey) -> str:
+    """A failed read must not empty an earlier backup, which may be the only copy by then."""
+    return f'(umask 077; live=$({_kubectl("get", key, "-o", "json")}) && printf %s "$live" > {_name_backup(key)})'
+
+
+def _patch_locally(source: str, patch: list[str]) -> str:
+    return shlex.join(["kubectl", "patch", "--local", "-f", source, *patch, "-o", "json"])
+
+
+def _recreate(step: Recreate, before: Manifest) -> str:
+    """If a patch fails, `kubectl replace` gets no input and deletes nothing."""
+    reset: Manifest = {"status": None}
+    if step.key[0] == "Pod":
+        reset["spec"] = {"nodeName": None, "ephemeralContainers": None, "priority": None, "preemptionPolicy": None}
+    elif step.key[0] == "Job":
+        selector = get_path(before, ("spec", "selector"))
+        if not selector or _JOB_UID["labels"].keys() & (selector.get("matchLabels") or {}).keys():
+            reset |= {"metadata": _JOB_UID, "spec": {"selector": None, "template": {"metadata": _JOB_UID}}}
+    patches = filter(None, (_build_patch(before, step.puts), ["--type=merge", "-p", _encode(reset)]))
+    stages = [_patch_locally("-" if index else _name_backup(step.key), one) for index, one in enumerate(patches)]
+    cascade = " --cascade=orphan" if step.orphan else " --cascade=foreground" if step.key[0] == "Job" else ""
+    return " | ".join([*stages, f"kubectl replace --force{cascade} -f -"])

@@ -1,0 +1,76 @@
+"""The smallest patch between two manifests, and the same patch for a pod's template."""
+
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from scheduler.engine.errors import Refused
+from scheduler.engine.framework.fixes.change import Path, Put
+from scheduler.engine.framework.fixes.manifests import Manifest, put
+
+FROM_PRIORITY_CLASS = (Put(("spec", "priority")), Put(("spec", "preemptionPolicy")))
+
+
+def get_path(value: Any, path: Path) -> Any:
+    """Return the value at a path, or None."""
+    try:
+        for part in path:
+            value = value[part]
+    except (LookupError, TypeError):
+        return None
+    return value
+
+
+def find_differences(before: Any, after: Any, path: Path = ()) -> Iterator[Put]:
+    """An index past the end of a list appends to it. A list that shrinks is replaced."""
+    if before == after:
+        return
+    if isinstance(before, dict) and isinstance(after, dict):
+        for name in before | after:
+            yield from find_differences(before.get(name), after.get(name), (*path, name))
+    elif isinstance(before, list) and isinstance(after, list) and 0 < len(before) <= len(after):
+        for index, item in enumerate(after):
+            yield from find_differences(get_path(before, (index,)), item, (*path, index))
+    else:
+        yield Put(path, after)
+
+
+def unmerge_label_keys(value: Any) -> Any:
+    """Remove the expressions that the API server derived from matchLabelKeys. It refuses them in a new pod."""
+    if isinstance(value, list):
+        return [unmerge_label_keys(item) for item in value]
+    if not isinstance(value, dict):
+        return value
+    path = ("labelSelector", "matchExpressions")
+    if expressions := get_path(value, path):
+        keys = [*(value.get("matchLabelKeys") or ()), *(value.get("mismatchLabelKeys") or ())]
+        return put(value, [Put(path, [one for one in expressions if one.get("key") not in keys] or None)])
+    return {name: unmerge_label_keys(item) for name, item in value.items()}
+
+
+def change_template(template: Manifest, pod: Manifest, puts: Iterable[Put]) -> Manifest:
+    """Return the template with a change to one of its pods. Raises Refused if the field does not come from it."""
+    before, after = unmerge_label_keys(pod), unmerge_label_keys(put(pod, puts))
+    for change in find_differences(before, after):
+        is_derived = Put(change.path) in FROM_PRIORITY_CLASS
+        template = put(template, [Put(change.path) if is_derived else _locate(template, before, change)])
+    return template
+
+
+def _locate(template: Manifest, pod: Manifest, change: Put) -> Put:
+    """Admission adds containers, volumes and tolerations, so positions in the pod and in the template differ."""
+    path: Path = ()
+    field = ".".join(map(str, change.path))
+    missing = Refused(f"`{field}` is not in the pod template. A controller or admission sets it.")
+    for depth, part in enumerate(change.path, 1):
+        if isinstance(part, int):
+            items, item = get_path(template, path) or [], get_path(pod, change.path[:depth])
+            if item is None:
+                return Put(path, [*items, change.value])
+            if name := get_path(item, ("name",)):
+                part = next((index for index, one in enumerate(items) if get_path(one, ("name",)) == name), len(items))
+            if part >= len(items):
+                raise missing
+        path = (*path, part)
+    if change.value is None and get_path(template, path) is None:
+        raise missing
+    return Put(path, change.value)

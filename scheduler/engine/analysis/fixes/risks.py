@@ -1,0 +1,129 @@
+"""What a fix costs: disrupted pods, broken budgets, lost replicas or data, and smaller requests."""
+
+from collections.abc import Iterator
+from enum import IntEnum
+from typing import NamedTuple
+
+import msgspec
+
+from scheduler.engine.analysis.fixes.patches import get_path
+from scheduler.engine.analysis.fixes.plan import Recreate
+from scheduler.engine.analysis.fixes.trial import Result
+from scheduler.engine.controllers.volumes import CLAIM
+from scheduler.engine.formatting import count, format_amount, list_names
+from scheduler.engine.framework.fixes.change import Delete, Effort, Fix, Patch, pod_key
+from scheduler.engine.framework.fixes.manifests import put
+from scheduler.engine.objects import Pod
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.evictions import EvictionApi
+from scheduler.engine.state.owners import controller_of, is_orphan
+from scheduler.engine.values.requests import pod_requests
+
+
+class Level(IntEnum):
+    LOW = 0
+    MEDIUM = 1
+    HIGH = 2
+    DESTRUCTIVE = 3
+
+
+class Risk(NamedTuple):
+    level: Level
+    text: str
+
+
+_BY_KIND = {
+    "no-claim": Risk(Level.DESTRUCTIVE, "The pod's data is no longer persistent."),
+    "restore-volume": Risk(Level.HIGH, "Anything written after the backup or snapshot is lost."),
+    "volume-free": Risk(Level.HIGH, "The pod can read and overwrite the data on the volume."),
+    "rollout": Risk(Level.MEDIUM, "Old pods stop before their replacements are ready, in later rollouts too."),
+    "default-class": Risk(Level.LOW, "Every claim without a class gets this one."),
+    "untaint": Risk(Level.LOW, "Other pods can be scheduled to the node too."),
+}
+
+
+def assess_risks(state: Simulation, pod: Pod, fix: Fix, result: Result) -> tuple[Risk, ...]:
+    """Return the risks of a fix that was tried on `state`, the worst first."""
+    risks = [_BY_KIND[kind] for kind in dict.fromkeys(fix.kind.split("+")) if kind in _BY_KIND]
+    risks += [*_assess_steps(state, result), *_assess_disruption(state, pod, fix, result)]
+    before = pod_requests(pod)
+    for name, amount in find_reduced_requests(pod, fix).items():
+        share, amounts = 1 - amount / before[name], [format_amount(name, one) for one in (before[name], amount)]
+        text = f"Cuts the {name} request by {min(max(share, 0.01), 0.99):.0%}, from {' to '.join(amounts)}."
+        risks.append(Risk(Level.HIGH if share > 0.5 else Level.LOW, text))
+    if fix.effort >= Effort.GROW and not any(one.level for one in risks):
+        grows = fix.effort == Effort.GROW and "tolerate" not in fix.kind
+        risks.append(Risk(Level.MEDIUM, "Needs more capacity." if grows else "Relaxes a rule that may be deliberate."))
+    return tuple(sorted(dict.fromkeys(risks), key=lambda one: -one.level))
+
+
+def find_reduced_requests(pod: Pod, fix: Fix) -> dict[str, int]:
+    """Return the new amount of each request that the fix lowers."""
+    puts = [one for edit in fix.edits if isinstance(edit, Patch) and edit.key == pod_key(pod) for one in edit.puts]
+    manifest = put(msgspec.to_builtins(pod), [one for one in puts if "resources" in one.path])
+    after = pod_requests(msgspec.convert(manifest, Pod))
+    return {name: after.get(name, 0) for name, amount in pod_requests(pod).items() if after.get(name, 0) < amount}
+
+
+def _assess_steps(state: Simulation, result: Result) -> Iterator[Risk]:
+    for step in result.plan.steps:
+        kind, name = step.key[0], f"`{step.key[2]}`"
+        if isinstance(step, Patch):
+            for one in step.puts:
+                if one.path == ("spec", "replicas"):
+                    yield Risk(Level.DESTRUCTIVE, f"Scales {kind} {name} down to {count(one.value, 'replica')}.")
+                elif one.path == ("spec", "suspend"):
+                    yield Risk(Level.DESTRUCTIVE, f"Suspends Job {name}, which stops all its pods.")
+        elif isinstance(step, Recreate | Delete) and step.key not in result.plan.unapplied:
+            before = state.get_manifest(step.key)
+            if kind == CLAIM and get_path(before, ("spec", "volumeName")):
+                yield Risk(Level.DESTRUCTIVE, f"Deletes claim {name}. The pod loses the data of its volume.")
+            elif kind == CLAIM:
+                yield Risk(Level.LOW, f"Recreates claim {name}, which has no data yet.")
+            elif kind == "Job":
+                has_run = result.restarted or get_path(before, ("status", "succeeded"))
+                yield Risk(
+                    Level.HIGH if has_run else Level.LOW, f"Recreates Job {name}, which starts from the beginning."
+                )
+            elif isinstance(step, Recreate) and step.orphan:
+                yield Risk(Level.MEDIUM, f"Recreates {kind} {name} to change its claim template. Running pods stay.")
+            elif kind == "Pod" and isinstance(step, Recreate) and is_orphan(pod := state.pods["/".join(step.key[1:])]):
+                text = f"`{pod.key}` has no controller: it is deleted, then created from a saved copy."
+                yield Risk(Level.HIGH if pod.node_name else Level.LOW, text)
+
+
+def _assess_disruption(state: Simulation, pod: Pod, fix: Fix, result: Result) -> Iterator[Risk]:
+    def find(keys: list[str]) -> list[Pod]:
+        return [one for key in keys if (one := state.pod(key)) and one.node_name and not one.is_terminating]
+
+    deleted = ["/".join(edit.key[1:]) for edit in fix.edits if isinstance(edit, Delete) and edit.key[0] == "Pod"]
+    displaced = (*result.moved, *result.preempted)
+    evicted = find([*deleted, *(one.pod for one in displaced)])
+    lost = find([*deleted, *(one.pod for one in displaced if not one.after)])
+    restarted = find([key for key in result.restarted if key not in deleted])
+    scratch = [
+        one
+        for one in (*evicted, *restarted)
+        if any(volume.empty_dir is not None or volume.ephemeral for volume in one.spec.volumes or ())
+    ]
+    jobs = [one for one in evicted if (owner := controller_of(one)) and owner[0] == "Job"]
+    for level, text, pods in (
+        (Level.DESTRUCTIVE, "Removes {}, which no controller recreates.", [one for one in lost if is_orphan(one)]),
+        (Level.DESTRUCTIVE, "Removes {} with no running replacement.", [one for one in lost if not is_orphan(one)]),
+        (
+            Level.DESTRUCTIVE,
+            "Deletes the emptyDir or ephemeral data of {}.",
+            [one for one in evicted if one in scratch],
+        ),
+        (Level.HIGH, "Evicts {} despite a higher priority.", [one for one in evicted if one.priority > pod.priority]),
+        (Level.HIGH, "Interrupts {}, which counts against the Job's backoffLimit.", jobs),
+        (Level.MEDIUM, "Evicts {}.", [one for one in evicted if one not in lost]),
+        (Level.MEDIUM, "Clears the emptyDir or ephemeral data of {}.", [one for one in scratch if one not in evicted]),
+        (Level.LOW, "Restarts {}.", restarted),
+    ):
+        if pods:
+            yield Risk(level, text.format(list_names(one.key for one in pods)))
+    api = EvictionApi(state)
+    for one in [*evicted, *(restarted[:1] if "rollout" in fix.kind else ())]:
+        if reason := api.evict(one):
+            yield Risk(Level.HIGH, f"Stopping `{one.key}` breaks a budget: {reason}.")
