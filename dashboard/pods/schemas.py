@@ -194,6 +194,12 @@ class FixChange(TypedDict):
     diff: list[str]
 
 
+class FixReplicas(TypedDict):
+    desired: int
+    scheduled: int
+    pending: int
+
+
 class TriedFix(TypedDict):
     id: str
     kind: str
@@ -211,6 +217,11 @@ class TriedFix(TypedDict):
     also: list[PlacedPod]
     message: str
     changes: list[FixChange]
+    commands: list[str]
+    manual: str  # why there are no commands
+    risk: Literal["low", "medium", "high", "destructive"]
+    risks: list[str]
+    replicas: FixReplicas | None
 
 
 class Fixes(TypedDict):

@@ -3,12 +3,14 @@
 from collections.abc import Iterator
 from typing import Any
 
-from scheduler.engine.analysis.fixes.report import fix_report
+from scheduler.engine.analysis.fixes.report import fix_report, list_changes
 from scheduler.engine.analysis.fixes.search import Search, Tried, ranked
+from scheduler.engine.analysis.fixes.trial import build_lookup
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.formatting import count, listed
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.management.text import aligned, plain, section
+from scheduler.management.text import plain, section
+from scheduler.manifests.diff import LEFT_OUT, report_change
 
 
 class Fixes:
@@ -27,7 +29,11 @@ class Fixes:
             search, found = self.of(key)
         except (Refused, PluginError) as fault:
             return {"fixes": [], "fixes_fault": str(fault)}
-        return {"fixes": [fix_report(one, search.pod) for one in found]}
+        return {"fixes": [self._report(search, one) for one in found]}
+
+    def _report(self, search: Search, one: Tried) -> dict[str, Any]:
+        changes = list_changes(one.result.plan.changes, build_lookup(self.simulation))
+        return fix_report(one, search.pod) | {"changes": [report_change(change, masked=True) for change in changes]}
 
     def told(self, key: str) -> list[str]:
         try:
@@ -43,12 +49,27 @@ class Fixes:
         return section(f"Suggested fixes ({_heading(found)})", [*self._rows(search, found), *_untried(search, found)])
 
     def _rows(self, search: Search, found: list[Tried]) -> Iterator[str]:
-        rows = []
+        width = max(len(one.result.outcome) for one in found)
         for one in found:
-            report = fix_report(one, search.pod)
-            rows.append((report["outcome"], _bare(report["title"])))
-            rows += [("", _bare(text)) for text in (report["told"], report["note"]) if text]
-        yield from aligned(rows)
+            report = self._report(search, one)
+            yield f"  {report['outcome']:{width}}  {_bare(report['title'])}"
+            lines = [_bare(text) for text in (report["told"], report["note"]) if text]
+            lines += _list_instructions(report) if report["outcome"] != "no help" else ()
+            yield from (" " * (width + 4) + line for line in lines)
+
+
+def _list_instructions(report: dict[str, Any]) -> Iterator[str]:
+    yield _bare(" ".join([f"Risk: {report['risk']}.", *report["risks"]]))
+    if report["commands"]:
+        yield "Commands:"
+        yield from (f"  {line} &&" for line in report["commands"][:-1])
+        yield f"  {report['commands'][-1]}"
+    elif report["manual"]:
+        yield f"No commands. {_bare(report['manual'])}"
+    for change in report["changes"]:
+        if change["diff"] and change["kind"] != "Node":
+            yield f"YAML of {change['kind']} {change['name']}:"
+            yield from (f"  {' ...' if line == LEFT_OUT else line}" for line in change["diff"])
 
 
 def _untried(search: Search, found: list[Tried]) -> Iterator[str]:

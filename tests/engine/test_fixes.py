@@ -8,7 +8,7 @@ from scheduler.engine.analysis.fixes.edits import build_commands
 from scheduler.engine.analysis.fixes.report import describe_result, list_changes
 from scheduler.engine.analysis.fixes.search import Search, Tried, ranked
 from scheduler.engine.analysis.fixes.trial import build_lookup, simulate_fix
-from scheduler.engine.commands import ActivatePods, AddObject, AdvanceToNextTimer, Schedule
+from scheduler.engine.commands import ActivatePods, AddObject, AdvanceToNextTimer, InitializeObjects, Schedule
 from scheduler.engine.errors import Refused
 from scheduler.engine.framework.fixes.change import Clone, Patch, Put, Restart
 from scheduler.engine.framework.fixes.combining import merged
@@ -207,6 +207,7 @@ def lands_on(simulation: Simulation, one: Tried) -> str:
     first, _ = build_commands(simulation, one.fix.edits, build_lookup(simulation))
     for command in first:
         copy.handle(command)
+    copy.handle(InitializeObjects(tuple(edit.key for edit in one.fix.edits if edit.key[0] == "PersistentVolumeClaim")))
     copy.handle(ActivatePods(("default/x",)))
     for _ in range(60):
         if copy.pods["default/x"].node_name:

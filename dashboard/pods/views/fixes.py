@@ -9,6 +9,8 @@ from dashboard.common.branches import announce_branch
 from dashboard.common.views import asked_number, asked_seq, cluster_view, json_response, refuse
 from dashboard.pods.presenters.fixes import fixes
 from scheduler import services, store
+from scheduler.engine.analysis.fixes.plan import find_workload
+from scheduler.engine.analysis.workloads import summarize_workload
 from scheduler.engine.errors import Invalid, PluginError, Refused
 from scheduler.models import Cluster
 from scheduler.services.access import may_create, may_view_sensitive, may_write
@@ -42,6 +44,17 @@ def fixes_json(request: HttpRequest, cluster: Cluster, namespace: str, name: str
     return json_response(found)
 
 
+def _find_replacement(cluster: Cluster, seq: int, branch: Cluster, key: str) -> str:
+    """Return the name of the pod to show on the branch: the workload's new pod, if the fix created one."""
+    with store.reading(cluster.pk, seq) as before:
+        pod = before.pods[key]
+        workload = find_workload(before, pod)
+        others = {one.key for one in summarize_workload(before, workload).pods} if workload else set()
+    with store.reading(branch.pk) as after:
+        pods = summarize_workload(after, workload).pods if workload else []
+    return min(pods, key=lambda one: (one.key in others, one.key != key, bool(one.node_name)), default=pod).name
+
+
 def _may_branch(request: HttpRequest) -> bool:
     return may_write(request.user) and may_create(request.user)
 
@@ -71,5 +84,5 @@ def fix_branch(request: HttpRequest, cluster: str, namespace: str, name: str) ->
     except (Refused, PluginError) as fault:
         return refuse(str(fault), 409)
     announce_branch(request, cluster, branch)
-    address = reverse("pod", args=(branch.name, namespace, name))
+    address = reverse("pod", args=(branch.name, namespace, _find_replacement(row, order.seq, branch, pod)))
     return JsonResponse({"ok": True, "cluster": branch.name, "seq": branch.seq, "address": address})

@@ -8,14 +8,17 @@ from django.test import Client
 from django.urls import reverse
 
 from dashboard.pods.presenters import fixes as build
-from dashboard.pods.presenters.fixes import manifest_diff
 from dashboard.pods.schemas import Fixes
 from scheduler import services, store
+from scheduler.engine.analysis.dry_run import dry_run
 from scheduler.engine.analysis.fixes.search import Search
 from scheduler.engine.commands import Schedule
 from scheduler.engine.simulation.codec.codec import encode_checkpoint
+from scheduler.manifests.diff import manifest_diff
 from scheduler.models import Cluster, Event
 from tests.dashboard.shapes import faults
+from tests.engine.fix_cases import CASES as FIX_CASES
+from tests.engine.test_fix_plans import build_cluster, dump
 from tests.engine.test_fixes_storage import CASES as CLAIMS
 from tests.engine.test_fixes_storage import demanding
 from tests.scheduler.builders import a_cluster, a_node, a_pod
@@ -132,6 +135,32 @@ def test_what_cannot_be_opened_says_why_and_leaves_no_branch(cluster, browser, b
     assert answer.status_code == status
     assert answer.json()["error"].startswith(error)
     assert Cluster.objects.count() == 1
+
+
+@pytest.mark.parametrize(
+    ("case", "kind"),
+    [
+        ("large Deployment", "request"),
+        ("large Job", "request"),
+        ("claim template", "claim-class"),
+        ("fragmented", "move"),
+        ("daemon overhead", "larger-node"),
+    ],
+)
+def test_a_branch_runs_the_controllers_and_opens_the_replacement_pod(browser, case, kind):
+    one = a_cluster(nodes=0, pods=0, bound=0, more=dump(build_cluster(FIX_CASES[case][0])))
+    one.refresh_from_db()
+    with store.reading(one.pk) as simulation:
+        name = next(pod.name for pod in simulation.pods.values() if not pod.node_name)
+    found = browser.get(reverse("pod-fixes", args=(one.name, "default", name))).json()
+    assert faults(found, Fixes) == []
+    fix = next(fix for fix in found["fixes"] if fix["kind"] == kind)
+    address, body = reverse("pod-fix", args=(one.name, "default", name)), {"fix": fix["id"], "seq": one.seq}
+    answer = browser.post(address, body, content_type="application/json").json()
+    with store.reading(Cluster.objects.get(name=answer["cluster"]).pk) as simulation:
+        pods = dry_run(simulation, []).after.pods
+        assert pods[f"default/{answer['address'].split('/')[-2]}"].node_name == fix["node"]
+        assert all(pod.node_name for pod in pods.values())
 
 
 def test_only_who_may_add_and_change_clusters_may_branch(cluster):

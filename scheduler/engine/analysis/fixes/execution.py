@@ -6,7 +6,7 @@ from msgspec import to_builtins
 
 from scheduler.engine.admission.admission import admit, assign_identity
 from scheduler.engine.analysis.fixes.edits import build_commands
-from scheduler.engine.analysis.fixes.plan import Plan, Recreate, Step, Wait, find_workload
+from scheduler.engine.analysis.fixes.plan import Plan, Recreate, Retry, Step, Wait, find_workload
 from scheduler.engine.analysis.workloads import summarize_workload
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import (
@@ -23,8 +23,8 @@ from scheduler.engine.controllers.making import context_of
 from scheduler.engine.controllers.volumes import CLAIM
 from scheduler.engine.errors import Refused
 from scheduler.engine.framework.fixes.change import Clone, Delete, Patch, Put, pod_key
-from scheduler.engine.framework.fixes.manifests import put
-from scheduler.engine.objects import ObjectKey, Pod, Workload
+from scheduler.engine.framework.fixes.manifests import Manifest, put
+from scheduler.engine.objects import ObjectKey, Pod, Workload, key_of
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.objects.pods import MIRROR
 from scheduler.engine.simulation.simulation import Simulation
@@ -67,19 +67,29 @@ def apply_plan(state: Simulation, key: str, plan: Plan, handle: Callable[[Comman
 
 class _Execution:
     def __init__(self, state: Simulation, handle: Callable[[Command], object]) -> None:
-        self.state, self.handle = state, handle
+        self.state, self._handle = state, handle
+        self.written: dict[ObjectKey, Manifest] = {}
         self.moved: list[str] = []
         self.shrunk: dict[ObjectKey, set[str]] = {}  # the pods that were Pending before one was deleted
+
+    def handle(self, command: Command) -> None:
+        self._handle(command)
+        if isinstance(command, AddObject | UpdateObject):
+            self.written[key_of(command.kind, command.manifest)] = command.manifest
+
+    def _get_manifest(self, key: ObjectKey) -> Manifest:
+        """A branch's stored manifests lack the earlier steps until the whole plan is committed."""
+        return self.written.get(key) or self.state.get_manifest(key)
 
     def apply(self, step: Step) -> None:
         if isinstance(step, Recreate):
             self._recreate(step)
         elif isinstance(step, Delete) or (isinstance(step, Wait) and step.until == "deleted"):
             self._delete(step.key)
-        elif not isinstance(step, Wait):
-            for command in build_commands(self.state, [step], self.state.get_manifest)[0]:
+        elif not isinstance(step, Wait | Retry):
+            for command in build_commands(self.state, [step], self._get_manifest)[0]:
                 self.handle(command)
-        elif step.until == "rescheduled":
+        elif isinstance(step, Wait) and step.until == "rescheduled":
             self.run_controllers()
             for key, pending in self.shrunk.items():
                 self.moved += [pod.key for pod in summarize_workload(self.state, key).pending if pod.key not in pending]
@@ -118,9 +128,9 @@ class _Execution:
         if step.orphan:
             self.apply(Patch(step.key, step.puts))
             return
-        state, kind, old = self.state, step.key[0], self.state.get_manifest(step.key)
+        state, kind, old = self.state, step.key[0], self._get_manifest(step.key)
         manifest = reset_pod(put(old, step.puts))
-        if kind == "Pod" and (pod := state.pods["/".join(step.key[1:])]):
+        if isinstance(pod := state.cluster.get(*step.key), Pod):
             self.moved += [pod.key] if pod.node_name else []
             if any(volume.ephemeral for volume in pod.spec.volumes or ()):  # its claims stand in for new ones
                 manifest["metadata"]["uid"] = pod.uid
@@ -135,5 +145,5 @@ class _Execution:
             return decision.message
         ready = {"type": "Ready", "status": "True", "lastTransitionTime": to_rfc3339(self.state.now_us)}
         puts = [Put(("spec", "nodeName"), decision.node), Put(("status",), {"phase": "Running", "conditions": [ready]})]
-        self.handle(UpdateObject("Pod", put(self.state.get_manifest(pod_key(pod)), puts)))
+        self.handle(UpdateObject("Pod", put(self._get_manifest(pod_key(pod)), puts)))
         return ""

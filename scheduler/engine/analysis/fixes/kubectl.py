@@ -7,13 +7,20 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from scheduler.engine.analysis.fixes.patches import find_differences, get_path
-from scheduler.engine.analysis.fixes.plan import Plan, Recreate, Step, Wait, list_removed_taints
+from scheduler.engine.analysis.fixes.plan import (
+    Plan,
+    Recreate,
+    Retry,
+    Step,
+    Wait,
+    keep_user_fields,
+    list_removed_taints,
+)
 from scheduler.engine.framework.fixes.change import Clone, Create, Delete, Patch, Path, Put
 from scheduler.engine.framework.fixes.manifests import Manifest, put
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import is_orphan
-from scheduler.engine.volumes.claims import BIND_COMPLETED
 
 RESCHEDULE_SECONDS = 5
 _RESOURCES = {
@@ -21,7 +28,6 @@ _RESOURCES = {
     "PersistentVolume": "pv",
     "PersistentVolumeClaim": "pvc",
 }
-_BOUND = ("metadata", "annotations", BIND_COMPLETED)
 _JOB_UID = {"labels": {"controller-uid": None, "batch.kubernetes.io/controller-uid": None}}
 
 
@@ -33,14 +39,11 @@ def write_commands(state: Simulation, plan: Plan) -> list[str]:
 def _write_step(state: Simulation, step: Step) -> Iterator[str]:
     key, found = step.key, state.cluster.get(*step.key)
     before = state.get_manifest(key) if found else {}
+    step = keep_user_fields(step) if isinstance(step, Patch | Create) else step
     match step:
-        case Patch():
-            puts = [one for one in step.puts if one.path[0] != "status" and one.path != _BOUND]
+        case Patch(puts=puts):
             yield from _patch_node(key, before, puts) if key[0] == "Node" else _patch(key, before, puts)
-        case Create():
-            manifest = put(step.manifest, [Put(("status",))])
-            if get_path(manifest, _BOUND):
-                manifest = put(manifest, [Put(_BOUND)])
+        case Create(manifest=manifest):
             yield f"printf %s {shlex.quote(_encode(manifest))} | kubectl create -f -"
         case Clone():
             patch = _build_patch(before, [Put(("metadata", "name"), step.name), *step.puts])
@@ -54,6 +57,13 @@ def _write_step(state: Simulation, step: Step) -> Iterator[str]:
             yield _kubectl("delete", key, "--ignore-not-found")
         case Wait(until="deleted"):
             yield _kubectl("wait", key, "--for=delete", "--timeout=15m")
+        case Wait(until="replaced"):  # the rollout may begin with another pod
+            yield f"({_kubectl('wait', key, '--for=delete', '--timeout=1m')} || true)"
+        case Retry():
+            labels = ",".join(f"{name}={value}" for name, value in step.labels.items())
+            yield shlex.join(
+                ["kubectl", "delete", "pod", "-n", key[1], "-l", labels, "--field-selector=spec.nodeName="]
+            )
         case Wait(until="observed"):
             generation = _kubectl("get", key, "-o", "jsonpath={.metadata.generation}")
             yield f'{_kubectl("wait", key, "--for=jsonpath={.status.observedGeneration}")}="$({generation})"'

@@ -16,6 +16,8 @@ from scheduler.engine.analysis.fixes.patches import (
     unmerge_label_keys,
 )
 from scheduler.engine.analysis.workloads import find_top_owner, summarize_workload
+from scheduler.engine.cluster.affinity_terms import readable_terms_of
+from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.controllers.volumes import BOUND_BY_CONTROLLER, CLAIM, PROVISIONER, VOLUME
 from scheduler.engine.errors import Refused
 from scheduler.engine.framework.fixes.change import (
@@ -53,13 +55,21 @@ class Recreate:
 
 @dataclass(frozen=True, slots=True)
 class Wait:
-    """Wait until a pod is deleted, a workload's controller has seen a change, or a node's pods are rescheduled."""
+    """Wait until a pod is deleted or replaced, a controller has seen a change, or a node's pods are rescheduled."""
 
     key: ObjectKey
-    until: Literal["deleted", "observed", "rescheduled"]
+    until: Literal["deleted", "replaced", "observed", "rescheduled"]
 
 
-Step: TypeAlias = Patch | Clone | Create | Delete | Arguments | Recreate | Wait
+@dataclass(frozen=True, slots=True)
+class Retry:
+    """Delete a workload's unscheduled pods, so that their replacements are tried at once."""
+
+    key: ObjectKey
+    labels: dict[str, str]
+
+
+Step: TypeAlias = Patch | Clone | Create | Delete | Arguments | Recreate | Wait | Retry
 
 
 @dataclass
@@ -123,11 +133,36 @@ class _Planner:
         for key, manifest in self.workloads.items():
             self._change_workload(key, manifest)
         self.plan.steps += [Delete(key) for key in dict.fromkeys(self.stale)]
+        self._retry_if_repelled([*patches, *removals])
         return self.plan
+
+    def _retry_if_repelled(self, edits: Sequence[Edit]) -> None:
+        """When a pod leaves whose anti-affinity was the obstacle, kube-scheduler takes up to 5 minutes to retry."""
+        state, key, steps = self.state, pod_key(self.pod), self.plan.steps
+        repelling = [edit for edit in edits if self._is_repelled_by(state.pods["/".join(edit.key[1:])])]
+        if not repelling:
+            return
+        for edit in repelling:
+            workload = find_workload(state, state.pods["/".join(edit.key[1:])])
+            if isinstance(edit, Patch) and workload and edit.key not in self.stale:
+                steps.append(Wait(edit.key, "replaced"))
+        if is_orphan(self.pod):
+            own = [step for step in steps if isinstance(step, Recreate) and step.key == key]
+            steps[:] = [step for step in steps if step not in own]
+            steps += own or [self._recreate_pod(key, state.get_manifest(key))]
+        elif (workload := find_workload(state, self.pod)) and workload[0] != "Job":  # a Job would count failures
+            selector = get_path(state.get_manifest(workload), ("spec", "selector")) or {}
+            if selector.get("matchLabels") and not selector.get("matchExpressions"):
+                steps.append(Retry(workload, selector["matchLabels"]))
+
+    def _is_repelled_by(self, other: Pod) -> bool:
+        namespace = self.state.cluster.get("Namespace", "", pod_key(self.pod)[1])
+        terms = readable_terms_of(PodInfo(other)).required_anti if other.node_name else ()
+        return any(term.matches(PodInfo(self.pod), namespace.labels if namespace else {}) for term in terms)
 
     def _add(self, step: Patch | Clone | Create | Delete | Arguments | Recreate) -> None:
         self.plan.steps.append(step)
-        self.plan.changes.append(Patch(step.key, step.puts) if isinstance(step, Recreate) else step)
+        self.plan.changes.append(keep_user_fields(step) if isinstance(step, Patch | Recreate | Create) else step)
 
     def _require_person(self, reason: str) -> None:
         self.plan.manual = self.plan.manual or reason
@@ -298,6 +333,15 @@ class _Planner:
         if key[0].endswith("StatefulSet") and {pod.name for pod in pods} != last:
             raise Refused(f"StatefulSet `{key[2]}` would recreate the pods: it scales down from the highest ordinal.")
         return Patch(key, (Put(("spec", "replicas"), replicas),))
+
+
+def keep_user_fields(step: Patch | Recreate | Create) -> Patch | Create:
+    """Leave out what the volume controller writes when it binds a claim."""
+    bound = ("metadata", "annotations", BIND_COMPLETED)
+    if isinstance(step, Create):
+        written = [Put(path) for path in (bound, ("status",)) if get_path(step.manifest, path)]
+        return Create(step.key, put(step.manifest, written))
+    return Patch(step.key, tuple(one for one in step.puts if one.path not in (bound, ("status", "phase"))))
 
 
 def _find_template(key: ObjectKey, workload: Manifest) -> Path:

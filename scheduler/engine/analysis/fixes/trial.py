@@ -18,7 +18,7 @@ from scheduler.engine.analysis.workloads import (
     summarize_workload,
 )
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.commands import AddObject, Command
+from scheduler.engine.commands import ActivatePods, AddObject, Command
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import list_names
@@ -292,14 +292,17 @@ class _RolloutTrial(_Trial):
         self.workload, self.pod = workload, run.before.pods[key]
         self.watched = {find_top_owner(run.before, one) for one in (pod_key(self.pod), *changed)}
         self.skipped = 0
+        for owner in changed:  # a Deployment trusts the status of its ReplicaSets, which the input may lack
+            for member in list(summarize_workload(self.state, owner).members)[1:]:
+                self.state.work.reconciles.mark(member, self.state.now_us + 1)
 
     def evaluate(self) -> Result:
         run, state, node = self.run, self.state, get_daemon_node(self.pod)
         run.run_until(self._drop_bystanders, ROLLOUT_BUDGET, self._wait)
-        if self.workload:
-            summary = summarize_workload(state, self.workload)
-        else:
-            summary = WorkloadSummary(pod_key(self.pod), pods=list(filter(None, [state.pod(self.key)])), desired=1)
+        if run.deleted and not run.is_exhausted:  # not every deletion wakes a pod, but the periodic retry does
+            run.apply([ActivatePods(tuple(pod.key for pod in self._summarize().pending if state.queued(pod.key)))])
+            run.run_until(self._drop_bystanders, ROLLOUT_BUDGET, self._wait)
+        summary = self._summarize()
         # A DaemonSet's pods on other nodes have causes of their own, unless the fix took their place away.
         nodes = {node, *(pod.node_name for key in run.deleted if (pod := run.before.pod(key)))}
         pending = [pod.key for pod in summary.pending if not node or get_daemon_node(pod) in nodes]
@@ -316,6 +319,11 @@ class _RolloutTrial(_Trial):
         self.key = self.pod.key
         replicas = Replicas(summary.desired, len(summary.pods) - len(summary.pending), len(summary.pending))
         return replace(result, ahead=self.skipped, replicas=replicas if self.workload else None)
+
+    def _summarize(self) -> WorkloadSummary:
+        if self.workload:
+            return summarize_workload(self.state, self.workload)
+        return WorkloadSummary(pod_key(self.pod), pods=list(filter(None, [self.state.pod(self.key)])), desired=1)
 
     def _is_watched(self, key: ObjectKey) -> bool:
         return find_top_owner(self.state, key) in self.watched

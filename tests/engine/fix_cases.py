@@ -1,0 +1,165 @@
+"""Small clusters in which the pod or workload `x` is Pending, and the kinds of fix that must work for it.
+
+Objects are applied in order, and the cluster settles after each pod or workload. A real API server accepts them all.
+"""
+
+from tests.engine.scenario import with_metadata
+from tests.engine.storage_builders import a_claim, a_class, a_volume, using, zone_term
+
+ZONE, HOST = "topology.kubernetes.io/zone", "kubernetes.io/hostname"
+REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
+SECRET = "it's-a-$ecret"
+SELECTS_X = {"labelSelector": {"matchLabels": {"app": "x"}}}
+APART = {"podAntiAffinity": {REQUIRED: [{"topologyKey": HOST, **SELECTS_X}]}}
+TAINT = [{"key": "example.com/dedicated", "value": "ml", "effect": "NoSchedule"}]
+PORT = [{"containerPort": 80, "hostPort": 8080}]
+STATIC = a_class("static", provisioner="kubernetes.io/no-provisioner")
+
+
+def node(name="a", cpu="4", pods="110", **spec):
+    resources = {"cpu": cpu, "memory": "16Gi", "pods": pods}
+    metadata = {"name": name, "labels": {HOST: name, ZONE: name, "pool": "general"}}
+    return {"kind": "Node", "metadata": metadata, "spec": spec, "status": {"capacity": resources}}
+
+
+def template(name, cpu, ports=(), image="app:1", **spec):
+    container = {"name": "main", "image": image, "ports": list(ports), "resources": {"requests": {"cpu": cpu}}}
+    container["env"] = [{"name": "TOKEN", "value": SECRET}]
+    return {"metadata": {"labels": {"app": name}}, "spec": {"containers": [container], **spec}}
+
+
+def pod(name="x", cpu="1", **spec):
+    return with_metadata({"kind": "Pod", **template(name, cpu, **spec)}, name=name)
+
+
+def workload(kind="Deployment", name="x", cpu="1", replicas=1, fields=None, **pod_spec):
+    spec = {"selector": {"matchLabels": {"app": name}}, "template": template(name, cpu, **pod_spec), **(fields or {})}
+    if kind in ("Job", "CronJob"):
+        spec = {"template": template(name, cpu, restartPolicy="Never", **pod_spec), "parallelism": replicas}
+    elif kind != "DaemonSet":
+        spec["replicas"] = replicas
+    if kind == "CronJob":
+        spec = {"schedule": "0 0 1 1 *", "jobTemplate": {"spec": spec}}
+    return {"kind": kind, "metadata": {"name": name}, "spec": spec}
+
+
+def priority_class(name, value, **fields):
+    return {"kind": "PriorityClass", "metadata": {"name": name}, "value": value, **fields}
+
+
+def spread(**rule):
+    rule = {"maxSkew": 1, "topologyKey": ZONE, "whenUnsatisfiable": "DoNotSchedule", **SELECTS_X, **rule}
+    return {"topologySpreadConstraints": [rule]}
+
+
+def in_pool(name):
+    return {"nodeAffinity": {REQUIRED: {"nodeSelectorTerms": [zone_term(name, key="pool")]}}}
+
+
+def storage(volume=None, **claim):
+    volume = a_volume(**{"phase": "Available", "storageClassName": "static", **(volume or {})})
+    return [node(), STATIC, volume, a_claim(**{"storageClassName": "static", **claim}), USER]
+
+
+def database(replicas, **fields):
+    claims = [{"metadata": {"name": "data"}, "spec": a_claim(storageClassName="gp3")["spec"]}]
+    return workload("StatefulSet", replicas=replicas, fields={"volumeClaimTemplates": claims, **fields})
+
+
+USER = workload(volumes=using("data"))
+POLITE = priority_class("polite", 500, preemptionPolicy="Never")
+FAR = [{"matchLabelExpressions": [{"key": ZONE, "values": ["far"]}]}]
+GATED = {"schedulingGates": [{"name": "example.com/hold"}]}
+KEYED = {"podAffinity": {REQUIRED: [{"topologyKey": HOST, "labelSelector": {}, "matchLabelKeys": ["app"]}]}}
+
+CASES = {
+    "large pod": ([node(), pod(cpu="5", affinity=KEYED)], "request larger-node"),
+    **{
+        f"large {kind}": ([node(), workload(kind, cpu="6")], "request")
+        for kind in ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "Job", "CronJob")
+    },
+    "large replicas": ([node(), workload(cpu="5", replicas=3)], "request larger-node"),
+    "many replicas": ([node(), workload(cpu="3", replicas=4)], "request+rollout add-node"),
+    "tainted pod": ([node(taints=TAINT), pod()], "tolerate untaint"),
+    "tainted replicas": ([node(taints=TAINT), workload("StatefulSet", replicas=3)], "tolerate"),
+    "tainted and large": ([node(taints=TAINT), workload(cpu="5")], "tolerate+request"),
+    "disk pressure": (
+        [node(taints=[{"key": "node.kubernetes.io/disk-pressure", "effect": "NoSchedule"}]), pod()],
+        "recover",
+    ),
+    "cordon": ([node(unschedulable=True), workload(replicas=2)], "uncordon"),
+    "selector": ([node(), workload(nodeSelector={"pool": "batch"})], "label selector-value no-selector"),
+    "selector typo": ([node(), workload("Job", replicas=2, nodeSelector={"pool": "genral"})], "selector-slip"),
+    "node affinity": ([node(), workload(affinity=in_pool("batch"))], "affinity-value no-affinity"),
+    "node affinity typo": ([node(), pod(affinity=in_pool("genral"))], "affinity-slip"),
+    "spread": (
+        [node(), node("b", taints=TAINT), workload("StatefulSet", replicas=2, **spread())],
+        "max-skew schedule-anyway taints-policy add-domain",
+    ),
+    "few domains": ([node(), workload(replicas=2, **spread(minDomains=2))], "min-domains"),
+    "spread of revisions": (
+        [node(), node("b", cpu="100m"), workload(**spread()), workload(image="app:2", **spread())],
+        "own-revision",
+    ),
+    "anti-affinity": ([node(), workload(replicas=2, affinity=APART)], "prefer-apart+rollout"),
+    "anti-affinity of replicas": ([node(), workload("ReplicaSet", replicas=2, affinity=APART)], "prefer-apart"),
+    "anti-affinity of others": ([node(), workload(name="w", affinity=APART), pod()], "prefer-apart-there delete"),
+    "pod affinity": (
+        [
+            node(),
+            workload(
+                affinity={
+                    "podAffinity": {REQUIRED: [{"topologyKey": HOST, "labelSelector": {"matchLabels": {"app": "w"}}}]}
+                }
+            ),
+        ],
+        "prefer-near",
+    ),
+    "host port": ([node(), pod("w", ports=PORT), workload(ports=PORT)], "host-port no-host-port"),
+    "gated pod": ([node(), pod(**GATED)], "gate"),
+    "gated replicas": ([node(), workload(replicas=2, **GATED)], "gate"),
+    "scheduler": ([node(), workload(schedulerName="other")], "scheduler"),
+    "fragmented": ([node(), workload(name="w", cpu="2"), node("b", cpu="2"), pod(cpu="4")], "move"),
+    "fragmented by a pod": ([node(), pod("w"), node("b", cpu="2"), workload(cpu="4")], "move"),
+    "fragmented by a StatefulSet": ([node(), workload("StatefulSet", "w"), node("b", cpu="2"), pod(cpu="4")], "move"),
+    "full": ([node(), workload(name="w", cpu="2", replicas=2), workload(cpu="2")], "delete priority"),
+    "full with a Job": ([node(), workload("Job", "w", cpu="4"), pod()], "delete"),
+    "polite class": ([node(), POLITE, pod("w", "3"), pod(cpu="3")], "priority delete"),
+    "polite pod": ([node(), POLITE, pod("w", "3"), pod(cpu="3", priorityClassName="polite")], "preempt"),
+    "rollout": ([node(), workload(cpu="4"), workload(cpu="4", image="app:2")], "rollout"),
+    "terminating": (
+        [node(), with_metadata(pod("w", "4", nodeName="a"), deletionTimestamp="2025-01-01T00:00:00Z"), pod()],
+        "wait",
+    ),
+    "daemon overhead": ([node(), workload("DaemonSet", "w", cpu="500m"), pod(cpu="3800m")], "larger-node"),
+    "daemon on a full node": (
+        [node(pods="1"), workload(name="w"), node("b"), workload("DaemonSet")],
+        "move priority pod-limit",
+    ),
+    "no claim": ([node(), a_class(), USER], "claim no-claim"),
+    "no claim, a spare volume": ([node(), a_volume(phase="Available"), USER], "claim"),
+    "claim typo": ([node(), a_class(), a_claim("data1", storageClassName="late"), USER], "claim-slip"),
+    "no class": ([node(), a_class(), a_claim(storageClassName="gp3"), USER], "claim-class class volume"),
+    "no default class": ([node(), a_class(), a_claim(), USER], "default-class"),
+    "claim template": ([node(), a_class(), database(2)], "claim-class"),
+    "parallel claim template": ([node(), a_class(), database(2, podManagementPolicy="Parallel")], "claim-class"),
+    "class topology": (
+        [node(), a_class(allowedTopologies=FAR), a_claim(storageClassName="late"), USER],
+        "class-topology",
+    ),
+    "lost volume": (
+        [node(), a_class(), a_claim(volume="gone", phase="Lost", storageClassName="late"), USER],
+        "claim-anew restore-volume",
+    ),
+    "small volume": (storage(size="12Gi"), "claim-size volume-size"),
+    "small immediate volume": (storage({"storageClassName": ""}, size="12Gi", storageClassName=""), "claim-size"),
+    "access modes": (storage(accessModes=["ReadWriteMany"]), "claim-modes"),
+    "volume mode": (storage(volumeMode="Block"), "claim-mode"),
+    "volume selector": (storage(selector={"matchLabels": {"disk": "fast"}}), "claim-selector"),
+    "volume class": (storage({"storageClassName": "other"}), "volume-class claim-class"),
+    "released volume": (
+        storage({"phase": "Released", "claimRef": {"namespace": "old", "name": "old", "uid": "1"}}),
+        "volume-free",
+    ),
+    "unbound match": (storage({"storageClassName": ""}, storageClassName=""), "bind-claim"),
+}
