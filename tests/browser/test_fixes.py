@@ -30,7 +30,7 @@ def test_a_fix_is_tried_looked_at_and_opened_as_a_branch_by_keys_alone(visit, wr
     first = tried.get_by_role("listitem").first
     expect(first).to_contain_text("Reduce CPU request to 3")
     expect(first).to_contain_text("Schedules to n1, one of 2 feasible nodes")
-    move = tried.get_by_role("listitem").filter(has_text="Move")
+    move = tried.get_by_role("listitem").filter(has_text="Move default/")
     expect(move).to_contain_text("default/p1 → n2")
     page.get_by_label("Kubernetes version of the message").focus()
     page.keyboard.press("Tab")
@@ -38,6 +38,13 @@ def test_a_fix_is_tried_looked_at_and_opened_as_a_branch_by_keys_alone(visit, wr
     diff = first.get_by_label("Pod big, before and after")
     expect(diff).to_contain_text("+        cpu: '3'")
     assert violations(page) == []
+    page.keyboard.press("Tab")
+    expect(first.get_by_role("button", name="Copy commands")).to_be_focused()
+    page.context.grant_permissions(["clipboard-read", "clipboard-write"])
+    page.keyboard.press("Enter")
+    expect(first.get_by_role("button", name="Copied")).to_be_visible()
+    assert "pod_default_big.backup.json) &&\nkubectl patch" in page.evaluate("navigator.clipboard.readText()")
+    expect(move).to_contain_text("Risk: high.")
     page.keyboard.press("Tab")
     opens = first.get_by_role("button", name="Open branch")
     expect(opens).to_be_focused()

@@ -51,7 +51,7 @@ exit codes: 0 explained, 1 something in the files is wrong (told as error: FILE:
         )  # fmt: skip
         parser.add_argument(
             "--fixes", action="store_true",
-            help="also changes that would make the pod fit, each tried by a simulated run, the easiest first",
+            help="also suggest simulated fixes with kubectl commands, the lowest risk first",
         )  # fmt: skip
         parser.add_argument("--node", metavar="NAME", default="", help="also every step on this node (table only)")
 

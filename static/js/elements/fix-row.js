@@ -23,6 +23,7 @@ export function fixRow(fix, { open, branch }) {
     h('span', { class: `chip ${look}` }, icon(sign), h('span', {}, word)),
     h('p', { class: 'fix-title' }, rich(fix.title, links)),
     h('p', { class: 'cost' }, rich(fix.told, links), fix.note ? h('span', { class: 'fix-note' }, rich(fix.note)) : null),
+    fix.risk && fix.outcome !== 'no help' ? h('p', { class: 'cost fix-risk', 'data-risk': fix.risk }, h('strong', {}, `Risk: ${fix.risk}. `), rich(fix.risks.join(' '))) : null,
     details(fix, open),
     button && h('div', { class: 'fix-do' }, button),
   );
@@ -30,9 +31,22 @@ export function fixRow(fix, { open, branch }) {
 
 function details(fix, open) {
   const parts = fix.changes.map(changed);
+  if (fix.commands?.length) parts.unshift(commands(fix));
+  else if (fix.manual && fix.outcome !== 'no help') parts.unshift(h('p', { class: 'fix-message' }, 'No commands. ', rich(fix.manual)));
   if (fix.message) parts.push(h('p', { class: 'fix-message' }, 'Scheduler message: ', h('span', { class: 'mono' }, rich(fix.message))));
   if (!parts.length) return null;
-  return h('details', { class: 'fix-more', open }, h('summary', {}, icon('right', 'icon-s fold-sign'), fix.outcome === 'fits' ? 'Diff' : 'Details'), ...parts);
+  return h('details', { class: 'fix-more', open }, h('summary', {}, icon('right', 'icon-s fold-sign'), fix.commands?.length ? 'Commands and diff' : fix.outcome === 'fits' ? 'Diff' : 'Details'), ...parts);
+}
+
+// Joined with &&, so that an interactive shell also stops at the first error.
+function commands(fix) {
+  const id = `fix-commands-${fix.id}`;
+  return h(
+    'div',
+    {},
+    h('button', { class: 'button', type: 'button', 'data-copy': `#${id}` }, icon('copy'), h('span', {}, 'Copy commands')),
+    h('pre', { class: 'fix-diff', id, role: 'group', 'aria-label': 'Commands' }, h('span', {}, fix.commands.join(' &&\n'))),
+  );
 }
 
 function changed({ action, kind, namespace, name, diff }) {

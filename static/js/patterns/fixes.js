@@ -9,7 +9,7 @@ const fix = (id, outcome, title, told, more = {}) => ({ id, kind: id, outcome, t
 const LESS = fix('request', 'fits', 'Reduce gpu request to **6**', 'Scheduled to `node-069`', {
   changes: [change('Pod', 'ml', 'train-9', ['       requests:', "-        example.com/gpu: '8'", "+        example.com/gpu: '6'", '         memory: 64Gi'])],
 });
-const MOVE = fix('move', 'fits', 'Move `ml/pod-075` and `ml/pod-165` off `node-069`', 'Scheduled to `node-069`; `ml/pod-075` → `node-047`, `ml/pod-165` → `node-047`; no PodDisruptionBudget is violated', {
+const MOVE = fix('move', 'fits', 'Move `ml/pod-075` and `ml/pod-165` off `node-069`', 'Scheduled to `node-069`; `ml/pod-075` → `node-047`, `ml/pod-165` → `node-047`', {
   moved: [{ pod: 'ml/pod-075' }, { pod: 'ml/pod-165' }],
   changes: [change('Pod', 'ml', 'pod-075', [], 'restart'), change('Pod', 'ml', 'pod-165', [], 'restart')],
 });

@@ -13,7 +13,7 @@ from scheduler.engine.objects import Pod
 from scheduler.engine.queue.entry import QueuedPod
 from scheduler.engine.simulation.simulation import Simulation
 
-KINDS = 16
+KINDS = 64
 """How many sorts of pods are looked at; more are a crowd."""
 
 _Sort: TypeAlias = tuple[PodShape, Kind | None, int]

@@ -140,6 +140,14 @@ class _Planner:
         """When a pod leaves whose anti-affinity was the obstacle, kube-scheduler takes up to 5 minutes to retry."""
         state, key, steps = self.state, pod_key(self.pod), self.plan.steps
         repelling = [edit for edit in edits if self._is_repelled_by(state.pods["/".join(edit.key[1:])])]
+        paths = (one.path for edit in edits if isinstance(edit, Patch) and edit.key == key for one in edit.puts)
+        if (
+            not repelling
+            and any("podAntiAffinity" in path for path in paths)
+            and (top := find_workload(state, self.pod))
+        ):
+            siblings = filter(self._is_repelled_by, summarize_workload(state, top).pods)
+            repelling += [Patch(pod_key(one), ()) for one in siblings][:1]
         if not repelling:
             return
         for edit in repelling:

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import msgspec
 
 from scheduler.engine.analysis.fixes.patches import get_path
-from scheduler.engine.analysis.fixes.plan import Recreate
+from scheduler.engine.analysis.fixes.plan import Recreate, find_workload
 from scheduler.engine.analysis.fixes.trial import Result
 from scheduler.engine.controllers.volumes import CLAIM
 from scheduler.engine.formatting import count, format_amount, list_names
@@ -72,6 +72,8 @@ def _assess_steps(state: Simulation, result: Result) -> Iterator[Risk]:
             for one in step.puts:
                 if one.path == ("spec", "replicas"):
                     yield Risk(Level.DESTRUCTIVE, f"Scales {kind} {name} down to {count(one.value, 'replica')}.")
+                elif kind == CLAIM and one.path == ("spec", "accessModes"):
+                    yield Risk(Level.HIGH, f"Recreates claim {name}, and lets several pods write to its volume.")
                 elif one.path == ("spec", "suspend"):
                     yield Risk(Level.DESTRUCTIVE, f"Suspends Job {name}, which stops all its pods.")
         elif isinstance(step, Recreate | Delete) and step.key not in result.plan.unapplied:
@@ -100,6 +102,8 @@ def _assess_disruption(state: Simulation, pod: Pod, fix: Fix, result: Result) ->
     displaced = (*result.moved, *result.preempted)
     evicted = find([*deleted, *(one.pod for one in displaced)])
     lost = find([*deleted, *(one.pod for one in displaced if not one.after)])
+    if result.fits and (own := find_workload(state, pod)):  # its new revision replaces them
+        lost = [one for one in lost if find_workload(state, one) != own]
     restarted = find([key for key in result.restarted if key not in deleted])
     scratch = [
         one

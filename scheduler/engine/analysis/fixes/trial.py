@@ -67,7 +67,7 @@ class Result:
     wrong with the change. `ahead`: how many pods come first, if these are too many; then it was tried out of turn.
 
     `moved`: pods that started anew because of the change; `preempted`: that had to give way; `also`: other waiting pods
-    that were placed, with their nodes; where the pod does not fit, those that went before it. `rivals`: where it does
+    that were placed thanks to the change, with their nodes. `rivals`: where it does
     not fit, those that took room, with their nodes, also by preemption. `restarted`: other running pods that were
     replaced. `daemons`: the pods that a new node starts with.
     """
@@ -247,7 +247,7 @@ class _Trial:
         displaced = [*self.restarted, *self.run.preempted]
         replacements = self.run.find_replacements(displaced)
         touched = {*displaced, *replacements.values()}
-        also = self._list_unblocked() if outcome == "fits" else ahead
+        also = self._list_unblocked()
         return Result(
             outcome,
             node=decision.node if decision is not None else "",
@@ -340,7 +340,8 @@ class _RolloutTrial(_Trial):
         self.pods_ahead += 1
         if self.pods_ahead > MAX_PODS_AHEAD:
             kept = {one.key for one in poppable(state) if self._is_watched(pod_key(one.pod))}
-            thin_out(state, kept)
+            if thin_out(state, kept) and self.pods_ahead <= 2 * MAX_PODS_AHEAD:
+                return False
             for queued in poppable(state):
                 if queued.key not in kept:
                     state.queue.remove(queued.key)
