@@ -44,6 +44,12 @@ class _AliasLoader(SourceFileLoader):
 
     def exec_module(self, module: ModuleType) -> None:
         vars(module)["__getattr__"] = partial(_resolve_name, module.__name__)
+        aliases = load_aliases()
+        for name in aliases["names"].get(module.__name__, ()):
+            # A function named like a submodule hid it. Import that now, or a later import would replace the function.
+            if (submodule := f"{module.__name__}.{name}") in aliases["modules"]:
+                import_module(submodule)
+                delattr(module, name)
 
 
 class _AliasFinder:

@@ -20,7 +20,7 @@ from scheduler.manifests.faults import Fault, FileError
 from scheduler.manifests.kinds import KUBECTL
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.locate import field_line
-from scheduler.manifests.reading import Manifest, Progress, Reader
+from scheduler.manifests.reading import DUPLICATE_KEY, Manifest, Progress, Reader
 from scheduler.manifests.sources import Budget, Source, opened, sources_of
 from scheduler.manifests.text import as_utf8
 from scheduler.manifests.warnings import notices
@@ -138,6 +138,8 @@ def _load_configuration(path: Path | None) -> tuple[dict[str, Any], Profiles, li
         raise Unreadable([missing, *(f"warning: {warning}" for warning in warnings)])
     if found and reader.report.faults:
         raise Unreadable(reader.report.faults)
+    if "ConfigMap" not in reader.report.kinds and any(DUPLICATE_KEY in warning for warning in warnings):
+        found = []  # unlike kubectl, kube-scheduler refuses duplicate keys, and so does the strict reader below
     try:
         document, changes = adapt_configuration(found[0] if found else configuration_document(str(path), text))
         profiles = Profiles.from_configuration(document, NEWEST_BEHAVIOR)

@@ -49,6 +49,7 @@ Manifest = dict[str, Any]
 Progress = Callable[[str, int, int], None]
 """Called with the stage, what is done of it and the whole (0 if unknown). It may raise to stop the work."""
 
+DUPLICATE_KEY = "The last value of a duplicate key is used."
 TOLD_EVERY = 500
 UPDATE_NOT_SIMULATED = (
     "These objects already exist in the cluster. The existing version is used; the update is not simulated."
@@ -292,7 +293,7 @@ class Reader:
         for fault in item.faults:
             if isinstance(fault, DuplicateKey):
                 example = f"{item.file}:{fault.line}: {fault.message.rpartition(' (')[0]}"
-                self.warnings.add("The last value of a duplicate key is used.", example)
+                self.warnings.add(DUPLICATE_KEY, example)
         item.faults = [fault for fault in item.faults if not isinstance(fault, DuplicateKey)]
 
     def _collect_configurations(self, item: Item) -> bool:

@@ -208,7 +208,7 @@ def test_what_was_done_to_many_is_taken_back_as_one(how, cluster, admin_client):
     said_yes = {"_confirmed": "1", "post": "yes", "copies": "2"}
     run_action(admin_client, Node, how, the(Node, cluster, "node-0", "node-1"), **said_yes)
     address, sent = way_back(admin_client.get(page(Node)))
-    assert "Undone" in asked(admin_client.post(address, sent, follow=True))
+    assert "Change undone." in asked(admin_client.post(address, sent, follow=True))
     assert (
         list(Node.objects.filter(cluster=cluster).order_by("name").values("name", "manifest", "unschedulable")) == rows
     )

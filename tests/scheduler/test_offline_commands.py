@@ -182,7 +182,7 @@ def test_a_closed_pipe_ends_without_a_traceback(tmp_path):
 
 @both
 def test_ctrl_c_ends_without_a_traceback(capsys, monkeypatch, command):
-    def interrupted(*_):
+    def interrupted(*_, **__):
         raise KeyboardInterrupt
 
     monkeypatch.setattr("scheduler.management.offline.read", interrupted)

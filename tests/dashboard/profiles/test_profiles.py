@@ -146,6 +146,7 @@ def whole(configuration):
 def test_the_whole_profile_has_every_algorithm_its_points_in_order_and_its_arguments():
     profile, shown = Profiles.default().first, whole({})
     assert shown.keys() >= known_plugins().keys()
+    assert not shown.pop("NodeDeclaredFeatures").runs  # enabled from 1.36
     for one in shown.values():
         for point in (point for point in one.points if point.label != "Normalize"):
             assert profile.enabled(point.label[0].lower() + point.label[1:])[point.place - 1] == one.name
