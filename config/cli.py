@@ -16,6 +16,7 @@ VERSION = f"podium {__version__}"
 # These run without a database or a data directory.
 OFFLINE_GROUPS = {
     "Analyse files (no server or database)": {
+        "diagnose": "List the workloads with pending or missing pods, and why",
         "explain": "Show why a pod is pending, or where it would be scheduled",
         "simulate": "Schedule all pending pods",
         "plan": "Show how a UnitedDeployment would distribute its replicas",
@@ -96,7 +97,8 @@ def run_command(argv: list[str]) -> None:
         print(VERSION)
         return
     options = set(takewhile(lambda argument: argument != "--", argv[2:]))
-    offline = name in OFFLINE_COMMANDS or name in HELP or bool(options & {"--help", "-h", "--version"})
+    reads_files = name in OFFLINE_COMMANDS and not any(one.partition("=")[0] == "--cluster" for one in options)
+    offline = reads_files or name in HELP or bool(options & {"--help", "-h", "--version"})
     os.environ["_PODIUM_OFFLINE"] = str(offline)  # read by config.settings
     try:
         Dispatcher(argv).execute()

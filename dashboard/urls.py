@@ -12,6 +12,7 @@ from dashboard.metrics import urls as metrics
 from dashboard.nodes import urls as nodes
 from dashboard.patterns import urls as patterns
 from dashboard.pods import urls as pods
+from dashboard.problems import urls as problems
 from dashboard.profiles import urls as profiles
 from dashboard.queue import urls as queue
 from dashboard.uniteddeployments import urls as uniteddeployments
@@ -23,6 +24,7 @@ cluster_patterns = [
     *learn.cluster_patterns,
     *nodes.cluster_patterns,
     *pods.cluster_patterns,
+    *problems.cluster_patterns,
     *profiles.cluster_patterns,
     *queue.cluster_patterns,
     *uniteddeployments.cluster_patterns,

@@ -35,6 +35,8 @@ class PodRow(NamedTuple):
     queue: str
     milli_cpu: int
     memory: int
+    reason: str = ""
+    owner: str = ""
 
 
 class CycleRow(NamedTuple):
@@ -92,6 +94,8 @@ def pod_rows(lines: Iterable[dict[str, Any]]) -> Iterator[PodRow]:
             queue=pod.queue,
             milli_cpu=pod.milli_cpu,
             memory=pod.memory,
+            reason=line.get("reason", ""),
+            owner=line.get("owner", ""),
         )
 
 

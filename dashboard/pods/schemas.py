@@ -153,6 +153,11 @@ class HistoryLine(TypedDict):
     cycle: int | None
 
 
+class DiagnosisLine(TypedDict):
+    label: str
+    text: str
+
+
 class Why(TypedDict):
     """`cause`: of a refusal, one clause; `detail`: what else the numbers say. Names stand in backticks."""
 
@@ -176,6 +181,9 @@ class Why(TypedDict):
     request: list[RequestLine]
     demands: list[Demand]
     history: list[HistoryLine]
+    reason: str  # why the pod is not running, or ""
+    owner: str  # the top-level controller as Kind/name, or ""
+    diagnosis: list[DiagnosisLine]
     versus: NotRequired[Versus]
 
 

@@ -275,5 +275,5 @@ def _warn_if_controllers_are_off(request: HttpRequest, cluster: Cluster) -> None
     with store.reading(cluster.pk) as simulation:
         if simulation.settings.controllers:
             return
-    text = 'Controllers are off, so this workload creates no pods. <a href="/c/{}/time/">Switch them on</a>.'
+    text = 'Controllers are off, so this workload creates no pods. <a href="/c/{}/workloads/">Switch them on</a>.'
     messages.warning(request, format_html(text, cluster.name))

@@ -170,3 +170,8 @@ def format_together(resource: str, *amounts: int) -> list[str]:
         _, power = factor_out(common, 1024, len(BINARY_SUFFIXES) - 1) if common else (0, 0)
         return [f"{amount >> 10 * power}{BINARY_SUFFIXES[power]}" if amount else "0" for amount in amounts]
     return [str(amount) for amount in amounts]
+
+
+def strip_markup(text: str) -> str:
+    """Remove the backticks around names and the asterisks around emphasis."""
+    return text.replace("`", "").replace("**", "")

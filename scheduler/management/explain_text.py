@@ -6,8 +6,10 @@ from typing import Any
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.explain.placement import describe_outcome, rank_nodes
+from scheduler.engine.explain.unknown import is_unsupported
 from scheduler.engine.formatting import count
 from scheduler.engine.runtime.diagnosis import merged
+from scheduler.management.diagnosis_text import format_details, strip_controls
 from scheduler.management.explain_node_text import node_told
 from scheduler.management.explaining import Explained
 from scheduler.management.text import aligned, plain, section, some
@@ -18,13 +20,21 @@ TIES_TOLD = VICTIMS_TOLD = 5
 
 def told(explained: Explained, node: str = "") -> list[str]:
     """The lines of one pod; with `node` also every step on that node."""
-    pod, cycle = explained.pod, explained.cycle
-    lines = [*_passed_over(explained)]
+    pod, cycle, diagnosis = explained.pod, explained.cycle, explained.diagnosis
+    lines = [*_passed_over(explained)] if not pod.node_name else []
+    details = format_details(diagnosis, simulated=False) if diagnosis else []
+    if diagnosis:
+        headline = strip_controls(plain(diagnosis.build_headline(pod)))
+        if not explained.has_result or (cycle and cycle.decision and is_unsupported(cycle.decision.message)):
+            return [*lines, headline, *format_details(diagnosis)]
+        if diagnosis.disagreement:
+            lines, details = [headline, *details, "", "In the simulation:", *lines], []
     if cycle is None:
         assert explained.held is not None
         why = "; ".join(explained.held.reasons)
         return [*lines, f"{pod.key} is SchedulingGated: {why} ({explained.held.plugin})."]
     lines.append(plain(describe_outcome(cycle, "would be scheduled to")))
+    lines += details
     if cycle.decision is not None and cycle.decision.message:
         lines += ["", f"Scheduler message: {cycle.decision.message}"]
     steps = node_told(cycle, node) if node else []

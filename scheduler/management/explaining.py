@@ -3,8 +3,11 @@
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from difflib import get_close_matches
+from functools import cache
 from typing import Any
 
+from scheduler.engine.analysis.diagnosis.pods import Diagnoser, Diagnosis
+from scheduler.engine.analysis.diagnosis.reported import add_creation_events, is_pending
 from scheduler.engine.analysis.dry_run import DryRun
 from scheduler.engine.analysis.expansion import (
     expand_workloads,
@@ -49,10 +52,20 @@ class Explained:
     is_ours: bool
     simulation: Simulation | None = None
     forbidden: str = ""
+    diagnosis: Diagnosis | None = None
+
+    @property
+    def has_result(self) -> bool:
+        """False if the pod has a node already, or if the input cannot show that it fits."""
+        return not self.pod.node_name and not (self.diagnosis and self.diagnosis.is_described)
 
     def as_json(self) -> dict[str, Any]:
-        """The keys and values of a reference vector's `expected`."""
-        extra = {"forbidden": self.forbidden} if self.forbidden else {}
+        """The keys and values of a reference vector's `expected`, and a diagnosis if it has more to say."""
+        extra: dict[str, Any] = {"forbidden": self.forbidden} if self.forbidden else {}
+        if self.diagnosis and (self.diagnosis.reported or not self.has_result):
+            extra["diagnosis"] = self.diagnosis.as_json()
+        if not self.has_result:
+            return {"pod": self.pod.key, "priority": self.pod.priority} | extra
         if self.cycle is None:
             assert self.held is not None
             return gated_report(PodInfo(self.pod), self.held) | extra
@@ -79,7 +92,7 @@ class Explainer:
         if key in pods:
             self.pods = [(simulation, _check_pending(pods[key]))]
             return
-        self.pods = [] if key else [(simulation, pod) for pod in pods.values() if not pod.node_name]
+        self.pods = [] if key else [(simulation, pod) for pod in pods.values() if is_pending(pod)]
         self._add_replicas(find_expandable(simulation) if workloads else [], key)
         if not self.pods and not self.workloads:
             if key:
@@ -107,18 +120,20 @@ class Explainer:
                 ]
                 self.pods += found[:1]
                 owners |= {name} if found else set()
-        reports = report_workloads(settled, {one.key for one in expandable})
+        reports = add_creation_events(settled, report_workloads(settled, {one.key for one in expandable}))
         self.workloads = [one for one in reports if not key or f"{one['namespace']}/{one['name']}" in {key, *owners}]
 
     def explain(self, *, sample: bool, node: str = "", progress: Progress) -> Iterator[Explained]:
         _check_node(self.simulation.cluster, node)
+        get_diagnoser = cache(Diagnoser)
         for number, (state, pod) in enumerate(self.pods):
             held, cycle = run_pre_enqueue(state.get_profile(pod), PodInfo(pod)), None
-            if held is None:
+            if held is None and not pod.node_name:
                 cycle = state.new_cycle(pod, snapshot=state.cluster.snapshot(), number=number, all_nodes=not sample)
                 cycle.run()
             forbidden = self.forbidden.get(get_key("Pod", pod), "")
-            yield Explained(pod, state.cluster, held, cycle, is_ours(state, pod), state, forbidden)
+            diagnosis = get_diagnoser(state).diagnose(pod, cycle)
+            yield Explained(pod, state.cluster, held, cycle, is_ours(state, pod), state, forbidden, diagnosis)
             progress("Explaining", number + 1, len(self.pods))
 
 
@@ -130,7 +145,7 @@ def explain(
 
 
 def _check_pending(pod: Pod) -> Pod:
-    if pod.node_name:
+    if not is_pending(pod):
         raise Unreadable(
             [f"error: pod {pod.key} is on node {pod.node_name} already; only a pending pod can be explained"]
         )

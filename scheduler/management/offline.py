@@ -48,10 +48,12 @@ class Input:
     settings: Settings = field(default_factory=Settings)
 
 
-def add_arguments(parser: ArgumentParser) -> None:
+def add_arguments(
+    parser: ArgumentParser, *, formats: tuple[str, ...] = ("table", "json"), requires_files: bool = True
+) -> None:
     """The arguments that name the input and the form of the output."""
     parser.add_argument(
-        "-f", "--filename", nargs="+", action="extend", required=True, metavar="FILE",
+        "-f", "--filename", nargs="+", action="extend", required=requires_files, metavar="FILE",
         help="manifests or kubectl output, as files, directories or archives; - reads standard input. To dump a "
         f"cluster: {KUBECTL}",
     )  # fmt: skip
@@ -63,7 +65,7 @@ def add_arguments(parser: ArgumentParser) -> None:
     )
     parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and use the rest")
     add_version_option(parser)
-    parser.add_argument("-o", "--output", choices=("table", "json"), default="table")
+    parser.add_argument("-o", "--output", choices=formats, default="table")
 
 
 def read(

@@ -13,7 +13,12 @@ from scheduler.management import offline, plugin_files
 from scheduler.management.offline import Input, Unreadable
 from scheduler.management.progress import told_on
 
-FAILED, INTERRUPTED = 1, 130
+FAILED, PENDING, INTERRUPTED = 1, 3, 130
+
+
+def add_fail_option(parser: ArgumentParser) -> None:
+    text = f"exit with {PENDING} if a pod stays Pending, is forbidden or never created, or if that is unknown"
+    parser.add_argument("--fail-on", choices=("pending",), help=text)
 
 
 class HelpFormatter(DjangoHelpFormatter, RawDescriptionHelpFormatter):
@@ -25,6 +30,7 @@ class OfflineCommand(BaseCommand):
 
     lesson = ""
     schedules = True
+    found_pending: bool | None = None  # for --fail-on; stays None if a closed pipe ends the command early
     requires_system_checks: list[str] = []
 
     def create_parser(self, prog_name: str, subcommand: str, **options: Any) -> Any:
@@ -37,14 +43,7 @@ class OfflineCommand(BaseCommand):
     def handle(self, *args: Any, **options: Any) -> None:
         try:
             self._note(plugin_files.warnings())
-            with told_on(self.stderr) as progress:
-                given = offline.read(
-                    options["filename"],
-                    options["config"],
-                    progress,
-                    skip_invalid=options["skip_invalid"],
-                    kube_version=options.get("kube_version", ""),
-                )
+            given = self.read_input(options)
             self._note([*given.notes, given.settings.describe_version()] if self.schedules else given.notes)
             self.answer(given, options)
             self.stdout.flush()
@@ -59,6 +58,18 @@ class OfflineCommand(BaseCommand):
             sys.exit(INTERRUPTED)
         except BrokenPipeError:  # the reader has seen enough
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
+        if options.get("fail_on") and self.found_pending is not False:
+            sys.exit(PENDING)
+
+    def read_input(self, options: dict[str, Any]) -> Input:
+        with told_on(self.stderr) as progress:
+            return offline.read(
+                options["filename"],
+                options["config"],
+                progress,
+                skip_invalid=options["skip_invalid"],
+                kube_version=options.get("kube_version", ""),
+            )
 
     def _note(self, notes: Iterable[str]) -> None:
         for note in notes:

@@ -3,12 +3,15 @@
 from collections import Counter
 from typing import NamedTuple
 
+from scheduler.engine.analysis.diagnosis.pods import Outcome
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import node_sums
-from scheduler.engine.formatting import count, format_together
+from scheduler.engine.explain.unknown import is_unsupported
+from scheduler.engine.formatting import count, format_together, list_some
 from scheduler.engine.runtime.diagnosis import merged
 from scheduler.engine.state.parts import OpenCycle
+from scheduler.management.diagnosis_text import format_details, strip_controls
 from scheduler.management.simulating import Run
 from scheduler.management.text import aligned, section, some
 from scheduler.management.workload_text import format_workloads
@@ -36,6 +39,8 @@ def line(cycle: Cycle, opened: OpenCycle) -> Line:
 
 
 def _note(decision: Decision) -> str:
+    if is_unsupported(decision.message):
+        return "not simulated"
     if decision.outcome == "error":
         return decision.message
     if decision.victims:
@@ -50,9 +55,12 @@ def _note(decision: Decision) -> str:
 
 
 def told(run: Run, lines: list[Line]) -> list[str]:
+    lines = [Line(one.pod, one.attempt, "unknown", "", "", "") if one.pod in run.unknown else one for one in lines]
     return [
+        *section("Not confirmed by the cluster", _format_diagnoses(run, overriding=True)),
         *section("Attempts", aligned([HEAD, *lines], right=(1, 3, 4)) if lines else []),
         *_waiting(run),
+        *section("Causes and warnings", _format_diagnoses(run, overriding=False)),
         *format_workloads(run.report_workloads()),
         *_nodes(run),
         "",
@@ -60,10 +68,24 @@ def told(run: Run, lines: list[Line]) -> list[str]:
     ]
 
 
+def _format_diagnoses(run: Run, *, overriding: bool) -> list[str]:
+    groups: dict[tuple[str, ...], list[str]] = {}
+    for key, one in run.diagnoses.items():
+        if one.overrides_simulation == overriding and (overriding or one.root_causes or one.warnings):
+            groups.setdefault((strip_controls(one.reason), *format_details(one, simulated=overriding)), []).append(key)
+    lines = []
+    for (reason, *details), keys in list(groups.items())[:WAITING_TOLD]:
+        lines += [f"  {list_some(keys)}: {reason}", *(f"    {text}" for text in details)]
+    return lines + ([f"  and {len(groups) - WAITING_TOLD:,} more"] if len(groups) > WAITING_TOLD else [])
+
+
 def _summary(run: Run) -> str:
     placed = len(run.bindings)
     parts = [f"{count(len(run.keys), 'pod')} submitted", f"{placed:,} scheduled"]
-    parts += [f"{len(run.keys) - placed:,} not scheduled", f"{count(len(run.popped), 'attempt')}"]
+    if disputed := sum(one.outcome is Outcome.DISPUTED for one in run.diagnoses.values()):
+        parts[-1] += f" ({disputed:,} reported Pending by the cluster)"
+    parts += [f"{len(run.unknown):,} unknown"] if run.unknown else []
+    parts += [f"{len(run.keys) - placed - len(run.unknown):,} not scheduled", f"{count(len(run.popped), 'attempt')}"]
     evicted = f", {count(len(run.evicted), 'pod')} evicted" if run.evicted else ""
     return f"{', '.join(parts)}{evicted}."
 
@@ -92,7 +114,8 @@ def _why(run: Run, key: str) -> str:
         return f"no profile matches schedulerName {pod.spec.scheduler_name}"
     if queued.is_gated:
         return f"gated by {queued.entry.gating_plugin}"
-    return run.simulation.last_message(key) or "not attempted"
+    message = run.simulation.last_message(key)
+    return "not simulated" if is_unsupported(message) else message or "not attempted"
 
 
 def _nodes(run: Run) -> list[str]:

@@ -7,6 +7,9 @@ from typing import Any, TypeVar
 from msgspec.structs import replace
 
 from scheduler.engine.admission.admission import admit_all
+from scheduler.engine.analysis.diagnosis.pods import Diagnoser, Diagnosis
+from scheduler.engine.analysis.diagnosis.problems import diagnose_missing_pods
+from scheduler.engine.analysis.diagnosis.reported import ReportIndex, add_creation_events, is_pending
 from scheduler.engine.analysis.dry_run import DryRun
 from scheduler.engine.analysis.expansion import (
     expand_workloads,
@@ -54,6 +57,8 @@ class Run:
     replicas: list[str] = field(default_factory=list)
     unapplied: set[ObjectKey] = field(default_factory=set)
     forbidden: dict[str, str] = field(default_factory=dict)
+    diagnoses: dict[str, Diagnosis] = field(default_factory=dict)
+    unknown: set[str] = field(default_factory=set)
 
     @property
     def keys(self) -> list[str]:
@@ -68,7 +73,24 @@ class Run:
     def bindings(self) -> dict[str, str]:
         """Pods that this run has placed and that are still there."""
         pods = (self.simulation.pod(key) for key in self.keys)
-        return {pod.key: pod.node_name for pod in pods if pod is not None and pod.node_name}
+        return {
+            pod.key: pod.node_name for pod in pods if pod is not None and pod.node_name and pod.key not in self.unknown
+        }
+
+    def diagnose(self) -> None:
+        """Diagnose the pods of a finished run, and those that were Pending on a node from the start."""
+        diagnoser, keys = Diagnoser(self.simulation), set(self.keys)
+        for key, pod in self.simulation.pods.items():
+            if (key in keys or is_pending(pod)) and not pod.is_terminating and not pod.is_finished:
+                self.diagnoses[key] = diagnoser.diagnose(pod)
+        self.unknown = {key for key, one in self.diagnoses.items() if one.is_described}
+
+    def has_pending_pods(self) -> bool:
+        """Whether a pod is Pending, forbidden, preempted or missing after `diagnose`, or may be."""
+        if self.forbidden or self.evicted or any(one.outcome.is_pending for one in self.diagnoses.values()):
+            return True
+        state, reports = self.simulation, ReportIndex(self.simulation)
+        return any(diagnose_missing_pods(state, one, reports) for one in summarize_workloads(state).values())
 
     @property
     def gated(self) -> list[str]:
@@ -76,7 +98,8 @@ class Run:
         return [one.key for one in queued if one is not None and one.place == GATED]
 
     def report_workloads(self) -> list[dict[str, Any]]:
-        return report_workloads(self.simulation, {one.key for one in self.workloads})
+        reports = report_workloads(self.simulation, {one.key for one in self.workloads})
+        return add_creation_events(self.simulation, reports)
 
     def outcome(self) -> dict[str, Any]:
         """All keys of a sequence vector's `expected`, of both sorts, but for the attempts themselves."""
@@ -90,10 +113,12 @@ class Run:
         }
 
 
-def prepare(given: Input, seed: int, scenario: ScenarioFile | None = None, *, workloads: bool = True) -> Run:
+def prepare(
+    given: Input, seed: int, scenario: ScenarioFile | None = None, *, workloads: bool = True, allow_idle: bool = False
+) -> Run:
     """Everything is there but the pending pods. The clock stands at a whole second, after all that the files tell.
 
-    `scenario`: its steps are planned from there on. Raises Unreadable.
+    `scenario`: its steps are planned from there on. `allow_idle`: having no pending pod is no error. Raises Unreadable.
     """
     start_us = newest_us(given.manifests) or START_US
     start_us += -start_us % SECOND_US
@@ -110,7 +135,8 @@ def prepare(given: Input, seed: int, scenario: ScenarioFile | None = None, *, wo
     _apply_new_objects(run, given, workloads)
     if scenario is not None:
         _plan(run, scenario, given)
-    if not run.arriving and scenario is None and not run.report_workloads():
+    has_pending = run.arriving or any(map(is_pending, simulation.pods.values()))
+    if not (allow_idle or has_pending) and scenario is None and not run.report_workloads():
         raise Unreadable(["error: there is no pending pod in these files: every pod has a node"])
     return run
 

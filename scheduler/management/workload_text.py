@@ -3,6 +3,7 @@
 from typing import Any
 
 from scheduler.engine.formatting import count
+from scheduler.management.diagnosis_text import strip_controls
 from scheduler.management.text import section
 
 
@@ -10,12 +11,12 @@ def describe_workload(report: dict[str, Any]) -> list[str]:
     counts = [f"{report['scheduled']:,} of {count(report['desired'], 'replica')} scheduled"]
     counts += [
         f"{report[key]:,} {label}"
-        for key, label in (("pending", "Pending"), ("not_created", "not created"))
-        if report[key]
+        for key, label in (("unknown", "unknown"), ("pending", "Pending"), ("not_created", "not created"))
+        if report.get(key)
     ]
     lines = [f"{report['kind']} {report['namespace']}/{report['name']}: {', '.join(counts)}"]
     if report["reported"]:
-        lines.append(f"  Reported by the cluster: {report['reported']}")
+        lines.append(f"  Reported by the cluster: {strip_controls(report['reported'])}")
     elif report["reason"]:
         lines.append(f"  Not created: {report['reason']}")
     elif report["not_created"]:

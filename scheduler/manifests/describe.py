@@ -9,6 +9,7 @@ from email.utils import parsedate_to_datetime
 from typing import Any
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.explain.unknown import DESCRIBE_SOURCE, SOURCE_KEY
 from scheduler.engine.values import quantity
 from scheduler.manifests.items import Item
 from scheduler.manifests.kinds import API_VERSIONS
@@ -20,7 +21,7 @@ OMISSIONS = (
     "kubectl get -o json."
 )
 UNSCHEDULED = "The cluster has not scheduled these pods. kubectl describe cannot show that they fit on any node."
-SOURCE_ANNOTATION = {"podium.dev/source": "kubectl-describe"}
+SOURCE_ANNOTATION = {SOURCE_KEY: DESCRIBE_SOURCE}
 _START = re.compile(rb"(?:\xef\xbb\xbf)?(?:\s++|#[^\n]*+|-{3,}+)*+Name:(?:[ \t]|\xc2\xa0)++\S")
 _FIELD = re.compile(r"( *+)([^\s:][^:]*+):(?: +(.*))?")
 _TAINT = re.compile(r"(?P<key>[^=:\s]+)(?:=(?P<value>[^:\s]*))?:(?P<effect>\w+)")
@@ -105,6 +106,7 @@ def describe_unscheduled(pod: Manifest) -> str:
 
 def _build_item(file: str, line: int, fields: _Fields) -> Item:
     metadata: Manifest = {"name": fields["Name"].value, "labels": _parse_labels(fields["Labels"])}
+    metadata["annotations"] = dict(SOURCE_ANNOTATION)
     item = DescribedItem({"apiVersion": "v1", "metadata": metadata}, file, lambda path: line)
     try:
         if "Roles" in fields or "Taints" in fields:
@@ -114,7 +116,6 @@ def _build_item(file: str, line: int, fields: _Fields) -> Item:
             metadata["creationTimestamp"] = _parse_time(fields["CreationTimestamp"].value)
         elif "Node" in fields or "Containers" in fields:
             item.value["kind"] = "Pod"
-            metadata["annotations"] = dict(SOURCE_ANNOTATION)
             metadata |= {"namespace": fields["Namespace"].value, "ownerReferences": _build_owners(fields)}
             item.value |= {"spec": _build_pod_spec(fields), "status": _build_pod_status(fields)}
         else:

@@ -52,7 +52,7 @@ API_VERSIONS = {
 
 KUBECTL = (
     "kubectl get no,po,ns,pv,pvc,sc,pc,pdb,svc,rc,rs,sts,deploy,ds,jobs,csinodes,csidrivers,"
-    "cj,quota,limits,controllerrevisions,runtimeclasses,csistoragecapacities,volumeattachments"
+    "cj,quota,limits,controllerrevisions,runtimeclasses,csistoragecapacities,volumeattachments,events"
     " -A -o json > cluster.json"
 )
 

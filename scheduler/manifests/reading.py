@@ -16,7 +16,7 @@ from scheduler.engine.objects import ObjectKey, key_of, kind_of, strip_nulls
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.versions import find_newest_version
-from scheduler.manifests import kinds
+from scheduler.manifests import events, kinds
 from scheduler.manifests.archives import is_archive, read_archive
 from scheduler.manifests.check import class_needed, complaints, is_newer_value, told, unknown_class
 from scheduler.manifests.configuration import find_configurations
@@ -355,6 +355,8 @@ class Reader:
             self._fault(item, f"the watch ended with an error: {_status(item.value)}", "", "")
         elif not item.faults and self._collect_configurations(item):
             self.report.ignore(kind, "read as a scheduler configuration")
+        elif kind == "Event" and not item.faults and _api_version(item) in events.API_VERSIONS:
+            self._keep_event(item)
         elif kind and not item.faults and (why := kinds.why_ignored(_api_version(item), kind)):
             self.report.ignore(kind, why)
         elif item.faults:
@@ -365,6 +367,19 @@ class Reader:
             self._wrong(kind or "object without kind", found=True)
         else:
             self._keep(action, kind, item)
+
+    def _keep_event(self, item: Item) -> None:
+        event = events.normalize_event(item.value)
+        if event is None:
+            self.report.ignore("Event", kinds.why_ignored("v1", "Event"))
+            return
+        key = key_of("Event", event)
+        if known := self.entries.get(key):
+            self.report.ignore("Event", "only the latest for each object and reason is kept")
+        else:
+            self.report.of("Event").found += 1
+        if known is None or not events.is_older(event, known.manifest):
+            self.entries[key] = self._put_aside("Event", event, item)
 
     def _keep(self, action: Action, kind: str, item: Item) -> None:
         manifest = _cleaned(item, kind)

@@ -4,6 +4,7 @@ from collections import Counter
 
 from scheduler.engine.admission.admission import DEFAULT_SCHEDULER_NAME
 from scheduler.engine.formatting import count
+from scheduler.engine.objects import key_of
 from scheduler.engine.objects.pods import MIRROR
 from scheduler.manifests.reading import Manifest, Reader
 from scheduler.manifests.warnings import FINISHED
@@ -14,6 +15,7 @@ _CLAIMS = ("resourceClaimStatuses", "extendedResourceClaimStatus")
 def reschedule_pods(reader: Reader) -> None:
     """They keep their uid, by which claims know them, and their age, by which they queue. The report gets a note."""
     fates: Counter[str] = Counter()
+    requeued = set()
 
     def unplace(pod: Manifest) -> Manifest:
         status = pod.get("status", {})
@@ -22,11 +24,16 @@ def reschedule_pods(reader: Reader) -> None:
             why = _why_it_stays(pod)
             fates[why] += 1
             if not why:
+                requeued.add(key_of("Pod", pod))
                 del pod["spec"]["nodeName"]
                 pod["status"] = {"phase": "Pending", **{name: status[name] for name in _CLAIMS if name in status}}
         return pod
 
     reader.rewrite("Checking which pods to reschedule", unplace, only="Pod")
+    for key in [key for key in reader.entries if key[0] == "Event"]:
+        about = reader.entries[key].manifest["involvedObject"]
+        if (about["kind"], key[1], about["name"]) in requeued:
+            reader.leave_out(key, "its pod was requeued")
     moved = f"Requeued {count(fates.pop('', 0), 'scheduled pod')}."
     stayed = ", ".join(f"{number:,} {why}" for why, number in fates.most_common())
     reader.report.notes.append(f"{moved} Left on their nodes: {stayed}." if stayed else moved)

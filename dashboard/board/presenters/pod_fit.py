@@ -5,6 +5,7 @@ from dashboard.cycles.presenters.filters import first_word
 from scheduler.engine.analysis.preview import preview_filters
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.pending.text import explain_pending
+from scheduler.engine.explain.unknown import DESCRIBE_OMITS, uses_described
 from scheduler.engine.simulation.simulation import Simulation
 
 COUNTED_UP_TO = 600  # nodes: of more, a map shows no words, and further reasons need not be counted
@@ -15,12 +16,15 @@ def answers(simulation: Simulation, key: str) -> Answers | None:
     cycle = preview_filters(simulation, key)
     if cycle is None:
         return None
+    unknown = (
+        f"the result is unknown, because {DESCRIBE_OMITS}" if len(cycle.feasible) and uses_described(cycle) else ""
+    )
     return {
         "pod": key,
         "seq": simulation.seq,
         "node_count": len(cycle.snapshot),
         "feasible": len(cycle.feasible),
-        "error": cycle.error,
+        "error": cycle.error or unknown,
         "because": "" if cycle.error or len(cycle.feasible) else explain_pending(cycle).clause,
         "refused": [] if cycle.error else _refused(cycle),
     }

@@ -18,10 +18,13 @@ from dashboard.pods.presenters.requests import arithmetic
 from dashboard.pods.presenters.status import Last, PodStatus, describe_status, refused_then
 from dashboard.pods.schemas import Form, HistoryLine, RequestLine, Versus, Why, WhyAttempt, WhyReason
 from scheduler import store
+from scheduler.engine.analysis.diagnosis.pods import Diagnoser, Diagnosis, Outcome, needs_diagnosis
 from scheduler.engine.analysis.preview import preview_filters
+from scheduler.engine.analysis.workloads import format_owner
 from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.explain.pending.text import explain_pending
 from scheduler.engine.explain.placement import describe_victims
+from scheduler.engine.explain.unknown import is_unsupported
 from scheduler.engine.objects import Pod as TypedPod
 from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
@@ -60,6 +63,13 @@ class Seen:
     messages: dict[Form, str] = field(default_factory=dict)
     outlook: CurrentFit = NOTHING
     is_foreign: bool = False
+    diagnosis: Diagnosis | None = None
+    owner: str = ""
+
+    @property
+    def details(self) -> list[tuple[str, str]]:
+        found = self.diagnosis
+        return found.list_details(simulated=found.overrides_simulation and not self.is_foreign) if found else []
 
     @property
     def now(self) -> str:
@@ -117,9 +127,19 @@ def seen(cluster: Cluster, row: Pod, pod: TypedPod, records: list[CycleRecord], 
         has_version = bool(simulation.settings.kube_version)
         is_last = not records or chosen is records[0]
         outlook = check_current_fit(simulation, row.key, records[0] if records else None) if is_last else NOTHING
+        diagnosis = Diagnoser(simulation).diagnose(pod) if is_last and needs_diagnosis(pod) else None
+        owner = format_owner(simulation, row.key)
+    if diagnosis and not is_foreign and row.queue != IN_FLIGHT:
+        if diagnosis.overrides_simulation:
+            stands, outlook = stands._replace(sentence=diagnosis.build_headline(pod), sign="wait"), NOTHING
+        elif diagnosis.outcome is Outcome.UNSCHEDULABLE and not records and outlook.text:
+            sentence = f"`{pod.key}` is unschedulable. {diagnosis.simulated}"
+            stands, outlook = stands._replace(sentence=sentence, sign="cross"), outlook._replace(lead=sentence)
     decision = chosen.decision if chosen is not None else None
+    if decision is not None and is_unsupported(decision.message):
+        decision = None
     told = messages(decision, has_version=has_version) if decision is not None and decision.outcome != "bound" else {}
-    return Seen(row, pod, records, chosen, found, before, stands, told, outlook, is_foreign)
+    return Seen(row, pod, records, chosen, found, before, stands, told, outlook, is_foreign, diagnosis, owner)
 
 
 def against(cluster: Cluster, one: Seen, other: str) -> Versus | None:
@@ -166,6 +186,9 @@ def why(cluster: Cluster, one: Seen, versus: Versus | None) -> Why:
         "pod": one.row.key,
         "seq": cluster.seq,
         "status": one.row.status,
+        "reason": one.diagnosis.reason if one.diagnosis else "",
+        "owner": one.owner,
+        "diagnosis": [{"label": label, "text": text} for label, text in one.details],
         "sentence": one.sentence,
         "detail": one.detail,
         "now": one.now,

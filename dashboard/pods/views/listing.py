@@ -15,6 +15,9 @@ from dashboard.common.tables import PodRow, pod_rows
 from dashboard.common.views import paged, past_view, show
 from scheduler import store
 from scheduler.engine import objects
+from scheduler.engine.analysis.diagnosis.pods import Diagnoser, needs_diagnosis
+from scheduler.engine.analysis.diagnosis.reported import read_scheduled_condition
+from scheduler.engine.analysis.workloads import format_owner
 from scheduler.engine.queue.entry import GATED
 from scheduler.models import Cluster, Pod
 from scheduler.selectors.past import PastRows, counted, is_past, rows_of
@@ -49,6 +52,7 @@ def pod_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         cluster,
         rows=lines,
         waiting=bool(lines) and not any(row["pod"].node_name for row in lines),
+        has_reasons=bool(lines) and all(row.get("why") or not row["pod"].node_name for row in lines),
         some={name: any(row[name] != "<none>" for row in lines) for name in ("ip", "gates")},
         nominated=any(row["pod"].nominated_node_name for row in lines),
         paging=page,
@@ -69,7 +73,14 @@ def pod_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 def pod_table(request: HttpRequest, cluster: Cluster, form: Form) -> HttpResponseBase:
     """Every row that the page's query finds, not only the first hundred."""
     rows, _, _ = wanted(request, rows_of(Pod, cluster))
-    lines = (table_row(pod, cluster.now_us) for pod in each(rows))
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        diagnoser = Diagnoser(simulation)
+        reasons = {key: diagnoser.diagnose(pod).reason for key, pod in simulation.pods.items() if needs_diagnosis(pod)}
+        owners = {key: format_owner(simulation, key) for key in simulation.pods}
+    lines = (
+        table_row(pod, cluster.now_us) | {"reason": reasons.get(pod.key, ""), "owner": owners.get(pod.key, pod.owner)}
+        for pod in each(rows)
+    )
     return table(request, f"{file_stem(cluster)}-pods", form, PodRow, pod_rows(lines))
 
 
@@ -79,10 +90,26 @@ def told(pods: Iterable[Pod], cluster: Cluster) -> list[dict[str, Any]]:
     waiting = [key for key, row in rows.items() if row["pod"].status == "Pending" and row["pod"].queue]
     for key, refused in get_last_rejections(cluster.pk, waiting, cluster.seq).items():
         rows[key]["why"] = refused.words(as_pod(rows[key]["pod"].manifest)) or rows[key]["pod"].message
+    _add_diagnoses(rows, cluster)
     names = schedulers(cluster)
     for row in rows.values():
         row["is_new"] = not row["pod"].queue and row["pod"].scheduler_name in names
     return list(rows.values())
+
+
+def _add_diagnoses(rows: dict[str, dict[str, Any]], cluster: Cluster) -> None:
+    """Give a reason to pods without an attempt, and prefer the cluster's report where the simulation differs."""
+    pods = [pod for row in rows.values() if needs_diagnosis(pod := as_pod(row["pod"].manifest))]
+    pods = [pod for pod in pods if not rows[pod.key].get("why") or read_scheduled_condition(pod)]
+    if not pods:
+        return
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        diagnoser = Diagnoser(simulation)
+        for pod in pods:
+            found, row = diagnoser.diagnose(pod), rows[pod.key]
+            row["is_simulated"] = bool(pod.node_name and read_scheduled_condition(pod))
+            if found.overrides_simulation or (found.outcome.is_pending and not row.get("why")):
+                row["why"] = found.reason
 
 
 def as_pod(manifest: dict[str, Any]) -> objects.Pod:

@@ -10,6 +10,7 @@ from scheduler.engine.controllers.daemons import eligible_nodes
 from scheduler.engine.controllers.making import admit_claim, admit_pod, build_pod, spec_of
 from scheduler.engine.controllers.writing import counted, status_of
 from scheduler.engine.errors import Invalid
+from scheduler.engine.explain.unknown import has_described
 from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Pod, Workload, kind_of
 from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.state.disruption import is_ready
@@ -69,6 +70,13 @@ def find_top_owner(state: SimulationState, key: ObjectKey) -> ObjectKey:
         elif owner := next((one for one in found.metadata.owner_references or () if one.controller), None):
             key = kind_of(owner.api_version, owner.kind), key[1], owner.name
     return key
+
+
+def format_owner(state: SimulationState, pod_key: str) -> str:
+    """Return the top-level controller of a pod as `Kind/name`, or "" if it has none."""
+    namespace, _, name = pod_key.partition("/")
+    owner = find_top_owner(state, ("Pod", namespace, name))
+    return "" if owner == ("Pod", namespace, name) else f"{owner[0]}/{owner[2]}"
 
 
 def summarize_workloads(state: SimulationState) -> dict[ObjectKey, WorkloadSummary]:
@@ -174,4 +182,9 @@ def report_workloads(state: SimulationState, expanded: Collection[ObjectKey]) ->
         for key, one in summarize_workloads(state).items()
         if one.members
     )
-    return [report for report, is_wanted in reports if is_wanted or report["reason"]]
+    wanted = [report for report, is_wanted in reports if is_wanted or report["reason"]]
+    if expanded and has_described([*state.objects("Node"), *(pod for pod in state.pods.values() if pod.node_name)]):
+        for report in wanted:
+            if (report["kind"], report["namespace"], report["name"]) in expanded:
+                report |= {"unknown": report["scheduled"], "scheduled": 0}
+    return wanted

@@ -12,6 +12,7 @@ from scheduler.engine.cycle.score_errors import ScoreErrors
 from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.explain.pending.nodes import describe_shortfalls
 from scheduler.engine.explain.pending.text import summarize_pending
+from scheduler.engine.explain.unknown import DESCRIBE_OMITS, uses_described
 from scheduler.engine.formatting import count, list_some, listed
 from scheduler.engine.framework import Int64Array
 
@@ -20,6 +21,8 @@ def describe_outcome(cycle: Cycle, went_to: str = "was scheduled to") -> str:
     decision, pod = cycle.decision, f"`{cycle.pod.key}`"
     if decision is None or decision.outcome == "error":
         return f"{pod} could not be scheduled: {_describe_error(cycle)}."
+    if (node := decision.node or decision.nominated_node) and uses_described(cycle):
+        return f"Whether {pod} can be scheduled is unknown: {DESCRIBE_OMITS}. The simulation assumes `{node}`."
     if decision.outcome != "bound":
         return summarize_pending(cycle) + describe_victims(decision)
     return f"{pod} {went_to} `{decision.node}`{_describe_selection(cycle)}."
@@ -71,6 +74,8 @@ def describe_reschedule(cycle: Cycle, here: str) -> str:
         return f"The attempt would fail with an error: {_describe_error(cycle)}."
     if decision.outcome != "bound":
         return f"It would stay Pending. {summarize_pending(cycle)}{describe_victims(decision)}"
+    if uses_described(cycle):
+        return f"The result is unknown: {DESCRIBE_OMITS}."
     if decision.node == here:
         return f"It would be scheduled to **`{here}`** again{_describe_selection(cycle)}."
     return f"It would be scheduled to **`{decision.node}`**, not to `{here}`{_describe_current_node(cycle, here)}"

@@ -13,7 +13,7 @@ _WORKLOADS = ("apps", "extensions")
 _STORAGE = ("storage.k8s.io",)
 GROUPS: dict[str, tuple[str, ...]] = {
     **dict.fromkeys(("Namespace", "Node", "PersistentVolume", "PersistentVolumeClaim", "Pod"), ("",)),
-    **dict.fromkeys(("LimitRange", "ReplicationController", "ResourceQuota", "Service"), ("",)),
+    **dict.fromkeys(("Event", "LimitRange", "ReplicationController", "ResourceQuota", "Service"), ("",)),
     **dict.fromkeys(("ControllerRevision", "DaemonSet", "Deployment", "ReplicaSet", "StatefulSet"), _WORKLOADS),
     **dict.fromkeys(("CSIDriver", "CSINode", "CSIStorageCapacity", "StorageClass", "VolumeAttachment"), _STORAGE),
     **dict.fromkeys(("CronJob", "Job"), ("batch",)),

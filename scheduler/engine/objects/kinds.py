@@ -8,6 +8,7 @@ import msgspec
 
 from scheduler.engine.objects.admitting import LimitRange, ResourceQuota, RuntimeClass
 from scheduler.engine.objects.base import KubernetesObject, ObjectKey
+from scheduler.engine.objects.events import Event
 from scheduler.engine.objects.nodes import Node
 from scheduler.engine.objects.pods import Pod
 from scheduler.engine.objects.storage import (
@@ -54,6 +55,7 @@ KINDS: dict[str, type[KubernetesObject]] = {
         CronJob,
         DaemonSet,
         Deployment,
+        Event,
         Job,
         LimitRange,
         Namespace,

@@ -107,10 +107,16 @@ class PodCondition(Value, frozen=True):
     last_transition_time: str | None = None
 
 
+class ContainerState(Value, frozen=True):
+    waiting: Any = None
+
+
 class ContainerStatus(Value, frozen=True):
     name: str = ""
     resources: ResourceRequirements | None = None
     allocated_resources: ResourceList | None = None
+    # Accepts any JSON, as `Any` would, without keeping two dicts for every running container.
+    state: ContainerState | list[Any] | str | int | float | bool | None = None
 
 
 class PodStatus(Value, frozen=True):

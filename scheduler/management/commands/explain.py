@@ -8,6 +8,7 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.analysis.diagnosis.pods import Outcome
 from scheduler.engine.analysis.workloads import find_top_owner
 from scheduler.engine.objects.base import get_key
 from scheduler.management.explain_fixes import Fixes
@@ -16,6 +17,7 @@ from scheduler.management.explaining import Explained, Explainer
 from scheduler.management.offline import Input
 from scheduler.management.offline_command import OfflineCommand
 from scheduler.management.progress import told_on
+from scheduler.management.text import plain
 from scheduler.management.workload_text import describe_workload, format_workloads
 
 WIDTH, WRONG_USE = 80, 2
@@ -73,6 +75,8 @@ exit codes: 0 explained, 1 something in the files is wrong (told as error: FILE:
                 self._write_table(found, explainer)
 
     def _get_fixes(self, one: Explained) -> Fixes | None:
+        if not one.has_result or (one.diagnosis and one.diagnosis.outcome is Outcome.DISPUTED):
+            return None
         return Fixes(one.simulation) if self.wants_fixes and one.simulation and not one.forbidden else None
 
     def _build_reports(self, explained: Iterator[Explained], explainer: Explainer) -> Iterator[dict[str, Any]]:
@@ -80,6 +84,9 @@ exit codes: 0 explained, 1 something in the files is wrong (told as error: FILE:
         workloads = {(one["kind"], one["namespace"], one["name"]): one for one in explainer.workloads}
         for one in explained:
             report = one.as_json() | (fixes.as_json(one.pod.key) if (fixes := self._get_fixes(one)) else {})
+            self._note(
+                f"warning: {one.pod.key}: {plain(text)}" for text in (one.diagnosis.warnings if one.diagnosis else ())
+            )
             owner = find_top_owner(one.simulation or explainer.simulation, get_key("Pod", one.pod))
             yield report | ({"workload": workloads.pop(owner)} if owner in workloads else {})
         if explainer.pods:

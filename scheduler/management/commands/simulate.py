@@ -9,13 +9,15 @@ import msgspec
 
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import decision_report, step_report
+from scheduler.engine.explain.unknown import uses_described
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.commands.scenario import scenario_of
 from scheduler.management.offline import Input, Unreadable
-from scheduler.management.offline_command import OfflineCommand
+from scheduler.management.offline_command import OfflineCommand, add_fail_option
 from scheduler.management.progress import told_on
 from scheduler.management.simulate_text import line, told
 from scheduler.management.simulating import Run, attempts, prepare
+from scheduler.management.text import plain
 from scheduler.manifests.scenario import ScenarioError
 
 Told = TypeVar("Told")
@@ -35,13 +37,15 @@ Pods come in file order, one second apart. A pod that fits nowhere may evict oth
 tried again when something happens that could help it, as in a live cluster. The run ends when no pod can be tried any
 more; time does not go on after that. An attempt takes 10 ms. Evicted pods are gone: no controller makes them anew.
 
-exit codes: 0 simulated, 1 something in the files is wrong (told as error: FILE:LINE: …), 2 wrong use"""
+exit codes: 0 simulated, 1 something in the files is wrong (told as error: FILE:LINE: …), 2 wrong use,
+3 --fail-on matched"""
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         super().add_arguments(parser)
         parser.add_argument(
             "--no-workloads", action="store_true", help="do not create pods for workloads that have none"
         )
+        add_fail_option(parser)
         parser.add_argument("--seed", type=int, default=1, metavar="N", help="of all draws: same seed, same run")
         parser.add_argument(
             "--tie-break", choices=("random", "first"), default="random",
@@ -60,7 +64,9 @@ exit codes: 0 simulated, 1 something in the files is wrong (told as error: FILE:
             scenario = scenario_of(options["scenario"]) if options["scenario"] else None
         except ScenarioError as error:
             raise Unreadable(error.faults) from None
-        run = prepare(given, options["seed"], scenario, workloads=not options["no_workloads"])
+        run = prepare(
+            given, options["seed"], scenario, workloads=not options["no_workloads"], allow_idle=bool(options["fail_on"])
+        )
         if options["output"] == "json":
             self._write_json(run, options)
         else:
@@ -76,11 +82,16 @@ exit codes: 0 simulated, 1 something in the files is wrong (told as error: FILE:
                 together=options["arrive"] == "together",
                 progress=progress,
             )
+        run.diagnose()
+        self.found_pending = bool(options["fail_on"]) and run.has_pending_pods()
 
     def _write_json(self, run: Run, options: dict[str, Any]) -> None:
         """Decisions are written as they come: those of a large cluster need not lie in memory together."""
 
         def look(cycle: Cycle, opened: OpenCycle) -> tuple[dict[str, Any], dict[str, Any]]:
+            if cycle.decision and cycle.decision.node and uses_described(cycle):
+                unknown = {"pod": cycle.pod.key, "outcome": "unknown", "bound_to": None}
+                return unknown, unknown
             return decision_report(cycle, run.simulation.cluster), step_report(cycle, opened)
 
         steps, opening = list[str](), '{"decisions": ['
@@ -89,7 +100,11 @@ exit codes: 0 simulated, 1 something in the files is wrong (told as error: FILE:
             steps.append(_json(step | {"now_ms": run.now_ms}))
             opening = ","
         self.stdout.write(("" if steps else opening) + '\n],\n"steps": [\n' + ",\n".join(steps) + "\n],")
-        extra = {"workloads": run.report_workloads(), "forbidden": run.forbidden}
+        self._note(dict.fromkeys(f"warning: {plain(text)}" for one in run.diagnoses.values() for text in one.warnings))
+        diagnoses = {
+            key: one.as_json() for key, one in run.diagnoses.items() if one.reported or one.overrides_simulation
+        }
+        extra = {"workloads": run.report_workloads(), "forbidden": run.forbidden, "diagnoses": diagnoses}
         outcome = run.outcome() | {key: value for key, value in extra.items() if value}
         rest = [f"{_json(key)}: {_json(value)}" for key, value in outcome.items()]
         self.stdout.write(",\n".join(rest) + "}")

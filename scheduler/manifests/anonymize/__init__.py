@@ -1,9 +1,14 @@
 """A whole import without its names: every verdict and score stays what it was."""
 
+import re
+
+import msgspec
+
+from scheduler.engine.errors import Refused
 from scheduler.engine.objects import KINDS
 from scheduler.manifests.anonymize.names import Names
 from scheduler.manifests.anonymize.objects import Anonymiser
-from scheduler.manifests.reading import TOLD_EVERY, Reader
+from scheduler.manifests.reading import TOLD_EVERY, Manifest, Reader
 from scheduler.manifests.unknown import UnknownFields
 
 NOTE = (
@@ -12,11 +17,12 @@ NOTE = (
 )
 UNREAD = "no algorithm reads it, so anonymising leaves it out"
 WITHHELD = "left out as invalid; the reason could hold names"
+_NAMING_ARGUMENTS = re.compile(rb'"(key|topologyKey)":|"ignoredResource\w+":\["|"name":"[^"]*/')
 
 
-def anonymise_objects(reader: Reader) -> None:
+def anonymise_objects(reader: Reader) -> Names:
     """Of a reader that has checked what it read. Its report no longer quotes objects either."""
-    for key in [key for key in reader.entries if key[0] not in KINDS]:
+    for key in [key for key in reader.entries if key[0] not in KINDS or key[0] == "Event"]:
         reader.leave_out(key, UNREAD)
     names = Names(reader.entries)
     for done, entry in enumerate(reader.entries.values()):
@@ -27,3 +33,22 @@ def anonymise_objects(reader: Reader) -> None:
     reader.unknown = UnknownFields()
     reader.report.faults.withhold(WITHHELD)
     reader.report.notes.append(NOTE)
+    return names
+
+
+def anonymise_input(manifests: list[Manifest], configuration: Manifest) -> tuple[list[Manifest], Manifest]:
+    """Anonymise valid objects and the profile names that they refer to. Raises Refused."""
+    profiles = configuration.get("profiles") or []
+    if _NAMING_ARGUMENTS.search(msgspec.json.encode([one.get("pluginConfig") for one in profiles])):
+        raise Refused("cannot anonymise a scheduler configuration whose arguments name labels or extended resources")
+    reader = Reader(webhooks=False)
+    reader.read_page("objects", msgspec.json.encode({"apiVersion": "v1", "kind": "List", "items": manifests}))
+    reader.check()
+    if reader.report.faults:
+        raise Refused("cannot anonymise invalid objects")
+    names = anonymise_objects(reader)
+    renamed = [
+        one | {"schedulerName": names.name("scheduler", one["schedulerName"])} if one.get("schedulerName") else one
+        for one in profiles
+    ]
+    return [one.manifest for one in reader.entries.values()], configuration | ({"profiles": renamed} if renamed else {})

@@ -32,6 +32,7 @@ PARTS = DISKS | _words("""
     allocatable allowedTopologies matchLabelExpressions nodeTopology template strategy updateStrategy rollingUpdate
     ordinals scaleStrategy statefulSetTemplate advancedStatefulSetTemplate cloneSetTemplate deploymentTemplate topology
     subsets subsetStatuses nodeSelectorTerm patch scheduleStrategy adaptive manualUpdate
+    jobTemplate scopeSelector image restartPolicyRules exitCodes state waiting
 """)
 """Objects, or lists of them, that are looked into."""
 
@@ -44,11 +45,15 @@ PLAIN = _words("""
     minReadySeconds revisionHistoryLimit podManagementPolicy podUpdatePolicy paused start reserveOrdinals partition
     maxSurge maxUnavailable minAvailable disruptionsAllowed parallelism completions suspend active succeeded failed
     terminationGracePeriodSeconds rescheduleCriticalSeconds unschedulableDuration reserveUnschedulablePods $patch
+    unhealthyPodEvictionPolicy currentHealthy desiredHealthy expectedPods desiredNumberScheduled currentNumberScheduled
+    updatedNumberScheduled numberReady numberAvailable currentReplicas activeDeadlineSeconds hostUsers schedule
+    scopes scopeName action declaredFeatures
 """)
 """Numbers, times and Kubernetes' own words."""
 
 AMOUNTS = _words(
-    "requests limits overhead podFixed capacity allocatable allocatedResources default defaultRequest max min"
+    "requests limits overhead podFixed capacity allocatable allocatedResources default defaultRequest max min "
+    "maxLimitRequestRatio"
 )
 LABELS = _words("labels matchLabels nodeSelector")
 KEYS = _words("key topologyKey topologyKeys matchLabelKeys mismatchLabelKeys")
@@ -94,9 +99,14 @@ DISK_NAMES = _words("volumeHandle volumeID pdName diskURI diskName shareName vol
 
 CONDITIONS = _words("""
     Ready MemoryPressure DiskPressure PIDPressure NetworkUnavailable PodScheduled DisruptionTarget PodResizePending
-    PodResizeInProgress Complete Failed Schedulable
+    PodResizeInProgress Complete Failed Schedulable ReplicaFailure FailedScale FailureTarget SuccessCriteriaMet
+    Progressing Suspended
 """)
-REASONS = _words("Unschedulable SchedulingGated PreemptionByScheduler Infeasible Deferred")
+REASONS = _words("""
+    Unschedulable SchedulingGated PreemptionByScheduler Infeasible Deferred SchedulerError FailedCreate
+    ProgressDeadlineExceeded ContainerCreating PodInitializing ErrImagePull ImagePullBackOff InvalidImageName
+    CrashLoopBackOff CreateContainerConfigError CreateContainerError RunContainerError
+""")
 NAMES = {
     "namespace": CREATED_BY_ITSELF,
     "scheduler": frozenset({DEFAULT_SCHEDULER_NAME}),

@@ -115,6 +115,16 @@ class Names:
     def resource(self, name: str) -> str:
         return name if name == "storage" else self._of["resource"].resource(name)
 
+    def rename_quota_resource(self, name: str) -> str:
+        """A quota prefixes resources with `requests.`, `limits.` or the name of a StorageClass."""
+        storage_class, separator, rest = name.partition(".storageclass.storage.k8s.io/")
+        if separator and separator not in rest:
+            return self.name("storageclass", storage_class) + separator + self.rename_quota_resource(rest)
+        side, _, resource = name.partition(".")
+        if side in ("requests", "limits"):
+            return f"{side}.{self.resource(resource)}"
+        return name if name.removeprefix("count/") in ("pods", "persistentvolumeclaims") else self.resource(name)
+
     def address(self, address: str) -> str:
         if address in ("", ANY_ADDRESS):
             return address

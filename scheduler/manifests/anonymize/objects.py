@@ -9,6 +9,7 @@ from scheduler.engine.simulation.apply import DURATION_ANNOTATION
 from scheduler.engine.volumes.csi import BY_PLUGIN, MIGRATED_PLUGINS
 from scheduler.manifests.anonymize import allowlist as kept
 from scheduler.manifests.anonymize.names import INTEGER, Names, sort_of
+from scheduler.manifests.describe import SOURCE_ANNOTATION
 from scheduler.manifests.kinds import API_VERSIONS, STORED
 
 Map = dict[str, Any]
@@ -58,6 +59,8 @@ class Anonymiser:
             return made if made or field in kept.PARTS else None
         if field in kept.PLAIN or (field == "value" and not called):  # that of a PriorityClass
             return value
+        if called == "exitCodes" and isinstance(value, int):
+            return value
         return self._text(called, part, field, value) if isinstance(value, str) else None
 
     def _map(self, called: str, field: str, value: Map) -> Map | None:
@@ -67,6 +70,8 @@ class Anonymiser:
             return {names.key(key): names.value(key, str(one)) for key, one in value.items()}
         if field in kept.AMOUNTS and is_flat and (called, field) not in _NO_AMOUNTS:
             return {names.resource(name): amount for name, amount in value.items()}
+        if field in ("hard", "used") and is_flat:
+            return {names.rename_quota_resource(name): amount for name, amount in value.items()}
         if field in ("disruptedPods", "partitions") and is_flat:
             return {names.name(kept.REFERENCES[field], name): one for name, one in value.items()}
         if field == "annotations":
@@ -83,11 +88,13 @@ class Anonymiser:
             return names.name(sort, text)
         if field in kept.KEYS:
             return names.key(text)
+        if field == "values" and part.get("scopeName") == "PriorityClass":
+            return names.name("priorityclass", text)
         if field in ("value", "values"):
             return names.value(str(part.get("key", "")), text)
         if called in kept.DISKS and field in kept.DISK_NAMES:
             return names.disk(text)
-        if field in ("image", "names"):
+        if field in ("image", "names", "reference"):
             return names.image(text)
         if (called, field) == ("ports", "hostIP"):
             return names.address(text)
@@ -100,7 +107,7 @@ class Anonymiser:
         for key, value in given.items():
             if key in kept.NAME_ANNOTATIONS:
                 made[key] = self.names.name(kept.NAME_ANNOTATIONS[key], str(value))
-            elif _is_number(key, str(value)):
+            elif _is_number(key, str(value)) or (key, value) in SOURCE_ANNOTATION.items():
                 made[key] = value
             elif key == MIGRATED_PLUGINS:
                 made[key] = ",".join(one for one in str(value).split(",") if one in BY_PLUGIN)

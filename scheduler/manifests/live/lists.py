@@ -21,7 +21,7 @@ REQUIRED = ("nodes", "pods")
 RESOURCES = {
     "": (
         *REQUIRED, "namespaces", "persistentvolumes", "persistentvolumeclaims", "services", "replicationcontrollers",
-        "limitranges", "resourcequotas",
+        "limitranges", "resourcequotas", "events",
     ),
     "apps": ("deployments", "replicasets", "statefulsets", "daemonsets", "controllerrevisions"),
     "batch": ("jobs", "cronjobs"),

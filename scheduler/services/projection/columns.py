@@ -87,8 +87,7 @@ def standing_of_pod(pod: objects.Pod) -> dict[str, Any]:
 
 def phase_of(pod: objects.Pod) -> str:
     """No kubelet runs here, so a pod that has a node counts as running unless its manifest knows better."""
-    phase = (pod.status.phase if pod.status else None) or "Pending"
-    return "Running" if phase == "Pending" and pod.node_name else phase
+    return (pod.status.phase if pod.status else None) or ("Running" if pod.node_name else "Pending")
 
 
 def status_of(pod: objects.Pod, phase: str) -> str:

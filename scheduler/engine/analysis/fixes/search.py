@@ -16,6 +16,7 @@ from scheduler.engine.analysis.fixes.risks import Level, Risk, assess_risks
 from scheduler.engine.analysis.fixes.trial import Result, apply_edits, prepare_trials, simulate_fix
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError, Refused
+from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described
 from scheduler.engine.formatting import listed
 from scheduler.engine.framework.fixes.change import Candidate, Clone, Edit, Effort, Fix, Patch
 from scheduler.engine.framework.fixes.combining import together
@@ -50,6 +51,8 @@ class Search:
         pod = simulation.pods.get(key)
         if pod is None:
             raise Refused(f'Pod "{key}" not found.')
+        if has_described([pod, *simulation.objects("Node")]):
+            raise Refused(f"The effect of a fix is unknown: {DESCRIBE_OMITS}.")
         if pod.node_name or pod.is_finished:
             raise Refused(f"Pod {key} is not Pending{f': it is on {pod.node_name}' if pod.node_name else ''}.")
         if pod.is_terminating:

@@ -1,0 +1,11 @@
+"""URLs of the problems feature."""
+
+from django.urls import path
+
+from dashboard.problems import views
+
+cluster_patterns = [
+    path("problems/", views.list_problems, name="problems"),
+    path("workloads/", views.list_workloads, name="workloads"),
+    path("workloads/controllers/", views.enable_controllers, name="enable-controllers"),
+]

@@ -1,0 +1,87 @@
+"""Renders diagnoses for a terminal, as Markdown and as HTML."""
+
+import re
+from dataclasses import dataclass, field
+from typing import Any
+
+from django.template.loader import render_to_string
+
+from scheduler.engine.analysis.diagnosis.pods import Diagnosis
+from scheduler.engine.analysis.diagnosis.problems import Problem, summarize_problems
+from scheduler.engine.formatting import list_some, strip_markup
+from scheduler.management.text import aligned, section
+
+HEAD = ("Workload", "Ready", "Pods", "Cause")
+_CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]+")
+_MARKDOWN = re.compile(r"[\\`*_\[\]<>|&~@#$]")
+
+
+def strip_controls(text: str) -> str:
+    """Messages from a cluster may contain line breaks and terminal escape sequences."""
+    return _CONTROL.sub(" ", text)
+
+
+def format_details(diagnosis: Diagnosis, *, simulated: bool = True) -> list[str]:
+    return [strip_controls(f"{label}: {text}") for label, text in diagnosis.list_details(simulated=simulated)]
+
+
+def _escape_markdown(text: str) -> str:
+    return _MARKDOWN.sub(r"\\\g<0>", strip_controls(text))
+
+
+@dataclass
+class ProblemReport:
+    """`fixes` holds the best fix, or None, for each problem that was searched."""
+
+    problems: list[Problem]
+    notes: list[str]
+    fixes: dict[Problem, dict[str, Any] | None] = field(default_factory=dict)
+
+    def as_json(self) -> dict[str, Any]:
+        problems = [
+            dict(zip(("kind", "namespace", "name"), one.workload, strict=True))
+            | {"ready": one.ready, "desired": one.desired, "affected": one.affected, "pods": one.pods}
+            | one.diagnosis.as_json()
+            | ({"fix": self.fixes[one]} if one in self.fixes else {})
+            for one in self.problems
+        ]
+        return {"summary": summarize_problems(self.problems), "problems": problems, "notes": self.notes}
+
+    def _build_rows(self) -> list[tuple[list[str], list[tuple[str, str]], list[str]]]:
+        """Return the table cells, details and commands of each problem."""
+        rows = []
+        for one in self.problems:
+            details, fix = one.diagnosis.list_details(), self.fixes.get(one)
+            if one.pods and one.workload[0] != "Pod":
+                details.append(("Pods", list_some(one.pods)))
+            if fix:
+                parts = [fix[key].removesuffix(".") for key in ("title", "told", "note") if fix[key]]
+                details.append(("Best fix", strip_markup(". ".join(parts)) + "."))
+            elif one in self.fixes:
+                details.append(("Best fix", "None found."))
+            cells = [one.title, f"{one.ready}/{one.desired}", str(one.affected), one.diagnosis.reason]
+            rows.append(([*map(strip_controls, cells)], details, (fix or {}).get("commands", [])))
+        return rows
+
+    def format_table(self) -> str:
+        rows, lines = self._build_rows(), [summarize_problems(self.problems)]
+        if rows:
+            lines += ["", *aligned([[*map(str.upper, HEAD)], *(row[0] for row in rows)], right=(1, 2), indent="")]
+        for cells, details, commands in rows:
+            lines += section(cells[0], (strip_controls(f"  {label}: {text}") for label, text in details))
+            lines += [f"    {command}" for command in commands]
+        return "\n".join(lines)
+
+    def format_markdown(self) -> str:
+        rows, lines = self._build_rows(), [f"# {summarize_problems(self.problems)}", ""]
+        table = [HEAD, ["---"] * len(HEAD), *(row[0] for row in rows)] if rows else []
+        lines += [f"| {' | '.join(map(_escape_markdown, cells))} |" for cells in table]
+        for cells, details, commands in rows:
+            lines += ["", f"## {_escape_markdown(cells[0])}", ""]
+            lines += [f"- **{label}:** {_escape_markdown(text)}" for label, text in details]
+            lines += section("Commands:\n", (f"    {line}" for one in commands for line in one.splitlines()))
+        return "\n".join([*lines, *section("## Notes\n", (f"- {_escape_markdown(note)}" for note in self.notes))])
+
+    def format_html(self) -> str:
+        context = {"summary": summarize_problems(self.problems), "rows": self._build_rows(), "notes": self.notes}
+        return render_to_string("problems/report.html", context)
