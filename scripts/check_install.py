@@ -85,11 +85,11 @@ def check_dashboard(podium: Path, env: dict[str, str], browser: Browser) -> None
         page.add_locator_handler(page.locator("dialog.tour"), lambda: page.keyboard.press("Escape"))
         page.goto(link)
         page.goto("/import/")
-        page.get_by_label("File of a cluster").set_input_files(DUMP)
+        page.get_by_label("Cluster file").set_input_files(DUMP)
         page.get_by_label("Name of the new cluster").fill("real")
         page.locator("#id_pods").select_option("reschedule")  # its pending pods fit nowhere, so they have no scores
         page.get_by_role("button", name="Import", exact=True).click()
-        page.get_by_role("link", name="Open the board").click()
+        page.get_by_role("navigation", name="Main").get_by_role("link", name="Board").click()
         page.get_by_role("button", name="Step the first cycle").click()
         expect(page.locator("score-matrix .heatmaplayer image").first).to_be_visible(timeout=TIMEOUT_MS)
         assert page.request.get("/c/real/state.json").json()["cluster"]["executor"] == "celery"

@@ -5,17 +5,20 @@ from functools import wraps
 from typing import Any
 
 from django.conf import settings
+from django.contrib import messages
 from django.contrib.auth.views import redirect_to_login
 from django.core.exceptions import PermissionDenied
 from django.http import HttpRequest, HttpResponse, HttpResponseBase, JsonResponse
 from django.shortcuts import get_object_or_404, redirect
 from django.urls import reverse
 from django.utils import timezone
+from django.utils.html import format_html
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
 from dashboard.common.views import refuse, show
 from dashboard.imports.forms import ImportForm
 from dashboard.imports.presenters import steps_of, waits_for
+from scheduler.engine.formatting import count
 from scheduler.manifests.kinds import KUBECTL
 from scheduler.manifests.limits import DEFAULT, MIB
 from scheduler.manifests.samples import SAMPLES
@@ -83,6 +86,13 @@ def import_page(request: HttpRequest) -> HttpResponseBase:
     return page
 
 
+def _announce_import(request: HttpRequest, cluster: Cluster, report: dict[str, Any]) -> None:
+    warnings = len(report["warnings"]) + report["fault_count"]
+    counts = count(report["total"]["taken"], "object") + (f", {count(warnings, 'warning')}" if warnings else "")
+    text = format_html('Cluster "{}" imported: {}. <a href="{}">Import report</a>', cluster.name, counts, request.path)
+    messages.add_message(request, messages.WARNING if warnings else messages.SUCCESS, text)
+
+
 def _is_scripted(request: HttpRequest) -> bool:
     return request.headers.get("accept", "").startswith("application/json")
 
@@ -98,6 +108,9 @@ def import_job(request: HttpRequest, job: Job) -> HttpResponse:
     import_jobs.job_look_after(job)
     result, seen = job.result, import_jobs.with_progress(job)
     cluster = Cluster.objects.filter(name=result["cluster"]).first() if result.get("cluster") else None
+    if cluster and result.get("report") and request.GET.get("open") == "problems":
+        _announce_import(request, cluster, result["report"])
+        return redirect("problems", cluster.name)
     return show(
         request,
         "imports/job.html",

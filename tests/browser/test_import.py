@@ -34,12 +34,15 @@ def is_accessible_and_fits_a_phone(page: Any) -> None:
 def test_file_becomes_a_board(visit, writer, dump):
     page = visit().log_in().open("/import/")
     is_accessible_and_fits_a_phone(page)
-    page.get_by_label("Cluster file").set_input_files(dump(a_node("n1"), a_pod("web-1")))
+    page.get_by_label("Cluster file").set_input_files(dump(a_node("n1"), a_pod("web-1", cpu="5")))
     assert page.get_by_label("Name of the new cluster").get_attribute("placeholder") == "my-shop"
     page.get_by_role("button", name="Import", exact=True).click()
-    expect(page.get_by_role("heading", level=1)).to_contain_text('Cluster "my-shop" imported: 2 objects')
-    page.get_by_role("link", name="Open the board").click()
-    expect(page.get_by_text("web-1").first).to_be_visible()
+    expect(page.locator(".frame-messages")).to_contain_text('Cluster "my-shop" imported: 2 objects')
+    expect(page.get_by_role("heading", level=1)).to_have_text("1 problem in 1 workload.")
+    expect(page.locator("[data-fixes]")).to_contain_text("cpu")
+    is_accessible_and_fits_a_phone(page)
+    page.get_by_role("table").get_by_role("link", name="Board").click()
+    expect(page.locator("pod-answers")).to_contain_text("would fit on none of 1 node")
 
 
 def test_file_may_be_dropped(visit, writer):
@@ -56,7 +59,7 @@ def test_file_may_be_dropped(visit, writer):
         json.dumps(a_node("n1")),
     )
     page.get_by_role("button", name="Import", exact=True).click()
-    expect(page.get_by_role("heading", level=1)).to_contain_text('Cluster "dropped" imported: 1 object')
+    expect(page.locator(".frame-messages")).to_contain_text('Cluster "dropped" imported: 1 object')
 
 
 def test_faults_are_shown_and_the_rest_taken(visit, writer, dump):

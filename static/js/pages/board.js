@@ -22,10 +22,11 @@ const PANELS =
 
 const server = JSON.parse(document.getElementById('state').textContent);
 const drawer = document.getElementById('explain');
+const picked = new URLSearchParams(location.search).get('pod')?.match(/^[a-z0-9-]+\/[a-z0-9][a-z0-9.-]*$/)?.[0];
 const narrow = matchMedia('(max-width: 600px)').matches;
 
 startTransport(server, {
-  ui: { view: narrow ? 'table' : 'heatmap' },
+  ui: { view: narrow ? 'table' : 'heatmap', ...(picked ? { picked, tab: 'cluster' } : {}) },
   panels: PANELS,
   whole: true,
   past: server.cluster.seq < server.cluster.head_seq,

@@ -1,0 +1,78 @@
+"""The Problems page, the workloads list, and the cluster's report on the pod pages."""
+
+from importlib import import_module
+
+import pytest
+from django.apps import apps
+
+from scheduler import services
+from scheduler.manifests.describe import SOURCE_ANNOTATION
+from scheduler.manifests.sources import Source
+from scheduler.models import Pod
+from scheduler.services.imports import cluster_import
+from tests.scheduler.builders import a_pod
+from tests.scheduler.test_diagnose_command import NODE, PINNED, REAL, build_workload, edit, own, report
+
+pytestmark = pytest.mark.django_db
+
+
+def test_every_pending_pod_of_a_real_cluster_is_listed(browser):
+    cluster_import("real", [Source(name, REAL / name) for name in ("all.json.gz", "events.json.gz")])
+    response = browser.get("/c/real/problems/")
+    problems = {row["problem"].title: row["problem"] for row in response.context["rows"]}
+    unbound = [key for one in problems.values() if one.diagnosis.outcome != "not-started" for key in one.pods]
+    assert sorted(unbound) == (REAL / "pending-pods.txt").read_text().split()
+    assert all(f'href="/c/real/pods/{key}/"' in response.text for key in unbound)
+    assert all(one.diagnosis.outcome.is_pending for one in problems.values())
+    capped = problems["Deployment limited/capped"]
+    assert (capped.ready, capped.desired, capped.affected) == (4, 8, 4)
+    assert "exceeded quota: quota" in capped.diagnosis.reason
+    assert "ExternalProvisioning" in response.text
+    assert "Kubelet stopped posting node status" in response.text
+    assert len(browser.get("/c/real/problems/?q=limited/").context["rows"]) == 1
+
+
+def test_unfinished_dry_run_promises_nothing(browser, monkeypatch):
+    monkeypatch.setattr("dashboard.problems.views.DRY_RUN_STEPS", 1)
+    services.cluster_create("c", [NODE, *(a_pod(name, "2") for name in "abc")])
+    assert "Unknown: the dry run ended first" in browser.get("/c/c/problems/").text
+
+
+@pytest.mark.parametrize(
+    ("pod", "sentence", "reason"),
+    [
+        (a_pod("web", "9"), "is unschedulable", "Unschedulable: Insufficient cpu"),
+        (PINNED, "is Pending on `n1`", "Has a node but has not started"),
+        (report(a_pod("web"), "<payroll>", "SchedulerError"), "reported SchedulerError", "Reported SchedulerError"),
+        (edit(a_pod("web"), metadata={"annotations": SOURCE_ANNOTATION}), "is unknown", "Unknown"),
+    ],
+)
+def test_pod_pages_give_the_reason_before_any_attempt(browser, pod, sentence, reason):
+    services.cluster_create("c", [NODE, own(pod, "StatefulSet", "web")])
+    data = browser.get("/c/c/pods/default/web.json").json()
+    assert (data["status"], data["owner"]) == ("Pending", "StatefulSet/web")
+    assert sentence in data["sentence"]
+    assert "fits" not in data["now"]
+    assert reason in browser.get("/c/c/pods/").text
+    assert f"{data['reason']},StatefulSet/web" in b"".join(browser.get("/c/c/pods.csv")).decode()
+    assert "payroll" not in browser.get("/c/c/pods/default/web/issue.md").text
+    assert not any("<payroll>" in browser.get(f"/c/c/{page}/").text for page in ("problems", "pods/default/web"))
+
+
+def test_migration_corrects_pending_pods_stored_as_running():
+    services.cluster_create("c", [NODE, PINNED, a_pod("runs", nodeName="n1")])
+    Pod.objects.update(phase="Running", status="Running")
+    import_module("scheduler.migrations.0011_pending_on_node").correct_phases(apps, None)
+    assert dict(Pod.objects.values_list("name", "status")) == {"web": "Pending", "runs": "Running"}
+
+
+def test_writer_enables_controllers_from_the_workloads_list(browser, admin_user):
+    services.cluster_create("c", [NODE, build_workload(2)])
+    browser.post("/c/c/workloads/controllers/")
+    browser.force_login(admin_user)
+    page = browser.get("/c/c/workloads/").text
+    assert "0/2" in page
+    assert "Enable controllers" in page
+    page = browser.post("/c/c/workloads/controllers/", follow=True).text
+    assert "Controllers enabled" in page
+    assert "Enable controllers" not in page
