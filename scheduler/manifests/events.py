@@ -27,7 +27,8 @@ def normalize_event(event: Any) -> dict[str, Any] | None:
     if not (about.kind and about.name and isinstance(message, str)) or dns_label(namespace):
         return None
     source = event.get("reportingComponent") or event.get("reportingController")
-    source = read_field(source or read_field(event.get("source"), dict, {}).get("component"), str, "")
+    legacy_source = read_field(event.get("source") or event.get("deprecatedSource"), dict, {})
+    source = read_field(source or legacy_source.get("component"), str, "")
     digest = hashlib.sha256(ascii((about.kind, about.name, about.uid or "", source)).encode()).hexdigest()[:16]
     series = read_field(event.get("series"), dict, {}).get("lastObservedTime")
     times = (series, *map(event.get, ("lastTimestamp", "deprecatedLastTimestamp", "eventTime")))

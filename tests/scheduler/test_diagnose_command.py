@@ -178,8 +178,7 @@ def test_latest_event_of_the_same_pod_is_reported(diagnose):
 
 def test_both_event_apis_give_the_same_objects():
     core, new = (read([str(REAL / f"{name}.json.gz")], None).manifests for name in ("events", "events-events.k8s.io"))
-    assert [one["metadata"] for one in core] == [one["metadata"] for one in new]
-    assert all(one["lastTimestamp"] and one["message"] for one in (*core, *new))
+    assert core == new
     assert len(core) == 51
 
 

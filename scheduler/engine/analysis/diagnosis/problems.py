@@ -16,13 +16,14 @@ from scheduler.engine.simulation.driver import Budget
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 
+_SUSPENDED = RootCause("A suspended Job creates no pods.", "To start it, set spec.suspend to false.")
 _CREATION_CAUSES = {
     "exceeded quota: ": RootCause("A ResourceQuota is exhausted.", "Raise the quota, or reduce requests or replicas."),
     "failed quota: ": RootCause(
         "A ResourceQuota requires requests or limits that a container lacks.",
         "Add them to the pod template, or set defaults in a LimitRange.",
     ),
-    " is suspended": RootCause("A suspended Job creates no pods.", "To start it, set spec.suspend to false."),
+    " is suspended": _SUSPENDED,
 }
 _UNFINISHED = Diagnosis(
     Outcome.UNKNOWN,
@@ -131,7 +132,7 @@ def _rank(problem: Problem) -> tuple[bool, bool, float, int, int, ObjectKey]:
     outcome = problem.diagnosis.outcome
     return (
         outcome is Outcome.SCHEDULABLE,
-        outcome is Outcome.GATED,
+        outcome is Outcome.GATED or _SUSPENDED in problem.diagnosis.root_causes,  # usually intended
         problem.ready / problem.desired if problem.desired else 1,
         -problem.affected,
         list(Outcome).index(outcome),
