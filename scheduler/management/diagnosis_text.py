@@ -55,8 +55,9 @@ class ProblemReport:
             if one.pods and one.workload[0] != "Pod":
                 details.append(("Pods", list_some(one.pods)))
             if fix:
-                parts = [fix[key].removesuffix(".") for key in ("title", "told", "note") if fix[key]]
+                parts = [fix[key].removesuffix(".") for key in ("title", "told", "note", "manual") if fix[key]]
                 details.append(("Best fix", strip_markup(". ".join(parts)) + "."))
+                details += [("Risk", strip_markup(risk)) for risk in fix["risks"]]
             elif one in self.fixes:
                 details.append(("Best fix", "None found."))
             cells = [one.title, f"{one.ready}/{one.desired}", str(one.affected), one.diagnosis.reason]

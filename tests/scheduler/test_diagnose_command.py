@@ -208,6 +208,11 @@ def test_messages_stay_text_and_anonymising_drops_them(call, output, text):
     assert "payroll" not in out
 
 
+def test_fix_states_its_risk_before_its_commands(call):
+    out = call("diagnose", [NODE, a_pod("web", nodeSelector={"a": "b"}), a_pod("big", "4100m")], "--fixes").out
+    assert out.index("Risk: ") < out.rindex("    kubectl ")
+
+
 def test_anonymising_renames_profiles(diagnose):
     config = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
     config["profiles"] = [{"schedulerName": "payroll"}]

@@ -13,7 +13,7 @@ async function findBestFix(address) {
     next = body.next;
   }
   const best = fixes.filter((fix) => fix.outcome === 'fits').sort(better)[0];
-  return best ? best.title.replace(/`|\*\*/g, '') : 'No fix found';
+  return best ? `${best.title} (risk: ${best.risk})`.replace(/`|\*\*/g, '') : 'No fix found';
 }
 
 let queue = Promise.resolve();
