@@ -1,4 +1,4 @@
-"""Which kinds of pods are on which rows: a counter that comes into being later asks each kind, not each pod."""
+"""Finds the rows that a new pod counter has to look at."""
 
 from __future__ import annotations
 
@@ -7,44 +7,45 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from scheduler.engine.labels import EVERYTHING, Selector
+from scheduler.engine.labels.index import find_candidates
 from scheduler.engine.values.arrays import Int64Array
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.columns import Columns
     from scheduler.engine.cluster.keys import Key
-    from scheduler.engine.cluster.pod_info import Kind, PodInfo
+    from scheduler.engine.cluster.pod_info import PodInfo
+
+
+MAX_VALUES = 200_000
 
 
 class Census:
-    """Taken when first needed. Rows that changed since are looked at one by one, until they are too many."""
+    """For each label key that a selector has used, the rows that have, or once had, a pod with each value."""
 
     def __init__(self) -> None:
-        self._position = -1
-        self._kinds: list[tuple[PodInfo, Int64Array]] = []
+        self._indexes: dict[str, tuple[int, dict[str, set[int]]]] = {}
 
-    def count(self, columns: Columns, key: Key, pods: Callable[[int], Iterable[PodInfo]]) -> Int64Array:
-        """Per row, the sum of what the counter `key` makes of the pods there. `pods(row)`: the pods of a row."""
-        changed = columns.pod_log.since(self._position) if self._position >= 0 else None
-        if changed is None or len(changed) * 4 > columns.size:
-            self._take(columns, pods)
-            changed = []
+    def count(
+        self, columns: Columns, key: Key, pods: Callable[[int], Iterable[PodInfo]], selector: Selector = EVERYTHING
+    ) -> Int64Array:
+        """Return the counter's sum over `pods(row)` for each row. It must be 0 for pods outside the selector."""
+        rows = find_candidates(selector, lambda label: self._update_index(columns, label, pods))
         of, counted = columns.counters.of, np.zeros(columns.size, np.int64)
-        for example, rows in self._kinds:
-            if amount := of(example).get(key, 0):
-                np.add.at(counted, rows, amount)
-        for row in dict.fromkeys(changed):
-            counted[row] = sum([of(pod).get(key, 0) for pod in pods(row)])
+        for row in range(columns.size) if rows is None else set(rows):
+            counted[row] = sum([amounts.get(key, 0) for pod in pods(row) if (amounts := of(pod))])
         return counted
 
-    def _take(self, columns: Columns, pods: Callable[[int], Iterable[PodInfo]]) -> None:
-        """Every kind with one of its pods and the rows of all of them."""
-        self._position = columns.pod_log.position
-        there: dict[Kind, list[int]] = {}
-        examples: dict[Kind, PodInfo] = {}
-        for row in range(columns.size):
+    def _update_index(
+        self, columns: Columns, label: str, pods: Callable[[int], Iterable[PodInfo]]
+    ) -> dict[str, set[int]]:
+        position, index = self._indexes.get(label, (-1, {}))
+        changed = columns.pod_log.since(position)
+        if changed is None or len(index) > MAX_VALUES:
+            changed, index = list(range(columns.size)), {}
+        for row in set(changed):
             for pod in pods(row):
-                if pod.kind in there:
-                    there[pod.kind].append(row)
-                else:
-                    there[pod.kind], examples[pod.kind] = [row], pod
-        self._kinds = [(examples[kind], np.array(rows, np.int64)) for kind, rows in there.items()]
+                if (value := pod.labels.get(label)) is not None:
+                    index.setdefault(value, set()).add(row)
+        self._indexes[label] = columns.pod_log.position, index
+        return index

@@ -22,7 +22,7 @@ from scheduler.engine.cluster.nodes import Nodes
 from scheduler.engine.cluster.pod_counters import MAKING, TERM, Amount, PodCounters
 from scheduler.engine.cluster.pod_info import Placed, PodInfo
 from scheduler.engine.cluster.vocabulary import Vocabulary
-from scheduler.engine.labels import NAME_FIELD
+from scheduler.engine.labels import EVERYTHING, NAME_FIELD, Selector
 from scheduler.engine.objects import Node, Taint
 from scheduler.engine.values.arrays import Int64Array
 from scheduler.engine.values.requests import node_allocatable
@@ -112,19 +112,23 @@ class Columns:
         """Numbers of the values of a label, and the values; number 0 stands for a node without the label."""
         return self[("label", key)], self.label_values[key]
 
-    def count(self, key: Key, amount: Amount, pods: Callable[[int], Iterable[PodInfo]]) -> Int64Array:
+    def count(
+        self, key: Key, amount: Amount, pods: Callable[[int], Iterable[PodInfo]], selector: Selector = EVERYTHING
+    ) -> Int64Array:
         """Per node, the sum of `amount` over its pods. Counted once, by `pods(row)`; kept up from then on.
 
-        `key` begins with "count" and identifies what is counted.
+        `key` begins with "count" and identifies what is counted. `amount` must be 0 for pods outside `selector`.
         """
         vector = self.vectors.get(key)
-        return self._count_anew(key, amount, pods) if vector is None else vector
+        return self._count_anew(key, amount, pods, selector) if vector is None else vector
 
-    def _count_anew(self, key: Key, amount: Amount, pods: Callable[[int], Iterable[PodInfo]]) -> Int64Array:
+    def _count_anew(
+        self, key: Key, amount: Amount, pods: Callable[[int], Iterable[PodInfo]], selector: Selector = EVERYTHING
+    ) -> Int64Array:
         with MAKING:
             self._limit_counters()
-            self.counters.register(key, amount)
-            vector = self._census.count(self, key, pods)
+            self.counters.register(key, amount, selector)
+            vector = self._census.count(self, key, pods, selector)
             self._owned.add(key)
             self.vectors[key] = vector
         return vector
@@ -333,6 +337,8 @@ class Observed(Columns):
         self.keys[key] = None
         return vector
 
-    def count(self, key: Key, amount: Amount, pods: Callable[[int], Iterable[PodInfo]]) -> Int64Array:
+    def count(
+        self, key: Key, amount: Amount, pods: Callable[[int], Iterable[PodInfo]], selector: Selector = EVERYTHING
+    ) -> Int64Array:
         self.keys[key] = None
-        return self._of.count(key, amount, pods)
+        return self._of.count(key, amount, pods, selector)

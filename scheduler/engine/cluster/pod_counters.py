@@ -12,6 +12,8 @@ from typing import TypeAlias
 
 from scheduler.engine.cluster.affinity_terms import Role, Term, readable_terms_of
 from scheduler.engine.cluster.pod_info import PodInfo
+from scheduler.engine.labels import EVERYTHING, Selector
+from scheduler.engine.labels.index import SelectorIndex, find_candidates
 
 CounterKey: TypeAlias = tuple[Hashable, ...]
 Amount: TypeAlias = Callable[[PodInfo], int]
@@ -32,17 +34,22 @@ class PodCounters:
         self._amounts: dict[CounterKey, Amount] = {}
         self._known: dict[Hashable, tuple[PodInfo, dict[CounterKey, int]]] = {}
         self._matched: dict[Hashable, tuple[int, list[CounterKey]]] = {}
+        self._known_by_label: dict[str, dict[str, list[Hashable]]] = {}
+        self._amount_index, self._term_index = SelectorIndex[CounterKey](), SelectorIndex[CounterKey]()
 
     def __len__(self) -> int:
         return len(self._amounts)
 
-    def register(self, key: CounterKey, amount: Amount) -> None:
+    def register(self, key: CounterKey, amount: Amount, selector: Selector = EVERYTHING) -> None:
         """`amount(pod)`: what a pod adds to its node; may depend on what `PodInfo.kind` holds only."""
         with MAKING:
             if key in self._amounts:
                 return
             self._amounts[key] = amount
-            for pod, counted in self._known.values():
+            self._amount_index.add(selector, key)
+            kinds = find_candidates(selector, lambda label: self._known_by_label.get(label, {}))
+            for kind in self._known if kinds is None else kinds:
+                pod, counted = self._known[kind]
                 if found := amount(pod):
                     counted[key] = found
 
@@ -53,17 +60,25 @@ class PodCounters:
 
     def _learn(self, pod: PodInfo) -> Mapping[CounterKey, int]:
         with MAKING:
-            counted = {key: found for key, amount in self._amounts.items() if (found := amount(pod))}
+            keys = self._amount_index.find(pod.kind.labels)
+            counted = {key: found for key in keys if (found := self._amounts[key](pod))}
             known = self._known[pod.kind] = (pod, counted | self._own_terms(pod))
+            for label, value in pod.kind.labels:
+                self._known_by_label.setdefault(label, {}).setdefault(value, []).append(pod.kind)
         return known[1]
 
     def _own_terms(self, pod: PodInfo) -> dict[CounterKey, int]:
         carried: dict[CounterKey, int] = {}
         for role, term, weight in readable_terms_of(pod).weighted():
             key = ("count", TERM, role, term)
-            self.terms.setdefault(key, term)
+            self._add_term(key, term)
             carried[key] = carried.get(key, 0) + weight
         return carried
+
+    def _add_term(self, key: CounterKey, term: Term) -> None:
+        if key not in self.terms:
+            self._term_index.add(term.selector, key)
+            self.terms[key] = term
 
     def terms_matching(self, pod: PodInfo, namespace_labels: Mapping[str, str]) -> list[CounterKey]:
         """The terms of placed pods that match an incoming pod, whose namespace has these labels."""
@@ -71,22 +86,24 @@ class PodCounters:
         checked, matched = self._matched.get(asked, (0, []))
         if checked < len(self.terms):
             with MAKING:
-                fresh = list(self.terms.items())[checked:]
-            matched = matched + [key for key, term in fresh if term.matches(pod, namespace_labels)]
-            self._matched[asked] = (checked + len(fresh), matched)
+                checked, keys = len(self.terms), self._term_index.find(pod.kind.labels)
+            matched = [key for key in keys if self.terms[key].matches(pod, namespace_labels)]
+            self._matched[asked] = (checked, matched)
         return matched
 
     def forget_kinds(self, limit: int) -> None:
         """Drop what is remembered of pods once there are more kinds than `limit`; it is found out again when needed."""
         if len(self._known) > limit:
             self._known.clear()
+            self._known_by_label.clear()
         if len(self._matched) > limit:
             self._matched.clear()
 
     def fresh(self) -> PodCounters:
         """The same terms without any counter of selectors."""
         other = PodCounters()
-        other.terms = dict(self.terms)
+        for key, term in self.terms.items():
+            other._add_term(key, term)
         return other
 
 

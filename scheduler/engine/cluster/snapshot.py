@@ -10,6 +10,7 @@ from scheduler.engine.cluster.columns import Columns
 from scheduler.engine.cluster.images import ImageStates
 from scheduler.engine.cluster.keys import Key
 from scheduler.engine.cluster.pod_counters import Amount
+from scheduler.engine.labels import EVERYTHING, Selector
 from scheduler.engine.objects import KubernetesObject
 from scheduler.engine.values.arrays import Int64Array
 
@@ -47,9 +48,9 @@ class Snapshot:
         """Changes whenever an object of these kinds does, as long as the columns are the same."""
         return tuple(self.versions.get(kind, 0) for kind in kinds)
 
-    def count(self, key: Key, amount: Amount) -> Int64Array:
+    def count(self, key: Key, amount: Amount, selector: Selector = EVERYTHING) -> Int64Array:
         """Per row, the sum of `amount` over the pods on the node; see `Columns.count`."""
-        return self.columns.count(key, amount, lambda row: self.infos[row].pods)
+        return self.columns.count(key, amount, lambda row: self.infos[row].pods, selector)
 
     def patched(
         self,

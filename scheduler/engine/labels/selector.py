@@ -56,6 +56,11 @@ class Requirement:
             return value is None
         return value is not None and self._compares(value)
 
+    @property
+    def is_positive(self) -> bool:
+        """Whether only labels with one of `values` match, so that an index can find them."""
+        return self.operator in _POSITIVE
+
     def _compares(self, value: str) -> bool:
         number, bound = integer(value), integer(self.values[0])
         if number is None or bound is None:

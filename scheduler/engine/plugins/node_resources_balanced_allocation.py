@@ -106,6 +106,10 @@ def _fraction(one: Allocation) -> Float64Array:
 
 def _deviation(found: list[Allocation], size: int) -> Float64Array:
     """Standard deviation of the fractions of the resources that each node has, in the original's order of steps."""
+    if len(found) == 2:  # the default, CPU and memory
+        first, second = found
+        has_both = np.minimum(first.capacity, second.capacity) > 0
+        return np.abs((_fraction(second) - _fraction(first)) / 2) * has_both
     counts, total = np.zeros(size, np.int64), np.zeros(size)
     fractions = [(_fraction(one), one.capacity > 0) for one in found]
     for fraction, has in fractions:

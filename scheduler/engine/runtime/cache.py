@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import numpy as np
 from numpy.typing import NDArray
 
+from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.framework import (
     MAX_NODE_SCORE,
     CycleContext,
@@ -26,6 +27,7 @@ if TYPE_CHECKING:
     from scheduler.engine.framework.enabled_plugins import Group
 
 
+T = TypeVar("T")
 Answer = Callable[[Plugin, Nodes], NDArray[Any]]
 """What an algorithm says of a range of nodes, as numbers."""
 
@@ -60,13 +62,8 @@ class LocalRows:
 
     def _ask_all(self, columns: Columns, ask: Answer) -> None:
         self._position, self._node_position = columns.pod_log.position, columns.node_log.position
-        recorder, by_columns = columns.recorder(), set(self._by_columns)
-        recorded = Nodes(recorder, columns.all_rows)
-        self.values = [
-            ask(plugin, recorded if place in by_columns else columns.all_nodes)
-            for place, plugin in enumerate(self.plugins)
-        ]
-        self._read: list[Key] = list(recorder.keys)
+        self.values = [ask(plugin, columns.all_nodes) for plugin in self.plugins]
+        self._read: list[Key] | None = None
         self._states.clear()
 
     def _ask_again(self, columns: Columns, rows: list[int], nodes: list[int], ask: Answer) -> None:
@@ -79,6 +76,11 @@ class LocalRows:
             return
         if not self._by_columns:
             return
+        if self._read is None:
+            recorder = columns.recorder()
+            for place in self._by_columns:
+                ask(self.plugins[place], Nodes(recorder, columns.all_rows))
+            self._read = list(recorder.keys)
         vectors = [columns[key] for key in self._read]
         for row in rows:
             state = tuple([vector.item(row) for vector in vectors])
@@ -144,8 +146,13 @@ class _Asker:
         self._numbers = numbers
 
     def __call__(self, plugin: Plugin, nodes: Nodes) -> NDArray[Any]:
-        verdict, known = plugin.filter(self._cycle, nodes), self._numbers[plugin]
+        known = self._numbers[plugin]
+        verdict = _share(
+            plugin, "filter", plugin.filter_reads, self._cycle.pod, nodes, lambda: plugin.filter(self._cycle, nodes)
+        )
         numbers = [known.setdefault(status, len(known)) for status in verdict.statuses]
+        if numbers == list(range(len(numbers))):
+            return verdict.index.astype(np.int16)
         return np.array(numbers, np.int16)[verdict.index]
 
 
@@ -170,7 +177,7 @@ class LocalScores:
     def renew(self, scoring: ScoreContext) -> None:
         """Bring everything up to date for a pod that gets the same answers."""
         changed = self._rows.renew(scoring.columns, _asker(scoring))
-        if changed is None:
+        if changed is None or len(changed) > _FEW_ROWS:
             self._add_up(scoring.columns)
         elif changed:
             self._add_up_rows(changed)
@@ -234,4 +241,22 @@ def reduced(scoring: ScoreContext, plugin: Plugin, raw: Int64Array) -> Int64Arra
 
 
 def _asker(scoring: ScoreContext) -> Callable[[Plugin, Nodes], NDArray[Any]]:
-    return lambda plugin, nodes: plugin.score(scoring, nodes)
+    def ask(plugin: Plugin, nodes: Nodes) -> NDArray[Any]:
+        return _share(
+            plugin, "score", plugin.score_reads, scoring.pod, nodes, lambda: plugin.score(scoring, nodes)
+        ).copy()
+
+    return ask
+
+
+def _share(plugin: Plugin, hook: str, reads: Reads, pod: PodInfo, nodes: Nodes, compute: Callable[[], T]) -> T:
+    """Share a result that depends only on Node objects among all shapes that the plugin does not tell apart."""
+    memo = nodes.columns.memo
+    if reads != "node" or memo is None or not nodes.is_all:
+        return compute()
+    key, position = (hook, plugin, plugin.shape_key(pod)), nodes.columns.node_log.position
+    cached: tuple[int, T] | None = memo.take(key)
+    if cached is None or cached[0] != position:
+        cached = position, compute()
+    memo.put(key, cached, 1)
+    return cached[1]

@@ -13,6 +13,7 @@ import numpy as np
 from scheduler.engine.cluster.affinity_terms import Term, Terms, readable_terms_of
 from scheduler.engine.cluster.pod_counters import role_of
 from scheduler.engine.framework import CycleContext, Int64Array
+from scheduler.engine.labels import EVERYTHING
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.columns import Columns
@@ -76,7 +77,7 @@ def by_domain(columns: Columns, key: str, counter: Key) -> Int64Array:
 def meeting(cycle: CycleContext, term: Term) -> Key:
     """The counter of the pods that a term of the incoming pod matches."""
     key = ("count", "matching", *term[1:])
-    cycle.snapshot.count(key, lambda pod: int(term.matches(pod)))
+    cycle.snapshot.count(key, lambda pod: int(term.matches(pod)), term.selector)
     return key
 
 
@@ -88,7 +89,8 @@ def add(domains: Domains, key: str, counts: Int64Array) -> None:
 def meeting_all(cycle: CycleContext, state: RequiredState) -> Key:
     """The counter of the pods that all required terms match."""
     key = ("count", "all", tuple(term[1:] for term in state.terms.required))
-    cycle.snapshot.count(key, lambda pod: int(state.matches_all(pod)))
+    selector = next((term.selector for term in state.terms.required), EVERYTHING)
+    cycle.snapshot.count(key, lambda pod: int(state.matches_all(pod)), selector)
     return key
 
 

@@ -172,7 +172,7 @@ def counter_of(cycle: CycleContext, rule: Constraint) -> Key:
     """The column that counts, per row, the pods of the pod's namespace that the selector counts."""
     namespace = cycle.pod.namespace
     key = ("count", "spread", namespace, rule.selector)
-    cycle.snapshot.count(key, lambda pod: rule.counts(namespace, pod))
+    cycle.snapshot.count(key, lambda pod: rule.counts(namespace, pod), rule.selector)
     return key
 
 

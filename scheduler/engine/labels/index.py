@@ -1,0 +1,48 @@
+"""Inverted indexes between labels and selectors. Both return candidates, which the caller still has to match."""
+
+from collections.abc import Callable, Collection, Iterable, Mapping
+from typing import Generic, TypeVar
+
+from scheduler.engine.labels.selector import Selector
+
+T = TypeVar("T")
+
+
+def find_candidates(selector: Selector, get_index: Callable[[str], Mapping[str, Collection[T]]]) -> list[T] | None:
+    """Return the items under the selector's most selective requirement, or None if no index can narrow it.
+
+    `get_index(key)` maps each value of a label key to its items.
+    """
+    options = [
+        [index.get(value, ()) for value in one.values]
+        for one in selector.requirements
+        if one.is_positive
+        for index in [get_index(one.key)]
+    ]
+    if not options:
+        return None
+    return [item for bucket in min(options, key=lambda buckets: sum(map(len, buckets))) for item in bucket]
+
+
+class SelectorIndex(Generic[T]):
+    """Items filed under their selectors, to be found by the labels that those may match."""
+
+    def __init__(self) -> None:
+        self._items: list[T] = []
+        self._by_label: dict[tuple[str, str], list[int]] = {}
+        self._unindexed: list[int] = []
+
+    def add(self, selector: Selector, item: T) -> None:
+        number = len(self._items)
+        self._items.append(item)
+        options = [{(one.key, value) for value in one.values} for one in selector.requirements if one.is_positive]
+        if not options:
+            self._unindexed.append(number)
+            return
+        for label in min(options, key=lambda labels: sum(len(self._by_label.get(one, ())) for one in labels)):
+            self._by_label.setdefault(label, []).append(number)
+
+    def find(self, labels: Iterable[tuple[str, str]]) -> list[T]:
+        """Return the candidates in the order in which they were added."""
+        numbers = [number for label in labels for number in self._by_label.get(label, ())]
+        return [self._items[number] for number in sorted(numbers + self._unindexed)]
