@@ -51,7 +51,7 @@ class ControlPlane(ExitStack):
         self.env["KUBECONFIG"] = str(self.kubeconfig)
         self.http = self.enter_context(
             urllib3.HTTPSConnectionPool(
-                HOST, self.port, ca_certs=str(directory / "tls.crt"), timeout=60, maxsize=2, retries=False
+                HOST, self.port, ca_certs=str(directory / "tls.crt"), timeout=60, maxsize=8, retries=False
             )
         )
 
@@ -98,7 +98,7 @@ class ControlPlane(ExitStack):
             "apiVersion": "kubescheduler.config.k8s.io/v1",
             "kind": "KubeSchedulerConfiguration",
             **(config or {}),
-            "clientConnection": {"kubeconfig": str(self.kubeconfig), "qps": 500, "burst": 500},
+            "clientConnection": {"kubeconfig": str(self.kubeconfig), "qps": 5000, "burst": 5000},
             "leaderElection": {"leaderElect": False},
         }
         (self.directory / "scheduler.json").write_text(json.dumps(config))

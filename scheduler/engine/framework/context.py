@@ -74,7 +74,7 @@ class CycleContext:
             return _NOWHERE.feasible
         rows, found = self.filtered.rows, self.found.feasible
         in_order = 0 < len(found) == len(rows) and self.start_index % len(rows) == 0
-        return rows if in_order else rows[found]
+        return rows if in_order else found if rows is self.snapshot.columns.all_rows else rows[found]
 
     def fork(self, added: Mapping[int, list[PodInfo]], removed: Mapping[int, list[PodInfo]]) -> Self:
         """This attempt on a cluster in which pods came to some rows or left them. The plugins' state is copied."""

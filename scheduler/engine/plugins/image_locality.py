@@ -31,7 +31,7 @@ class ImageLocality(Plugin):
         return [*pod_images(pod), *map(normalized_image_name, volumes)]
 
     def score(self, cycle: ScoreContext, nodes: Nodes) -> Int64Array:
-        images, total = self._list_images(cycle.pod), np.zeros(len(nodes), np.int64)
+        images, total = self._list_images(cycle.pod) if cycle.images else [], np.zeros(len(nodes), np.int64)
         if not any(name in cycle.images for name in images):
             return total
         for name in images:

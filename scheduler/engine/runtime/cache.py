@@ -71,7 +71,7 @@ class LocalRows:
             self._ask_some(self._by_node, columns, list(dict.fromkeys(nodes)), ask)
         if self._by_pods:
             self._ask_some(self._by_pods, columns, rows, ask)
-        if len(rows) > _FEW_ROWS:
+        if len(rows) > 1:
             self._ask_some(self._by_columns, columns, rows, ask)
             return
         if not self._by_columns:
@@ -109,18 +109,20 @@ class LocalFilters:
         reads = [plugin.filter_reads for plugin in plugins]
         self._rows = LocalRows(cycle.snapshot.columns, plugins, reads, self._asker(cycle))
         self.arrays = 1 + len(plugins)
-        self._refused = False
         self._count(cycle.snapshot.columns)
 
     def renew(self, cycle: CycleContext) -> None:
         """Bring everything up to date for a pod that gets the same answers."""
         columns = cycle.snapshot.columns
         changed = self._rows.renew(columns, self._asker(cycle))
-        if changed is None or (changed and (self._refused or self._refuses(changed))):
+        if changed is None or (changed and self._may_differ(changed)):
             self._count(columns)
 
-    def _refuses(self, rows: list[int]) -> bool:
-        return any(values.item(row) for values in self._rows.values for row in rows)
+    def _may_differ(self, rows: list[int]) -> bool:
+        """False for the common case of one changed row that passed before and still does."""
+        if len(rows) == 1:
+            return not self.passed.item(rows[0]) or any(values.item(rows[0]) for values in self._rows.values)
+        return True
 
     def _count(self, columns: Columns) -> None:
         passed = np.ones(columns.size, np.bool_)
@@ -130,7 +132,6 @@ class LocalFilters:
             if verdict.refused:
                 passed &= index == 0
         self.passed = passed
-        self._refused = any(verdict.refused for verdict in self.verdicts.values())
 
     def _asker(self, cycle: CycleContext) -> _Asker:
         return _Asker(cycle, self._numbers)
@@ -210,7 +211,7 @@ class LocalScores:
         self.total = np.zeros(columns.size, np.int64)
         self.is_valid, self._whole, raw = True, None, self.raw
         for name, weight in self._summed.items():
-            self.total += raw[name] * weight
+            self.total += raw[name] if weight == 1 else raw[name] * weight
             self.is_valid &= is_in_range(raw[name])
 
     def _add_up_rows(self, rows: list[int]) -> None:

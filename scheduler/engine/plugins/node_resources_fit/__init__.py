@@ -112,7 +112,7 @@ class NodeResourcesFit(Plugin):
         for name, amount in self.checked(cycle.pod):
             allocatable = nodes.take(columns[("allocatable", name)])
             short = amount > allocatable - nodes.take(columns[("requested", name)])
-            if short.any():
+            if np.count_nonzero(short):
                 bits |= short.astype(np.int64) << len(reasons)
                 hopeless |= amount > allocatable
                 reasons.append(_reason(name))
@@ -233,7 +233,7 @@ def _reason(resource: str) -> str:
 
 def _verdict(bits: Int64Array, hopeless: BoolArray, reasons: list[str]) -> Verdict:
     """`bits`: which reasons hold; `hopeless`: more is asked for than the node has even when empty."""
-    if not bits.any():
+    if not np.count_nonzero(bits):
         return Verdict(np.zeros(len(bits), np.int16), (SUCCESS,), 0)
     kinds, index = np.unique(bits * 2 + hopeless, return_inverse=True)
     statuses = [_status(int(kind), reasons) for kind in kinds]

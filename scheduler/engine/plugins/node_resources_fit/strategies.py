@@ -41,6 +41,8 @@ def broken_line(requested: Int64Array, capacity: Int64Array, shape: Sequence[tup
 
 def weighted_mean(parts: Weighted, size: int) -> Int64Array:
     """Truncating mean over the resources that count; 0 where none does. int64 of shape (size,)."""
+    if len(parts) == 2 and parts[0][2] == parts[1][2] > 0 and np.count_nonzero(parts[0][1] & parts[1][1]) == size:
+        return (parts[0][0] + parts[1][0]) >> 1  # the default: two equal weights, and every node has both resources
     total, weights = np.zeros(size, np.int64), np.zeros(size, np.int64)
     for scores, counts, weight in parts:
         total += scores * counts * weight
