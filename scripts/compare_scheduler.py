@@ -32,6 +32,7 @@ def main() -> int:
             counts[
                 "preempting" if "victims" in vector else "scheduled" if vector["expected"]["best"] else "pending"
             ] += 1
+            counts["with claims"] += "resourceClaims" in vector["objects"][-1]["spec"]
             if difference:
                 print(f"{vector['pod']}: {difference}", flush=True)
             if difference and options.keep:

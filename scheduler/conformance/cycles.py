@@ -13,6 +13,7 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import cycle_report, gated_report
 from scheduler.engine.framework.profile import Profile
 from scheduler.engine.objects import Pod, decode
+from scheduler.engine.plugins.dynamic_resources.plan import DevicePlan, get_plan
 from scheduler.engine.queue.entry import GATED
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
@@ -42,13 +43,18 @@ def nominated_pods(cluster: ClusterState) -> dict[str, list[Pod]]:
 
 def vector_cycle(vector: Manifest) -> tuple[Cycle, ClusterState]:
     """The attempt of a `cycle`, `preemption`, `volume` or `large` vector, not yet begun: all nodes, from the first."""
+    cycle, simulation = _load_cycle(vector)
+    return cycle, simulation.cluster
+
+
+def _load_cycle(vector: Manifest) -> tuple[Cycle, Simulation]:
     simulation = load_simulation(vector["objects"], vector["config"])
     override_profiles(simulation, _trying_all)
     nominate_unqueued_pods(simulation)
     cluster = simulation.cluster
     return simulation.new_cycle(
         simulation.pods[vector["pod"]], snapshot=cluster.snapshot(), number=0, all_nodes=True
-    ), cluster
+    ), simulation
 
 
 def override_profiles(simulation: Simulation, change: Callable[[Profile], Profile]) -> None:
@@ -73,9 +79,23 @@ def _trying_all(profile: Profile) -> Profile:
 
 def run_cycle_vector(vector: Manifest) -> Manifest:
     """What this engine says to a vector, in the shape of its `expected`."""
-    cycle, cluster = vector_cycle(vector)
-    held = run_pre_enqueue(cycle.profile, cycle.pod)
+    cycle, simulation = _load_cycle(vector)
+    held = run_pre_enqueue(cycle.profile, cycle.pod, simulation)
     if held is not None:
         return gated_report(cycle.pod, held)
     cycle.run()
-    return cycle_report(cycle, cluster, compact=bool((vector.get("options") or {}).get("compact")))
+    report = cycle_report(cycle, simulation.cluster, compact=bool((vector.get("options") or {}).get("compact")))
+    if (recorded := vector.get("expected", {}).get("dra")) and (plan := get_plan(cycle)):
+        report["dra"] = _report_allocations(cycle, plan, recorded["acceptable_allocations"])
+    return report
+
+
+def _report_allocations(cycle: Cycle, plan: DevicePlan, acceptable: Manifest) -> Manifest:
+    """The real allocator visits pools in random order, so any of a node's recorded alternatives counts as equal."""
+    nodes = {}
+    for row in cycle.feasible.tolist():
+        name = cycle.snapshot.names[row]
+        found = msgspec.to_builtins([one.allocation for one in plan.list_reservations(row) if one.allocation])
+        nodes[name] = acceptable[name] if found in acceptable.get(name, ()) else [found]
+    claims = [one.key for one in plan.claims if not one.allocation]
+    return {"claims_to_allocate": claims, "acceptable_allocations": nodes}

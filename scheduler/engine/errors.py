@@ -57,3 +57,10 @@ def aggregate(errors: Iterable[Invalid | str]) -> str:
     parts = (error.parts if isinstance(error, Invalid) else (error,) for error in errors)
     texts = list(dict.fromkeys(chain.from_iterable(parts)))
     return texts[0] if len(texts) == 1 else f"[{', '.join(texts)}]"
+
+
+class NotSimulated(PodiumError):  # noqa: N818
+    """The result depends on a feature that Podium does not simulate."""
+
+    def __init__(self, feature: str) -> None:
+        super().__init__(f"Not simulated by Podium: {feature}")

@@ -42,6 +42,7 @@ class Behavior(msgspec.Struct, frozen=True):
     # Dynamic resource allocation
     dynamic_resources: bool = False
     dynamic_resources_weight: int = 0
+    requires_complete_device_pools: bool = False
     extended_resources_from_devices: bool = False
     # Queue and configuration
     activates_preemptor_without_victims: bool = True
@@ -64,7 +65,7 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "dynamic_resources": True,
     },
     (34, 2): {"names_untolerated_taint": False, "activates_preemptor_without_victims": False},
-    (35, 0): {"equal_tie_chances": False, "dynamic_resources_weight": 2},
+    (35, 0): {"equal_tie_chances": False, "dynamic_resources_weight": 2, "requires_complete_device_pools": True},
     (36, 0): {
         "portworx_always_migrated": True,
         "node_declared_features": True,

@@ -127,7 +127,7 @@ class Explainer:
         _check_node(self.simulation.cluster, node)
         get_diagnoser = cache(Diagnoser)
         for number, (state, pod) in enumerate(self.pods):
-            held, cycle = run_pre_enqueue(state.get_profile(pod), PodInfo(pod)), None
+            held, cycle = run_pre_enqueue(state.get_profile(pod), PodInfo(pod), state), None
             if held is None and not pod.node_name:
                 cycle = state.new_cycle(pod, snapshot=state.cluster.snapshot(), number=number, all_nodes=not sample)
                 cycle.run()

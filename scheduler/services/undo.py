@@ -18,6 +18,7 @@ BEGINNINGS = {"Reconciled", "CycleStarted", "PhaseReached", "ProfileChanged", "S
 BY_TIMER = {"BackoffComplete": "the BackoffQ flush", "UnschedulableTimeout": "the Unschedulable flush"}
 BY_HAND = {"ForceActivate": "the activation of pods"}
 CONSEQUENCES = ("preempted", "evicted", "owner deleted", "namespace deleted")
+CLAIM_STATUSES = {"resourceClaimStatuses", "extendedResourceClaimStatus"}
 BINDING = ("PersistentVolume", "PersistentVolumeClaim")
 
 
@@ -133,15 +134,19 @@ def _begins(row: Event, earlier: Event | None, before: list[Event]) -> bool:
 
 
 def _is_side_effect(row: Event) -> bool:
-    """Whether the engine emits this only as part of another action: volume binding, budget status, drain retries."""
+    """Whether the engine emits this only as part of another action: claims, volumes, budget status, drain retries."""
     kind = row.object_key.partition("/")[0]
     if row.kind == "ScenarioLoaded":
         return bool(row.payload["steps"][0]["action"] == DRAIN)
     if row.kind == "ObjectAdded":
         metadata = row.payload["manifest"]["metadata"]
         owners = {owner.get("kind") for owner in metadata.get("ownerReferences") or ()}
+        if kind == "ResourceClaim":
+            return "Pod" in owners and not metadata.get("creationTimestamp")
         return "CronJob" in owners or (kind in BINDING and not metadata.get("creationTimestamp"))
-    return row.kind == "ObjectPatched" and kind in (*BINDING, "PodDisruptionBudget")
+    if row.kind == "ObjectPatched" and kind == "Pod":
+        return not CLAIM_STATUSES.isdisjoint(row.payload["patch"].get("status") or ())
+    return row.kind == "ObjectPatched" and kind in (*BINDING, "PodDisruptionBudget", "ResourceClaim")
 
 
 def _by_controller(row: Event, before: list[Event]) -> bool:

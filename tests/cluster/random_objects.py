@@ -126,3 +126,99 @@ def generate_pod(rng, name, nodes, chance=0.15):
         volumes=[{"name": claim, "persistentVolumeClaim": {"claimName": claim}} for claim in claims],
     )
     return make("Pod", name, labels={"app": rng.choice(APPS)}, spec=spec)
+
+
+DRA, GPUS, NICS = "resource.k8s.io/v1", "gpu.example.com", "nic.example.com"
+ATTRIBUTES, MEMORY = f"device.attributes['{GPUS}']", f"device.capacity['{GPUS}'].memory"
+SELECTORS = (
+    f"{ATTRIBUTES}.model == 'a100'",
+    f"{ATTRIBUTES}.model.upperAscii() in ['H100', 'L4']",
+    f"{MEMORY}.compareTo(quantity('40Gi')) >= 0",
+    f"{MEMORY}.sub(quantity('1Gi')).isLessThan(quantity('40Gi'))",
+    f"{ATTRIBUTES}.firmware.isGreaterThan(semver('1.2.0-rc.2'))",
+    f"cel.bind(a, {ATTRIBUTES}, a.model.matches('^[ah]1') && !has(a.spare))",
+    f"{ATTRIBUTES}.?spare.orValue(false) || {ATTRIBUTES}.model == 1",
+    f"{ATTRIBUTES}.exists(name, name == 'spare')",
+    f"{ATTRIBUTES}.missing == 1 || {ATTRIBUTES}.model != ''",
+    f"{ATTRIBUTES}.missing > 1",
+)
+
+
+def select(*expressions):
+    return [{"cel": {"expression": one}} for one in expressions]
+
+
+def generate_devices(rng, nodes):
+    """Return DeviceClasses, ResourceSlices, and claims that hold some of the devices."""
+
+    def publish(driver, pool, generation=2, **where):
+        devices = [
+            {
+                "name": f"d{number}",
+                "attributes": {
+                    "model": {"string": rng.choice(("a100", "h100", "l4"))},
+                    "firmware": {"version": rng.choice(("1.2.0-rc.1", "1.2.0-rc.10", "1.2.0", "1.10.0"))},
+                    "example.com/numa": {"int": rng.randint(0, 1)},
+                    **({"spare": {"bool": True}} if rng.random() < 0.4 else {}),
+                },
+                "capacity": {"memory": {"value": rng.choice(("16Gi", "40Gi", "80Gi"))}},
+            }
+            for number in range(rng.randint(1, 6))
+        ]
+        about = {"name": pool, "generation": generation, "resourceSliceCount": 2 if rng.random() < 0.05 else 1}
+        spec = {"driver": driver, "pool": about, "devices": devices, **where}
+        return make("ResourceSlice", f"{pool}-{generation}-{driver}", DRA, spec=spec)
+
+    config = [{"opaque": {"driver": GPUS, "parameters": {"from": "class"}}}]
+    objects = [
+        make("DeviceClass", driver, DRA, spec={"selectors": select(f"device.driver == '{driver}'"), "config": config})
+        for driver in (GPUS, NICS)
+    ]
+    zone = {"nodeSelectorTerms": [term(ZONE, "In", rng.choice("abc"))]}
+    objects.append(publish(NICS, "fabric", **rng.choice(({"allNodes": True}, {"nodeSelector": zone}))))
+    for node in (one for one in nodes if rng.random() < 0.8):
+        objects += [publish(GPUS, node, generation, nodeName=node) for generation in rng.choice(((2,), (2,), (1, 2)))]
+        objects += [generate_allocated_claim(rng, f"busy-{node}", node, "d0")] if rng.random() < 0.4 else []
+    return objects
+
+
+def generate_allocated_claim(rng, name, node, device):
+    allocation = {
+        "devices": {"results": [{"request": "r", "driver": GPUS, "pool": node, "device": device}]},
+        "nodeSelector": {"nodeSelectorTerms": [term("metadata.name", "In", node, field="matchFields")]},
+    }
+    consumers = rng.choice(([], [{"resource": "pods", "name": "other", "uid": "other"}]))
+    spec = {"devices": {"requests": [{"name": "r", "exactly": {"deviceClassName": GPUS}}]}}
+    return make("ResourceClaim", name, DRA, spec=spec, status={"allocation": allocation, "reservedFor": consumers})
+
+
+def add_resource_claims(rng, pod, nodes):
+    """Give about half of all pods new ResourceClaims, and return these."""
+
+    def exact():
+        (device_class,) = rng.choices((GPUS, NICS, "missing"), (40, 10, 1))
+        selectors = rng.sample(SELECTORS, rng.randint(0, 1)) if device_class == GPUS else []
+        amount = {"allocationMode": "All"} if rng.random() < 0.15 else {"count": rng.choice((1, 1, 1, 2, 3))}
+        return {"deviceClassName": device_class, "selectors": select(*selectors), **amount}
+
+    def request(name):
+        if rng.random() < 0.25:
+            return {"name": name, "firstAvailable": [{"name": one, **exact()} for one in "ab"]}
+        return {"name": name, "exactly": exact() | ({"adminAccess": True} if rng.random() < 0.15 else {})}
+
+    def claim(name):
+        if rng.random() < 0.12:
+            pod["spec"]["priorityClassName"] = "p0"  # a deallocation causes a second attempt, which must not preempt
+            return generate_allocated_claim(rng, name, rng.choice(nodes), name)
+        names = ["r0", "r1"][: rng.randint(1, 2)]
+        scope = {"requests": rng.choice(([], names[:1], names))}
+        devices = {
+            "requests": [request(one) for one in names],
+            "constraints": [scope | {"matchAttribute": "example.com/numa"}] if rng.random() < 0.3 else [],
+            "config": [scope | {"opaque": {"driver": GPUS, "parameters": {"from": "claim"}}}],
+        }
+        return make("ResourceClaim", name, DRA, spec={"devices": devices})
+
+    names = [f"{pod['metadata']['name']}-{number}" for number in range(rng.choice((0, 0, 0, 1, 1, 2)))]
+    pod["spec"]["resourceClaims"] = [{"name": name, "resourceClaimName": name} for name in names]
+    return [claim(name) for name in names]

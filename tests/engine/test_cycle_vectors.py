@@ -5,7 +5,7 @@ import pytest
 from scheduler.conformance import run_cycle_vector
 from tests.engine.vectors import Vector, load
 
-KINDS = ("cycle", "large", "preemption", "volume")
+KINDS = ("cycle", "dra", "large", "preemption", "volume")
 VECTORS = [vector for kind in KINDS for vector in load(kind)]
 
 

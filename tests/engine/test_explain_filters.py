@@ -78,11 +78,10 @@ def test_a_filter_is_explained_by_its_comparisons_and_their_reasons():
     assert cells["NodePorts"].status.code is Code.SKIP
 
 
-def test_what_is_not_modelled_is_explained_as_that():
-    (cell,) = by_filter(a_pod(resourceClaims=[{"name": "gpu"}]), a_node()).values()
+def test_a_missing_resource_claim_is_explained():
+    (cell,) = by_filter(a_pod(resourceClaims=[{"name": "gpu", "resourceClaimName": "gpu"}]), a_node()).values()
     assert cell.plugin == "DynamicResources"
-    assert cell.steps[0] == Step("resource claims", "none", (1,), False, "of the pod")
-    assert evaluate(cell.steps) == ("resource claims are not modelled by this simulator",)
+    assert evaluate(cell.steps) == ('could not find ResourceClaim "default/gpu"',)
 
 
 def test_a_claim_that_must_be_bound_first_is_explained():

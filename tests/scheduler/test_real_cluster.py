@@ -1,7 +1,7 @@
 """A dump of a real control plane (a later Kubernetes): every pending pod is refused for the same reasons.
 
 Needs PODIUM_DATA_DIR. A condition is the word of the pod's last attempt, so pods that were bound later are left out.
-Not compared: taints, which v1.36 does not name any more; resource claims, which are not modelled; and what PreBind
+Not compared: taints, which v1.36 does not name any more, and what PreBind
 waited for. Of a gated pod only that it is gated.
 """
 
@@ -77,8 +77,10 @@ def test_the_gated_pod_is_gated():
     assert explained(GATED).held.plugin == "SchedulingGates"
 
 
-def test_the_pod_with_resource_claims_is_told_what_is_not_modelled():
-    assert "resource claims are not modelled" in explained(WITH_CLAIMS).cycle.decision.message
+def test_the_pod_with_resource_claims_gets_the_recorded_reasons():
+    assert reasons(explained(WITH_CLAIMS).cycle.decision.message) == reasons(
+        truth()[WITH_CLAIMS]["condition"]["message"]
+    )
 
 
 def test_the_pod_that_prebind_held_up_finds_its_node():

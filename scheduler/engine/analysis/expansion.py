@@ -11,7 +11,7 @@ from scheduler.engine.commands import AdvanceClock, ChangeProfile, DeleteObject,
 from scheduler.engine.controllers.unapplied import needs_initializing
 from scheduler.engine.controllers.writing import counted, status_of
 from scheduler.engine.labels import label_selector
-from scheduler.engine.objects import ObjectKey, Workload, key_of, kind_of
+from scheduler.engine.objects import ObjectKey, Pod, Workload, key_of, kind_of
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.simulation.driver import Wait
 from scheduler.engine.simulation.simulation import Simulation
@@ -37,7 +37,11 @@ def initialize_unapplied(
     forbidden = find_forbidden(simulation, keys)
     for key in forbidden:
         simulation.handle(DeleteObject(*key))
-    simulation.handle(InitializeObjects(tuple(key for key in keys if ephemeral_claims or key[0] != "Pod")))
+    if not ephemeral_claims:
+        keys = [
+            key for key in keys if not isinstance(pod := simulation.cluster.get(*key), Pod) or pod.spec.resource_claims
+        ]
+    simulation.handle(InitializeObjects(tuple(keys)))
     return forbidden
 
 

@@ -6,9 +6,11 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from scheduler.engine.cluster.resource_claims import CLAIM, build_release_patch, list_existing_claims
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Refused
 from scheduler.engine.objects import Pod
+from scheduler.engine.objects.patch import patched
 from scheduler.engine.objects.pods import PodStatus
 
 if TYPE_CHECKING:
@@ -27,6 +29,8 @@ def preview_reschedule(state: Simulation, key: str) -> Cycle:
     _check_reschedulable(state, pod)
     without = state.cluster.fork()
     without.delete("Pod", *key.split("/", 1))
+    for claim in list_existing_claims(pod, without.objects.get(CLAIM, {})):
+        without.update(CLAIM, patched(CLAIM, claim, build_release_patch(claim, pod)))
     cycle = state.new_cycle(_unbind_pod(pod), snapshot=without.snapshot())
     cycle.run()
     return cycle

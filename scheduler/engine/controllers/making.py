@@ -17,7 +17,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.events import EventRecorded
 from scheduler.engine.objects import KubernetesObject, ObjectKey, PersistentVolumeClaim, Pod, api_kind, decode, key_of
 from scheduler.engine.objects.base import get_key, namespace_of, read_field
-from scheduler.engine.state.objects import add
+from scheduler.engine.state.objects import add, create_resource_claims
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation import validate
@@ -104,6 +104,7 @@ def make_pod(
     admitted["metadata"]["creationTimestamp"] = to_rfc3339(state.now_us)
     add(state, AddObject("Pod", admitted))
     create_ephemeral_claims(state, policies, state.pods[f"{owner[1]}/{name}"])
+    create_resource_claims(state, state.pods[f"{owner[1]}/{name}"])
 
 
 def admit_pod(state: SimulationState, policies: Policies, manifest: Map) -> Map:

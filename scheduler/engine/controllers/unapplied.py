@@ -5,6 +5,7 @@ from typing import Any
 from scheduler.engine.admission.admission import assign_identity
 from scheduler.engine.admission.new_pods import is_unapplied
 from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.cluster.resource_claims import TEMPLATE
 from scheduler.engine.commands import InitializeObjects
 from scheduler.engine.controllers.making import add_checked, create_ephemeral_claims, drawn_name, owner_reference, say
 from scheduler.engine.controllers.volumes import CLAIM, VOLUME, sync_claim, sync_claims
@@ -14,11 +15,11 @@ from scheduler.engine.objects.base import get_key, namespace_of, read_field
 from scheduler.engine.objects.storage import StorageClass, is_default
 from scheduler.engine.objects.workloads import CronJob
 from scheduler.engine.state.disruption import sync_budgets
-from scheduler.engine.state.objects import patch
+from scheduler.engine.state.objects import create_resource_claims, patch
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
 
-_KINDS = (VOLUME, CLAIM, "Pod", "PodDisruptionBudget", "CronJob", "StorageClass")
+_KINDS = (VOLUME, CLAIM, "Pod", "PodDisruptionBudget", "CronJob", "StorageClass", TEMPLATE)
 
 
 def needs_initializing(manifest: dict[str, Any]) -> bool:
@@ -37,10 +38,14 @@ def initialize_objects(state: SimulationState, command: InitializeObjects) -> No
             sync_claim(state, key, is_new=True)
         elif isinstance(one, Pod):
             create_ephemeral_claims(state, policies, one)
+            create_resource_claims(state, one)
         elif isinstance(one, CronJob):
             _start_job(state, one)
     if any(key[0] == VOLUME or (isinstance(one, StorageClass) and is_default(one)) for key, one in objects.items()):
         sync_claims(state)
+    if any(key[0] == TEMPLATE for key in objects):
+        for pod in list(state.pods.values()):
+            create_resource_claims(state, pod)
     sync_budgets(state, [one for one in objects.values() if isinstance(one, PodDisruptionBudget)])
 
 

@@ -6,7 +6,7 @@ from typing import Any, Literal
 
 import msgspec
 
-from scheduler.engine.framework.results import ClaimBinding
+from scheduler.engine.framework.results import ClaimBinding, DeviceReservation
 from scheduler.engine.runtime.diagnosis import Refusal
 
 Outcome = Literal["bound", "unschedulable", "error"]
@@ -20,6 +20,7 @@ class Decision(msgspec.Struct, frozen=True, omit_defaults=True):
     list. `feasible`, `evaluated`, `node_count` are numbers of nodes. `nominated_node`: None leaves the pod's
     nomination as it is, "" clears it. `victims`: `namespace/name`, most important first. `message`: FitError or the
     error's text, "" for a bound pod. `volumes`: what Reserve promised to claims that waited for this pod.
+    `devices`: the same for ResourceClaims. `deallocated_claim`: a ResourceClaim whose devices PostFilter gives up.
     """
 
     outcome: Outcome
@@ -39,6 +40,8 @@ class Decision(msgspec.Struct, frozen=True, omit_defaults=True):
     nominated_node: str | None = None
     victims: tuple[str, ...] = ()
     volumes: tuple[ClaimBinding, ...] = ()
+    devices: tuple[DeviceReservation, ...] = ()
+    deallocated_claim: str = ""
 
     def to_data(self) -> dict[str, Any]:
         """Plain JSON data, as the event log stores it."""

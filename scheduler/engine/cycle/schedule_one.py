@@ -7,6 +7,7 @@ Source: kube-scheduler v1.34.1 schedule_one.go.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
 from functools import cached_property
 
 import numpy as np
@@ -24,9 +25,10 @@ from scheduler.engine.errors import PluginError
 from scheduler.engine.framework import Code, CycleContext, Int64Array, Plugin, PostFilterResult, Status, unresolvable
 from scheduler.engine.framework.profile import Profile
 from scheduler.engine.framework.reasons import ReasonCode
-from scheduler.engine.framework.results import ClaimBinding, Filtered
+from scheduler.engine.framework.results import ClaimBinding, DeviceReservation, Filtered
 from scheduler.engine.framework.sampling import feasible_nodes_to_find, search
 from scheduler.engine.objects import Pod
+from scheduler.engine.plugins.dynamic_resources import NOT_MODELLED, DynamicResources
 from scheduler.engine.runtime.diagnosis import Diagnosis, diagnose, fit_error
 from scheduler.engine.runtime.filtering import error_among, run_filters
 from scheduler.engine.runtime.unprepared import filters_without, scores_without
@@ -271,6 +273,9 @@ class Cycle(CycleContext):
 
 def run_pre_filters(cycle: Cycle) -> None:
     """Ask in order, until one ends it."""
+    if cycle.pod.pod.spec.resource_claims and not cycle.profile.behavior.dynamic_resources:
+        _record_pre_filter_status(cycle, DynamicResources.name, NOT_MODELLED)
+        return
     ended_by = next((one.name for one in cycle.asked.pre_filters if not _run_pre_filter(cycle, one)), "")
     not_reached = _list_later_pre_filters(cycle, ended_by) if ended_by else ()
     cycle.skipped_filters += [name for name in cycle.asked.no_filter if name not in not_reached]
@@ -370,18 +375,19 @@ def _compute_next_start_index(cycle: Cycle) -> int:
 def run_post_filters(cycle: Cycle) -> PostFilterResult:
     """The first that helps, or that says nothing can be done, ends it."""
     reasons: list[str] = []
-    result, details = PostFilterResult(), None
+    result, details, claim = PostFilterResult(), None, ""
     for plugin in cycle.at("postFilter"):
         one = plugin.post_filter(cycle)
+        claim = claim or one.deallocated_claim
         if one.status.is_success or one.status.code is Code.UNSCHEDULABLE_AND_UNRESOLVABLE:
-            return one
+            return replace(one, deallocated_claim=claim)
         if not one.status.is_rejected:
-            return PostFilterResult(one.status)
+            return PostFilterResult(one.status, deallocated_claim=claim)
         reasons.extend(one.status.reasons)
         result = one if one.nominated_node is not None else result
         details = one.details if one.details is not None else details
     status = Status(Code.UNSCHEDULABLE, tuple(reasons))
-    return PostFilterResult(status, result.nominated_node, result.victims, details)
+    return PostFilterResult(status, result.nominated_node, result.victims, details, claim)
 
 
 def prepare_scoring(cycle: Cycle) -> Scoring | None:
@@ -414,6 +420,7 @@ def build_bound_decision(cycle: Cycle) -> Decision:
     refused = (
         len(cycle.found.visited) - len(rows) if cycle.own_nomination is None else diagnose(cycle).evaluated - len(rows)
     )
+    reserved = _run_reserve(cycle, int(rows[scores.winner]))
     return Decision(
         outcome="bound",
         node=names[int(rows[scores.winner])],
@@ -425,11 +432,12 @@ def build_bound_decision(cycle: Cycle) -> Decision:
         evaluated=len(rows) + refused,
         node_count=len(cycle.snapshot),
         next_start_index=cycle.next_start_index,
-        volumes=_run_reserve(cycle, int(rows[scores.winner])),
+        volumes=tuple(one for one in reserved if not isinstance(one, DeviceReservation)) if reserved else (),
+        devices=tuple(one for one in reserved if isinstance(one, DeviceReservation)) if reserved else (),
     )
 
 
-def _run_reserve(cycle: Cycle, row: int) -> tuple[ClaimBinding, ...]:
+def _run_reserve(cycle: Cycle, row: int) -> tuple[ClaimBinding | DeviceReservation, ...]:
     """What Reserve promises the pod on the node of a row; only algorithms that looked at the pod are asked."""
     return tuple(
         one for plugin in cycle.at("reserve") if plugin.name in cycle.state for one in plugin.reserve(cycle, row)
@@ -450,11 +458,14 @@ def _build_unschedulable_decision(cycle: Cycle) -> Decision:
         next_start_index=cycle.next_start_index,
         nominated_node=post_filter.nominated_node if post_filter else None,
         victims=tuple(victim.key for victim in post_filter.victims) if post_filter else (),
+        deallocated_claim=post_filter.deallocated_claim if post_filter else "",
     )
 
 
 def format_fit_error(cycle: Cycle, diagnosis: Diagnosis, *, post_filter: bool = True) -> str:
     """The FitError's text; `post_filter` appends what PostFilter said."""
+    if cycle.unsupported_feature:
+        return cycle.pre_filter_status.message
     result = cycle.post_filter_result
     said = result.status.message if post_filter and result else ""
     return fit_error(len(cycle.snapshot), diagnosis.count_reported_reasons(), diagnosis.pre_filter_message, said)

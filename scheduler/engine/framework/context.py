@@ -9,11 +9,13 @@ from typing import TYPE_CHECKING, Any, Self
 import numpy as np
 
 from scheduler.engine.cluster.columns import Columns
+from scheduler.engine.cluster.devices import map_extended_resources
 from scheduler.engine.cluster.images import ImageState
 from scheduler.engine.cluster.nodes import Nodes
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.framework.profile import Profile
+from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.framework.results import Filtered
 from scheduler.engine.framework.sampling import Search
 from scheduler.engine.framework.status import SUCCESS, Status
@@ -46,6 +48,10 @@ class CycleContext:
         self.line_up, self.asked = line_up, line_up.of(pod)
         self.number, self.seed, self.start_index = number, seed, start_index
         self.nominated, self.draws_nomination = nominated, draws_nomination
+        # The pod's extended resources that devices can serve, each with its DeviceClass.
+        self.device_resources = (
+            map_extended_resources(snapshot, pod.requests) if profile.behavior.extended_resources_from_devices else {}
+        )
         self.state: dict[str, Any] = {}
         self.instead_of_filter: dict[str, Status] = {}
         self.skipped_filters: list[str] = []
@@ -66,6 +72,12 @@ class CycleContext:
     def active_filters(self) -> list[Plugin]:
         """The filters that run for this pod, in order."""
         return [one for one in self.asked.filters if one.name not in self.skipped_filters]
+
+    @property
+    def unsupported_feature(self) -> str:
+        """What the pod uses that Podium does not simulate, or "". Such a pod stays Pending whether or not it fits."""
+        reasons = self.pre_filter_status.decode_reasons()
+        return next((one.params["cause"] for one in reasons if one.code is ReasonCode.NOT_SIMULATED), "")
 
     @property
     def feasible(self) -> Int64Array:

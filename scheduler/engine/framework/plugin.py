@@ -19,7 +19,7 @@ from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 if TYPE_CHECKING:
     from scheduler.engine.cluster.pod_info import PodInfo
     from scheduler.engine.framework.fixes.change import Fix
-    from scheduler.engine.framework.results import ClaimBinding
+    from scheduler.engine.framework.results import ClaimBinding, DeviceReservation
 
 
 class Plugin:
@@ -123,7 +123,7 @@ class Plugin:
         """
         raise NotImplementedError
 
-    def reserve(self, cycle: CycleContext, row: int) -> tuple[ClaimBinding, ...]:
+    def reserve(self, cycle: CycleContext, row: int) -> tuple[ClaimBinding | DeviceReservation, ...]:
         """What binding the pod to the node of this row will write; asked if PreFilter left a state for the pod."""
         raise NotImplementedError
 

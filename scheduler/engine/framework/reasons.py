@@ -117,6 +117,8 @@ class ReasonCode(Enum):
         "node(s) didn't satisfy existing pods anti-affinity rules",
     )
     CANNOT_ALLOCATE_CLAIMS = ("DynamicResources", "devices", "", "cannot allocate all claims")
+    CLAIM_UNAVAILABLE = ("DynamicResources", "devices", "", "resourceclaim not available on the node")
+    NOT_SIMULATED = ("", "unknown", "", "Not simulated by Podium: $cause")
     REQUIRED_FEATURES = (
         "NodeDeclaredFeatures",
         "features",

@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 
 from scheduler.engine.cluster.nodes import Nodes
 from scheduler.engine.framework.status import SKIP, SUCCESS, Status
+from scheduler.engine.objects.resource import AllocationResult, ResourceClaim
 from scheduler.engine.values.arrays import BoolArray, Int64Array
 
 if TYPE_CHECKING:
@@ -41,6 +42,7 @@ class PostFilterResult:
     nominated_node: str | None = None
     victims: tuple[PodInfo, ...] = ()
     details: Any = None
+    deallocated_claim: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,6 +75,17 @@ class ClaimBinding(msgspec.Struct, frozen=True, omit_defaults=True):
 
     claim: str
     volume: str = ""
+
+
+class DeviceReservation(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A ResourceClaim (`namespace/name`) to reserve for the pod, with its allocation if it has none yet.
+
+    `new_claim` is the claim itself if it serves extended resources and must be created first.
+    """
+
+    claim: str
+    allocation: AllocationResult | None = None
+    new_claim: ResourceClaim | None = None
 
 
 @dataclass(slots=True)

@@ -11,6 +11,7 @@ from scheduler.engine.objects.base import KubernetesObject, ObjectKey
 from scheduler.engine.objects.events import Event
 from scheduler.engine.objects.nodes import Node
 from scheduler.engine.objects.pods import Pod
+from scheduler.engine.objects.resource import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice
 from scheduler.engine.objects.storage import (
     CSIDriver,
     CSINode,
@@ -56,6 +57,7 @@ KINDS: dict[str, type[KubernetesObject]] = {
         DaemonSet,
         Deployment,
         Event,
+        DeviceClass,
         Job,
         LimitRange,
         Namespace,
@@ -67,7 +69,10 @@ KINDS: dict[str, type[KubernetesObject]] = {
         PriorityClass,
         ReplicaSet,
         ReplicationController,
+        ResourceClaim,
+        ResourceClaimTemplate,
         ResourceQuota,
+        ResourceSlice,
         RuntimeClass,
         Service,
         StatefulSet,

@@ -59,7 +59,9 @@ def filter_all_nodes(cycle: CycleContext) -> Filtered:
 
 def filter_group(cycle: CycleContext) -> Group:
     """The filters that run for the pod."""
-    return cycle.line_up.filters(cycle.pod, cycle.asked, tuple(cycle.skipped_filters))
+    group = cycle.line_up.filters(cycle.pod, cycle.asked, tuple(cycle.skipped_filters))
+    # The cached verdicts of NodeResourcesFit depend on which resources it leaves to devices.
+    return replace(group, key=(group.key, *cycle.device_resources)) if cycle.device_resources else group
 
 
 def _by_all_filters(cycle: CycleContext, nodes: Nodes) -> Filtered:

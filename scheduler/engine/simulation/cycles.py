@@ -16,6 +16,7 @@ from scheduler.engine.plugins import line_up
 from scheduler.engine.queue.entry import IN_FLIGHT, QueuedPod
 from scheduler.engine.queue.in_flight import Change
 from scheduler.engine.simulation import volumes as simulation_volumes
+from scheduler.engine.simulation.devices import deallocate_claim, find_conflict, reserve_claims
 from scheduler.engine.simulation.time import pass_time
 from scheduler.engine.state.objects import nomination_gone, pod_updated, remove
 from scheduler.engine.state.state import SimulationState
@@ -67,6 +68,8 @@ def _finish(state: SimulationState, decision: Decision) -> None:
     opened = state.get_open_cycle()
     pass_time(state, max(state.now_us, opened.popped_us + state.settings.cycle_us))
     decision = _possible(state, opened.pod, decision)
+    if decision.deallocated_claim:
+        deallocate_claim(state, opened.pod, decision.deallocated_claim)
     if not state.settings.async_preemption:
         _make_room(state, opened.pod, decision)
     queued = state.queue.in_flight.pods[uid_of(opened.pod)]
@@ -76,6 +79,7 @@ def _finish(state: SimulationState, decision: Decision) -> None:
     if decision.outcome == "bound":
         simulation_volumes.bind(state, decision)
         _bound(state, queued.pod)
+        reserve_claims(state, queued.pod, decision)
     else:
         _failed(state, queued, decision, since)
 
@@ -175,6 +179,8 @@ def _possible(state: SimulationState, pod: Pod, decision: Decision) -> Decision:
         reason = f'node "{decision.node}" is gone'
     elif decision.volumes:
         reason = simulation_volumes.fault(state, state.get_open_cycle().snapshot, decision)
+    if not reason and decision.devices:
+        reason = find_conflict(state, pod, decision)
     if not reason:
         return decision
     return Decision(

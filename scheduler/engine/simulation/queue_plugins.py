@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Container, Mapping
+from functools import partial
 from typing import cast
 from weakref import proxy
 
@@ -16,6 +17,8 @@ from scheduler.engine.framework.profile import Profile
 from scheduler.engine.hints.decide import Hints
 from scheduler.engine.objects import KubernetesObject, Pod
 from scheduler.engine.objects.pods import uid_of
+from scheduler.engine.plugins.dynamic_resources import DynamicResources
+from scheduler.engine.plugins.dynamic_resources.hints import check_claims_exist
 from scheduler.engine.profile import Profiles
 from scheduler.engine.queue.control import Gates, PreEnqueue
 from scheduler.engine.state.state import SimulationState
@@ -23,18 +26,22 @@ from scheduler.engine.state.state import SimulationState
 PREEMPTION = "DefaultPreemption"
 
 
-def build_gates(profiles: Profiles, preempting: Container[str]) -> Gates:
+def build_gates(profiles: Profiles, preempting: Container[str], state: SimulationState | None = None) -> Gates:
     """The gates of each scheduler, in order. `preempting`: uids of pods whose victims are being deleted."""
-    return {profile.scheduler_name: _build_profile_gates(profile, preempting) for profile in profiles}
+    return {profile.scheduler_name: _build_profile_gates(profile, preempting, state) for profile in profiles}
 
 
-def _build_profile_gates(profile: Profile, preempting: Container[str]) -> list[tuple[str, PreEnqueue]]:
+def _build_profile_gates(
+    profile: Profile, preempting: Container[str], state: SimulationState | None
+) -> list[tuple[str, PreEnqueue]]:
     known = algorithms.of_profile(profile)
     gates: list[tuple[str, PreEnqueue]] = []
     for name in profile.enabled("preEnqueue"):
         plugin = known.get(name)
         if name == PREEMPTION:
             gates.append((name, _build_preemption_gate(preempting)))
+        elif name == DynamicResources.name and state is not None:
+            gates.append((name, partial(check_claims_exist, cast("Snapshot", _CurrentObjects(state)))))
         elif plugin is not None and plugin.implements("pre_enqueue"):
             gates.append((name, _build_plugin_gate(plugin)))
     return gates
@@ -88,9 +95,12 @@ class _CurrentObjects:
         return self._state.cluster.objects.get(kind, {})
 
 
-def run_pre_enqueue(profile: Profile, pod: PodInfo) -> Status | None:
-    """The first PreEnqueue algorithm that holds the pod back, None if it may enter the queue."""
-    for name, gate in _build_profile_gates(profile, ()):
+def run_pre_enqueue(profile: Profile, pod: PodInfo, state: SimulationState | None = None) -> Status | None:
+    """The first PreEnqueue algorithm that holds the pod back, None if it may enter the queue.
+
+    ResourceClaims are looked up in `state`, and are not checked without it.
+    """
+    for name, gate in _build_profile_gates(profile, (), state):
         if not (status := gate(pod.pod)).is_success:
             return Status(status.code, status.reasons, name)
     return None

@@ -122,7 +122,7 @@ class Simulation(SimulationState):
             self.settings = msgspec.convert(settings, Settings)
         self.profiles = Profiles.recorded(configuration, self.settings.behavior)
         self.queue.reconfigure(self.settings, self._backoff())
-        gates = build_gates(self.profiles, self.preempting)
+        gates = build_gates(self.profiles, self.preempting, self)
         me = proxy(self)  # with a reference to itself, a dropped state would wait for the garbage collector
         self.control = QueueControl(
             self.queue, self.clock, lambda happening: me.emit(happening), build_hints(self), gates

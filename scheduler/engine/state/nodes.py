@@ -67,8 +67,9 @@ def _evict_pods(state: SimulationState, evictions: list[PodEviction], node: str)
     for key in leaving:
         objects.remove(state, *key, cause="evicted", by=node)
     timestamp = to_rfc3339(state.now_us // SECOND_US * SECOND_US)
-    for manifest in recreated.values():
+    for (_, namespace, name), manifest in recreated.items():
         objects.add(state, AddObject("Pod", assign_identity("Pod", manifest, timestamp)))
+        objects.create_resource_claims(state, state.pods[f"{namespace}/{name}"])
 
 
 def with_cordon(manifest: dict[str, Any], cordoned: bool) -> dict[str, Any]:

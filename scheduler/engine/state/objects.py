@@ -7,6 +7,7 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.cluster import resource_claims
 from scheduler.engine.commands import ActivatePods, AddObject, DeleteObject, UpdateObject
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated
@@ -35,6 +36,7 @@ from scheduler.engine.objects import (
 )
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import uid_of
+from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
 from scheduler.engine.state.owners import Owners, controller_of
 from scheduler.engine.state.state import SimulationState
@@ -237,7 +239,29 @@ def _waiting_pod_updated(state: SimulationState, old: Pod, new: Pod) -> None:
         nomination_gone(state, old)
 
 
+def create_resource_claims(state: SimulationState, pod: Pod) -> None:
+    """Create the pod's claims from their templates. A pod whose template is missing stays gated."""
+    if not pod.spec.resource_claims or pod.is_finished:
+        return
+    claims, status = resource_claims.generate_claims(pod, state.cluster.objects)
+    for manifest in claims:
+        add(state, AddObject(resource_claims.CLAIM, manifest))
+    if claims:
+        patch(state, "Pod", pod, status)
+
+
+def release_resource_claim(state: SimulationState, claim: ResourceClaim, pod: Pod) -> None:
+    """End the pod's reservation, and delete the claim if it was generated for the pod."""
+    if fields := resource_claims.build_release_patch(claim, pod):
+        patch(state, resource_claims.CLAIM, claim, fields)
+    if resource_claims.is_owned_by(claim, pod) and not resource_claims.list_other_consumers(claim, pod):
+        _remove(state, *get_key(resource_claims.CLAIM, claim), cause="owner deleted", by=f"Pod/{pod.name}")
+
+
 def _pod_gone(state: SimulationState, pod: Pod) -> None:
+    if claims := state.cluster.objects.get(resource_claims.CLAIM):
+        for claim in resource_claims.list_existing_claims(pod, claims):
+            release_resource_claim(state, claim, pod)
     if pod.is_finished:
         return
     if pod.node_name:

@@ -1,6 +1,31 @@
-"""DynamicResources: exact for pods without claims, honest about the others."""
+"""DynamicResources beyond the recordings: the life of a claim, later versions, selectors and unsupported features."""
 
+import pickle
+
+import pytest
+
+from scheduler.engine.analysis.capacity import count_schedulable_replicas
+from scheduler.engine.analysis.preview import preview_reschedule
+from scheduler.engine.commands import InitializeObjects
+from scheduler.engine.explain.filters import explain_filters
+from scheduler.engine.explain.pending.text import summarize_pending
+from scheduler.engine.explain.steps import evaluate
+from scheduler.engine.settings import Settings, set_version
+from scheduler.engine.validation import validate
 from tests.engine.builders import a_cycle, a_node, a_pod, only
+from tests.engine.device_builders import (
+    DRIVER,
+    USES_CLAIM,
+    USES_TEMPLATE,
+    a_claim_template,
+    a_device_class,
+    a_request,
+    a_resource_claim,
+    a_slice,
+)
+from tests.engine.scenario import Scenario
+
+ATTRIBUTES = f"device.attributes['{DRIVER}']"
 
 
 def test_without_claims_it_leaves_filter_out_and_has_its_word_in_the_message():
@@ -10,8 +35,180 @@ def test_without_claims_it_leaves_filter_out_and_has_its_word_in_the_message():
     assert decision.message == "0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate"
 
 
-def test_a_pod_with_claims_is_told_that_they_are_not_modelled():
-    decision = a_cycle(a_pod(resourceClaims=[{"name": "gpu"}]), a_node()).run()
-    assert decision.outcome == "unschedulable"
-    assert "resource claims are not modelled by this simulator" in decision.message
-    assert decision.unschedulable_plugins == ("DynamicResources",)
+def start(*objects, version="1.34", **settings):
+    scenario = Scenario(set_version(Settings(**settings), version))
+    scenario.add(a_node("n1"), a_node("n2", labels={"pool": "b"}), a_device_class(), *objects)
+    return scenario
+
+
+def attempt(*objects, version="1.34"):
+    simulation = start(*objects, a_pod(resourceClaims=USES_CLAIM), version=version).simulation
+    cycle = simulation.new_cycle(simulation.pods["default/p"])
+    cycle.run()
+    return cycle
+
+
+def apply_pod(scenario, name):
+    scenario.add(a_pod(name, resourceClaims=USES_TEMPLATE))
+    scenario.do(InitializeObjects((("Pod", "default", name),)))
+
+
+def list_held(scenario):
+    return {one.name: one.held_devices for one in scenario.simulation.cluster.objects["ResourceClaim"].values()}
+
+
+def test_deleting_a_pod_frees_its_device_and_wakes_the_next():
+    scenario = start(a_slice("n1", "a100"), a_claim_template())
+    apply_pod(scenario, "a")
+    apply_pod(scenario, "b")
+    assert (scenario.schedule(), scenario.schedule()) == ("n1", "")
+    cycle = scenario.simulation.new_cycle(scenario.simulation.pods["default/b"]).run_filters()
+    assert "is in use. Matching devices are held by `default/a`." in summarize_pending(cycle)
+    assert evaluate(explain_filters(cycle, 0)[-1].steps) == ("cannot allocate all claims",)
+    assert preview_reschedule(scenario.simulation, "default/a").decision.node == "n1"
+    scenario.delete("Pod", "a")
+    assert scenario.schedule() == "n1"
+    assert list_held(scenario) == {"b-gpu-0": [f"{DRIVER}/n1/gpu-0"]}
+
+
+def test_a_shared_claim_stays_allocated_until_its_last_pod_is_gone():
+    scenario = start(a_slice("n1", "a100"), *(a_pod(name, resourceClaims=USES_CLAIM) for name in "ab"))
+    assert scenario.place("a") == "gated"
+    scenario.add(a_resource_claim())
+    assert (scenario.schedule(), scenario.schedule()) == ("n1", "n1")
+    scenario.delete("Pod", "a")
+    assert list_held(scenario)["gpu"]
+    scenario.delete("Pod", "b")
+    assert list_held(scenario) == {"gpu": []}
+
+
+def test_a_pod_waits_for_its_template():
+    scenario = start(a_slice("n1", "a100"))
+    apply_pod(scenario, "a")
+    assert scenario.place("a") == "gated"
+    scenario.add(a_claim_template())
+    scenario.do(InitializeObjects((("ResourceClaimTemplate", "default", "gpu"),)))
+    assert scenario.schedule() == "n1"
+
+
+def test_replicas_get_claims_of_their_own():
+    scenario = start(a_slice("n1", "a100", "a100"), a_claim_template(), controllers=True)
+    template = {"metadata": {"labels": {"app": "a"}}, "spec": a_pod(resourceClaims=USES_TEMPLATE)["spec"]}
+    spec = {"replicas": 3, "selector": {"matchLabels": {"app": "a"}}, "template": template}
+    scenario.add({"kind": "ReplicaSet", "metadata": {"name": "a"}, "spec": spec})
+    scenario.to(1)
+    pod = next(iter(scenario.simulation.pods.values()))
+    assert count_schedulable_replicas(scenario.simulation, pod).replicas == {"n1": 2}
+    assert [scenario.schedule() for _ in range(3)] == ["n1", "n1", ""]
+
+
+def test_an_unused_allocation_in_the_wrong_place_is_given_up():
+    term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["n1"]}]}
+    claim = a_resource_claim() | {"status": {"allocation": {"nodeSelector": {"nodeSelectorTerms": [term]}}}}
+    scenario = start(a_slice("n2", "a100"), claim, a_pod(resourceClaims=USES_CLAIM, nodeSelector={"pool": "b"}))
+    assert (scenario.schedule(), scenario.schedule()) == ("", "n2")
+
+
+def test_a_claim_deleted_during_the_cycle_fails_the_binding():
+    scenario = start(a_slice("n1", "a100"), a_resource_claim(), a_pod(resourceClaims=USES_CLAIM))
+    scenario.pop()
+    scenario.delete("ResourceClaim", "gpu")
+    assert scenario.schedule() == ""
+
+
+def test_devices_serve_an_extended_resource_once_a_class_names_it():
+    pods = [a_pod(name, requests={"example.com/gpu": "1"}) for name in "abc"]
+    scenario = start(a_slice("n1", "a100"), *pods, version="1.36")
+    assert scenario.schedule() == ""
+    scenario.delete("Pod", "a")
+    scenario.update(a_device_class(extendedResourceName="example.com/gpu"))
+    assert (scenario.schedule(), scenario.schedule()) == ("n1", "")
+    scenario.delete("Pod", "b")
+    assert scenario.schedule() == "n1"
+    assert list(list_held(scenario)) == ["c-extended-resources-0"]
+
+
+def test_an_earlier_alternative_scores_higher_also_in_a_worker():
+    claim = a_resource_claim([a_request("h100", name="fast"), a_request(name="any")])
+    cycle = attempt(a_slice("n1", "a100"), a_slice("n2", "h100"), claim, version="1.35")
+    assert cycle.trace.scores.weighted("DynamicResources").tolist() == [174, 200]
+    assert pickle.loads(pickle.dumps(cycle.prepared())).map(0, 2)["DynamicResources"].tolist() == [7, 8]
+    assert evaluate(cycle.line_up.plugins["DynamicResources"].explain(cycle.scoring, 0)) == 7
+
+
+@pytest.mark.parametrize(("version", "node"), [("1.34", "n1"), ("1.35", "")])
+def test_an_incomplete_pool_is_not_used_from_1_35(version, node):
+    assert attempt(a_slice("n1", "a100", slices=2), a_resource_claim(), version=version).decision.node == node
+
+
+def test_the_search_backtracks_but_not_over_interchangeable_devices():
+    decision = attempt(a_slice("n1", "h100", "a100"), a_resource_claim(a_request(), a_request("h100"))).decision
+    assert [one.device for one in decision.devices[0].allocation.devices.results] == ["gpu-1", "gpu-0"]
+    decision = attempt(a_slice("n1", *["a100"] * 31), a_resource_claim(*[a_request(count=2)] * 16)).decision
+    assert "2 cannot allocate all claims" in decision.message
+
+
+@pytest.mark.parametrize(
+    ("cel", "outcome"),
+    [
+        (f"cel.bind(a, {ATTRIBUTES}, a.model.upperAscii().startsWith('A') && !has(a.other))", "bound"),
+        (f"{ATTRIBUTES}.?other.orValue(2) == 2.0 && {ATTRIBUTES}.?model.hasValue()", "bound"),
+        (f"{ATTRIBUTES}.size() == 1 && !('model' in device.attributes['other'])", "bound"),
+        (f"device.capacity['{DRIVER}'].memory == quantity('40960Mi')", "bound"),
+        ("semver('1.0.0-rc.10').isLessThan(semver('1.0.0-rc.9'))", "unschedulable"),
+        (f"{ATTRIBUTES}.model == 1", "unschedulable"),
+        (f"{ATTRIBUTES}.other == 1 || true", "bound"),
+        (f"!({ATTRIBUTES}.other > 1) && {ATTRIBUTES}.second", "error"),
+        (f"{ATTRIBUTES}['other'] in [1]", "error"),
+    ],
+)
+def test_selectors(cel, outcome):
+    cycle = attempt(a_slice("n1", "a100"), a_resource_claim(a_request(cel=cel)))
+    assert (cycle.decision.outcome, cycle.unsupported_feature) == (outcome, "")
+    assert cycle.error.endswith("selector #0: CEL runtime error: no such key: other") == (outcome == "error")
+
+
+@pytest.mark.parametrize(
+    ("manifest", "feature"),
+    [
+        (a_slice("n1", "a100", taints=[{"key": "a", "effect": "NoSchedule"}]), "device taints"),
+        (a_slice("n1", "a100", consumesCounters=[{}]), "partitionable devices"),
+        (a_slice("n1", "a100", allowMultipleAllocations=True), "shared device capacity"),
+        (a_slice("n1", "a100", bindingConditions=["Ready"]), "binding conditions"),
+        (a_slice("n1", "a100") | {"apiVersion": "resource.k8s.io/v1beta1"}, "v1beta1"),
+        (a_slice("n1") | {"spec": {"devices": 7}}, "malformed ResourceSlice"),
+        (a_resource_claim() | {"status": "?"}, "malformed ResourceClaim"),
+        (a_resource_claim(constraints=[{"distinctAttribute": "a/b"}]), "distinctAttribute"),
+        (a_resource_claim(a_request(cel="isURL('a') || true")), "isURL()"),
+        (a_resource_claim(a_request(cel="1 +")), "syntax"),
+        (a_resource_claim(a_request(cel="'a\\n'")), "true or false"),
+        (a_resource_claim(a_request(cel="(" * 50 + "true" + ")" * 50)), "nested"),
+        (a_resource_claim(a_request(cel=f"{[0] * 20}.all(x, " * 8 + "true" + ")" * 8)), "cost limit"),
+        ({"kind": "DeviceTaintRule", "metadata": {"name": "a"}}, "device taints"),
+        (
+            {
+                "kind": "ResourceQuota",
+                "metadata": {"name": "a"},
+                "spec": {"hard": {"gpu.deviceclass.resource.k8s.io/devices": 0}},
+            },
+            "quotas",
+        ),
+    ],
+)
+def test_an_unsupported_feature_is_named_and_never_fits(manifest, feature):
+    cycle = attempt(*{one["kind"]: one for one in (a_slice("n1", "a100"), a_resource_claim(), manifest)}.values())
+    assert cycle.decision.message.startswith("Not simulated by Podium: ")
+    assert feature in cycle.decision.message
+    assert feature in summarize_pending(cycle)
+
+
+def test_claims_are_not_simulated_before_1_34():
+    objects = (a_slice("n1", "a100"), a_resource_claim())
+    assert attempt(*objects, version="1.33").unsupported_feature == "ResourceClaims before Kubernetes 1.34"
+    assert start(*objects, a_pod(resourceClaims=USES_CLAIM), version="1.33").schedule() == ""
+
+
+@pytest.mark.parametrize("count", ["two", -1])
+def test_a_bad_count_is_refused_with_its_path(count):
+    (fault,) = validate("ResourceClaimTemplate", a_claim_template(a_request(count=count)))
+    assert "spec.spec.devices.requests[0]" in str(fault)

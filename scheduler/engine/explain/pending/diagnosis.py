@@ -31,6 +31,7 @@ INELIGIBLE_CODES = SELECTOR_CODES | {
     ReasonCode.NO_VOLUME,
     ReasonCode.INSUFFICIENT_STORAGE,
     ReasonCode.VOLUME_NOT_FOUND,
+    ReasonCode.CLAIM_UNAVAILABLE,
 }
 """Reasons that do not depend on the pods running on a node. A node with none of them is eligible."""
 

@@ -52,6 +52,8 @@ def explain_pending(cycle: Cycle) -> Cause:
     """Explain in full why an attempt found no node. Call it after Filter."""
     if not len(cycle.snapshot):
         return Cause("the cluster has no nodes")
+    if feature := cycle.unsupported_feature:
+        return Cause(f"**Podium does not simulate {feature}**", "It may or may not fit in the real cluster.")
     if message := cycle.trace.diagnosis.pre_filter_message:
         cause: Cause | None = _call_hook(cycle, cycle.pre_filter_status.plugin, "diagnose_pre_filter")
         return cause or Cause(f"it was rejected at PreFilter: {message.removesuffix('.')}")
@@ -65,7 +67,8 @@ def explain_pending(cycle: Cycle) -> Cause:
 def summarize_pending(cycle: Cycle) -> str:
     """Return the cause without its details, and the closest nodes if a few stand out."""
     cause, closest = explain_pending(cycle), find_closest_nodes(cycle)
-    text = join_sentences(f"`{cycle.pod.key}` is unschedulable: {cause.clause}.", cause.more).replace("**", "")
+    verdict = "was not evaluated" if cycle.unsupported_feature else "is unschedulable"
+    text = join_sentences(f"`{cycle.pod.key}` {verdict}: {cause.clause}.", cause.more).replace("**", "")
     rows = [cycle.snapshot.row_of[name] for name in closest]
     shared = [one.reason.summary or one.plugin for one in find_failures(cycle) if one.rows[rows].all()]
     if len(shared) > 1:  # Resolving the cause alone would not be enough.

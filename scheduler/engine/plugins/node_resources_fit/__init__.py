@@ -112,9 +112,11 @@ class NodeResourcesFit(Plugin):
         for name, amount in self.checked(cycle.pod):
             allocatable = nodes.take(columns[("allocatable", name)])
             short = amount > allocatable - nodes.take(columns[("requested", name)])
+            if name in cycle.device_resources:
+                short &= allocatable > 0
             if np.count_nonzero(short):
                 bits |= short.astype(np.int64) << len(reasons)
-                hopeless |= amount > allocatable
+                hopeless |= short & (amount > allocatable)
                 reasons.append(_reason(name))
         return _verdict(bits, hopeless & self.kube_behavior.oversized_request_is_unresolvable, reasons)
 
@@ -125,6 +127,13 @@ class NodeResourcesFit(Plugin):
         scalar = [(name, requests[name]) for name in sorted(requests) if name not in _BASIC and requests[name] != 0]
         return basic + [(name, amount) for name, amount in scalar if not self._ignores(name)]
 
+    def _list_checked_on(self, cycle: CycleContext, rows: Int64Array | BoolArray) -> list[tuple[str, int]]:
+        """Leave out the resources that devices serve on all of these nodes."""
+        served = {
+            name for name in cycle.device_resources if not cycle.snapshot.columns["allocatable", name][rows].any()
+        }
+        return [one for one in self.checked(cycle.pod) if one[0] not in served]
+
     def _ignores(self, name: str) -> bool:
         if not is_extended_resource(name):
             return False
@@ -132,7 +141,7 @@ class NodeResourcesFit(Plugin):
 
     def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         columns = cycle.snapshot.columns
-        asked = [(PODS, 1), *self.checked(cycle.pod)]
+        asked = [(PODS, 1), *self._list_checked_on(cycle, np.array([row]))]
         numbers = [
             (int(columns[("allocatable", name)][row]), int(columns[("requested", name)][row])) for name, _ in asked
         ]
@@ -150,14 +159,15 @@ class NodeResourcesFit(Plugin):
     def diagnose_failure(self, cycle: CycleContext, failure: FilterFailure) -> Cause | None:
         if failure.reason.code is not ReasonCode.INSUFFICIENT_RESOURCE:
             return None
-        capacities = [measure_capacity(cycle, *request) for request in self.checked(cycle.pod)]
+        capacities = [measure_capacity(cycle, *request) for request in self._list_checked_on(cycle, failure.rows)]
         return diagnose_shortage(cycle, capacities, failure.rows)
 
     def fixes(self, cycle: CycleContext, rows: Int64Array) -> list[Fix]:
         """Ask for as much as there is; or let a node hold one pod more; both where every node needs both."""
         columns = cycle.snapshot.columns
         room = {
-            name: (columns[("allocatable", name)] - columns[("requested", name)])[rows] for name in self._names(cycle)
+            name: (columns[("allocatable", name)] - columns[("requested", name)])[rows]
+            for name in self._names(cycle, rows)
         }
         crowded = room[PODS] < 1
         short = {name: free < cycle.pod.requests[name] for name, free in room.items() if name != PODS}
@@ -168,8 +178,8 @@ class NodeResourcesFit(Plugin):
         ]
         return fixes or less_on_more_pods(cycle, rows, room, np.flatnonzero(lacking & crowded))
 
-    def _names(self, cycle: CycleContext) -> list[str]:
-        return [*(name for name, _ in self.checked(cycle.pod)), PODS]
+    def _names(self, cycle: CycleContext, rows: Int64Array) -> list[str]:
+        return [*(name for name, _ in self._list_checked_on(cycle, rows)), PODS]
 
     # --- Score --------------------------------------------------------------------------------------------------------
 

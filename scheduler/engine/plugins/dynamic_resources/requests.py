@@ -1,0 +1,84 @@
+"""The requests of a claim with their classes, and the devices that each selects."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from scheduler.engine.cluster.snapshot import Snapshot
+from scheduler.engine.errors import Invalid
+from scheduler.engine.objects.resource import DeviceClass, DeviceClassSpec, ExactRequest, PublishedDevice, ResourceClaim
+from scheduler.engine.plugins.dynamic_resources.unsupported import check_readable, check_requests
+
+_MAX_CACHED_SELECTORS = 64
+
+
+class Exclusion(NamedTuple):
+    """The first selector that did not accept a device. `error` is set if it failed instead of returning false."""
+
+    source: str
+    expression: str
+    error: str
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Alternative:
+    """One way to satisfy a request. `name` is `request` or `request/subrequest`."""
+
+    claim: ResourceClaim
+    name: str
+    spec: ExactRequest
+    device_class: DeviceClassSpec
+
+    @property
+    def wants_all(self) -> bool:
+        return self.spec.allocation_mode == "All"
+
+    @property
+    def count(self) -> int:
+        return self.spec.count or 1
+
+    @property
+    def error_prefix(self) -> str:
+        return f"claim {self.claim.key}, request {self.name.rpartition('/')[2]}"
+
+    def is_among(self, names: tuple[str, ...] | list[str]) -> bool:
+        """Whether a constraint or configuration for these requests applies. No names means every request."""
+        return not names or self.name in names or self.name.partition("/")[0] in names
+
+    def find_exclusion(self, device: PublishedDevice) -> Exclusion | None:
+        for owner in (self.device_class, self.spec):
+            for index, selector in enumerate(owner.selectors):
+                if (result := run_selector(selector.cel.expression, device)) is not True:
+                    source = f"claim {self.claim.key}" if owner is self.spec else f"class {self.spec.device_class_name}"
+                    error = f"{source}: selector #{index}: CEL runtime error: {result}" if result else ""
+                    return Exclusion(source, selector.cel.expression, error)
+        return None
+
+
+def run_selector(expression: str, device: PublishedDevice) -> bool | str:
+    if (result := device.selected.get(expression)) is None:
+        from scheduler.engine.plugins.dynamic_resources.cel import evaluate_selector
+
+        if len(device.selected) >= _MAX_CACHED_SELECTORS:
+            device.selected.clear()
+        result = device.selected[expression] = evaluate_selector(expression, device)
+    return result
+
+
+def read_requests(claim: ResourceClaim, snapshot: Snapshot) -> list[list[Alternative]]:
+    """Return the alternatives of each request. Raises Invalid with kube-scheduler's message, or NotSimulated."""
+    check_requests(claim, snapshot)
+    requests: list[list[Alternative]] = []
+    for request in claim.devices.requests:
+        if not request.alternatives:
+            raise Invalid(f"resource claim {claim.key}, request {request.name}: unknown request type")
+        requests.append([])
+        for name, spec in request.alternatives.items():
+            device_class = snapshot.kind("DeviceClass").get(spec.device_class_name)
+            if not isinstance(device_class, DeviceClass):
+                raise Invalid(f"request {name}: device class {spec.device_class_name} does not exist")
+            check_readable(device_class)
+            assert device_class.parsed is not None
+            requests[-1].append(Alternative(claim, name, spec, device_class.parsed))
+    return requests

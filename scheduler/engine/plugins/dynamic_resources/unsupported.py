@@ -1,0 +1,76 @@
+"""Detects the features that are not simulated. Each check raises NotSimulated with the feature's name."""
+
+from typing import Any
+
+from scheduler.engine.cluster.resource_claims import CLAIM
+from scheduler.engine.cluster.snapshot import Snapshot
+from scheduler.engine.errors import NotSimulated
+from scheduler.engine.framework import CycleContext
+from scheduler.engine.objects.base import namespace_of, read_field
+from scheduler.engine.objects.resource import DeviceClass, PublishedDevice, ResourceClaim, ResourceSlice
+
+_QUOTA_SUFFIXES = (".deviceclass.resource.k8s.io/devices", "count/resourceclaims.resource.k8s.io")
+
+
+def check_readable(one: DeviceClass | ResourceClaim | ResourceSlice) -> None:
+    if not one.is_v1:
+        raise NotSimulated(f"{one.api_version} ({type(one).__name__} {one.name})")
+    if one.parsed is None:
+        raise NotSimulated(f"malformed {type(one).__name__} {one.name}")
+
+
+def check_cluster(cycle: CycleContext) -> None:
+    snapshot = cycle.snapshot
+    if rules := snapshot.kind("DeviceTaintRule"):
+        raise NotSimulated(f"device taints (DeviceTaintRule {next(iter(rules.values())).name})")
+    for one in (*snapshot.kind("ResourceSlice").values(), *snapshot.kind(CLAIM).values()):
+        if isinstance(one, ResourceSlice):
+            check_readable(one)
+        elif isinstance(one, ResourceClaim) and one.parsed_status is None:
+            raise NotSimulated(f"malformed ResourceClaim {one.name}")
+    fit = cycle.profile.args("NodeResourcesFit").get("scoringStrategy") or {}
+    for args in (fit, cycle.profile.args("NodeResourcesBalancedAllocation")):
+        for resource in args.get("resources") or ():
+            if resource.get("name") in cycle.device_resources:
+                raise NotSimulated(f"scoring by {resource['name']}, which a DeviceClass serves")
+
+
+def check_claim(claim: ResourceClaim) -> None:
+    check_readable(claim)
+    if claim.allocation and any(one.binding_conditions for one in claim.allocation.devices.results):
+        raise NotSimulated(f"device binding conditions (ResourceClaim {claim.name})")
+
+
+def check_requests(claim: ResourceClaim, snapshot: Snapshot) -> None:
+    requests = [one for request in claim.devices.requests for one in request.alternatives.values()]
+    features = {
+        "shared device capacity": any(one.capacity for one in requests),
+        "unknown allocationMode": any(one.allocation_mode not in ("", "ExactCount", "All") for one in requests),
+        "negative count": any(one.count < 0 for one in requests),
+        "distinctAttribute constraints": not all(one.match_attribute for one in claim.devices.constraints),
+        "device quotas": not claim.metadata.creation_timestamp and _has_device_quota(namespace_of(claim), snapshot),
+    }
+    _check_features(features, f"ResourceClaim {claim.name}")
+
+
+def _has_device_quota(namespace: str, snapshot: Snapshot) -> bool:
+    quotas = (one for one in snapshot.kind("ResourceQuota").values() if namespace_of(one) == namespace)
+    limits = (read_field(getattr(one, "spec", None), dict[str, Any], {}).get("hard") for one in quotas)
+    return any(name.endswith(_QUOTA_SUFFIXES) for hard in limits for name in read_field(hard, dict[str, Any], {}))
+
+
+def check_device(device: PublishedDevice) -> None:
+    spec = device.spec
+    features = {
+        "device taints": spec.taints and any(taint.get("effect") != "None" for taint in spec.taints),
+        "partitionable devices": spec.consumes_counters or device.source.per_device_node_selection,
+        "shared device capacity": spec.allow_multiple_allocations,
+        "device binding conditions": spec.binding_conditions or spec.binds_to_node,
+        "devices that use node resources": spec.node_allocatable_resource_mappings,
+    }
+    _check_features(features, device.id)
+
+
+def _check_features(features: dict[str, Any], user: str) -> None:
+    if any(features.values()):
+        raise NotSimulated(f"{', '.join(name for name, used in features.items() if used)} ({user})")

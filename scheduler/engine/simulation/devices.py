@@ -1,0 +1,60 @@
+"""Writes what DynamicResources decided: allocations and reservations on binding, a deallocation after PostFilter."""
+
+from typing import cast
+
+import msgspec
+
+from scheduler.engine.cluster.devices import find_holders
+from scheduler.engine.cluster.resource_claims import (
+    CLAIM,
+    DEALLOCATE,
+    MAX_CONSUMERS,
+    build_reserve_patch,
+    get_extended_claim_name,
+    list_other_consumers,
+)
+from scheduler.engine.commands import AddObject
+from scheduler.engine.cycle.decision import Decision
+from scheduler.engine.objects import Pod
+from scheduler.engine.objects.base import namespace_of
+from scheduler.engine.objects.resource import ResourceClaim
+from scheduler.engine.state.objects import add, patch, release_resource_claim
+from scheduler.engine.state.state import SimulationState
+
+_PRE_BIND = 'running PreBind plugin "DynamicResources": '
+
+
+def find_conflict(state: SimulationState, pod: Pod, decision: Decision) -> str:
+    """Say why the reservations of the open cycle cannot be written, or return ""."""
+    before, now = state.get_open_cycle().snapshot.kind(CLAIM), state.cluster.objects.get(CLAIM, {})
+    taken = set() if now is before else find_holders(now).keys() - find_holders(before).keys()
+    for one in decision.devices:
+        claim = _get_claim(state, one.claim)
+        if claim != before.get(one.claim) or (claim is None) == (one.new_claim is None):
+            return f"{_PRE_BIND}ResourceClaim {one.claim} has changed since the pod was popped"
+        if claim and len(list_other_consumers(claim, pod)) >= MAX_CONSUMERS:
+            return f"{_PRE_BIND}ResourceClaim {one.claim} is already reserved for {MAX_CONSUMERS} consumers"
+        if one.allocation and any(device.id in taken for device in one.allocation.devices.results):
+            return f"{_PRE_BIND}a device for ResourceClaim {one.claim} was allocated since the pod was popped"
+    return ""
+
+
+def reserve_claims(state: SimulationState, pod: Pod, decision: Decision) -> None:
+    for one in decision.devices:
+        if one.new_claim:
+            if old := _get_claim(state, f"{namespace_of(pod)}/{get_extended_claim_name(pod)}"):
+                release_resource_claim(state, old, pod)
+            add(state, AddObject(CLAIM, {"kind": CLAIM, **msgspec.to_builtins(one.new_claim)}))
+            status = {"extendedResourceClaimStatus": {"resourceClaimName": one.new_claim.name}}
+            patch(state, "Pod", state.pods[pod.key], {"status": status})
+        if claim := _get_claim(state, one.claim):
+            patch(state, CLAIM, claim, build_reserve_patch(claim, pod, one.allocation))
+
+
+def deallocate_claim(state: SimulationState, pod: Pod, key: str) -> None:
+    if (claim := _get_claim(state, key)) and not list_other_consumers(claim, pod):
+        patch(state, CLAIM, claim, DEALLOCATE)
+
+
+def _get_claim(state: SimulationState, key: str) -> ResourceClaim | None:
+    return cast(ResourceClaim | None, state.cluster.objects.get(CLAIM, {}).get(key))
