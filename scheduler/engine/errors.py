@@ -63,4 +63,4 @@ class NotSimulated(PodiumError):  # noqa: N818
     """The result depends on a feature that Podium does not simulate."""
 
     def __init__(self, feature: str) -> None:
-        super().__init__(f"Not simulated by Podium: {feature}")
+        super().__init__(f"Not simulated by Podium: {' '.join(feature.split())}")

@@ -43,6 +43,7 @@ class Behavior(msgspec.Struct, frozen=True):
     dynamic_resources: bool = False
     dynamic_resources_weight: int = 0
     requires_complete_device_pools: bool = False
+    all_devices_loses_subrequest: bool = True
     extended_resources_from_devices: bool = False
     # Queue and configuration
     activates_preemptor_without_victims: bool = True
@@ -71,6 +72,7 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "node_declared_features": True,
         "balance_scores_change": True,
         "image_volumes": True,
+        "all_devices_loses_subrequest": False,
         "extended_resources_from_devices": True,
         "extended_affinity_hints": True,
         "placement_extension_points": True,

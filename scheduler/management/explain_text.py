@@ -32,6 +32,8 @@ def told(explained: Explained, node: str = "") -> list[str]:
     if cycle is None:
         assert explained.held is not None
         why = "; ".join(explained.held.reasons)
+        if explained.held.plugin == "DynamicResources":
+            return [*lines, f"{pod.key} is waiting for a ResourceClaim: {why}.", *details]
         return [*lines, f"{pod.key} is SchedulingGated: {why} ({explained.held.plugin})."]
     lines.append(plain(describe_outcome(cycle, "would be scheduled to")))
     lines += details

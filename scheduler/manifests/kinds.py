@@ -11,7 +11,7 @@ _STORED: dict[str, tuple[str, ...]] = {
     "scheduling.k8s.io": ("PriorityClass",),
     "storage.k8s.io": ("CSIDriver", "CSINode", "CSIStorageCapacity", "StorageClass", "VolumeAttachment"),
     "node.k8s.io": ("RuntimeClass",),
-    "resource.k8s.io": ("ResourceClaim", "ResourceClaimTemplate", "ResourceSlice", "DeviceClass"),
+    "resource.k8s.io": ("ResourceClaim", "ResourceClaimTemplate", "ResourceSlice", "DeviceClass", "DeviceTaintRule"),
     "apps.kruise.io": ("UnitedDeployment", "CloneSet", "StatefulSet", "WorkloadSpread"),
 }  # fmt: skip
 STORED = frozenset((group, kind) for group, kinds in _STORED.items() for kind in kinds)
@@ -51,7 +51,9 @@ API_VERSIONS = {
 }
 
 KUBECTL = (
-    "kubectl get no,po,ns,pv,pvc,sc,pc,pdb,svc,rc,rs,sts,deploy,ds,jobs,csinodes,csidrivers,"
+    # kubectl fails on a kind that the cluster does not serve, so the optional ones are discovered.
+    "kubectl get $(kubectl api-resources --api-group=resource.k8s.io -o name | tr '\\n' ,)"
+    "no,po,ns,pv,pvc,sc,pc,pdb,svc,rc,rs,sts,deploy,ds,jobs,csinodes,csidrivers,"
     "cj,quota,limits,controllerrevisions,runtimeclasses,csistoragecapacities,volumeattachments,events"
     " -A -o json > cluster.json"
 )

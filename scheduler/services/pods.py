@@ -1,8 +1,10 @@
 """Pods in the queues: brought forward, sent back, and more of their kind."""
 
 from collections.abc import Iterable
+from typing import Any
 
-from scheduler.engine.commands import ActivatePods, AddObject, DeleteObject
+from scheduler.engine.commands import ActivatePods, DeleteObject
+from scheduler.engine.controllers.unapplied import build_add_commands
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.objects.patch import reset_pod
@@ -54,7 +56,7 @@ def pods_clone(cluster_id: int, keys: Iterable[str], copies: int, actor: str = "
             manifest["metadata"].pop("ownerReferences", None)
             for name in _free_names(simulation, key, copies):
                 kind, admitted = admission.create({**manifest, "metadata": {**manifest["metadata"], "name": name}})
-                events += simulation.handle(AddObject(kind, admitted))
+                events += _add(simulation, kind, admitted)
         return events
 
     return write(cluster_id, decide, actor=actor)
@@ -64,7 +66,11 @@ def _made_anew(cluster_id: int, simulation: Simulation, key: str) -> list[Happen
     manifest = reset_pod(manifest_of(cluster_id, _object_key(key)))
     events = simulation.handle(DeleteObject(*_object_key(key)))
     kind, admitted = Admission(simulation).create(manifest)
-    return events + simulation.handle(AddObject(kind, admitted))
+    return events + _add(simulation, kind, admitted)
+
+
+def _add(simulation: Simulation, kind: str, manifest: dict[str, Any]) -> list[Happened]:
+    return [event for command in build_add_commands(kind, manifest) for event in simulation.handle(command)]
 
 
 def _free_names(simulation: Simulation, key: str, copies: int) -> list[str]:

@@ -7,6 +7,7 @@ import pytest
 
 from scheduler.manifests.kinds import KUBECTL
 from scheduler.models import Cluster
+from tests.engine.device_builders import a_device_class
 from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run
 from tests.services import ROOT
@@ -66,3 +67,10 @@ def test_the_documented_dump_gives_the_real_schedulers_message(cluster, capsys):
         capsys, "explain", "-f", str(cluster.directory / "cluster.json"), "--pod", "default/huge", "-o", "json"
     )
     assert json.loads(explained.out)["fit_error"] == condition["message"]
+
+
+@pytest.mark.parametrize(("group", "is_served"), [("resource.k8s.io", True), ("absent.example.com", False)])
+def test_the_documented_dump_has_the_device_kinds_if_they_are_served(cluster, group, is_served):
+    cluster.apply(a_device_class())
+    dump = json.loads(cluster.shell(KUBECTL.partition(">")[0].replace("resource.k8s.io", group)))
+    assert any(item["kind"] == "DeviceClass" for item in dump["items"]) is is_served

@@ -81,7 +81,8 @@ def test_templates_of_kruise_are_looked_into() -> None:
 
 
 def test_the_table_has_every_kind_that_is_stored() -> None:
-    assert {(version.rpartition("/")[0], kind) for version, kind in kinds()} - {("", "PodTemplate")} == STORED
+    unread = {("resource.k8s.io", "DeviceTaintRule")}  # only its presence matters
+    assert {(version.rpartition("/")[0], kind) for version, kind in kinds()} - {("", "PodTemplate")} == STORED - unread
 
 
 def test_what_anybody_may_name_is_left_open() -> None:

@@ -12,6 +12,7 @@ from scheduler.manifests.demo import demo_manifests, rollout_manifests
 from scheduler.manifests.reading import Reader
 from scheduler.manifests.reschedule import reschedule_pods
 from scheduler.manifests.sources import Source
+from tests.engine.device_builders import DRIVER, USES_CLAIM, a_device_class, a_request, a_resource_claim, a_slice
 from tests.scheduler.builders import a_claim, a_node, a_pod
 
 RECORDED = Path(__file__).parents[1] / "vectors/kube-scheduler"
@@ -65,7 +66,7 @@ def attempt(objects, index):
     )
 
 
-@pytest.mark.parametrize("path", VECTORS[::5], ids=lambda path: path.name)
+@pytest.mark.parametrize("path", [*VECTORS[::5], *sorted((RECORDED / "dra").iterdir())], ids=lambda path: path.name)
 def test_anonymising_changes_no_verdict_and_no_score(path):
     vector = json.loads(gzip.decompress(path.read_bytes()) if path.suffix == ".gz" else path.read_bytes())
     before, after = (rewritten(how, *vector["objects"]) for how in (lambda reader: None, anonymise_objects))
@@ -122,3 +123,17 @@ def test_a_pod_keeps_its_lifetime(given, kept):
     pod = a_pod("job")
     pod["metadata"]["annotations"] = {"podium.dev/duration": given}
     assert rewritten(anonymise_objects, pod)[0]["metadata"].get("annotations") == kept
+
+
+def test_devices_keep_no_names_and_stay_unsupported():
+    objects = [
+        a_node("n1"),
+        a_device_class(config=[{"opaque": {"driver": "acme", "parameters": {"count": 4711}}}]),
+        a_slice("n1", "acme", taints=[{"key": "acme", "effect": "NoSchedule"}]),
+        a_resource_claim(a_request("acme"), constraints=[{"matchAttribute": f"{DRIVER}/model"}]),
+        a_pod("acme", resourceClaims=USES_CLAIM),
+    ]
+    after = rewritten(anonymise_objects, *objects)
+    assert not [word for word in ("acme", "4711", "gpu", "model") if word in json.dumps(after)]
+    cycle, _ = vector_cycle({"objects": after, "pod": "default/pod-1", "config": None})
+    assert cycle.run_filters().unsupported_feature.startswith("device taints")

@@ -13,6 +13,7 @@ from dashboard.common.colours import Looks
 from dashboard.common.formatting import count, percent, timestamp
 from dashboard.common.views import asked_seq, cluster_or_404, paged, past_view, show
 from dashboard.nodes.presenters.bars import Bar, bars, owners, segments
+from dashboard.nodes.presenters.devices import list_node_devices
 from dashboard.nodes.presenters.recent_cycles import last_cycles, summarize_recent_cycles
 from dashboard.nodes.presenters.rows import node_rows
 from dashboard.nodes.views.listing import status
@@ -72,7 +73,7 @@ def _use(cluster: Cluster, name: str) -> dict[str, Any]:
         if info is None:
             return {"resources": []}
         looks = node_rows(cluster.pk, list(simulation.cluster)).looks
-        return {"resources": bars(info, looks), **_owners(info, looks)}
+        return {"resources": bars(info, looks), "devices": list_node_devices(simulation, name), **_owners(info, looks)}
 
 
 def _told(manifest: dict[str, Any]) -> dict[str, Any]:

@@ -11,6 +11,7 @@ from dashboard.cycles.presenters.preemption import preemption
 from dashboard.cycles.presenters.summary import sentence
 from dashboard.cycles.schemas import PreemptionView
 from dashboard.pods.presenters.columns import REFUSED, Columns, columns
+from dashboard.pods.presenters.devices import DeviceReport, build_device_report
 from dashboard.pods.schemas import FreeBar, FreeChart, WhyResource
 from scheduler.engine.explain.pending.diagnosis import INELIGIBLE_CODES, find_failures, union_rows
 from scheduler.engine.explain.pending.nodes import describe_reservations
@@ -47,6 +48,7 @@ class Evidence:
     free: FreeChart | None
     preemption: PreemptionView | None
     kept: str = ""
+    devices: DeviceReport | None = None
 
 
 _kept: LRUCache[tuple[Any, ...], Evidence] = LRUCache(KEPT)
@@ -79,6 +81,7 @@ def _evidence(made: Attempt) -> Evidence:
         free_chart(scarce, usable) if scarce is not None else None,
         preemption(made),
         describe_reservations(made.trace.names, table.kept),
+        build_device_report(made.cycle, decision.node if decision else ""),
     )
 
 

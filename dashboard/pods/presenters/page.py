@@ -10,6 +10,7 @@ from dashboard.common.formatting import SECOND_US, count, listed
 from dashboard.cycles.presenters.loading import attempt_of
 from dashboard.pods.presenters.comparison import versus
 from dashboard.pods.presenters.constraints import constraints
+from dashboard.pods.presenters.devices import DeviceReport, preview_devices
 from dashboard.pods.presenters.evidence import Evidence, evidence
 from dashboard.pods.presenters.history import Line, history
 from dashboard.pods.presenters.message import messages
@@ -71,6 +72,8 @@ class Seen:
         found = self.diagnosis
         return found.list_details(simulated=found.overrides_simulation and not self.is_foreign) if found else []
 
+    devices: DeviceReport | None = None
+
     @property
     def now(self) -> str:
         return self.outlook.text
@@ -124,6 +127,7 @@ def seen(cluster: Cluster, row: Pod, pod: TypedPod, records: list[CycleRecord], 
         if pod.is_terminating:
             stands = stands._replace(facts=[*deletion_facts(row.manifest, cluster.now_us), *stands.facts])
         is_foreign = simulation.profiles.get(pod.spec.scheduler_name) is None
+        devices = found.devices if found else preview_devices(simulation, pod)
         has_version = bool(simulation.settings.kube_version)
         is_last = not records or chosen is records[0]
         outlook = check_current_fit(simulation, row.key, records[0] if records else None) if is_last else NOTHING
@@ -139,7 +143,9 @@ def seen(cluster: Cluster, row: Pod, pod: TypedPod, records: list[CycleRecord], 
     if decision is not None and is_unsupported(decision.message):
         decision = None
     told = messages(decision, has_version=has_version) if decision is not None and decision.outcome != "bound" else {}
-    return Seen(row, pod, records, chosen, found, before, stands, told, outlook, is_foreign, diagnosis, owner)
+    return Seen(
+        row, pod, records, chosen, found, before, stands, told, outlook, is_foreign, diagnosis, owner, devices=devices
+    )
 
 
 def against(cluster: Cluster, one: Seen, other: str) -> Versus | None:

@@ -11,6 +11,7 @@ from dashboard.queue.presenters.cards import PLACES, describe_retry_events, rele
 from dashboard.queue.presenters.summary import before_others
 from scheduler.engine.framework.failures import Cause
 from scheduler.engine.objects import Pod
+from scheduler.engine.plugins.dynamic_resources.hints import check_claims_exist
 from scheduler.engine.queue.entry import GATED, IN_FLIGHT, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import flushed_us
@@ -87,6 +88,9 @@ def _queued(simulation: Simulation, name: str, queued: QueuedPod, last: Last | N
         return PodStatus(last.evidence.told if last and is_open else f"{name} is being scheduled.", "run", facts)
     lane = next(lane for lane, places in PLACES.items() if queued.place in places)
     facts.append(format_html("in {}, queued {} ago", WORDS[lane], aged(now_us, entry.timestamp_us)))
+    if entry.gating_plugin == "DynamicResources":
+        reason = check_claims_exist(simulation.cluster.glance(), queued.pod).message
+        return PodStatus(f"{name} is **waiting for a ResourceClaim**{reason and f': {reason}'}.", "lock", facts)
     if queued.place == GATED:
         return PodStatus(f"{name} is blocked by {_held_by(queued)}.", "lock", facts)
     if queued.place == UNSCHEDULABLE:

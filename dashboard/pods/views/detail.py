@@ -51,6 +51,7 @@ CHOICES = 50
 TABS = {
     "nodes": "By node",
     "reasons": "By reason",
+    "devices": "Devices",
     "request": "Request",
     "topology": "Spread and affinity",
     "preemption": "Preemption",
@@ -159,6 +160,7 @@ def _tabs(one: Seen) -> list[tuple[str, str]]:
     empty = {
         "nodes": found is None or found.columns is None,
         "reasons": not one.reasons,
+        "devices": one.devices is None,
         "topology": one.chosen is None or found is None or (found.columns is None and not found.lost),
         "preemption": found is None or found.preemption is None,
     }

@@ -16,7 +16,7 @@ from scheduler.engine.objects import KubernetesObject
 from scheduler.engine.objects.resource import DeviceClass, PublishedDevice, ResourceClaim, ResourceSlice
 from scheduler.engine.versions import Behavior
 
-_IMPLICIT_RESOURCE = "deviceclass.resource.kubernetes.io/"
+IMPLICIT_RESOURCE = "deviceclass.resource.kubernetes.io/"
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +81,7 @@ def map_extended_resources(snapshot: Snapshot, requests: Mapping[str, int]) -> d
     classes = cast(Mapping[str, DeviceClass], snapshot.kind("DeviceClass"))
     if not classes or not any("/" in name for name in requests):
         return {}
-    served = {_IMPLICIT_RESOURCE + name: name for name in classes}
+    served = {IMPLICIT_RESOURCE + name: name for name in classes}
     for name in sorted(sorted(classes, reverse=True), key=lambda name: classes[name].metadata.creation_timestamp or ""):
         if spec := classes[name].parsed:
             served[spec.extended_resource_name] = name

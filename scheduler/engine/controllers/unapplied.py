@@ -6,11 +6,11 @@ from scheduler.engine.admission.admission import assign_identity
 from scheduler.engine.admission.new_pods import is_unapplied
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.cluster.resource_claims import TEMPLATE
-from scheduler.engine.commands import InitializeObjects
+from scheduler.engine.commands import AddObject, Command, InitializeObjects
 from scheduler.engine.controllers.making import add_checked, create_ephemeral_claims, drawn_name, owner_reference, say
 from scheduler.engine.controllers.volumes import CLAIM, VOLUME, sync_claim, sync_claims
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import PersistentVolume, Pod, PodDisruptionBudget
+from scheduler.engine.objects import PersistentVolume, Pod, PodDisruptionBudget, key_of
 from scheduler.engine.objects.base import get_key, namespace_of, read_field
 from scheduler.engine.objects.storage import StorageClass, is_default
 from scheduler.engine.objects.workloads import CronJob
@@ -25,6 +25,12 @@ _KINDS = (VOLUME, CLAIM, "Pod", "PodDisruptionBudget", "CronJob", "StorageClass"
 def needs_initializing(manifest: dict[str, Any]) -> bool:
     """Call this before admission, which fills in a uid and a status."""
     return manifest.get("kind") in _KINDS and is_unapplied(manifest)
+
+
+def build_add_commands(kind: str, manifest: dict[str, Any]) -> list[Command]:
+    """Add a recreated or cloned object. A pod also gets new claims from its ResourceClaimTemplates."""
+    has_claims = kind == "Pod" and manifest["spec"].get("resourceClaims")
+    return [AddObject(kind, manifest), *([InitializeObjects((key_of(kind, manifest),))] if has_claims else [])]
 
 
 def initialize_objects(state: SimulationState, command: InitializeObjects) -> None:

@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 
 from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.framework.reasons import ReasonCode, decode_reason
 from scheduler.engine.objects import KubernetesObject
 
 SOURCE_KEY, DESCRIBE_SOURCE = "podium.dev/source", "kubectl-describe"
@@ -20,4 +21,5 @@ def uses_described(cycle: Cycle) -> bool:
 
 def is_unsupported(message: str) -> bool:
     """Whether a failure message holds Podium's own words, which must not be shown as kube-scheduler's."""
-    return "not modelled by this simulator" in message
+    is_from_old_log = "not modelled by this simulator" in message
+    return is_from_old_log or decode_reason(message).code is ReasonCode.NOT_SIMULATED

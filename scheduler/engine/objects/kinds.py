@@ -11,7 +11,13 @@ from scheduler.engine.objects.base import KubernetesObject, ObjectKey
 from scheduler.engine.objects.events import Event
 from scheduler.engine.objects.nodes import Node
 from scheduler.engine.objects.pods import Pod
-from scheduler.engine.objects.resource import DeviceClass, ResourceClaim, ResourceClaimTemplate, ResourceSlice
+from scheduler.engine.objects.resource import (
+    DeviceClass,
+    DeviceTaintRule,
+    ResourceClaim,
+    ResourceClaimTemplate,
+    ResourceSlice,
+)
 from scheduler.engine.objects.storage import (
     CSIDriver,
     CSINode,
@@ -56,8 +62,9 @@ KINDS: dict[str, type[KubernetesObject]] = {
         CronJob,
         DaemonSet,
         Deployment,
-        Event,
         DeviceClass,
+        DeviceTaintRule,
+        Event,
         Job,
         LimitRange,
         Namespace,
@@ -89,6 +96,7 @@ CLUSTER_SCOPED = frozenset(
         "CSINode",
         "ClusterRole",
         "DeviceClass",
+        "DeviceTaintRule",
         "Namespace",
         "Node",
         "PersistentVolume",

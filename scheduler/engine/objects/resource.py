@@ -193,6 +193,10 @@ class ResourceSlice(ResourceObject, frozen=True):
         return [PublishedDevice(one, self.parsed) for one in self.parsed.devices] if self.parsed else []
 
 
+class DeviceTaintRule(ResourceObject, frozen=True):
+    """Only its presence is read: device taints are not simulated."""
+
+
 class ResourceClaimTemplate(ResourceObject, frozen=True):
     pass
 

@@ -25,11 +25,14 @@ def anonymise_objects(reader: Reader) -> Names:
     for key in [key for key in reader.entries if key[0] not in KINDS or key[0] == "Event"]:
         reader.leave_out(key, UNREAD)
     names = Names(reader.entries)
+    anonymiser = Anonymiser(names)
     for done, entry in enumerate(reader.entries.values()):
         if done % TOLD_EVERY == 0:
             reader.progress("Checking names", done, len(reader.entries))
-        names.see(entry.manifest)
-    reader.rewrite("Anonymising objects", Anonymiser(names).manifest)
+        manifest = entry.manifest
+        names.see(manifest)
+        anonymiser.devices.see(manifest)
+    reader.rewrite("Anonymising objects", anonymiser.manifest)
     reader.unknown = UnknownFields()
     reader.report.faults.withhold(WITHHELD)
     reader.report.notes.append(NOTE)

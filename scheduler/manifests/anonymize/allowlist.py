@@ -75,7 +75,8 @@ REFERENCES = {
         "pvc": "claimName",
         "pv": "volumeName persistentVolumeName",
         "driver": "driver provisioner attacher",
-        "device": "resourceClaimName resourceClaimTemplateName",
+        "resourceclaim": "resourceClaimName",
+        "resourceclaimtemplate": "resourceClaimTemplateName",
         "value": "currentRevision updateRevision updatedRevision",
     }.items()
     for field in fields.split()

@@ -8,8 +8,10 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.cluster.devices import IMPLICIT_RESOURCE
 from scheduler.engine.controllers.sets import POD_INDEX
 from scheduler.engine.objects import ObjectKey, api_kind
+from scheduler.engine.plugins.dynamic_resources.unsupported import CLAIM_QUOTA, DEVICE_QUOTA
 from scheduler.engine.plugins.image_locality import normalized_image_name
 from scheduler.engine.plugins.node_ports import ANY_ADDRESS
 from scheduler.engine.volumes import zones
@@ -113,6 +115,8 @@ class Names:
         return image and self._of["image"].image(whole) + (":latest" if whole == image else "")
 
     def resource(self, name: str) -> str:
+        if name.startswith(IMPLICIT_RESOURCE):
+            return IMPLICIT_RESOURCE + self.name("deviceclass", name.removeprefix(IMPLICIT_RESOURCE))
         return name if name == "storage" else self._of["resource"].resource(name)
 
     def rename_quota_resource(self, name: str) -> str:
@@ -120,10 +124,13 @@ class Names:
         storage_class, separator, rest = name.partition(".storageclass.storage.k8s.io/")
         if separator and separator not in rest:
             return self.name("storageclass", storage_class) + separator + self.rename_quota_resource(rest)
+        if name.endswith(DEVICE_QUOTA):
+            return self.name("deviceclass", name.removesuffix(DEVICE_QUOTA)) + DEVICE_QUOTA
         side, _, resource = name.partition(".")
         if side in ("requests", "limits"):
             return f"{side}.{self.resource(resource)}"
-        return name if name.removeprefix("count/") in ("pods", "persistentvolumeclaims") else self.resource(name)
+        is_count = name == CLAIM_QUOTA or name.removeprefix("count/") in ("pods", "persistentvolumeclaims")
+        return name if is_count else self.resource(name)
 
     def address(self, address: str) -> str:
         if address in ("", ANY_ADDRESS):

@@ -1,5 +1,6 @@
 """A manifest made anew of the fields that are kept, with stand-ins for its names."""
 
+from functools import partial
 from typing import Any
 
 from scheduler.engine.admission.admission import Context, admit
@@ -8,6 +9,7 @@ from scheduler.engine.objects import kind_of
 from scheduler.engine.simulation.apply import DURATION_ANNOTATION
 from scheduler.engine.volumes.csi import BY_PLUGIN, MIGRATED_PLUGINS
 from scheduler.manifests.anonymize import allowlist as kept
+from scheduler.manifests.anonymize.devices import DEVICE_KINDS, DeviceAnonymiser
 from scheduler.manifests.anonymize.names import INTEGER, Names, sort_of
 from scheduler.manifests.describe import SOURCE_ANNOTATION
 from scheduler.manifests.kinds import API_VERSIONS, STORED
@@ -37,13 +39,18 @@ class Anonymiser:
 
     def __init__(self, names: Names) -> None:
         self.names = names
+        self.devices = DeviceAnonymiser(names, partial(self._part, "required"))
 
     def manifest(self, manifest: Map) -> Map:
         """Of a valid manifest without nulls, which is used up."""
         kind = manifest["kind"]
         _settle_uid(manifest)
         name = self.names.name(sort_of(kind), manifest["metadata"].pop("name"))
-        made = {"apiVersion": manifest["apiVersion"], "kind": kind, **self._part("", manifest)}
+        made = {"apiVersion": manifest["apiVersion"], "kind": kind}
+        if kind in DEVICE_KINDS:
+            made |= self._part("", {"metadata": manifest["metadata"]}) | self.devices.rewrite(manifest)
+        else:
+            made |= self._part("", manifest)
         made["metadata"] = {"name": name, **made["metadata"]}
         return made
 

@@ -3,8 +3,14 @@
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, cast
 
-from scheduler.engine.objects import PersistentVolumeClaim, Pod
+import msgspec
+
+from scheduler.engine.cluster.devices import map_extended_resources
+from scheduler.engine.cluster.resource_claims import build_claim
+from scheduler.engine.objects import PersistentVolumeClaim, Pod, decode
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.values.requests import pod_requests
+from scheduler.manifests.anonymize.devices import DEVICE_KINDS, find_texts
 from scheduler.manifests.anonymize.pseudonyms import Pseudonyms
 
 DEFAULT_SCHEDULER = "default-scheduler"
@@ -29,6 +35,7 @@ _KEPT = (
 )
 _NUMERIC = ("Gt", "Lt")
 _DEFAULT = "default-scheduler"
+_CLAIM_FIELDS = ("name", "resourceClaimName", "resourceClaimTemplateName")
 _PORTS = ("containerPort", "hostPort", "protocol")
 
 
@@ -46,6 +53,10 @@ def minimize_pod(manifest: Mapping[str, Any], names: Pseudonyms) -> dict[str, An
         "schedulingGates": [{"name": names.name("gate", one["name"])} for one in spec.get("schedulingGates") or []],
         "initContainers": _containers(spec.get("initContainers"), "init", names),
         "containers": _containers(spec.get("containers"), "main", names),
+        "resourceClaims": [
+            {field: names.name("device", one[field]) for field in _CLAIM_FIELDS if one.get(field)}
+            for one in spec.get("resourceClaims") or []
+        ],
         "volumes": _claims(spec.get("volumes"), names),
     }
     return {"apiVersion": "v1", "kind": "Pod", "metadata": _told(head), "spec": _told(body)}
@@ -131,12 +142,23 @@ def build_pseudonyms(simulation: Simulation, manifest: Mapping[str, Any]) -> Pse
         made.learn("volume", [claim.spec.volume_name or ""])
     made.learn("scheduler", {one.scheduler_name for one in simulation.profiles} - {DEFAULT_SCHEDULER})
     _learn_asked(made, manifest.get("metadata") or {}, manifest.get("spec") or {})
+    made.learn_devices(_find_device_names(simulation, manifest))
     made.learn_values(value for node in nodes for value in node.labels.values())
     made.learn_values(taint.value or "" for node in nodes for taint in node.taints)
     made.learn_values(value for pod in pods for value in pod.labels.values())
     made.learn_keys(key for node in nodes for key in (*node.labels, *(taint.key for taint in node.taints)))
     made.learn_keys(key for pod in pods for key in pod.labels)
     return made
+
+
+def _find_device_names(simulation: Simulation, manifest: Mapping[str, Any]) -> set[str]:
+    pod = cast(Pod, decode("Pod", dict(manifest)))
+    if not pod.spec.resource_claims and not map_extended_resources(simulation.cluster.glance(), pod_requests(pod)):
+        return set()
+    objects = msgspec.to_builtins([one for kind in DEVICE_KINDS for one in simulation.objects(kind)])
+    names = find_texts(objects, "name", "driver", "deviceClassName", "matchAttribute")
+    extended = build_claim(pod, "extended-resources", {}, ())["metadata"]["name"]
+    return {pod.namespace, pod.name, extended, *names, *find_texts(dict(manifest), "resourceClaimName")}
 
 
 def _find_claims(simulation: Simulation) -> Iterator[PersistentVolumeClaim]:

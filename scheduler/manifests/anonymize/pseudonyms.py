@@ -4,11 +4,14 @@ import re
 from collections import Counter
 from collections.abc import Iterable
 
+from scheduler.engine.cluster.devices import IMPLICIT_RESOURCE
 from scheduler.engine.values.requests import CPU, EPHEMERAL_STORAGE, MEMORY, PODS
 
 _TOKEN = re.compile(r"\w[\w./-]*")
 _TICKED = re.compile(r"`([^`]*)`")
 _BRACED = re.compile(r"\{([^{}:]*): ([^{}]*)\}")
+_SELECTOR_TEXT = re.compile(r"(Excluded by|CEL selector|CEL runtime error:) .*", re.DOTALL)
+_UNTICKED = re.compile(r"(`[^`]*`)|[^`]+")
 _PUBLIC = ("kubernetes.io", "k8s.io", "nvidia.com", "amd.com", "intel.com")
 _COMMON = {"app", CPU, MEMORY, EPHEMERAL_STORAGE, PODS}
 
@@ -23,6 +26,7 @@ class Pseudonyms:
         self.values: dict[str, str] = {}
         self.keys: dict[str, str] = {}
         self._resources: dict[str, str] = {}
+        self._devices: dict[str, str] = {}
         self._images: dict[str, str] = {}
         self._counts: Counter[str] = Counter()
 
@@ -32,6 +36,11 @@ class Pseudonyms:
         first = self._counts[kind] + 1
         self._counts[kind] += len(fresh)
         self.names.update({name: f"{kind}-{number:0{digits}}" for number, name in enumerate(fresh, first)})
+
+    def learn_devices(self, names: set[str]) -> None:
+        """Sentences quote messages about claims and devices, so these names are also replaced outside backticks."""
+        self.learn("device", names)
+        self._devices |= {name: self.names[name] for name in names if name}
 
     def learn_values(self, values: Iterable[str]) -> None:
         fresh = sorted({value for value in values if value} - self.names.keys() - self.values.keys())
@@ -57,7 +66,7 @@ class Pseudonyms:
         return key if not key or _is_public(key) else self.keys.setdefault(key, f"key-{len(self.keys) + 1}")
 
     def resource(self, name: str) -> str:
-        if _is_public(name) or name.startswith("hugepages-"):
+        if (_is_public(name) and not name.startswith(IMPLICIT_RESOURCE)) or name.startswith("hugepages-"):
             return name
         return self._resources.setdefault(name, f"example.com/resource-{len(self._resources) + 1}")
 
@@ -67,11 +76,14 @@ class Pseudonyms:
     def sentence(self, text: str) -> str:
         """Of a sentence whose names stand in backticks; short names of resources stand anywhere."""
         short = {name.rpartition("/")[2]: one.rpartition("/")[2] for name, one in self._resources.items()}
+        text = _SELECTOR_TEXT.sub(r"\1 (omitted).", text)
+        text = _UNTICKED.sub(lambda found: found[1] or self._tokens(found[0], self._devices), text)
         ticked = _TICKED.sub(lambda found: f"`{self._tokens(found[1], self.names | self.values | self.keys)}`", text)
         return self._tokens(ticked, self._resources | short)
 
     def message(self, text: str) -> str:
         """Of what the scheduler prints: names and resources anywhere, keys and values in `{key: value}`."""
+        text = _SELECTOR_TEXT.sub(r"\1 (omitted)", text)
         braced = _BRACED.sub(lambda found: f"{{{self.key(found[1])}: {self.value(found[2])}}}", text)
         return self._tokens(braced, self.names | self._resources)
 

@@ -29,11 +29,14 @@ RESOURCES = {
     "scheduling.k8s.io": ("priorityclasses",),
     "node.k8s.io": ("runtimeclasses",),
     "storage.k8s.io": ("storageclasses", "csinodes", "csidrivers", "csistoragecapacities", "volumeattachments"),
+    "resource.k8s.io": (
+        "deviceclasses", "resourceslices", "resourceclaims", "resourceclaimtemplates", "devicetaintrules",
+    ),
     "apps.kruise.io": ("uniteddeployments", "clonesets", "statefulsets"),
 }  # fmt: skip
 """By API group. Nothing else is ever listed."""
 
-CUSTOM = {"apps.kruise.io": ("v1beta1", "v1alpha1")}
+CUSTOM = {"apps.kruise.io": ("v1beta1", "v1alpha1"), "resource.k8s.io": ("v1", "v1beta2", "v1beta1", "v1alpha3")}
 """Groups that a cluster need not have, and their versions, the preferred one first."""
 
 _ERRORS = {

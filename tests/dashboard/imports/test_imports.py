@@ -54,7 +54,7 @@ def test_jobs_of_others_are_not_there(browser):
 def test_page_shows_the_command_and_the_samples(browser):
     text = browser.get("/import/").content.decode()
     command = (
-        "kubectl get no,po,ns,pv,pvc,sc,pc,pdb,svc,rc,rs,sts,deploy,ds,jobs,csinodes,csidrivers,"
+        ",)no,po,ns,pv,pvc,sc,pc,pdb,svc,rc,rs,sts,deploy,ds,jobs,csinodes,csidrivers,"
         "cj,quota,limits,controllerrevisions,runtimeclasses,csistoragecapacities,volumeattachments,events -A -o json"
     )
     assert command in strip_tags(text)

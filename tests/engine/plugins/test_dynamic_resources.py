@@ -12,6 +12,7 @@ from scheduler.engine.explain.pending.text import summarize_pending
 from scheduler.engine.explain.steps import evaluate
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.validation import validate
+from tests.cluster.differential import find_difference
 from tests.engine.builders import a_cycle, a_node, a_pod, only
 from tests.engine.device_builders import (
     DRIVER,
@@ -24,6 +25,7 @@ from tests.engine.device_builders import (
     a_slice,
 )
 from tests.engine.scenario import Scenario
+from tests.engine.vectors import ROOT, read
 
 ATTRIBUTES = f"device.attributes['{DRIVER}']"
 
@@ -117,7 +119,7 @@ def test_a_claim_deleted_during_the_cycle_fails_the_binding():
 
 
 def test_devices_serve_an_extended_resource_once_a_class_names_it():
-    pods = [a_pod(name, requests={"example.com/gpu": "1"}) for name in "abc"]
+    pods = [a_pod(name, requests={"example.com/gpu": "1"}, priority=-ord(name)) for name in "abc"]
     scenario = start(a_slice("n1", "a100"), *pods, version="1.36")
     assert scenario.schedule() == ""
     scenario.delete("Pod", "a")
@@ -139,6 +141,12 @@ def test_an_earlier_alternative_scores_higher_also_in_a_worker():
 @pytest.mark.parametrize(("version", "node"), [("1.34", "n1"), ("1.35", "")])
 def test_an_incomplete_pool_is_not_used_from_1_35(version, node):
     assert attempt(a_slice("n1", "a100", slices=2), a_resource_claim(), version=version).decision.node == node
+
+
+@pytest.mark.parametrize(("version", "node"), [("1.35", ""), ("1.36", "n1")])
+def test_all_devices_in_a_later_alternative_works_from_1_36(version, node):
+    claim = a_resource_claim([a_request("h100", name="fast", count=2), a_request(name="any", allocationMode="All")])
+    assert attempt(a_slice("n1", "a100", "a100"), claim, version=version).decision.node == node
 
 
 def test_the_search_backtracks_but_not_over_interchangeable_devices():
@@ -212,3 +220,9 @@ def test_claims_are_not_simulated_before_1_34():
 def test_a_bad_count_is_refused_with_its_path(count):
     (fault,) = validate("ResourceClaimTemplate", a_claim_template(a_request(count=count)))
     assert "spec.spec.devices.requests[0]" in str(fault)
+
+
+def test_requests_of_one_class_share_its_configuration():
+    vector = read(ROOT / "versions/1.34.3/device-class-config.json.gz")
+    assert vector["allocations"]
+    assert find_difference(vector) == ""

@@ -22,7 +22,7 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError
 from scheduler.engine.explain.pending.diagnosis import diagnose_pending
 from scheduler.engine.explain.pending.text import explain_pending
-from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described, is_unsupported
+from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described
 from scheduler.engine.formatting import count, join_sentences, list_names, listed, strip_markup
 from scheduler.engine.framework.reasons import FitError, Reason, ReasonCode, decode_fit_error
 from scheduler.engine.objects import Pod
@@ -191,15 +191,18 @@ class Diagnoser:
             name = pod.spec.scheduler_name
             text = f"No profile matches its schedulerName, `{name}`. Check that this scheduler is running."
             return Diagnosis(Outcome.UNKNOWN, f"Waiting for scheduler {name}", text)
-        if held := run_pre_enqueue(self.state.get_profile(pod), PodInfo(pod)):
+        if held := run_pre_enqueue(self.state.get_profile(pod), PodInfo(pod), self.state):
+            if held.plugin == "DynamicResources":
+                is_known = "ResourceClaim" not in root_causes.find_absent_kinds(self.state, pod)
+                outcome = Outcome.UNSCHEDULABLE if is_known else Outcome.UNKNOWN
+                return Diagnosis(outcome, "Waiting for a ResourceClaim", f"Blocked at PreEnqueue: {held.message}.")
             return Diagnosis(Outcome.GATED, f"SchedulingGated: {held.message}", f"Blocked by {held.plugin}.")
         if cycle is None:
             cycle = self.state.new_cycle(pod, all_nodes=True)
             cycle.run()
         decision = cycle.decision
         assert decision is not None
-        if is_unsupported(decision.message):
-            text = "ResourceClaims are unsupported"
+        if text := cycle.unsupported_feature:
             return Diagnosis(Outcome.UNKNOWN, f"Not simulated: {text}", f"{text}.")
         if cycle.error:
             return Diagnosis(Outcome.UNSCHEDULABLE, "The attempt fails with an error", cycle.error, message=cycle.error)

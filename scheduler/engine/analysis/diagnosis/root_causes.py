@@ -215,5 +215,5 @@ def find_absent_kinds(state: SimulationState, pod: Pod) -> list[str]:
     if any((one := term.namespace_selector) and (one.match_labels or one.match_expressions) for term in terms):
         needed.append("Namespace")
     if pod.spec.resource_claims:
-        needed += ["ResourceSlice", "DeviceClass"]
+        needed += ["ResourceClaim", "ResourceSlice", "DeviceClass"]
     return [kind for kind in dict.fromkeys(needed) if not any(state.objects(kind))]

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 
 from scheduler.engine.analysis.fixes.making import Lookup, Making
 from scheduler.engine.commands import AddObject, ChangeProfile, Command, DeleteObject, InitializeObjects, UpdateObject
+from scheduler.engine.controllers.unapplied import build_add_commands
 from scheduler.engine.framework.fixes.change import Arguments, Clone, Create, Edit, Patch, Restart
 from scheduler.engine.framework.fixes.manifests import with_arguments
 from scheduler.engine.objects.patch import reset_pod
@@ -35,5 +36,5 @@ def build_commands(
         else:
             first.append(DeleteObject(kind, namespace, name))
         if isinstance(edit, Restart) and not has_active_controller(simulation, simulation.pods[f"{namespace}/{name}"]):
-            then.append(AddObject(kind, reset_pod(making.present(edit.key))))
+            then += build_add_commands(kind, reset_pod(making.present(edit.key)))
     return first, then

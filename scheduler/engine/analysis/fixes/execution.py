@@ -1,7 +1,9 @@
 """Applies a plan to a simulation, for a trial or for a branch."""
 
 from collections.abc import Callable
+from typing import Any, cast
 
+import msgspec
 from msgspec import to_builtins
 
 from scheduler.engine.admission.admission import admit, assign_identity
@@ -9,6 +11,7 @@ from scheduler.engine.analysis.fixes.edits import build_commands
 from scheduler.engine.analysis.fixes.plan import Plan, Recreate, Retry, Step, Wait, find_workload
 from scheduler.engine.analysis.workloads import summarize_workload
 from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.cluster import resource_claims
 from scheduler.engine.commands import (
     ActivatePods,
     AddObject,
@@ -20,13 +23,16 @@ from scheduler.engine.commands import (
     UpdateObject,
 )
 from scheduler.engine.controllers.making import context_of
+from scheduler.engine.controllers.unapplied import build_add_commands
 from scheduler.engine.controllers.volumes import CLAIM
+from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.errors import Refused
 from scheduler.engine.framework.fixes.change import Clone, Delete, Patch, Put, pod_key
 from scheduler.engine.framework.fixes.manifests import Manifest, put
 from scheduler.engine.objects import ObjectKey, Pod, Workload, key_of
-from scheduler.engine.objects.patch import reset_pod
+from scheduler.engine.objects.patch import merge_patch, reset_pod
 from scheduler.engine.objects.pods import MIRROR
+from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.workloads.daemon_template import node_of
@@ -136,7 +142,30 @@ class _Execution:
                 manifest["metadata"]["uid"] = pod.uid
         self.handle(DeleteObject(*step.key))
         manifest = assign_identity(kind, admit(kind, manifest, context_of(state)), to_rfc3339(state.now_us))
-        self.handle(AddObject(kind, manifest))
+        for command in build_add_commands(kind, manifest):
+            self.handle(command)
+
+    def _reserve_devices(self, pod: Pod, decision: Decision) -> dict[str, Any]:
+        """Return the fields of the pod's status that name its claims."""
+        generated = pod.status.resource_claim_statuses if pod.status else None
+        status: dict[str, Any] = {"resourceClaimStatuses": generated} if generated else {}
+        for one in decision.devices:
+            if one.new_claim:
+                self.handle(
+                    AddObject(
+                        resource_claims.CLAIM, {"kind": resource_claims.CLAIM, **msgspec.to_builtins(one.new_claim)}
+                    )
+                )
+                status["extendedResourceClaimStatus"] = {"resourceClaimName": one.new_claim.name}
+            claim = cast(ResourceClaim, self.state.cluster.objects[resource_claims.CLAIM][one.claim])
+            fields = resource_claims.build_reserve_patch(claim, pod, one.allocation)
+            self.handle(
+                UpdateObject(
+                    resource_claims.CLAIM,
+                    merge_patch({"kind": resource_claims.CLAIM, **msgspec.to_builtins(claim)}, fields),
+                )
+            )
+        return status
 
     def _bind(self, pod: Pod) -> str:
         """Schedule a pod ahead of the queue. Return the scheduler's message if no node takes it."""
@@ -144,6 +173,7 @@ class _Execution:
         if not decision.node:
             return decision.message
         ready = {"type": "Ready", "status": "True", "lastTransitionTime": to_rfc3339(self.state.now_us)}
-        puts = [Put(("spec", "nodeName"), decision.node), Put(("status",), {"phase": "Running", "conditions": [ready]})]
+        status = {"phase": "Running", "conditions": [ready], **self._reserve_devices(pod, decision)}
+        puts = [Put(("spec", "nodeName"), decision.node), Put(("status",), status)]
         self.handle(UpdateObject("Pod", put(self._get_manifest(pod_key(pod)), puts)))
         return ""

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Container, Hashable
+from itertools import groupby
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -24,6 +25,7 @@ from scheduler.engine.objects.resource import (
 )
 from scheduler.engine.plugins.dynamic_resources.requests import Alternative
 from scheduler.engine.plugins.dynamic_resources.unsupported import check_device
+from scheduler.engine.versions import Behavior
 
 MAX_DEVICES_PER_CLAIM = 32
 MAX_DEVICES_PER_POD, MAX_STEPS = 128, 100_000
@@ -40,9 +42,9 @@ class Choice(NamedTuple):
 
 class Allocator:
     def __init__(
-        self, requests: list[list[Alternative]], pools: list[Pool], busy: Container[str], *, skips_unusable: bool
+        self, requests: list[list[Alternative]], pools: list[Pool], busy: Container[str], behavior: Behavior
     ) -> None:
-        self._requests, self._pools, self._busy, self._skips_unusable = requests, pools, busy, skips_unusable
+        self._requests, self._pools, self._busy, self._behavior = requests, pools, busy, behavior
         # The selected devices, and those at which the search fails when it reaches them, with the error.
         self._candidates: dict[Alternative, dict[PublishedDevice, str]] = {}
         self._chosen: list[Choice] = []
@@ -69,7 +71,7 @@ class Allocator:
                         f"{alternative.error_prefix}: asks for all devices, but resource pool "
                         f"{pool.driver}/{pool.name} is currently {'being updated' if pool.is_incomplete else 'invalid'}"
                     )
-                if self._skips_unusable:
+                if self._behavior.requires_complete_device_pools:
                     continue
             for device in pool.devices:
                 if pool.duplicate:
@@ -95,13 +97,19 @@ class Allocator:
             needed = self._count_needed(one)
             self._spend(1 + len(self._candidates[one]))
             in_claim = sum(choice.alternative.claim is one.claim for choice in self._chosen)
-            if not needed or in_claim + needed > MAX_DEVICES_PER_CLAIM:
+            if in_claim + needed > MAX_DEVICES_PER_CLAIM:
                 continue
-            free = self._list_free(one)
-            if self._take_all(index, one, free) if one.wants_all else self._take(index, one, free, needed):
+            if self._fill(index, one, 0):
                 return True
             del self._chosen[before:]
         return False
+
+    def _fill(self, index: int, alternative: Alternative, done: int) -> bool:
+        """Choose the devices after the first `done`, and those of all later requests."""
+        needed, free = self._count_needed(alternative), self._list_free(alternative)
+        if alternative.wants_all:
+            return needed > 0 and self._take_all(index, alternative, free, done)
+        return self._take(index, alternative, free, needed - done)
 
     def _list_free(self, alternative: Alternative) -> list[PublishedDevice]:
         is_admin = alternative.spec.admin_access
@@ -110,14 +118,18 @@ class Allocator:
             one for one in self._candidates[alternative] if one not in taken and (is_admin or one.id not in self._busy)
         ]
 
-    def _take_all(self, index: int, alternative: Alternative, free: list[PublishedDevice]) -> bool:
-        for device in self._candidates[alternative]:
+    def _take_all(self, index: int, alternative: Alternative, free: list[PublishedDevice], done: int) -> bool:
+        first = self._requests[index][0]
+        for device in list(self._candidates[alternative])[done:]:
             if device not in free:
                 return False
             if not self._meets_constraints(alternative, device):
                 reason = "because a claim constraint would not be satisfied"
                 raise AllocationError(f"{alternative.error_prefix}: cannot add device {device.id} {reason}")
             self._chosen.append(Choice(alternative, device))
+            if alternative is not first and self._behavior.all_devices_loses_subrequest:
+                # An upstream bug (#137347): the search continues with the first subrequest.
+                return self._fill(index, first, 1)
         return self._satisfy(index + 1)
 
     def _take(self, index: int, alternative: Alternative, free: list[PublishedDevice], needed: int) -> bool:
@@ -154,6 +166,8 @@ class Allocator:
 
     def _classify(self, device: PublishedDevice) -> Hashable:
         """Devices with equal results are interchangeable for the rest of the search."""
+        if any(one.wants_all and device in candidates for one, candidates in self._candidates.items()):
+            return device  # `All` visits devices in order, so the position matters
         constraints = (one for request in self._requests for one in request[0].claim.devices.constraints)
         return (
             device.id in self._busy,
@@ -177,7 +191,7 @@ def build_allocation(claim: ResourceClaim, choices: list[Choice]) -> AllocationR
         )
         for one, device in own
     ]
-    alternatives = dict.fromkeys(one.alternative for one in own)
+    alternatives = [next(group).alternative for _, group in groupby(own, lambda one: one[0].name.partition("/")[0])]
     config = []
     for name, device_class in {one.spec.device_class_name: one.device_class for one in alternatives}.items():
         requests = [one.name for one in alternatives if one.spec.device_class_name == name]

@@ -98,7 +98,7 @@ class DevicePlan(Preferences):
     ) -> tuple[Status, list[Choice]]:
         pools, skips = self.inventory.list_pools(row), cycle.profile.behavior.requires_complete_device_pools
         try:
-            choices = Allocator(requests, pools, self.holders, skips_unusable=skips).allocate()
+            choices = Allocator(requests, pools, self.holders, cycle.profile.behavior).allocate()
         except AllocationError as problem:
             return error(str(problem)), []
         if choices is None:

@@ -9,7 +9,7 @@ from scheduler.engine.framework import CycleContext
 from scheduler.engine.objects.base import namespace_of, read_field
 from scheduler.engine.objects.resource import DeviceClass, PublishedDevice, ResourceClaim, ResourceSlice
 
-_QUOTA_SUFFIXES = (".deviceclass.resource.k8s.io/devices", "count/resourceclaims.resource.k8s.io")
+DEVICE_QUOTA, CLAIM_QUOTA = ".deviceclass.resource.k8s.io/devices", "count/resourceclaims.resource.k8s.io"
 
 
 def check_readable(one: DeviceClass | ResourceClaim | ResourceSlice) -> None:
@@ -56,7 +56,9 @@ def check_requests(claim: ResourceClaim, snapshot: Snapshot) -> None:
 def _has_device_quota(namespace: str, snapshot: Snapshot) -> bool:
     quotas = (one for one in snapshot.kind("ResourceQuota").values() if namespace_of(one) == namespace)
     limits = (read_field(getattr(one, "spec", None), dict[str, Any], {}).get("hard") for one in quotas)
-    return any(name.endswith(_QUOTA_SUFFIXES) for hard in limits for name in read_field(hard, dict[str, Any], {}))
+    return any(
+        name.endswith((DEVICE_QUOTA, CLAIM_QUOTA)) for hard in limits for name in read_field(hard, dict[str, Any], {})
+    )
 
 
 def check_device(device: PublishedDevice) -> None:

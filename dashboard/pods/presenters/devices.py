@@ -1,0 +1,59 @@
+"""The Devices tab of a pod: its claims, and how the devices of each node relate to its requests."""
+
+from dataclasses import dataclass
+
+from scheduler.engine.analysis.preview import preview_filters
+from scheduler.engine.cluster.resource_claims import CLAIM, list_existing_claims
+from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.objects import Pod
+from scheduler.engine.objects.resource import ResourceClaim
+from scheduler.engine.plugins.dynamic_resources.explanation import DeviceMatch, list_matches
+from scheduler.engine.plugins.dynamic_resources.plan import get_plan
+from scheduler.engine.runtime.filtering import find_eligible_nodes
+from scheduler.engine.simulation.simulation import Simulation
+
+MAX_NODES = 50
+
+
+@dataclass(frozen=True, slots=True)
+class NodeDevices:
+    name: str
+    rejection: str
+    matches: list[DeviceMatch]
+
+
+@dataclass(frozen=True, slots=True)
+class DeviceReport:
+    """`allocated`: claims that already have devices. `omitted` and `without_devices` count the nodes not listed."""
+
+    allocated: list[ResourceClaim]
+    nodes: list[NodeDevices]
+    omitted: int
+    without_devices: int
+
+
+def preview_devices(simulation: Simulation, pod: Pod) -> DeviceReport | None:
+    """Report on a pod that has had no attempt, such as an imported one."""
+    if pod.node_name:
+        claims = list_existing_claims(pod, simulation.cluster.objects.get(CLAIM, {}))
+        allocated = [one for one in claims if one.allocation]
+        return DeviceReport(allocated, [], 0, 0) if allocated else None
+    cycle = preview_filters(simulation, pod.key) if simulation.cluster.objects.get("DeviceClass") else None
+    return build_device_report(cycle) if cycle else None
+
+
+def build_device_report(cycle: Cycle, chosen_node: str = "") -> DeviceReport | None:
+    """List the chosen node first, then the eligible ones. Return None if the pod needs no devices."""
+    if (plan := get_plan(cycle)) is None:
+        return None
+    names, eligible = cycle.snapshot.names, find_eligible_nodes(cycle)
+    searched = [row for row, node in enumerate(plan.nodes) if node.requests]
+    rows = [row for row in searched if plan.inventory.reachable[row]]
+    rows.sort(key=lambda row: (names[row] != chosen_node, not eligible[row], bool(plan.index[row]), names[row]))
+    nodes = [
+        NodeDevices(names[row], plan.statuses[plan.index[row]].message, list_matches(cycle, plan, row))
+        for row in rows[:MAX_NODES]
+    ]
+    allocated = [one for one in plan.claims if one.allocation]
+    report = DeviceReport(allocated, nodes, len(rows) - len(nodes), len(searched) - len(rows))
+    return report if allocated or searched else None
