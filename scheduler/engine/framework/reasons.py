@@ -243,5 +243,5 @@ def _decode_section(text: str, whole: str, preemption: FitError | None, truncate
 
 
 def strip_deallocation_note(message: str) -> str:
-    """Remove what DynamicResources appends, from 1.34 to 1.36, for every pod without claims."""
-    return re.sub(r" no new claims to deallocate(,|$)", "", message)
+    """Remove what DynamicResources appends, from 1.34 to 1.36, when it deallocates nothing."""
+    return re.sub(r" (no new claims to deallocate|still not schedulable)(,|$)", "", message)

@@ -5,11 +5,13 @@ import pickle
 import pytest
 
 from scheduler.engine.analysis.capacity import count_schedulable_replicas
+from scheduler.engine.analysis.fixes.trial import simulate_fix
 from scheduler.engine.analysis.preview import preview_reschedule
 from scheduler.engine.commands import InitializeObjects
 from scheduler.engine.explain.filters import explain_filters
 from scheduler.engine.explain.pending.text import summarize_pending
 from scheduler.engine.explain.steps import evaluate
+from scheduler.engine.framework.fixes.change import Clone
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.validation import validate
 from tests.cluster.differential import find_difference
@@ -82,6 +84,14 @@ def test_a_shared_claim_stays_allocated_until_its_last_pod_is_gone():
     assert list_held(scenario)["gpu"]
     scenario.delete("Pod", "b")
     assert list_held(scenario) == {"gpu": []}
+
+
+def test_a_node_added_by_a_fix_has_the_devices_of_its_original():
+    scenario = start(a_slice("n2", "a100"), a_claim_template())
+    for name in "ab":
+        apply_pod(scenario, name)
+        scenario.schedule()
+    assert simulate_fix(scenario.simulation, "default/b", (Clone(("Node", "", "n2"), "n3"),)).fits
 
 
 def test_a_pod_waits_for_its_template():

@@ -22,7 +22,7 @@ from scheduler.engine.commands import (
     InitializeObjects,
     UpdateObject,
 )
-from scheduler.engine.controllers.making import context_of
+from scheduler.engine.controllers.making import context_of, drawn_name
 from scheduler.engine.controllers.unapplied import build_add_commands
 from scheduler.engine.controllers.volumes import CLAIM
 from scheduler.engine.cycle.decision import Decision
@@ -32,7 +32,7 @@ from scheduler.engine.framework.fixes.manifests import Manifest, put
 from scheduler.engine.objects import ObjectKey, Pod, Workload, key_of
 from scheduler.engine.objects.patch import merge_patch, reset_pod
 from scheduler.engine.objects.pods import MIRROR
-from scheduler.engine.objects.resource import ResourceClaim
+from scheduler.engine.objects.resource import ResourceClaim, ResourceSlice
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.workloads.daemon_template import node_of
@@ -113,6 +113,7 @@ class _Execution:
         if not clones:
             return
         for clone in clones:
+            self._copy_devices(clone)
             for pod in [info.pod for info in state.cluster.pods_on(clone.key[2]) if not info.pod.is_terminating]:
                 if MIRROR in pod.annotations or (get_daemon_node(pod) and not find_workload(state, pod)):
                     name = Put(("metadata", "name"), f"{pod.name[:180]}-{clone.name}")
@@ -122,6 +123,19 @@ class _Execution:
         for pod in [one.pod for one in state.queue.active if get_daemon_node(one.pod) in names]:
             if message := self._bind(pod):
                 raise Refused(f"DaemonSet pod `{pod.key}` does not fit on the new node ({message})")
+
+    def _copy_devices(self, clone: Clone) -> None:
+        """The drivers on a new node publish the same devices as on the original."""
+        for one in list(self.state.objects("ResourceSlice")):
+            if isinstance(one, ResourceSlice) and one.parsed and one.parsed.node_name == clone.key[2]:
+                fields = {"nodeName": clone.name, "pool": {"name": f"{clone.name}/{one.parsed.pool.name}"}}
+                manifest = {
+                    "apiVersion": one.api_version,
+                    "kind": "ResourceSlice",
+                    "metadata": {"name": drawn_name(self.state, f"{clone.name}-", "ResourceSlice", "")},
+                    "spec": merge_patch(one.spec, fields),
+                }
+                self.handle(AddObject("ResourceSlice", manifest))
 
     def _delete(self, key: ObjectKey) -> None:
         found = self.state.cluster.get(*key)

@@ -16,6 +16,8 @@ from scheduler.engine.framework.fixes.change import Candidate, Clone, Effort, Fi
 from scheduler.engine.framework.fixes.manifests import fresh_node, put
 from scheduler.engine.framework.fixes.requests import amount_of
 from scheduler.engine.objects import Node, Pod, decode
+from scheduler.engine.plugins.dynamic_resources.explanation import could_allocate
+from scheduler.engine.plugins.dynamic_resources.plan import get_plan
 from scheduler.engine.runtime.filtering import find_eligible_nodes
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable, pod_requests
@@ -30,6 +32,8 @@ ROUNDS, NAMED = 3, 3
 def suggest_new_nodes(near: Near) -> list[Candidate]:
     """A node like the smallest that is large enough, or two; where none is, one that is larger."""
     rows = np.flatnonzero(find_eligible_nodes(near.cycle)) if near.is_asked else near.times[:0]
+    if plan := get_plan(near.cycle):
+        rows = rows[np.array([could_allocate(near.cycle, plan, row) for row in rows.tolist()], np.bool_)]
     if not len(rows):
         return []
     cycle = near.cycle

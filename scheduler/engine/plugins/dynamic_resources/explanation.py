@@ -60,6 +60,12 @@ def list_matches(cycle: CycleContext, plan: DevicePlan, row: int) -> list[Device
     return [match_devices(cycle, plan, row, one) for request in plan.nodes[row].requests for one in request]
 
 
+def could_allocate(cycle: CycleContext, plan: DevicePlan, row: int) -> bool:
+    """Whether the node would have enough matching devices for each request if none were in use."""
+    requests = ([match_devices(cycle, plan, row, one) for one in request] for request in plan.nodes[row].requests)
+    return all(any(len(one.free) + len(one.busy) >= one.needed for one in matches) for matches in requests)
+
+
 def explain_node(cycle: CycleContext, plan: DevicePlan, row: int) -> list[Step]:
     node, steps = plan.nodes[row], []
     for match in list_matches(cycle, plan, row):
