@@ -5,6 +5,8 @@ import shlex
 import uuid
 from contextlib import suppress
 
+from scheduler.engine.analysis.fixes.kubectl import write_commands
+from scheduler.engine.analysis.fixes.plan import Plan, Retry
 from scheduler.engine.analysis.fixes.report import list_changes
 from scheduler.engine.analysis.fixes.search import Search, ranked
 from scheduler.engine.objects import CLUSTER_SCOPED, key_of, null_free
@@ -105,6 +107,8 @@ class Site:
             fix.result.plan.changes, {key_of(one["kind"], one): one for one in dump}.__getitem__
         ):
             self.add(change.after)
+        retries = Plan([step for step in fix.result.plan.steps if isinstance(step, Retry)])
+        self.plane.shell("\n".join(write_commands(load_simulation([], None), retries)))
 
     def was_tried(self, name):
         pods = [pod for pod in self.list("Pod") if pod["metadata"]["labels"]["app"] == name]

@@ -72,6 +72,8 @@ def test_the_fixes_that_work_on_a_real_control_plane_fit(case):
         ("large StatefulSet", "request", ["patch statefulset/x", "observedGeneration", "delete pod/x-0"]),
         ("large Job", "request", ["get job/x", "replace --force"]),
         ("large CronJob", "request", ["/spec/jobTemplate/spec/template/", "get job/x-", "replace --force"]),
+        ("no default class", "default-class", ["patch storageclass/late", "retry=true", "sleep", "retry-"]),
+        ("anti-affinity", "prefer-apart+rollout", ["maxUnavailable", "preferred", "--for=delete", "spec.nodeName="]),
         ("fragmented", "move", [" cordon node/a", "delete pod/w-", "sleep", "uncordon node/a"]),
         ("full", "delete", [" cordon", "delete pod/w-", '{"spec":{"replicas":1}}', "sleep", "uncordon"]),
         ("polite class", "priority", ['"value":1}', "get pod/x", '"priorityClassName":"priority-1"']),

@@ -59,6 +59,10 @@ def _write_step(state: Simulation, step: Step) -> Iterator[str]:
             yield _kubectl("wait", key, "--for=delete", "--timeout=15m")
         case Wait(until="replaced"):  # the rollout may begin with another pod
             yield f"({_kubectl('wait', key, '--for=delete', '--timeout=1m')} || true)"
+        case Retry(key=("PersistentVolumeClaim", _, _)):
+            yield _kubectl("annotate", key, "--overwrite", "podium.dev/retry=true")
+            yield f"sleep {RESCHEDULE_SECONDS}"
+            yield _kubectl("annotate", key, "podium.dev/retry-")
         case Retry():
             labels = ",".join(f"{name}={value}" for name, value in step.labels.items())
             yield shlex.join(

@@ -37,7 +37,7 @@ from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.nodes import CORDON
 from scheduler.engine.state.owners import controller_of, is_orphan
-from scheduler.engine.volumes.claims import BIND_COMPLETED, SELECTED_NODE, claim_name
+from scheduler.engine.volumes.claims import BIND_COMPLETED, SELECTED_NODE, claim_name, claims_of
 
 _GATES, _TOLERATIONS, _VOLUME_NAME = ("spec", "schedulingGates"), ("spec", "tolerations"), ("spec", "volumeName")
 _CONDITION_TAINTS = ("node.kubernetes.io/", "node.cloudprovider.kubernetes.io/")
@@ -63,10 +63,10 @@ class Wait:
 
 @dataclass(frozen=True, slots=True)
 class Retry:
-    """Delete a workload's unscheduled pods, so that their replacements are tried at once."""
+    """Make the scheduler try again: touch a claim, or delete a workload's unscheduled pods, which have `labels`."""
 
     key: ObjectKey
-    labels: dict[str, str]
+    labels: dict[str, str] = field(default_factory=dict)
 
 
 Step: TypeAlias = Patch | Clone | Create | Delete | Arguments | Recreate | Wait | Retry
@@ -134,7 +134,17 @@ class _Planner:
             self._change_workload(key, manifest)
         self.plan.steps += [Delete(key) for key in dict.fromkeys(self.stale)]
         self._retry_if_repelled([*patches, *removals])
+        if not self.stale and not patches:
+            self._retry_claims({edit.key for edit in edits})
         return self.plan
+
+    def _retry_claims(self, changed: set[ObjectKey]) -> None:
+        """A change to storage can wake the pod before the scheduler's volume cache has it. Nothing wakes it again."""
+        if any(key[0] in (CLAIM, VOLUME, "StorageClass") for key in changed):
+            for claim in claims_of(self.pod, self.state.cluster.glance()):
+                key = (CLAIM, pod_key(self.pod)[1], claim.name)
+                if key in changed or (claim.found and not claim.found.spec.volume_name):
+                    self.plan.steps.append(Retry(key))
 
     def _retry_if_repelled(self, edits: Sequence[Edit]) -> None:
         """When a pod leaves whose anti-affinity was the obstacle, kube-scheduler takes up to 5 minutes to retry."""

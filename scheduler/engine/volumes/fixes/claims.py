@@ -40,6 +40,7 @@ from scheduler.engine.volumes.fixes.storage_edits import (
     new_claim,
     new_volume,
     plain_spec,
+    reference,
     size_of,
 )
 
@@ -88,7 +89,8 @@ def lost(cycle: CycleContext, claim: PersistentVolumeClaim) -> Iterator[Fix]:
         f"Restore PersistentVolume `{name}` for claim `{claim.name}`",
         "The volume does not exist. Restore it from a backup.",
     )
-    volume = new_volume(name, claim_spec(claim), driver=_driver(cycle, claim), claim=claim_key(claim))
+    owner = reference(claim_key(claim)) | {"uid": claim.uid}  # without the uid, a Lost claim stays Lost
+    volume = new_volume(name, claim_spec(claim), driver=_driver(cycle, claim), claim=claim_key(claim), claimRef=owner)
     yield Fix("restore-volume", title, (bound_claim(claim, name), volume), Effort.GIVE_UP, 0.5, note=note)
     yield _made_anew(cycle, claim, "with a new volume")
 
