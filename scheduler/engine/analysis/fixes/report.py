@@ -43,7 +43,7 @@ def fix_report(one: Tried, pod: Pod) -> dict[str, Any]:
         "seconds": result.seconds,
         "moved": _moved(result.moved),
         "evicted": _moved(result.preempted),
-        "also": [{"pod": key, "node": node} for key, node in result.also],
+        "also": [{"pod": key, "node": node} for key, node in (result.also if result.fits else result.rivals)],
         "message": "" if result.fits else result.message,
         "edits": msgspec.to_builtins(one.fix.edits),
         "commands": list(one.commands),
