@@ -1,6 +1,18 @@
-"""Settings, addresses and entry points. Importing the Celery application here registers it with Django."""
+"""Settings, addresses and entry points."""
 
-from config.celery import app as celery_app
+import os
+from typing import Any
 
 __all__ = ["celery_app"]
 __version__ = "0.2.0.dev0"
+
+os.environ.setdefault("DJANGO_SETTINGS_MODULE", "config.settings")
+
+
+def __getattr__(name: str) -> Any:
+    """Import Celery on demand, because commands that only read files do not need it."""
+    if name != "celery_app":
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    from config.celery import app
+
+    return app

@@ -2,6 +2,8 @@
 
 from django.contrib.admin import apps
 
+import config.celery  # noqa: F401 - creates the Celery application when Django starts
+
 
 class AdminConfig(apps.AdminConfig):
     default_site = "config.admin_site.PodiumAdminSite"

@@ -1,11 +1,8 @@
 """The Celery application. Workers run map and reduce tasks, and bounded jobs."""
 
-import os
 import sys
 
 from celery import Celery
-
-os.environ.setdefault("DJANGO_SETTINGS_MODULE", "config.settings")
 
 # Celery puts the working directory first on the import path, where a user's `scheduler.py` would replace our package.
 _import_path = list(sys.path)

@@ -1,13 +1,16 @@
 """The entry points of `podium`, `kubectl-podium` and `manage.py`."""
 
+import atexit
+import gc
 import os
 import sys
 from difflib import get_close_matches
 from itertools import takewhile
 from pathlib import Path
 
+from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
-from django.core.management import BaseCommand, ManagementUtility
+from django.core.management import BaseCommand, ManagementUtility, load_command_class
 from django.db import DatabaseError
 
 from config import __version__
@@ -54,22 +57,37 @@ GROUPS = {
 }
 COMMANDS = [name for group in GROUPS.values() for name in group]
 OFFLINE_COMMANDS = {name for group in OFFLINE_GROUPS.values() for name in group}
+FILE_COMMANDS = ("diagnose", "explain", "simulate", "plan")
 # Needed to operate an installed copy, so `podium` accepts them without listing them.
 DJANGO_COMMANDS = ["changepassword", "check", "clearsessions", "collectstatic", "createsuperuser", "migrate", "shell"]
 DJANGO_OPTIONS = {"--settings", "--pythonpath", "--traceback", "--verbosity", "--force-color", "--version"}
 HELP = ("help", "--help", "-h")
 USAGE_ERROR = 2
+GC_THRESHOLD = 10_000  # at the default of 700, loading a cluster causes many full collections that free nothing
 
 
 class Dispatcher(ManagementUtility):
     """Django's dispatcher, with hyphens in command names and Podium's version."""
 
     def fetch_command(self, subcommand: str) -> BaseCommand:
-        command = super().fetch_command(subcommand.replace("-", "_"))
-        command.get_version = lambda: VERSION  # type: ignore[method-assign]
-        if subcommand.replace("_", "-") in COMMANDS:
-            command.suppressed_base_arguments = DJANGO_OPTIONS
-        return command
+        return _customize_command(super().fetch_command(subcommand.replace("-", "_")), subcommand)
+
+
+def _customize_command(command: BaseCommand, name: str) -> BaseCommand:
+    command.get_version = lambda: VERSION  # type: ignore[method-assign]
+    if name.replace("_", "-") in COMMANDS:
+        command.suppressed_base_arguments = DJANGO_OPTIONS
+    return command
+
+
+def _run_file_command(argv: list[str]) -> None:
+    """Run a command without `django.setup()`, which imports the models, the admin and Celery."""
+    settings.INSTALLED_APPS  # noqa: B018 - reports invalid settings
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy would start a thread per core, and none is used
+    gc.set_threshold(GC_THRESHOLD)
+    command = _customize_command(load_command_class("scheduler", argv[1]), argv[1])
+    atexit.register(gc.freeze)  # skips the final collection
+    command.run_from_argv(argv)
 
 
 def main() -> None:
@@ -96,12 +114,15 @@ def run_command(argv: list[str]) -> None:
     if name in ("version", "--version"):
         print(VERSION)
         return
-    options = set(takewhile(lambda argument: argument != "--", argv[2:]))
-    reads_files = name in OFFLINE_COMMANDS and not any(one.partition("=")[0] == "--cluster" for one in options)
+    options = {one.partition("=")[0] for one in takewhile(lambda argument: argument != "--", argv[2:])}
+    reads_files = name in OFFLINE_COMMANDS and "--cluster" not in options
     offline = reads_files or name in HELP or bool(options & {"--help", "-h", "--version"})
     os.environ["_PODIUM_OFFLINE"] = str(offline)  # read by config.settings
     try:
-        Dispatcher(argv).execute()
+        if reads_files and name in FILE_COMMANDS and not options & {"--settings", "--pythonpath"}:
+            _run_file_command(argv)
+        else:
+            Dispatcher(argv).execute()
     except ImproperlyConfigured as error:
         sys.exit(f"error: {error}")
     except DatabaseError as error:

@@ -4,8 +4,6 @@ import re
 from dataclasses import dataclass, field
 from typing import Any
 
-from django.template.loader import render_to_string
-
 from scheduler.engine.analysis.diagnosis.pods import Diagnosis
 from scheduler.engine.analysis.diagnosis.problems import Problem, summarize_problems
 from scheduler.engine.formatting import list_some, strip_markup
@@ -84,5 +82,7 @@ class ProblemReport:
         return "\n".join([*lines, *section("## Notes\n", (f"- {_escape_markdown(note)}" for note in self.notes))])
 
     def format_html(self) -> str:
+        from django.template.loader import render_to_string  # slow to import
+
         context = {"summary": summarize_problems(self.problems), "rows": self._build_rows(), "notes": self.notes}
         return render_to_string("problems/report.html", context)

@@ -13,7 +13,6 @@ from scheduler.engine.analysis.expansion import (
     expand_workloads,
     find_expandable,
     initialize_unapplied,
-    list_unapplied,
     wait_for_rollout,
 )
 from scheduler.engine.analysis.workloads import WorkloadSummary, report_workloads, summarize_workloads
@@ -24,14 +23,12 @@ from scheduler.engine.explain.report import cycle_report, gated_report
 from scheduler.engine.framework import Status
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.simulation.batch import START_US, load_simulation
 from scheduler.engine.simulation.driver import Budget
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import is_ours
 from scheduler.management.offline import Input, Unreadable
-from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import Progress
 
 MAX_ROLLOUT_STEPS = 200_000
@@ -79,15 +76,12 @@ class Explainer:
     """
 
     def __init__(self, given: Input, key: str | None, *, workloads: bool = True) -> None:
-        start_us = newest_us(given.manifests) or START_US
-        self.simulation = simulation = load_simulation(
-            given.manifests, given.configuration, start_us=start_us, settings=given.settings
-        )
-        pods = {pod.key: pod for pod in simulation.pods.values() if not pod.is_finished}
+        self.simulation = simulation = given.load_simulation()
+        pods = {name: pod for name, pod in simulation.pods.items() if not pod.is_finished}
         self.workloads: list[dict[str, Any]] = []
         key = key if not key or "/" in key else f"default/{key}"
         self.forbidden = initialize_unapplied(
-            simulation, list_unapplied(given.manifests), ephemeral_claims=workloads and key not in pods
+            simulation, given.list_unapplied(), ephemeral_claims=workloads and key not in pods
         )
         if key in pods:
             self.pods = [(simulation, _check_pending(pods[key]))]

@@ -2,24 +2,31 @@
 
 import re
 from argparse import ArgumentParser
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from scheduler.engine.admission.admission import admit_all
+from scheduler.engine.analysis.expansion import list_unapplied
 from scheduler.engine.config import InvalidConfiguration
 from scheduler.engine.config.adapt import adapt_configuration
 from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.plugins import line_up
 from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import Settings
+from scheduler.engine.simulation.batch import START_US, load_admitted
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.versions import NEWEST_BEHAVIOR
 from scheduler.management.version_option import add_version_option
 from scheduler.manifests.configuration import choose_configuration, configuration_document
 from scheduler.manifests.faults import Fault, FileError
 from scheduler.manifests.kinds import KUBECTL
+from scheduler.manifests.lazy import LazyManifests
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.locate import field_line
+from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import DUPLICATE_KEY, Manifest, Progress, Reader
 from scheduler.manifests.sources import Budget, Source, opened, sources_of
 from scheduler.manifests.text import as_utf8
@@ -41,11 +48,28 @@ class Unreadable(Exception):  # noqa: N818 - read as a sentence
 class Input:
     """`manifests`: of all objects, in file order. `notes`: what to know before trusting the verdicts."""
 
-    manifests: list[Manifest]
+    manifests: Collection[Manifest]
     configuration: dict[str, Any]
     profiles: Profiles
     notes: list[str]
     settings: Settings = field(default_factory=Settings)
+
+    def find_start_us(self) -> int:
+        found = self.manifests
+        return (found.find_newest_us() if isinstance(found, LazyManifests) else newest_us(found)) or START_US
+
+    def list_unapplied(self) -> list[ObjectKey]:
+        found = self.manifests
+        return found.list_unapplied() if isinstance(found, LazyManifests) else list_unapplied(found)
+
+    def admit_objects(self) -> Iterable[tuple[str, Manifest]]:
+        found = self.manifests
+        return found.admit_objects() if isinstance(found, LazyManifests) else admit_all(list(found))
+
+    def load_simulation(self) -> Simulation:
+        """Return a simulation that holds the objects, with the pending pods queued. Raises Invalid."""
+        start_us = self.find_start_us()
+        return load_admitted(self.admit_objects(), self.configuration, start_us=start_us, settings=self.settings)
 
 
 def add_arguments(
@@ -75,8 +99,9 @@ def read(
     *,
     skip_invalid: bool = False,
     kube_version: str = "",
+    lazy: bool = False,
 ) -> Input:
-    """Raises Unreadable, which lists every fault."""
+    """Raises Unreadable, which lists every fault. The manifests are a list unless `lazy` is set."""
     configuration, profiles, warnings = _load_configuration(config)
     reader = Reader(DEFAULT, progress, webhooks=False)
     try:
@@ -96,7 +121,7 @@ def read(
     if errors:
         warnings += [error.removeprefix("error: ") for error in errors]
         warnings.append("Invalid input was skipped, so results may differ from the cluster.")
-    manifests = [entry.manifest for entry in reader.entries.values()]
+    manifests = LazyManifests(reader.entries) if lazy else [entry.manifest for entry in reader.entries.values()]
     if not manifests:
         raise Unreadable([f"error: {', '.join(reader.report.files)}: no objects relevant to scheduling found"])
     ignored = [f"skipped: {count:,} {kind}: {why}" for (kind, why), count in sorted(reader.report.ignored.items())]

@@ -6,6 +6,8 @@ from argparse import ArgumentParser, RawDescriptionHelpFormatter
 from collections.abc import Iterable
 from typing import Any
 
+import django
+from django.apps import apps
 from django.core.management.base import BaseCommand, DjangoHelpFormatter
 
 from scheduler.engine.errors import PodiumError
@@ -19,6 +21,12 @@ FAILED, PENDING, INTERRUPTED = 1, 3, 130
 def add_fail_option(parser: ArgumentParser) -> None:
     text = f"exit with {PENDING} if a pod stays Pending, is forbidden or never created, or if that is unknown"
     parser.add_argument("--fail-on", choices=("pending",), help=text)
+
+
+def ensure_django() -> None:
+    """Call this before using templates or services: config.cli starts these commands without Django's applications."""
+    if not apps.ready:
+        django.setup()
 
 
 class HelpFormatter(DjangoHelpFormatter, RawDescriptionHelpFormatter):
@@ -69,6 +77,7 @@ class OfflineCommand(BaseCommand):
                 progress,
                 skip_invalid=options["skip_invalid"],
                 kube_version=options.get("kube_version", ""),
+                lazy=True,
             )
 
     def _note(self, notes: Iterable[str]) -> None:

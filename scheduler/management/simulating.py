@@ -6,7 +6,6 @@ from typing import Any, TypeVar
 
 from msgspec.structs import replace
 
-from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.analysis.diagnosis.pods import Diagnoser, Diagnosis
 from scheduler.engine.analysis.diagnosis.problems import diagnose_missing_pods
 from scheduler.engine.analysis.diagnosis.reported import ReportIndex, add_creation_events, is_pending
@@ -15,7 +14,6 @@ from scheduler.engine.analysis.expansion import (
     expand_workloads,
     find_expandable,
     initialize_unapplied,
-    list_unapplied,
     wait_for_rollout,
 )
 from scheduler.engine.analysis.workloads import WORKLOAD_KINDS, WorkloadSummary, report_workloads, summarize_workloads
@@ -26,14 +24,12 @@ from scheduler.engine.explain.report import node_sums
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.queue.entry import GATED
 from scheduler.engine.settings import set_version
-from scheduler.engine.simulation.batch import SETTINGS, START_US, iterate_attempts, list_queued_pods
+from scheduler.engine.simulation.batch import SETTINGS, iterate_attempts, list_queued_pods
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.offline import Input, Unreadable
-from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import Manifest, Progress
 from scheduler.manifests.scenario import ScenarioError, ScenarioFile
-from scheduler.services.scenarios import planned
 
 FINISHED = ("Succeeded", "Failed")
 MOST_ATTEMPTS_A_POD = 1000
@@ -120,14 +116,14 @@ def prepare(
 
     `scenario`: its steps are planned from there on. `allow_idle`: having no pending pod is no error. Raises Unreadable.
     """
-    start_us = newest_us(given.manifests) or START_US
+    start_us = given.find_start_us()
     start_us += -start_us % SECOND_US
     settings = set_version(SETTINGS, given.settings.kube_version or "")
     if not settings.pop_from_backoff:  # only the flush brings a pod back from backoff
         settings = replace(settings, backoff_flush_us=SECOND_US)
     simulation, _ = Simulation.create("simulate", seed, start_us, given.configuration, settings)
     run = Run(simulation, {})
-    for kind, manifest in admit_all(given.manifests):
+    for kind, manifest in given.admit_objects():
         if kind == "Pod" and _is_pending(manifest):
             run.arriving["/".join(key_of(kind, manifest)[1:])] = manifest
         else:
@@ -143,7 +139,7 @@ def prepare(
 
 def _apply_new_objects(run: Run, given: Input, workloads: bool) -> None:
     """Decide what admission refuses and which workloads lack pods. Both depend on the pods that have yet to arrive."""
-    simulation, keys = run.simulation, list_unapplied(given.manifests)
+    simulation, keys = run.simulation, given.list_unapplied()
     run.unapplied = set(keys)
     if any(simulation.objects(kind) for kind in (*WORKLOAD_KINDS, "ResourceQuota", "LimitRange")):
         complete = DryRun(simulation, [AddObject("Pod", manifest) for manifest in run.arriving.values()]).after
@@ -217,7 +213,9 @@ def _tried(run: Run, look: Callable[[Cycle, OpenCycle], Told], smallest_name: bo
 
 def _plan(run: Run, scenario: ScenarioFile, given: Input) -> None:
     """Steps, and their pods among those whose way is told."""
-    manifests = {key_of(kind, manifest): manifest for kind, manifest in admit_all(given.manifests)}
+    from scheduler.services.scenarios import planned  # imports the models
+
+    manifests = {key_of(kind, manifest): manifest for kind, manifest in given.admit_objects()}
     try:
         steps = planned(scenario, run.simulation, manifests.get)
     except ScenarioError as error:

@@ -117,30 +117,31 @@ def _item(name: str, document: _Document, index: int, limits: Limits) -> Item:
         raise FileError(Fault(name, document.line(index, ""), message))
     try:
         value = msgspec.json.decode(raw)
+        compact = msgspec.json.encode(value)  # without indentation, so several times faster to search
     except msgspec.DecodeError as error:
         raise _malformed(name, document.data, memoryview(raw), document.starts[index], error) from None
     except RecursionError:
         raise FileError(Fault(name, document.line(index, ""), TOO_DEEP.format(limits.nesting))) from None
     item = Item(value, name, partial(document.line, index), document.default_kind, document.default_version)
-    if fault := _unfit(raw, value, limits):
+    if fault := _unfit(compact, value, limits):
         item.value, item.faults = _harmless(value), [(document.line(index, ""), fault)]
-    elif _may_repeat_keys(raw, value) and (repeated := repeated_key(raw.decode())):
+    elif _may_repeat_keys(raw, compact) and (repeated := repeated_key(raw.decode())):
         line, first, key = repeated
         here = document.line(index, "")
         item.faults = [DuplicateKey(here + line, f'duplicate key "{key}" (first defined on line {here + first})')]
     return item
 
 
-def _may_repeat_keys(raw: bytes, value: Any) -> bool:
+def _may_repeat_keys(raw: bytes, compact: bytes) -> bool:
     """The reader keeps the last of equal keys. Written again, such a value has fewer quotes."""
-    return _QUOTE in raw or raw.count(b'"') != msgspec.json.encode(value).count(b'"')
+    return (b"\\" in raw and _QUOTE in raw) or raw.count(b'"') != compact.count(b'"')
 
 
 def _unfit(raw: bytes, value: Any, limits: Limits) -> str:
     """What no object may hold. Counting brackets first spares nearly all objects the walk."""
     if raw.count(b"{") + raw.count(b"[") > limits.nesting and depth(value) > limits.nesting:
         return TOO_DEEP.format(limits.nesting)
-    if _NUL in raw and holds_nul(value):
+    if b"\\" in raw and _NUL in raw and holds_nul(value):
         return "strings must not contain the character U+0000"
     try:
         msgspec.msgpack.encode(value)

@@ -1,6 +1,7 @@
 """The order in which objects enter a cluster, and the moment at which its virtual clock starts."""
 
 from collections.abc import Iterable, Iterator
+from functools import lru_cache
 from typing import Any
 
 from scheduler.engine.clock import LATEST_US, from_rfc3339
@@ -56,12 +57,17 @@ def _texts(manifest: Manifest) -> Iterator[Any]:
     conditions = status.get("conditions")
     for condition in conditions if isinstance(conditions, list) else ():
         if isinstance(condition, dict):
-            yield from (condition.get(field) for field in _TIMES)
+            yield from map(condition.get, _TIMES)
 
 
 def _moment(text: Any) -> int | None:
     """µs since the epoch; None of what is no time."""
+    return _parse_time(text) if isinstance(text, str) else None
+
+
+@lru_cache(maxsize=4096)
+def _parse_time(text: str) -> int | None:
     try:
         return from_rfc3339(text)
-    except (TypeError, ValueError):
+    except ValueError:
         return None

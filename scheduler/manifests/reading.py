@@ -11,6 +11,7 @@ import msgspec
 
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.admission.new_pods import is_unapplied
+from scheduler.engine.controllers.unapplied import needs_initializing
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects import ObjectKey, key_of, kind_of, strip_nulls
 from scheduler.engine.objects.base import read_field
@@ -77,6 +78,7 @@ class Entry:
     order: Order
     newest_us: int | None
     unknown: list[Unknown]
+    needs_initializing: bool = False
 
     @property
     def manifest(self) -> Manifest:
@@ -428,6 +430,7 @@ class Reader:
             order_of(manifest),
             newest_us((manifest,)),
             unknown,
+            needs_initializing(manifest),
         )
 
     def _complaints(self, kind: str, manifest: Manifest) -> list[Invalid]:

@@ -6,7 +6,7 @@ storage/storageclass}, registry/core/pod strategy.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from typing import Any, TypeAlias
 
 import msgspec
@@ -262,8 +262,13 @@ def admit_all(manifests: list[Manifest]) -> list[tuple[str, Manifest]]:
     """(kind, manifest) after API defaulting, with a Namespace for every namespace in use, in the given order."""
     context = Context.of(manifests)
     kinds = [kind_of(one.get("apiVersion") or "", one["kind"]) for one in manifests]
-    objects = [(kind, admit(kind, one, context)) for kind, one in zip(kinds, manifests, strict=True)]
-    used = dict.fromkeys(one["metadata"].get("namespace", "") for _, one in objects)
-    there = {one["metadata"]["name"] for kind, one in objects if kind == "Namespace"}
+    admitted = [(kind, admit(kind, one, context)) for kind, one in zip(kinds, manifests, strict=True)]
+    return build_missing_namespaces([objects.key_of(kind, one) for kind, one in admitted]) + admitted
+
+
+def build_missing_namespaces(keys: Collection[objects.ObjectKey]) -> list[tuple[str, Manifest]]:
+    """Return (kind, admitted manifest) for each namespace that these objects use but do not include."""
+    used = dict.fromkeys(namespace for _, namespace, _ in keys)
+    there = {name for kind, _, name in keys if kind == "Namespace"}
     missing = [{"kind": "Namespace", "metadata": {"name": name}} for name in used if name and name not in there]
-    return [("Namespace", admit("Namespace", one, context)) for one in missing] + objects
+    return [("Namespace", admit("Namespace", one, Context())) for one in missing]

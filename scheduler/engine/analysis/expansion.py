@@ -5,7 +5,7 @@ from typing import Any
 
 from msgspec import to_builtins
 
-from scheduler.engine.analysis.workloads import WorkloadSummary, summarize_workloads
+from scheduler.engine.analysis.workloads import WORKLOAD_KINDS, WorkloadSummary, summarize_workloads
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AdvanceClock, ChangeProfile, DeleteObject, InitializeObjects
 from scheduler.engine.controllers.unapplied import needs_initializing
@@ -64,6 +64,8 @@ def is_expandable(simulation: Simulation, summary: WorkloadSummary) -> bool:
 
 
 def find_expandable(simulation: Simulation) -> list[WorkloadSummary]:
+    if not any(simulation.objects(kind) for kind in WORKLOAD_KINDS):
+        return []
     return [one for one in summarize_workloads(simulation).values() if is_expandable(simulation, one)]
 
 

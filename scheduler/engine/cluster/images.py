@@ -65,7 +65,9 @@ class ImageStates:
     def add_node(self, node: Node, epoch: int) -> None:
         """`epoch`: number of the next snapshot, the first that can see this."""
         for name, size in image_names(node).items():
-            state = self.by_name.setdefault(name, ImageState(size))
+            state = self.by_name.get(name)
+            if state is None:
+                state = self.by_name[name] = ImageState(size)
             state.nodes.add(node.name)
             state.record(epoch)
 

@@ -178,6 +178,25 @@ class Placed:
             )
 
 
+def _may_be_resized(pod: Pod) -> bool:
+    """Whether the status reports resources other than those in the spec."""
+    status = pod.status
+    if status is None:
+        return False
+    statuses = (*(status.container_statuses or ()), *(status.init_container_statuses or ()))
+    if status.resources is not None:
+        return bool(statuses or status.resources)
+    for one in statuses:
+        if one.resources is None:
+            continue
+        for container in (*(pod.spec.containers or ()), *(pod.spec.init_containers or ())):
+            if container.name == one.name:
+                stated = (container.resources and container.resources.requests) or {}
+                if (one.resources.requests or {}) != stated or (one.allocated_resources or stated) != stated:
+                    return True
+    return False
+
+
 class PodInfo:
     """`placed`: what the pod adds to the sums of its node. Equal pods may be told apart by `key`.
 
@@ -191,10 +210,7 @@ class PodInfo:
         self.pod = pod
         self.key = pod.key
         self.shape = _shape_of(spec)
-        has_status = pod.status is not None and (
-            pod.status.container_statuses or pod.status.init_container_statuses or pod.status.resources
-        )
-        self.placed = Placed(pod) if has_status else self.shape.placed
+        self.placed = Placed(pod) if _may_be_resized(pod) else self.shape.placed
         self.priority = spec.priority or 0
         self.has_volumes = any(
             one != Volume(one.name, empty_dir=one.empty_dir, image=one.image) for one in spec.volumes or ()

@@ -43,6 +43,8 @@ class ClusterState:
         self._versions: dict[str, int] = {}
         self._owns_images = True
         self._current: weakref.ref[Snapshot] | None = None
+        self._glance: weakref.ref[Snapshot] | None = None
+        self._by_namespace: dict[str, dict[str, dict[str, KubernetesObject]]] = {}
         self._cloned_position = 0
 
     # --- objects ------------------------------------------------------------------------------------------------------
@@ -78,6 +80,8 @@ class ClusterState:
         """Raises KeyError if there is no such object."""
         key = object_key(kind, namespace, name)
         old = self._objects_for_writing(kind).pop(key)
+        if kind in self._by_namespace:
+            del self._by_namespace[kind][namespace or "default"][key]
         if isinstance(old, Node):
             self._remove_node(old)
         elif isinstance(old, Pod) and old.key in self.pods:
@@ -86,8 +90,22 @@ class ClusterState:
     def get(self, kind: str, namespace: str, name: str) -> KubernetesObject | None:
         return self.objects.get(kind, {}).get(object_key(kind, namespace, name))
 
+    def list_namespace(self, kind: str, namespace: str) -> list[KubernetesObject]:
+        """Return the objects of a namespaced kind in order of arrival. The index is built on first use."""
+        index = self._by_namespace.get(kind)
+        if index is None:
+            index = {}
+            for key, one in self.objects.get(kind, {}).items():
+                index.setdefault(one.metadata.namespace or "default", {})[key] = one
+            self._by_namespace[kind] = index
+        return list(index.get(namespace, {}).values())
+
     def _put(self, kind: str, new: KubernetesObject) -> None:
-        self._objects_for_writing(kind)[object_key(kind, new.namespace, new.name)] = new
+        namespace = new.metadata.namespace or "default"
+        key = object_key(kind, namespace, new.metadata.name)
+        self._objects_for_writing(kind)[key] = new
+        if kind in self._by_namespace:
+            self._by_namespace[kind].setdefault(namespace, {})[key] = new
 
     # --- pods ---------------------------------------------------------------------------------------------------------
 
@@ -146,7 +164,7 @@ class ClusterState:
 
     def _own(self) -> None:
         """Before any write: if somebody still reads a snapshot, leave the columns to it and go on with a fork."""
-        self._current = None
+        self._current = self._glance = None
         if not self._shared:
             return
         if any(snapshot() is not None for snapshot in self._shared):
@@ -188,6 +206,7 @@ class ClusterState:
         current = self._current() if self._current else None
         if current is not None:
             return current
+        self._glance = None
         self.snapshot_number += 1
         self._renew_order()
         self._mark_cloned()
@@ -206,12 +225,20 @@ class ClusterState:
         return snapshot
 
     def glance(self) -> Snapshot:
-        """What `snapshot()` would give, without leaving a trace here: to look at while nobody writes, and to drop."""
+        """What `snapshot()` would give, without leaving a trace here: to look at while nobody writes, and to drop.
+
+        While a caller holds the result, others get the same one, with the columns that it has built.
+        """
+        held = self._glance
+        if held is not None and (snapshot := held()) is not None:
+            return snapshot
         other = copy(self)
         other.columns, other._rows = self.columns.fork(keep=False), list(self._rows)
         other._touched, other._shared, other._current = set(self._touched), [], None
         other._cloned_position = 0
-        return other.snapshot()
+        snapshot = other.snapshot()
+        self._glance = weakref.ref(snapshot)
+        return snapshot
 
     def fork(self) -> ClusterState:
         """A copy that may be changed as long as nobody changes this one; both share what is not written to."""
@@ -220,6 +247,7 @@ class ClusterState:
         other.tree, other.infos, other.pods = self.tree.copy(), dict(self.infos), dict(self.pods)
         other.objects, other._own_kinds, other._versions = dict(self.objects), set(), dict(self._versions)
         other._touched, other._shared = set(self._touched), list(self._shared)
+        other._glance, other._by_namespace = None, {}
         other._owns_images, other._epoch, other._cloned_position = False, self._epoch + 1, 0
         changed = self.columns.pod_log.since(self._cloned_position)
         other.columns.pod_log.extend(range(self.columns.size) if changed is None else changed)

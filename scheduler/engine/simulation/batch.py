@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from typing import Any, Generic, NamedTuple, TypeVar
 
@@ -69,8 +69,20 @@ def load_simulation(
     settings: Settings | None = None,
 ) -> Simulation:
     """Return a simulation that holds these objects, with the pending pods queued. Raises Invalid."""
+    return load_admitted(admit_all(manifests), configuration, seed=seed, start_us=start_us, settings=settings)
+
+
+def load_admitted(
+    objects: Iterable[tuple[str, Data]],
+    configuration: Data | None,
+    *,
+    seed: int = 0,
+    start_us: int = START_US,
+    settings: Settings | None = None,
+) -> Simulation:
+    """Like `load_simulation`, for (kind, manifest) pairs that have passed admission."""
     simulation, _ = Simulation.create("files", seed, start_us, configuration, settings)
-    for kind, manifest in admit_all(manifests):
+    for kind, manifest in objects:
         simulation.handle(AddObject(kind, manifest))
     return simulation
 

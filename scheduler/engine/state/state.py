@@ -89,8 +89,7 @@ class SimulationState(ABC):
         return self.cluster.objects.get(kind, {}).values()
 
     def list_namespace(self, kind: str, namespace: str) -> list[KubernetesObject]:
-        prefix = f"{namespace}/"
-        return [one for key, one in self.cluster.objects.get(kind, {}).items() if key.startswith(prefix)]
+        return self.cluster.list_namespace(kind, namespace)
 
     def queued(self, key: str) -> QueuedPod | None:
         """The queue entry of a waiting or in-flight pod."""

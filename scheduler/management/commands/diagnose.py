@@ -1,30 +1,26 @@
 """`podium diagnose`: what keeps each workload from running, from files or from a stored cluster."""
 
 from argparse import ArgumentParser
+from dataclasses import replace
 from typing import Any
 
 import msgspec
 from django.core.management.base import CommandError
 
-from scheduler import store
 from scheduler.engine.analysis.diagnosis.pods import Outcome
 from scheduler.engine.analysis.diagnosis.problems import ProblemFinder
-from scheduler.engine.analysis.expansion import initialize_unapplied, list_unapplied
+from scheduler.engine.analysis.expansion import initialize_unapplied
 from scheduler.engine.analysis.fixes.report import fix_report
 from scheduler.engine.analysis.fixes.search import Search, ranked
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import set_version
-from scheduler.engine.simulation.batch import START_US, load_simulation
 from scheduler.management import offline
 from scheduler.management.diagnosis_text import ProblemReport
 from scheduler.management.explaining import MAX_ROLLOUT_STEPS
 from scheduler.management.offline import Input
-from scheduler.management.offline_command import OfflineCommand, add_fail_option
-from scheduler.management.running import cluster_named
+from scheduler.management.offline_command import OfflineCommand, add_fail_option, ensure_django
 from scheduler.manifests.anonymize import NOTE, anonymise_input
-from scheduler.manifests.export import cluster_objects
-from scheduler.manifests.order import newest_us
 from scheduler.manifests.warnings import notices
 
 
@@ -55,14 +51,15 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
         return super().read_input(options) if options["filename"] else _read_cluster(options)
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:
-        manifests, configuration = given.manifests, given.configuration
+        if options["output"] == "html":
+            ensure_django()
         notes = [note.removeprefix("warning: ") for note in given.notes if note.startswith("warning: ")]
         if options["anonymise"]:
-            manifests, configuration = anonymise_input(manifests, configuration)
+            manifests, configuration = anonymise_input(list(given.manifests), given.configuration)
+            given = replace(given, manifests=manifests, configuration=configuration)
             notes = [NOTE, *([f"Warnings omitted because they may contain names: {len(notes)}."] if notes else [])]
-        start_us = newest_us(manifests) or START_US
-        simulation = load_simulation(manifests, configuration, start_us=start_us, settings=given.settings)
-        forbidden = {} if options["cluster"] else initialize_unapplied(simulation, list_unapplied(manifests))
+        simulation = given.load_simulation()
+        forbidden = {} if options["cluster"] else initialize_unapplied(simulation, given.list_unapplied())
         finder = ProblemFinder(simulation, steps=MAX_ROLLOUT_STEPS, expand=not options["no_workloads"])
         report = ProblemReport(finder.find(forbidden), [given.settings.describe_version(), *notes])
         self.found_pending = any(one.diagnosis.outcome.is_pending for one in report.problems)
@@ -77,6 +74,11 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
 
 
 def _read_cluster(options: dict[str, Any]) -> Input:
+    # These import the models, which diagnosing files does not need.
+    from scheduler import store
+    from scheduler.management.running import cluster_named
+    from scheduler.manifests.export import cluster_objects
+
     cluster = cluster_named(options["cluster"])
     with store.reading(cluster.pk, cluster.seq) as stored:
         configuration, settings = stored.configuration, msgspec.structs.replace(stored.settings, controllers=False)

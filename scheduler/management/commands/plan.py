@@ -41,7 +41,7 @@ exit codes: 0 planned, 1 invalid input or failed plan, 2 usage error"""
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:
         try:
-            planned = list(plan(given.manifests, options["replicas"]))
+            planned = list(plan(list(given.manifests), options["replicas"]))
         except (Invalid, msgspec.ValidationError) as error:
             raise Unreadable([f"error: {KIND}: {error}"]) from None
         if not planned:

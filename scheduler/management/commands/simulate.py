@@ -11,14 +11,13 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import decision_report, step_report
 from scheduler.engine.explain.unknown import uses_described
 from scheduler.engine.state.parts import OpenCycle
-from scheduler.management.commands.scenario import scenario_of
 from scheduler.management.offline import Input, Unreadable
-from scheduler.management.offline_command import OfflineCommand, add_fail_option
+from scheduler.management.offline_command import OfflineCommand, add_fail_option, ensure_django
 from scheduler.management.progress import told_on
 from scheduler.management.simulate_text import line, told
 from scheduler.management.simulating import Run, attempts, prepare
 from scheduler.management.text import plain
-from scheduler.manifests.scenario import ScenarioError
+from scheduler.manifests.scenario import ScenarioError, ScenarioFile
 
 Told = TypeVar("Told")
 
@@ -60,10 +59,7 @@ exit codes: 0 simulated, 1 something in the files is wrong (told as error: FILE:
         )
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:
-        try:
-            scenario = scenario_of(options["scenario"]) if options["scenario"] else None
-        except ScenarioError as error:
-            raise Unreadable(error.faults) from None
+        scenario = _read_scenario(options["scenario"]) if options["scenario"] else None
         run = prepare(
             given, options["seed"], scenario, workloads=not options["no_workloads"], allow_idle=bool(options["fail_on"])
         )
@@ -108,6 +104,16 @@ exit codes: 0 simulated, 1 something in the files is wrong (told as error: FILE:
         outcome = run.outcome() | {key: value for key, value in extra.items() if value}
         rest = [f"{_json(key)}: {_json(value)}" for key, value in outcome.items()]
         self.stdout.write(",\n".join(rest) + "}")
+
+
+def _read_scenario(path: Path) -> ScenarioFile:
+    ensure_django()
+    from scheduler.management.commands.scenario import scenario_of
+
+    try:
+        return scenario_of(path)
+    except ScenarioError as error:
+        raise Unreadable(error.faults) from None
 
 
 def _json(value: Any) -> str:

@@ -149,6 +149,7 @@ class Diagnoser:
 
     def diagnose(self, pod: Pod, cycle: Cycle | None = None) -> Diagnosis:
         """Diagnose a pod that `needs_diagnosis` or that the simulation has bound. `cycle` is its finished attempt."""
+        self._snapshot = self.state.cluster.glance()  # held, so that all diagnoses share it
         if pod.node_name and (is_pending(pod) or list_waiting_containers(pod)):
             return self._diagnose_assigned(pod)
         shape = _identify_shape(pod)

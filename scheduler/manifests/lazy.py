@@ -1,0 +1,38 @@
+"""The checked objects of a `Reader`, decoded one at a time so that they are never all in memory."""
+
+from collections.abc import Collection, Iterator, Mapping
+
+from scheduler.engine.admission.admission import LOOKED_UP, Context, build_missing_namespaces, fill_in
+from scheduler.engine.objects import ObjectKey
+from scheduler.manifests.reading import Entry, Manifest
+
+
+class LazyManifests(Collection[Manifest]):
+    """Each iteration decodes every manifest again. The methods use what the reader has recorded instead."""
+
+    def __init__(self, entries: Mapping[ObjectKey, Entry]) -> None:
+        self._entries = entries
+
+    def __len__(self) -> int:
+        return len(self._entries)
+
+    def __iter__(self) -> Iterator[Manifest]:
+        return (entry.manifest for entry in self._entries.values())
+
+    def __contains__(self, manifest: object) -> bool:
+        return manifest in iter(self)
+
+    def find_newest_us(self) -> int | None:
+        return max((one.newest_us for one in self._entries.values() if one.newest_us is not None), default=None)
+
+    def list_unapplied(self) -> list[ObjectKey]:
+        return [key for key, entry in self._entries.items() if entry.needs_initializing]
+
+    def admit_objects(self) -> Iterator[tuple[str, Manifest]]:
+        """Yield what `admit_all` returns."""
+        context = Context.of(entry.manifest for entry in self._entries.values() if entry.kind in LOOKED_UP)
+        yield from build_missing_namespaces(self._entries)
+        for entry in self._entries.values():
+            manifest = entry.manifest
+            fill_in(entry.kind, manifest, context)
+            yield entry.kind, manifest
