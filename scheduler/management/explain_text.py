@@ -1,7 +1,6 @@
 """What `explain` tells people of one pod: a sentence, the reasons, the best three nodes, the three layers of scores."""
 
 from collections.abc import Iterator
-from typing import Any
 
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.cycle.scores import Scores
@@ -109,17 +108,20 @@ def _podium(names: list[str], scores: Scores, best: list[int]) -> list[str]:
 
 def _behind(scores: Scores, at: int) -> str:
     """`-4: NodeResourcesFit -6, ImageLocality +2`."""
-    gaps = ((name, int(row[at] - row[scores.winner])) for name, row in _weighted(scores).items())
-    parts = [f"{name} {gap:+d}" for name, gap in gaps if gap]
-    total = int(scores.totals[at] - scores.totals[scores.winner])
     if at == scores.winner:
         return "chosen"
+    gaps = (
+        (name, _get_weighted(scores, name, at) - _get_weighted(scores, name, scores.winner))
+        for name in scores.normalized
+    )
+    parts = [f"{name} {gap:+d}" for name, gap in gaps if gap]
+    total = int(scores.totals[at] - scores.totals[scores.winner])
     return f"{total}: {', '.join(parts)}" if parts else "0: all scores are equal"
 
 
 def _ties(names: list[str], scores: Scores) -> Iterator[str]:
     if len(scores.tied) > 1:
-        tied = sorted(names[at] for at in scores.tied.tolist())
+        tied = sorted([names[at] for at in scores.tied.tolist()])
         nodes = count(len(tied), "node")
         yield f"  {nodes} tie for the highest score (random tie-break): {some(tied[:TIES_TOLD], len(tied))}."
 
@@ -137,9 +139,8 @@ def _layers(cycle: Cycle, scores: Scores, names: list[str], best: list[int]) -> 
 
 
 def _cell(scores: Scores, name: str, at: int) -> str:
-    layers: tuple[Any, ...] = (scores.raw[name][at], scores.normalized[name][at], scores.weighted(name)[at])
-    return " → ".join(map(str, layers))
+    return f"{scores.raw[name].item(at)} → {scores.normalized[name].item(at)} → {_get_weighted(scores, name, at)}"
 
 
-def _weighted(scores: Scores) -> dict[str, Any]:
-    return {name: scores.weighted(name) for name in scores.normalized}
+def _get_weighted(scores: Scores, name: str, at: int) -> int:
+    return scores.normalized[name].item(at) * scores.weights[name]

@@ -12,7 +12,10 @@ from difflib import get_close_matches
 from functools import cache, lru_cache
 from itertools import islice
 from pathlib import Path
+from types import GenericAlias
 from typing import Any
+
+import msgspec
 
 from scheduler.engine.errors import Invalid
 from scheduler.manifests.kinds import API_VERSIONS
@@ -108,16 +111,22 @@ def _lines(text: str) -> Iterator[tuple[str, str]]:
 
 def _has_unknown(value: Manifest, of: Type) -> bool:
     """Without paths, as nearly every object has known fields only. Goes no deeper than types do."""
-    names, types = of.names, of.inner
-    for name, inner in value.items():
-        if name not in names:
-            return True
-        if name not in types:
-            continue
-        for one in inner if inner.__class__ is list else (inner,):
-            if one.__class__ is dict and _has_unknown(one, types[name]):
-                return True
+    try:
+        msgspec.convert(value, _build_schema(of))
+    except msgspec.ValidationError:
+        return True
     return False
+
+
+@cache
+def _build_schema(of: Type) -> Any:
+    """Return a struct that refuses unknown fields and nothing else, so that msgspec walks the object."""
+    types: dict[str, Any] = dict.fromkeys(sorted(of.names), Any)
+    for name, inner in of.inner.items():
+        one = _build_schema(inner) | str | int | float | bool | None
+        types[name] = one | GenericAlias(list, one | list)
+    fields = [(name, annotation, None) for name, annotation in types.items()]
+    return msgspec.defstruct("Schema", fields, forbid_unknown_fields=True, gc=False)
 
 
 def _unknown(value: Any, root: Type) -> Iterator[Unknown]:

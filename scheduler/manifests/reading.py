@@ -415,14 +415,14 @@ class Reader:
 
     def _put_aside(self, kind: str, manifest: Manifest, item: Item) -> Entry:
         unknown = unknown_fields(manifest)
-        strip_nulls(manifest)
+        text = _strip_and_encode(manifest)
         if kind == "Node":
             info = read_field(manifest.get("status"), dict, {}).get("nodeInfo")
             self._kubelet_versions.add(str(read_field(info, dict, {}).get("kubeletVersion")))
         return Entry(
             kind,
             self.texts,
-            self.texts.put(msgspec.json.encode(manifest)),
+            self.texts.put(text),
             item.file,
             item.line,
             bool(self._complaints(kind, manifest)),
@@ -435,6 +435,8 @@ class Reader:
 
     def _complaints(self, kind: str, manifest: Manifest) -> list[Invalid]:
         faults = complaints(kind, manifest, null_free=True, webhooks=self.webhooks)
+        if not faults:
+            return faults
         newer = [fault for fault in faults if is_newer_value(manifest, fault)]
         for fault in newer:
             example = f"{about(key_of(kind, manifest))}: {fault.path}"
@@ -456,6 +458,17 @@ class Reader:
         count = self.report.of(kind)
         count.wrong += 1
         count.found += found
+
+
+def _strip_and_encode(manifest: Manifest) -> bytes:
+    """Remove nulls in place and return the JSON. Most objects have nulls only in their status."""
+    if isinstance(status := manifest.get("status"), dict):
+        strip_nulls(status)
+    text = msgspec.json.encode(manifest)
+    if b":null" not in text:
+        return text
+    strip_nulls(manifest)
+    return msgspec.json.encode(manifest)
 
 
 def _check_discovered(name: str, head: bytes) -> None:
@@ -564,6 +577,8 @@ def _is_bookmark(value: Any) -> bool:
     if not isinstance(value, dict) or not isinstance(value.get("metadata"), dict):
         return False
     metadata = value["metadata"]
+    if metadata.get("name"):
+        return False
     given = {name for name, content in metadata.items() if content}
     return "resourceVersion" in given and not given - {"resourceVersion", "annotations"}
 

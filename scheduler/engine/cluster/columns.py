@@ -77,6 +77,14 @@ class Columns:
     def row_of(self) -> dict[str, int]:
         return {node.name: row for row, node in enumerate(self.nodes)}
 
+    @cached_property
+    def _rows_by_image(self) -> dict[str, list[int]]:
+        rows: dict[str, list[int]] = {}
+        for row, node in enumerate(self.nodes):
+            for name in image_names(node):
+                rows.setdefault(name, []).append(row)
+        return rows
+
     # --- reading ------------------------------------------------------------------------------------------------------
 
     def __getitem__(self, key: Key) -> NDArray[Any]:
@@ -103,7 +111,7 @@ class Columns:
                 values = self.label_values.setdefault(key[1], Vocabulary(None))
                 vector[:] = [values.add(_label(node, key[1])) for node in self.nodes]
             elif key[0] == "image":
-                vector[:] = [key[1] in image_names(node) for node in self.nodes]
+                vector[self._rows_by_image.get(key[1], [])] = True
             self._owned.add(key)
             self.vectors[key] = vector
         return vector
@@ -183,6 +191,7 @@ class Columns:
         self._changed(row, node=True)
 
     def _write_images(self, row: int, node: Node) -> None:
+        self.__dict__.pop("_rows_by_image", None)
         tracked = self._keys("image")
         names = image_names(node) if tracked else {}
         for key in tracked:

@@ -78,6 +78,8 @@ class Trace:
     def feasible(self) -> list[str]:
         """Names of the nodes that passed, in the order found: the rows of every score array."""
         names = self.names
+        if np.array_equal(self.cycle.feasible, self.cycle.snapshot.columns.all_rows):
+            return list(names)
         return [names[row] for row in self.cycle.feasible.tolist()]
 
     @cached_property

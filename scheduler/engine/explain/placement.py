@@ -60,9 +60,10 @@ def _describe_selection(cycle: Cycle) -> str:
     if scores is None or not cycle.needs_scoring:
         return ""
     score = f". Score {scores.totals.max()}{describe_runner_up(names, scores)}"
-    if tied := [f"`{names[place]}`" for place in scores.tied.tolist() if place != scores.winner]:
+    if len(tied := scores.tied[scores.tied != scores.winner]):
+        more = f" and {len(tied) - 1} more" if len(tied) > 1 else ""
         caveat = "" if cycle.profile.behavior.equal_tie_chances else " (the real chances are unequal in this version)"
-        return f"{score}. Random tie-break with {list_some(tied, 1)}{caveat}"
+        return f"{score}. Random tie-break with `{names[tied[0]]}`{more}{caveat}"
     return f"{score}. {describe_deciding_plugins(scores)}"
 
 

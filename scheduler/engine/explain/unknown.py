@@ -2,9 +2,13 @@
 
 from collections.abc import Iterable
 
+import numpy as np
+
+from scheduler.engine.cluster.nodes import Nodes
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.framework.reasons import ReasonCode, decode_reason
 from scheduler.engine.objects import KubernetesObject
+from scheduler.engine.values.arrays import BoolArray
 
 SOURCE_KEY, DESCRIBE_SOURCE = "podium.dev/source", "kubectl-describe"
 DESCRIBE_OMITS = "kubectl describe omits fields that decide scheduling, such as affinity"
@@ -16,7 +20,14 @@ def has_described(objects: Iterable[KubernetesObject]) -> bool:
 
 
 def uses_described(cycle: Cycle) -> bool:
-    return has_described((cycle.pod.pod, *cycle.snapshot.columns.nodes))
+    columns = cycle.snapshot.columns
+    if columns.memo is None:
+        return has_described((cycle.pod.pod, *columns.nodes))
+    return has_described([cycle.pod.pod]) or bool(columns.memo.scores(SOURCE_KEY, "node", _mark_described).any())
+
+
+def _mark_described(nodes: Nodes) -> BoolArray:
+    return np.array([has_described([node]) for node in nodes.columns.node_objects(nodes.rows)], np.bool_)
 
 
 def is_unsupported(message: str) -> bool:

@@ -151,7 +151,8 @@ class QueueControl:
         new: KubernetesObject | None,
     ) -> None:
         """Move those that a hint speaks for, in the order that activeQ would have them, whatever way they came here."""
-        for queued, strategy, hint in sorted(self._woken(candidates, event, old, new), key=_by_order):
+        woken = sorted(self._woken(candidates, event, old, new), key=_by_order) if candidates else ()
+        for queued, strategy, hint in woken:
             self._requeue(queued.pod, queued.entry, queued.place, strategy, event.label, hint)
         self._record(event, old, new, len(self.queue.in_flight) > 0)
 

@@ -38,7 +38,8 @@ def duplicate(path: str, value: object) -> Invalid:
 
 def spelled(path: str, text: str, rule: Callable[[str], Sequence[str]]) -> Iterator[Invalid]:
     """`rule`: one of `syntax`'s functions."""
-    yield from (fault(path, text, complaint) for complaint in rule(text))
+    for complaint in rule(text):
+        yield fault(path, text, complaint)
 
 
 def one_of(path: str, value: str | None, supported: tuple[str, ...]) -> Iterator[Invalid]:

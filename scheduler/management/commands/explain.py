@@ -4,14 +4,13 @@ import sys
 from argparse import ArgumentParser
 from collections.abc import Iterator
 from itertools import islice
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 
 from scheduler.engine.analysis.diagnosis.pods import Outcome
 from scheduler.engine.analysis.workloads import find_top_owner
 from scheduler.engine.objects.base import get_key
-from scheduler.management.explain_fixes import Fixes
 from scheduler.management.explain_text import told
 from scheduler.management.explaining import Explained, Explainer
 from scheduler.management.offline import Input
@@ -19,6 +18,9 @@ from scheduler.management.offline_command import OfflineCommand
 from scheduler.management.progress import told_on
 from scheduler.management.text import plain
 from scheduler.management.workload_text import describe_workload, format_workloads
+
+if TYPE_CHECKING:
+    from scheduler.management.explain_fixes import Fixes
 
 WIDTH, WRONG_USE = 80, 2
 
@@ -74,10 +76,14 @@ exit codes: 0 explained, 1 something in the files is wrong (told as error: FILE:
             else:
                 self._write_table(found, explainer)
 
-    def _get_fixes(self, one: Explained) -> Fixes | None:
+    def _get_fixes(self, one: Explained) -> "Fixes | None":
+        if not self.wants_fixes:
+            return None
+        from scheduler.management.explain_fixes import Fixes  # slow to import
+
         if not one.has_result or (one.diagnosis and one.diagnosis.outcome is Outcome.DISPUTED):
             return None
-        return Fixes(one.simulation) if self.wants_fixes and one.simulation and not one.forbidden else None
+        return Fixes(one.simulation) if one.simulation and not one.forbidden else None
 
     def _build_reports(self, explained: Iterator[Explained], explainer: Explainer) -> Iterator[dict[str, Any]]:
         """Workloads without a pod go to standard error, so that a list never mixes two shapes."""

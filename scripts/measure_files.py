@@ -1,0 +1,165 @@
+#!/usr/bin/env python
+"""Compare the commands that read files with those of another checkout, and measure how the engine scales."""
+
+import argparse
+import os
+import resource
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from concurrent.futures import ProcessPoolExecutor
+from functools import partial
+from pathlib import Path
+from statistics import median
+from typing import Any, NamedTuple, TypeVar
+
+from make_big_dump import a_node, a_pod
+
+ROOT = Path(__file__).resolve().parent.parent
+sys.path.insert(0, str(ROOT))
+
+PARTS = ("small", "explain", "diagnose", "growth", "shapes")
+PENDING = 2_000
+T = TypeVar("T")
+
+
+class Usage(NamedTuple):
+    wall_s: float
+    cpu_s: float
+    peak_mib: float
+
+
+def run_command(checkout: Path, *arguments: str | Path) -> Usage:
+    start = time.perf_counter()
+    command = [checkout / ".venv/bin/python", "manage.py", *arguments]
+    with subprocess.Popen(command, cwd=checkout, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
+        assert process.stderr
+        errors = process.stderr.read().decode()
+        _, status, usage = os.wait4(process.pid, 0)
+    if status:
+        sys.exit(f"{arguments[0]} failed in {checkout}:\n{errors}")
+    return Usage(time.perf_counter() - start, usage.ru_utime + usage.ru_stime, usage.ru_maxrss / 1024)
+
+
+def import_dump(checkout: Path, file: Path) -> Usage:
+    """Import into an empty SQLite database."""
+    os.environ["PODIUM_HOME"] = tempfile.mkdtemp(dir=file.parent)
+    run_command(checkout, "migrate")
+    return run_command(checkout, "import_cluster", "measured", "-f", file)
+
+
+def write_dump(directory: Path, *sizes: int) -> Path:
+    path = directory / f"{'-'.join(map(str, sizes))}.json"
+    if not path.exists():
+        with path.open("w") as file:
+            subprocess.run(
+                [sys.executable, ROOT / "scripts/make_big_dump.py", *map(str, sizes)], stdout=file, check=True
+            )
+    return path
+
+
+def print_ratio(title: str, value: float, reference: float) -> None:
+    print(f"{title}: {value:.4g} / {reference:.4g} = {value / reference:.3g}", flush=True)
+
+
+def compare_commands(title: str, ours: Callable[[], Usage], baseline: Callable[[], Usage], runs: int) -> None:
+    pairs = [(ours(), baseline()) for _ in range(runs)]
+    for index, name in enumerate(Usage._fields):
+        print_ratio(f"{title}, {name}", *(median(pair[side][index] for pair in pairs) for side in (0, 1)))
+
+
+def run_isolated(function: Callable[..., T], *arguments: Any) -> T:
+    """Run in a new process, which has its own caches and peak memory."""
+    with ProcessPoolExecutor(1) as pool:
+        return pool.submit(function, *arguments).result()
+
+
+def time_call(function: Callable[[], T]) -> tuple[T, float]:
+    start = time.process_time()
+    return function(), time.process_time() - start
+
+
+def get_peak_mib() -> float:
+    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
+
+
+def measure_state(file: Path) -> dict[str, float]:
+    from scheduler.engine.simulation.batch import iterate_attempts
+    from scheduler.engine.simulation.fork import fork
+    from scheduler.management.offline import read
+
+    simulation, load_s = time_call(read([str(file)], None, lazy=True).load_simulation)
+    _, columns_s = time_call(lambda: len(simulation.cluster.snapshot()))
+    fork_s = median(time_call(partial(fork, simulation))[1] for _ in range(9))
+    attempts, run_s = time_call(
+        lambda: sum(1 for _ in iterate_attempts(simulation, lambda *_: None, smallest_name=False))
+    )
+    return {
+        "load_s": load_s + columns_s,
+        "fork_s": fork_s,
+        "pod_ms": 1000 * run_s / attempts,
+        "peak_mib": get_peak_mib(),
+    }
+
+
+def measure_shapes() -> None:
+    """Try pods that differ in requests, labels and selectors. None is kept, so only the caches can grow."""
+    from scheduler.engine.objects import Pod, decode
+    from scheduler.engine.simulation.batch import load_simulation
+
+    simulation = load_simulation([a_node(index) for index in range(1_000)], None)
+    snapshot = simulation.cluster.snapshot()
+    for number in range(1, 30_001):
+        manifest, labels = a_pod(number, None), {"app": f"app-{number}"}
+        manifest["metadata"]["labels"] = labels
+        manifest["spec"]["containers"][0]["resources"] = {"requests": {"memory": f"{number}Mi"}}
+        spread = {"maxSkew": 1, "topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "DoNotSchedule"}
+        manifest["spec"]["topologySpreadConstraints"] = [spread | {"labelSelector": {"matchLabels": labels}}]
+        pod = decode("Pod", manifest)
+        assert isinstance(pod, Pod)
+        simulation.new_cycle(pod, snapshot=snapshot, all_nodes=True).run()
+        if number == 1 or number % 5_000 == 0:
+            print(f"peak_mib after shape {number:,}: {get_peak_mib():.0f}", flush=True)
+
+
+def measure_part(part: str, baseline: Path, directory: Path, runs: int) -> None:
+    if part == "shapes":
+        run_isolated(measure_shapes)
+        return
+    sizes = {"small": (5, 10, 1), "explain": (2_000, 20_000, 1_000)}.get(part, (5_000, 50_000, PENDING))
+    file = write_dump(directory, *sizes)
+    if part == "growth":
+        tenth = write_dump(directory, 500, 4_800 + PENDING, PENDING)
+        large, small = run_isolated(measure_state, file), run_isolated(measure_state, tenth)
+        print_ratio("fork / load, cpu_s", large["fork_s"], large["load_s"])
+        for name in ("pod_ms", "peak_mib"):
+            print_ratio(f"tenfold cluster, {name}", large[name], small[name])
+    elif part == "diagnose":
+        diagnose = partial(run_command, ROOT, "diagnose", "-f", file)
+        compare_commands("diagnose / import", diagnose, partial(import_dump, baseline, file), runs)
+    else:
+        ours, theirs = (partial(run_command, checkout, "explain", "-f", file) for checkout in (ROOT, baseline))
+        compare_commands(f"explain, {sizes[0]:,} nodes", ours, theirs, runs * 3 if part == "small" else runs)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("baseline", type=Path, help="a checkout with its own .venv")
+    parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS)
+    parser.add_argument("--runs", type=int, default=3, help="alternating runs of each command")
+    options = parser.parse_args()
+    baseline = options.baseline.resolve()
+    with tempfile.TemporaryDirectory(prefix="podium-measure-") as name:
+        for variable in ("PYTHONDONTWRITEBYTECODE", "PYTHONUNBUFFERED", "DATABASE_URL", "REDIS_URL"):
+            os.environ.pop(variable, None)
+        os.environ |= {"PODIUM_HOME": name, "PYTHONPYCACHEPREFIX": f"{name}/bytecode"}
+        for checkout in (ROOT, baseline):  # compiles the bytecode, as installing does
+            run_command(checkout, "explain", "-f", write_dump(Path(name), 5, 10, 1))
+        for part in options.only:
+            measure_part(part, baseline, Path(name), options.runs)
+
+
+if __name__ == "__main__":
+    main()
