@@ -84,8 +84,11 @@ def _run_file_command(argv: list[str]) -> None:
     """Run a command without `django.setup()`, which imports the models, the admin and Celery."""
     settings.INSTALLED_APPS  # noqa: B018 - reports invalid settings
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy would start a thread per core, and none is used
-    gc.set_threshold(GC_THRESHOLD)
+    gc.disable()  # importing creates no garbage
     command = _customize_command(load_command_class("scheduler", argv[1]), argv[1])
+    gc.freeze()
+    gc.set_threshold(GC_THRESHOLD)
+    gc.enable()
     atexit.register(gc.freeze)  # skips the final collection
     command.run_from_argv(argv)
 

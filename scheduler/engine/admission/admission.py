@@ -115,7 +115,8 @@ def _admit_pod(pod: Manifest, context: Context) -> None:
     _admit_priority(spec, context)
     if new_pods.is_new(pod):
         _add_policies(metadata["namespace"], spec, context)
-    _merge_label_keys(spec.get("affinity") or {}, metadata.get("labels") or {})
+    if affinity := spec.get("affinity"):
+        _merge_label_keys(affinity, metadata.get("labels") or {})
 
 
 def _add_policies(namespace: str, spec: Manifest, context: Context) -> None:

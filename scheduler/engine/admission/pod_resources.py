@@ -20,7 +20,7 @@ _OVERCOMMITTABLE = (CPU, MEMORY)
 def set_defaults(pod: Manifest) -> None:
     """All of them, in the API server's order."""
     spec = pod["spec"]
-    for resources in _resource_lists(pod):
+    for resources in filter(None, _resource_lists(pod)):
         round_up(resources)
     for container in (*spec.get("containers", ()), *spec.get("initContainers", ())):
         _requests_from_limits(container)
@@ -38,10 +38,12 @@ def _resource_lists(pod: Manifest) -> Iterator[ResourceList | None]:
     spec, status = pod["spec"], pod.get("status", {})
     statuses = (*status.get("containerStatuses", ()), *status.get("initContainerStatuses", ()))
     for owner in (spec, *spec.get("containers", ()), *spec.get("initContainers", ()), *statuses):
-        resources = owner.get("resources", {})
-        yield from (resources.get("requests"), resources.get("limits"))
+        if resources := owner.get("resources"):
+            yield resources.get("requests")
+            yield resources.get("limits")
     yield spec.get("overhead")
-    yield from (one.get("allocatedResources") for one in statuses)
+    for one in statuses:
+        yield one.get("allocatedResources")
 
 
 def _requests_from_limits(container: Manifest) -> None:

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Literal, NamedTuple, TypeAlias
 
-from scheduler.engine.cluster.pod_info import PodInfo, PodShape
+from scheduler.engine.cluster.pod_info import MAX_SHAPES, PodInfo, PodShape
 from scheduler.engine.errors import Invalid
 from scheduler.engine.labels import NOTHING, Selector, label_selector
 from scheduler.engine.objects import KubernetesObject, Pod, PodAffinity, PodAffinityTerm
@@ -84,7 +84,7 @@ def terms_of(pod: Pod, namespace: str) -> Terms:
     )
 
 
-@lru_cache(maxsize=16384)
+@lru_cache(maxsize=MAX_SHAPES)
 def _terms_of_shape(shape: PodShape, namespace: str) -> Terms | str:
     """The terms, or what is wrong with them."""
     try:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
+from operator import attrgetter
 from typing import Any, TypeAlias
 
 import msgspec
@@ -23,6 +24,8 @@ from scheduler.engine.objects import (
 )
 from scheduler.engine.values.requests import PODS, compute_legacy_nonzero, host_ports, pod_requests
 
+MAX_SHAPES = 10_000
+"""The size of each cache that is keyed by shape."""
 SIDECAR_SHARE = "sidecar:"
 """Prefix of the `nonzero` columns that hold what `compute_legacy_nonzero` leaves out."""
 HostPort: TypeAlias = tuple[str, str, int]
@@ -43,7 +46,7 @@ class Kind:
     is_terminating: bool
 
 
-_kind = lru_cache(maxsize=65536)(Kind)
+_kind = lru_cache(maxsize=MAX_SHAPES)(Kind)
 
 
 class _Template(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -61,7 +64,7 @@ class _Template(msgspec.Struct, frozen=True, omit_defaults=True):
 
 _encode = msgspec.json.Encoder().encode
 _replace = msgspec.structs.replace
-_KEPT_SHAPES = 16384
+_get_parts = attrgetter(*_Template.__struct_fields__)
 
 
 class PodShape:
@@ -111,10 +114,10 @@ class PodShape:
         return _encode(self.pod.spec.tolerations)
 
 
-@lru_cache(maxsize=_KEPT_SHAPES)
+@lru_cache(maxsize=MAX_SHAPES)
 def shape_of_key(key: bytes) -> PodShape:
     shape = PodShape(key)
-    if len(_of_parts) >= _KEPT_SHAPES:
+    if len(_of_parts) >= MAX_SHAPES:
         _of_parts.clear()
     _of_parts[_identity(shape.pod.spec)] = shape
     return shape
@@ -139,18 +142,14 @@ def _identity(spec: PodSpec) -> tuple[int, ...]:
 
 def _shape_of(spec: PodSpec) -> PodShape:
     known = _of_parts.get(_identity(spec))
-    return known if known is not None else shape_of_key(_encode(_Template(**_parts(spec))))
-
-
-def _parts(spec: PodSpec) -> dict[str, Any]:
-    return {name: getattr(spec, name) for name in _Template.__struct_fields__}
+    return known if known is not None else shape_of_key(_encode(_Template(*_get_parts(spec))))
 
 
 def sharing(pod: Pod) -> Pod:
     """The same pod with its template's own objects in place of equal ones: thousands of replicas hold them once."""
     if _identity(pod.spec) in _of_parts:
         return pod
-    shape = _shape_of(pod.spec)
+    shape = shape_of_key(_encode(_Template(*_get_parts(pod.spec))))
     return _replace(pod, spec=_replace(pod.spec, **shape.parts)) if shape.is_exact else pod
 
 

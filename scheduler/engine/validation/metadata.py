@@ -24,7 +24,8 @@ def metadata(kind: str, meta: ObjectMeta) -> Iterator[Invalid]:
     elif meta.namespace:
         yield from spelled("metadata.namespace", meta.namespace, syntax.dns_label)
     yield from labels("metadata.labels", meta.labels)
-    yield from _annotations("metadata.annotations", meta.annotations or {})
+    if meta.annotations:
+        yield from _annotations("metadata.annotations", meta.annotations)
 
 
 def labels(path: str, given: dict[str, str] | None) -> Iterator[Invalid]:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 import numpy as np
 
 from scheduler.engine.cluster.domains import ALL, Counted
-from scheduler.engine.cluster.pod_info import PodInfo, PodShape
+from scheduler.engine.cluster.pod_info import MAX_SHAPES, PodInfo, PodShape
 from scheduler.engine.cluster.selection import affinity_matches, kept, tolerated
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.framework import BoolArray, CycleContext
@@ -68,7 +68,7 @@ def own_constraints(pod: PodInfo, action: str) -> Sequence[Constraint]:
     return _of_shape(pod.shape, pod.kind.labels if by_labels else (), action)
 
 
-@lru_cache(maxsize=16384)
+@lru_cache(maxsize=MAX_SHAPES)
 def _of_shape(shape: PodShape, labels: tuple[tuple[str, str], ...], action: str) -> tuple[Constraint, ...]:
     pod = Pod(metadata=ObjectMeta(labels=dict(labels)), spec=shape.pod.spec)
     return tuple(constraints_of(pod, action))
