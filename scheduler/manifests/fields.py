@@ -113,7 +113,7 @@ def _has_unknown(value: Manifest, of: Type) -> bool:
     """Without paths, as nearly every object has known fields only. Goes no deeper than types do."""
     try:
         msgspec.convert(value, _build_schema(of))
-    except msgspec.ValidationError:
+    except (msgspec.ValidationError, UnicodeEncodeError):
         return True
     return False
 

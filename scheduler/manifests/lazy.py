@@ -20,7 +20,7 @@ class LazyManifests(Collection[Manifest]):
         return (entry.manifest for entry in self._entries.values())
 
     def __contains__(self, manifest: object) -> bool:
-        return manifest in iter(self)
+        return any(one == manifest for one in self)
 
     def find_newest_us(self) -> int | None:
         return max((one.newest_us for one in self._entries.values() if one.newest_us is not None), default=None)
