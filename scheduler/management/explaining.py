@@ -83,6 +83,7 @@ class Explainer:
         self.forbidden = initialize_unapplied(
             simulation, given.list_unapplied(), ephemeral_claims=workloads and key not in pods
         )
+        pods = {name: simulation.pods.get(name, pod) for name, pod in pods.items()}  # now with their generated claims
         if key in pods:
             self.pods = [(simulation, _check_pending(pods[key]))]
             return

@@ -175,7 +175,8 @@ def attempts(
         _advance(run.simulation)
         if key not in run.forbidden:
             run.simulation.handle(AddObject("Pod", manifest))
-            if manifest["spec"].get("volumes") and key_of("Pod", manifest) in run.unapplied:
+            has_claims = manifest["spec"].get("volumes") or manifest["spec"].get("resourceClaims")
+            if has_claims and key_of("Pod", manifest) in run.unapplied:
                 run.simulation.handle(InitializeObjects((key_of("Pod", manifest),)))
         if together and number < len(run.arriving):
             continue

@@ -19,6 +19,7 @@ from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.values.requests import pod_requests
 from scheduler.services.profiles import change_version
+from tests.engine.device_builders import USES_TEMPLATE, a_claim_template, a_device_class, a_slice
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 VECTORS = Path(__file__).parents[1] / "vectors" / "versions"
@@ -115,3 +116,10 @@ def test_earlier_cycles_keep_their_version():
     assert services.cycle_step(cluster.pk).decision == before
     call_command("step", cluster.name, "--by", "phase", "--kube-version", "1.35", stdout=io.StringIO())
     assert store.state_at(cluster.pk).open_cycle.profile.weight("DynamicResources") == 2
+
+
+@pytest.mark.parametrize("command", ["explain", "diagnose", "simulate"])
+def test_a_new_pod_gets_its_claim_from_a_template(run, command):
+    objects = [a_node("n1"), a_device_class(), a_slice("n1", "a100"), a_claim_template()]
+    output = run(command, [*objects, a_pod("p", resourceClaims=USES_TEMPLATE)])
+    assert {"explain": "scheduled to n1", "diagnose": "can be scheduled", "simulate": "1 scheduled"}[command] in output

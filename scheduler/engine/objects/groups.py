@@ -18,6 +18,10 @@ GROUPS: dict[str, tuple[str, ...]] = {
     **dict.fromkeys(("CSIDriver", "CSINode", "CSIStorageCapacity", "StorageClass", "VolumeAttachment"), _STORAGE),
     **dict.fromkeys(("CronJob", "Job"), ("batch",)),
     **dict.fromkeys(("AdvancedStatefulSet", "CloneSet", "UnitedDeployment"), (_KRUISE,)),
+    **dict.fromkeys(
+        ("DeviceClass", "DeviceTaintRule", "ResourceClaim", "ResourceClaimTemplate", "ResourceSlice"),
+        ("resource.k8s.io",),
+    ),
     "PodDisruptionBudget": ("policy",),
     "PriorityClass": ("scheduling.k8s.io",),
     "RuntimeClass": ("node.k8s.io",),

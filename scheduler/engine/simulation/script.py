@@ -48,6 +48,8 @@ def play_due(state: SimulationState) -> None:
             state.changes.manifests[step.kind, step.namespace, step.name] = manifest
         if step.action == "add":
             simulation_objects.add(state, AddObject(step.kind, manifest))
+            if isinstance(pod := state.cluster.get(step.kind, step.namespace, step.name), Pod):
+                simulation_objects.create_resource_claims(state, pod)
         elif step.action == "update":
             simulation_objects.update(state, UpdateObject(step.kind, manifest))
         elif step.action == DRAIN:

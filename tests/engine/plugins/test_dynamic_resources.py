@@ -13,6 +13,7 @@ from scheduler.engine.explain.pending.text import summarize_pending
 from scheduler.engine.explain.steps import evaluate
 from scheduler.engine.framework.fixes.change import Clone
 from scheduler.engine.settings import Settings, set_version
+from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.validation import validate
 from tests.cluster.differential import find_difference
 from tests.engine.builders import a_cycle, a_node, a_pod, only
@@ -70,6 +71,7 @@ def test_deleting_a_pod_frees_its_device_and_wakes_the_next():
     assert "is in use. Matching devices are held by `default/a`." in summarize_pending(cycle)
     assert evaluate(explain_filters(cycle, 0)[-1].steps) == ("cannot allocate all claims",)
     assert preview_reschedule(scenario.simulation, "default/a").decision.node == "n1"
+    scenario.simulation = decode_checkpoint(encode_checkpoint(scenario.simulation))
     scenario.delete("Pod", "a")
     assert scenario.schedule() == "n1"
     assert list_held(scenario) == {"b-gpu-0": [f"{DRIVER}/n1/gpu-0"]}

@@ -139,7 +139,7 @@ def _candidates(simulation: Simulation, pod: Pod, cycle: Cycle, depth: int = 0) 
     if depth == DEEPEST or not found or any(_is_enough(simulation, pod, one) for one in found):
         return found
     deeper = [more for one in found[:DEEPENED] for more in _with_more(simulation, pod, one[0], depth)]
-    return in_order([*found, *(more for more in deeper if more not in found)])
+    return in_order([*found, *(more for more in deeper if all(more[0] != one[0] for one in found))])
 
 
 def _is_enough(simulation: Simulation, pod: Pod, candidate: Candidate) -> bool:
