@@ -22,6 +22,7 @@ OFFLINE_GROUPS = {
         "diagnose": "List the workloads with pending or missing pods, and why",
         "explain": "Show why a pod is pending, or where it would be scheduled",
         "simulate": "Schedule all pending pods",
+        "what-if": "Try a release, an outage, a drain or a change of capacity",
         "plan": "Show how a UnitedDeployment would distribute its replicas",
     },
     "Extend and verify the scheduler": {
@@ -37,7 +38,10 @@ GROUPS = {
     },
     "Import and export": {
         "import-cluster": "Store a cluster from files or from an API server",
+        "watch": "Keep a stored cluster in step with a live one",
         "export-cluster": "Print a stored cluster as Kubernetes objects",
+        "backup": "Save all clusters, users and settings to a file",
+        "restore": "Load a backup into an empty data directory",
     },
     "Work with a stored cluster": {
         "step": "Run one cycle, phase or event",
@@ -57,7 +61,7 @@ GROUPS = {
 }
 COMMANDS = [name for group in GROUPS.values() for name in group]
 OFFLINE_COMMANDS = {name for group in OFFLINE_GROUPS.values() for name in group}
-FILE_COMMANDS = ("diagnose", "explain", "simulate", "plan")
+FILE_COMMANDS = ("diagnose", "explain", "simulate", "what-if", "plan")
 # Needed to operate an installed copy, so `podium` accepts them without listing them.
 DJANGO_COMMANDS = ["changepassword", "check", "clearsessions", "collectstatic", "createsuperuser", "migrate", "shell"]
 DJANGO_OPTIONS = {"--settings", "--pythonpath", "--traceback", "--verbosity", "--force-color", "--version"}
@@ -85,7 +89,7 @@ def _run_file_command(argv: list[str]) -> None:
     settings.INSTALLED_APPS  # noqa: B018 - reports invalid settings
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy would start a thread per core, and none is used
     gc.disable()  # importing creates no garbage
-    command = _customize_command(load_command_class("scheduler", argv[1]), argv[1])
+    command = _customize_command(load_command_class("scheduler", argv[1].replace("-", "_")), argv[1])
     gc.freeze()
     gc.set_threshold(GC_THRESHOLD)
     gc.enable()

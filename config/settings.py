@@ -3,6 +3,8 @@
 import secrets
 
 from config import installation
+from config.auth import *  # noqa: F403
+from config.auth import AUTH_APPS, AUTH_MIDDLEWARE
 from config.env import (
     broker_url,
     build_channel_prefix,
@@ -46,7 +48,6 @@ CSRF_TRUSTED_ORIGINS = env_list("CSRF_TRUSTED_ORIGINS")
 _local_only = are_all_local([HOST, *ALLOWED_HOSTS, *CSRF_TRUSTED_ORIGINS]) and not env_bool("HTTPS_ONLY")
 PODIUM_ANONYMOUS_READ = env_str("PODIUM_ANONYMOUS_READ", "loopback" if _local_only else "nobody")
 PODIUM_METRICS_TOKEN = env_str("PODIUM_METRICS_TOKEN")  # lets Prometheus read /metrics from elsewhere
-PODIUM_LOGIN_ATTEMPTS = env_int("PODIUM_LOGIN_ATTEMPTS", 10, 0, 1_000_000)  # that may fail in 5 minutes; 0: no limit
 PODIUM_MAX_UPLOAD_MIB = env_int("PODIUM_MAX_UPLOAD_MIB", 1024)
 PODIUM_KUBECONFIG = env_str("PODIUM_KUBECONFIG")  # a path; the import page offers its contexts
 
@@ -59,6 +60,7 @@ INSTALLED_APPS = [
     "whitenoise.runserver_nostatic",
     "django.contrib.staticfiles",
     "channels",
+    *AUTH_APPS,
     "scheduler.apps.SchedulerConfig",
     "dashboard.apps.DashboardConfig",
 ]
@@ -72,6 +74,7 @@ MIDDLEWARE = [
     "django.contrib.auth.middleware.AuthenticationMiddleware",
     "django.contrib.messages.middleware.MessageMiddleware",
     "django.middleware.clickjacking.XFrameOptionsMiddleware",
+    *AUTH_MIDDLEWARE,
     "dashboard.access.AccessMiddleware",
     "dashboard.common.errors.RefusedMethods",
 ]
@@ -109,15 +112,6 @@ CHANNEL_LAYERS = {
             "prefix": build_channel_prefix(REDIS_URL),
         },
     }
-}
-
-CACHES = {
-    "default": {"BACKEND": "django.core.cache.backends.locmem.LocMemCache"},
-    "logins": {  # failed ones; each web process counts for itself
-        "BACKEND": "django.core.cache.backends.locmem.LocMemCache",
-        "LOCATION": "logins",
-        "OPTIONS": {"MAX_ENTRIES": 10_000},
-    },
 }
 
 CELERY_BROKER_URL = broker_url(REDIS_URL)
@@ -176,11 +170,6 @@ SESSION_COOKIE_SECURE = CSRF_COOKIE_SECURE = env_bool("HTTPS_ONLY")
 SECURE_CONTENT_TYPE_NOSNIFF = True
 SECURE_REFERRER_POLICY = "same-origin"
 X_FRAME_OPTIONS = "DENY"
-AUTH_PASSWORD_VALIDATORS = [
-    {"NAME": "dashboard.passwords.Long", "OPTIONS": {"min_length": 10}},
-    {"NAME": "dashboard.passwords.Unlike"},
-    {"NAME": "dashboard.passwords.Uncommon"},
-]
 
 LOGGING = {
     "version": 1,

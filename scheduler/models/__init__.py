@@ -1,5 +1,6 @@
 """Persistence: the log of events, and tables of the current state that can be rebuilt from it."""
 
+from scheduler.models import access, mirror, what_if  # noqa: F401
 from scheduler.models.case import Case
 from scheduler.models.cluster import Cluster
 from scheduler.models.job import Job

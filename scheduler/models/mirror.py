@@ -1,0 +1,1 @@
+"""A stored cluster that follows a live one."""

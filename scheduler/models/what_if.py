@@ -1,0 +1,1 @@
+"""What-if analyses that run in the background."""
