@@ -59,6 +59,17 @@ def static_root():
     site.STATIC_ROOT.mkdir(parents=True, exist_ok=True)
 
 
+@pytest.fixture(autouse=True, scope="session")
+def no_real_cluster(tmp_path_factory):
+    """No test reads the developer's kubeconfig or a pod's credentials: KUBECONFIG hides ~/.kube/config."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("KUBECONFIG", str(tmp_path_factory.mktemp("kube") / "absent"))
+        for name in ("KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT", "PODIUM_KUBECONFIG"):
+            patch.delenv(name, raising=False)
+        patch.setattr(site, "PODIUM_KUBECONFIG", "")
+        yield
+
+
 @pytest.fixture
 def plain_static(settings):
     """Pages without collected files, and passwords that are hashed fast."""

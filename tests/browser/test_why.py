@@ -71,7 +71,7 @@ def test_a_pod_that_waits_is_explained_down_to_every_node(visit, pods):
 
 def test_the_message_and_the_text_for_an_issue_can_be_taken_along(visit, pods):
     page = visit(permissions=["clipboard-read", "clipboard-write"]).open(WAITING)
-    page.get_by_label("Kubernetes version of the message").select_option("before 1.34")
+    page.get_by_label("Kubernetes version of the message").select_option("1.33")
     expect(page).to_have_url(re.compile("form=1.33"))
     page.goto(page.url.partition("?")[0])
     expect(page.locator("#message-1\\.33")).to_be_visible()

@@ -9,7 +9,6 @@ from scheduler.engine.cycle.trace import NOT_EVALUATED
 from scheduler.engine.explain.filters import explain_filters
 from scheduler.engine.explain.steps import evaluate
 from scheduler.engine.framework import Code, Step
-from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
 from tests.engine.builders import a_cycle, a_node, a_pod
 from tests.engine.test_cycle_vectors import VECTORS
 from tests.engine.vectors import Vector
@@ -33,7 +32,7 @@ def told(one: dict[str, Any]) -> tuple[str, tuple[str, ...]]:
 @pytest.mark.parametrize("vector", VECTORS, ids=lambda one: one.name)
 def test_every_filter_evaluates_to_the_recorded_verdict(vector: Vector):
     cycle, _ = vector_cycle(vector.data)
-    if run_pre_enqueue(cycle.profile, cycle.pod) is not None or not len(cycle.snapshot) or "error" in vector.expected:
+    if not len(cycle.snapshot) or {"gated", "error"} & set(vector.expected):
         return
     cycle.run()
     for row in sampled(vector, cycle.snapshot.names):

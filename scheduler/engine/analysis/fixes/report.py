@@ -67,7 +67,7 @@ def describe_result(one: Tried) -> str:
         return describe_success(result)
     replicas, reason = result.replicas, _describe_failure(one)
     if replicas and 0 < replicas.scheduled < replicas.desired:
-        return f"Only {replicas.scheduled} of {replicas.desired} replicas scheduled; {reason}"
+        return f"Only {replicas.scheduled} of {count(replicas.desired, 'replica')} scheduled; {reason}"
     return capitalize(reason)
 
 
@@ -92,7 +92,7 @@ def _describe_placement(result: Result) -> str:
         if part
     ]
     if (replicas := result.replicas) and replicas.desired > 1:
-        parts.append(f"{replicas.scheduled} of {replicas.desired} replicas scheduled")
+        parts.append(f"{replicas.scheduled} of {count(replicas.desired, 'replica')} scheduled")
     if result.ahead:
         parts.append(f"{count(result.ahead, 'pod is', 'pods are')} ahead in the queue and may use the capacity")
     return "; ".join(parts)
