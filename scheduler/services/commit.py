@@ -20,6 +20,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.execution import pacemaker
 from scheduler.execution.precedence import Precedence
 from scheduler.models import Cluster
+from scheduler.models.mirror import Mirror
 from scheduler.services import log, write_failures
 from scheduler.services.news import publish
 from scheduler.services.projection import Changes, Rows, prepare, undone
@@ -39,6 +40,10 @@ class Busy(Refused):
     """Others wrote again and again before this command could be placed. Nothing was written."""
 
 
+class ReadOnly(Refused):
+    """The cluster is a mirror, which only its watcher changes."""
+
+
 class _ConflictError(Exception):
     """Somebody else moved the head of the log since the decision."""
 
@@ -50,6 +55,12 @@ class Committed:
     first_seq: int
     last_seq: int
     events: tuple[Happened, ...] = ()
+
+
+def check_writable(cluster_id: int) -> None:
+    """Raises `ReadOnly` for a mirror."""
+    if Mirror.objects.filter(pk=cluster_id).exists():
+        raise ReadOnly("This cluster mirrors a live one and is read-only. Create a branch to step or edit it.")
 
 
 def execute(cluster_id: int, *commands: Command, actor: str = "") -> Committed:
@@ -66,8 +77,10 @@ def write(cluster_id: int, decide: Decide, actor: str = "", by_run: bool = False
 
     While a runner drives the cluster at a speed, time has passed since the last event, and passes first. `by_run`: the
     runner itself writes, at the time that it has decided on; others go before it. Without `tell` browsers are not
-    told: more follows at once.
+    told: more follows at once. Raises `ReadOnly`.
     """
+    if not by_run:  # a mirror is never set to run
+        check_writable(cluster_id)
     began = time.monotonic()
     with Precedence(cluster_id) as precedence:
         for attempt in count(1):
@@ -83,6 +96,18 @@ def write(cluster_id: int, decide: Decide, actor: str = "", by_run: bool = False
             time.sleep(random.uniform(0, 0.005 * 2 ** min(attempt, 5)))
             _shorten_the_way(cluster_id)
     raise Busy("Too many concurrent changes to this cluster; nothing was done. Try again.")
+
+
+def write_observed(cluster_id: int, decide: Decide, save_position: Callable[[], None]) -> Committed:
+    """Append to a mirror. `save_position` runs in the same transaction, also without events. Raises `Busy`."""
+    try:
+        with _turn(cluster_id):
+            committed = _write_once(cluster_id, decide, "", by_run=True, tell=True, also=save_position)
+    except _ConflictError:
+        raise Busy("Another watcher wrote to this mirror.") from None
+    if not committed.events:
+        save_position()
+    return committed
 
 
 def _shorten_the_way(cluster_id: int) -> None:
@@ -104,7 +129,9 @@ def _at_present(cluster_id: int, decide: Decide) -> Decide:
     return advance_and_decide
 
 
-def _write_once(cluster_id: int, decide: Decide, actor: str, by_run: bool, tell: bool) -> Committed:
+def _write_once(
+    cluster_id: int, decide: Decide, actor: str, by_run: bool, tell: bool, also: Callable[[], None] | None = None
+) -> Committed:
     identity, simulation = store.borrow(cluster_id)
     expected = simulation.seq
     simulation.take_changes()
@@ -119,7 +146,7 @@ def _write_once(cluster_id: int, decide: Decide, actor: str, by_run: bool, tell:
         store.restore(identity, simulation)
         return Committed(expected + 1, expected)
     try:
-        _append(cluster_id, simulation, expected, events, actor, by_run)
+        _append(cluster_id, simulation, expected, events, actor, by_run, also)
     except DatabaseError as error:
         if not isinstance(error, DataError):  # a bad value says nothing about the database's health
             write_failures.record_failure(cluster_id, expected)
@@ -129,7 +156,13 @@ def _write_once(cluster_id: int, decide: Decide, actor: str, by_run: bool, tell:
 
 
 def _append(
-    cluster_id: int, simulation: Simulation, expected: int, events: Sequence[Happened], actor: str, by_run: bool
+    cluster_id: int,
+    simulation: Simulation,
+    expected: int,
+    events: Sequence[Happened],
+    actor: str,
+    by_run: bool,
+    also: Callable[[], None] | None,
 ) -> None:
     if events[0].seq != expected + 1 or events[-1].seq != simulation.seq:
         raise RuntimeError(f"Events {events[0].seq}…{events[-1].seq} do not continue the log at {expected}.")
@@ -147,6 +180,8 @@ def _append(
             raise _ConflictError
         log.append(cluster_id, events, actor)
         rows.write()
+        if also is not None:
+            also()
 
 
 def _rows(cluster_id: int, simulation: Simulation, events: Sequence[Happened]) -> Rows:

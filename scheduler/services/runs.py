@@ -4,6 +4,7 @@ from scheduler import store
 from scheduler.engine.errors import Invalid
 from scheduler.engine.simulation import until as stopping
 from scheduler.models import Cluster
+from scheduler.services.commit import check_writable
 from scheduler.services.news import publish
 from scheduler.services.write_failures import clear_stopped
 
@@ -45,7 +46,8 @@ def _checked(speed: float) -> float:
 
 
 def _wish(cluster_id: int, **columns: object) -> None:
-    """Raises `Cluster.DoesNotExist`."""
+    """Raises `ReadOnly`, `Cluster.DoesNotExist`."""
+    check_writable(cluster_id)
     if not Cluster.objects.filter(pk=cluster_id).update(**columns):
         raise Cluster.DoesNotExist(f"Cluster {cluster_id} not found.")
     if "wanted" in columns:
