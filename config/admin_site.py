@@ -15,7 +15,7 @@ from django.views.decorators.cache import never_cache
 GROUPS = {
     "Cluster state": ("Cluster", "Node", "Pod", "UnitedDeployment", "KubeObject", "Profile"),
     "Records": ("Event", "QueueEntry", "Checkpoint", "Job"),
-    "People": ("User", "Group"),
+    "People": ("User", "Group", "Restriction", "ApiToken"),
 }
 
 
@@ -23,12 +23,21 @@ class PodiumAdminSite(AdminSite):
     site_title = site_header = "Podium"
     index_title = "Admin"
 
+    def has_permission(self, request: HttpRequest) -> bool:
+        from scheduler.services.access import may_use_admin  # this module is imported before the models
+
+        return may_use_admin(request.user)
+
+    def get_urls(self) -> list[Any]:
+        """Without Django's `view_on_site` redirect, which reveals any object's address. No admin page links to it."""
+        return [url for url in super().get_urls() if getattr(url, "name", "") != "view_on_site"]
+
     @method_decorator(never_cache)
     @login_not_required
     def login(self, request: HttpRequest, extra_context: Any = None) -> HttpResponse:
         """There is one page to log in; whoever is logged in and comes here all the same may not look at the admin."""
         if request.user.is_authenticated and not self.has_permission(request):
-            raise PermissionDenied("The admin site requires staff status.")
+            raise PermissionDenied("The admin site requires staff status or a role.")
         return redirect_to_login(request.GET.get(REDIRECT_FIELD_NAME) or reverse("admin:index"))
 
     def get_app_list(self, request: HttpRequest, app_label: str | None = None) -> list[Any]:

@@ -7,15 +7,6 @@ AUTH_MIDDLEWARE: list[str] = []
 
 PODIUM_LOGIN_ATTEMPTS = env_int("PODIUM_LOGIN_ATTEMPTS", 10, 0, 1_000_000)  # that may fail in 5 minutes; 0: no limit
 
-CACHES = {
-    "default": {"BACKEND": "django.core.cache.backends.locmem.LocMemCache"},
-    "logins": {  # failed ones; each web process counts for itself
-        "BACKEND": "django.core.cache.backends.locmem.LocMemCache",
-        "LOCATION": "logins",
-        "OPTIONS": {"MAX_ENTRIES": 10_000},
-    },
-}
-
 AUTH_PASSWORD_VALIDATORS = [
     {"NAME": "dashboard.passwords.Long", "OPTIONS": {"min_length": 10}},
     {"NAME": "dashboard.passwords.Unlike"},

@@ -7,10 +7,12 @@ from django.conf import settings
 from django.contrib.auth.views import redirect_to_login
 from django.core.handlers.asgi import ASGIRequest
 from django.http import Http404, HttpRequest, HttpResponse, HttpResponseBase, JsonResponse
+from django.urls import reverse
 
 from config.hosts import hostname, is_loopback
 from dashboard.staticfiles import PLOTLY_STYLE_HASH
 from scheduler.models import Cluster
+from scheduler.services.restrictions import may_view_cluster
 
 SAFE_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
 # A request that passed a proxy was not made on this machine, whatever address it came from last.
@@ -63,13 +65,17 @@ class AccessMiddleware:
             raise Http404("This cluster was deleted.") from exception
 
     def process_view(self, request: HttpRequest, view: Any, args: Any, kwargs: Any) -> HttpResponseBase | None:
-        if request.user.is_authenticated or not getattr(view, "login_required", True):
+        """Every route with a `cluster` parameter is subject to that cluster's restrictions."""
+        if not getattr(view, "login_required", True):
             return None
-        if request.method in SAFE_METHODS and may_read(request):
-            return None
+        if request.user.is_authenticated or (request.method in SAFE_METHODS and may_read(request)):
+            if "cluster" not in kwargs or may_view_cluster(request.user, kwargs["cluster"]):
+                return None
+            if request.user.is_authenticated:
+                raise Http404(f"Cluster `{kwargs['cluster']}` not found.")
         if wants_json(request):
             return JsonResponse({"ok": False, "error": "Log in first."}, status=403)
-        return redirect_to_login(request.get_full_path() if request.method in SAFE_METHODS else "/")
+        return redirect_to_login(request.get_full_path() if request.method in SAFE_METHODS else reverse("home"))
 
 
 def may_read(request: HttpRequest) -> bool:
@@ -103,6 +109,11 @@ def _get_http_version(request: HttpRequest) -> str:
     if isinstance(request, ASGIRequest):
         return str(request.scope.get("http_version", "1.1"))
     return str(request.META.get("SERVER_PROTOCOL", "")).removeprefix("HTTP/")
+
+
+def get_bearer_token(headers: Any) -> str:
+    scheme, _, token = headers.get("authorization", "").partition(" ")
+    return str(token.strip()) if scheme.lower() == "bearer" else ""
 
 
 def same_origin(origin: str, host: str) -> bool:

@@ -1,6 +1,9 @@
 """The Django application that holds clusters and their scheduling."""
 
+from typing import Any
+
 from django.apps import AppConfig
+from django.db.models.signals import post_migrate
 
 
 class SchedulerConfig(AppConfig):
@@ -10,3 +13,11 @@ class SchedulerConfig(AppConfig):
 
     def ready(self) -> None:
         from scheduler.management import plugin_files  # noqa: F401 - registers its check; needs a loaded registry of apps
+
+        post_migrate.connect(_create_roles, sender=self)
+
+
+def _create_roles(**kwargs: Any) -> None:
+    from scheduler.services.roles import create_roles  # only `migrate` pays for importing the services
+
+    create_roles(**kwargs)

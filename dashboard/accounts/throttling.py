@@ -1,12 +1,16 @@
-"""A bound on guessed passwords: failed logins are counted for a while, by user name and address, in Django's cache."""
+"""Limits password guessing. Failed logins are counted in the database, so all web processes share the limit."""
 
 import hashlib
 from dataclasses import dataclass
+from datetime import timedelta
 
 from django.conf import settings
-from django.core.cache import caches
+from django.db import transaction
+from django.db.models import F
+from django.utils import timezone
 
-CACHE = "logins"
+from scheduler.models.access import LoginCounter
+
 WINDOW_SECONDS = 300
 OF_ADDRESS = 10  # times as many for one address, whatever the names: several people may share one
 
@@ -20,35 +24,30 @@ class Attempt:
 
     def may_go_on(self) -> bool:
         """Whether it may be tried at all; it counts as failed until `forgiven`. Without a limit (0) all may."""
-        most = settings.PODIUM_LOGIN_ATTEMPTS
-        if not most:
+        limit = settings.PODIUM_LOGIN_ATTEMPTS
+        if not limit:
             return True
-        # An address that is refused leaves no more names behind: what is kept stays small.
-        return _counted(self._address_key()) <= most * OF_ADDRESS and _counted(self._name_key()) <= most
+        LoginCounter.objects.filter(expires__lte=timezone.now()).delete()
+        # A refused address adds no more names, which keeps the table small.
+        return _count_failure(self._address_key(), limit * OF_ADDRESS) and _count_failure(self._name_key(), limit)
 
     def forgiven(self) -> None:
         """The password was right: earlier failures for this name do not count any more, nor does this attempt."""
-        cache = caches[CACHE]
-        cache.delete(self._name_key())
-        if (cache.get(self._address_key()) or 0) > 0:
-            cache.decr(self._address_key())
+        LoginCounter.objects.filter(key=self._name_key()).delete()
+        LoginCounter.objects.filter(key=self._address_key(), failures__gt=0).update(failures=F("failures") - 1)
 
     def _name_key(self) -> str:
         """A hash: a name may be anything, and an account is one however its name is written."""
-        told = f"{self.address}\0{self.name.strip().casefold()}"
-        return "name-" + hashlib.blake2b(told.encode(errors="replace"), digest_size=16).hexdigest()
+        text = f"{self.address}\0{self.name.strip().casefold()}"
+        return "name-" + hashlib.blake2b(text.encode(errors="replace"), digest_size=16).hexdigest()
 
     def _address_key(self) -> str:
         return "address-" + hashlib.blake2b(self.address.encode(), digest_size=16).hexdigest()
 
 
-def _counted(key: str) -> int:
-    """How often within the window, this time included."""
-    cache = caches[CACHE]
-    if cache.add(key, 1, WINDOW_SECONDS):
-        return 1
-    try:
-        return int(cache.incr(key))
-    except ValueError:  # it has just run out
-        cache.set(key, 1, WINDOW_SECONDS)
-        return 1
+def _count_failure(key: str, limit: int) -> bool:
+    """Count one failure unless the limit is reached. The conditional UPDATE decides between simultaneous attempts."""
+    counter = LoginCounter(key=key, expires=timezone.now() + timedelta(seconds=WINDOW_SECONDS))
+    with transaction.atomic():
+        LoginCounter.objects.bulk_create([counter], ignore_conflicts=True)
+        return bool(LoginCounter.objects.filter(key=key, failures__lt=limit).update(failures=F("failures") + 1))

@@ -8,11 +8,13 @@ from django.urls import reverse
 from django.utils.html import format_html
 
 from scheduler.models import Cluster
+from scheduler.services.restrictions import Reader, get_visible_clusters
 
 
-def branches_of(cluster: Cluster, most: int) -> list[str]:
-    """Names of the branches of a cluster, the newest first."""
-    return list(Cluster.objects.filter(parent_id=cluster.pk).order_by("-created").values_list("name", flat=True)[:most])
+def branches_of(cluster: Cluster, most: int, user: Reader = None) -> list[str]:
+    """Names of the branches of a cluster that the user can see, the newest first."""
+    branches = get_visible_clusters(user).filter(parent_id=cluster.pk)
+    return list(branches.order_by("-created").values_list("name", flat=True)[:most])
 
 
 class Origin(NamedTuple):

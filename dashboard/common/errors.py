@@ -16,6 +16,7 @@ from dashboard.access import may_read, wants_json
 from dashboard.common.views import asked_seq, refuse, show
 from scheduler.models import Cluster
 from scheduler.selectors.past import as_of
+from scheduler.services.restrictions import get_visible_clusters
 
 DEEPEST = 8  # parts of an address that are looked at: it may have been made up
 TEXTS = {
@@ -113,7 +114,7 @@ def _page(request: HttpRequest, status: int, sentence: str, *links: tuple[str, s
 
 def _cluster(request: HttpRequest) -> Cluster | None:
     """The one that the address is below, as it was at the moment that is asked for, if there was one."""
-    cluster = Cluster.objects.filter(name=cluster_name(request.path)).first()
+    cluster = get_visible_clusters(request.user).filter(name=cluster_name(request.path)).first()
     if cluster is not None:
         with suppress(Http404):
             at = asked_seq(request, cluster)

@@ -23,6 +23,7 @@ from scheduler.models import Cluster, Event, Profile
 from scheduler.selectors.clock import at_present
 from scheduler.selectors.past import as_of
 from scheduler.services.access import may_create, may_write
+from scheduler.services.restrictions import get_visible_clusters
 from scheduler.services.write_failures import correct_run_state
 
 ROWS_PER_PAGE = 100
@@ -84,8 +85,8 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
     context = {
         "page": page,
         "cluster": cluster,
-        "clusters": list(Cluster.objects.values_list("name", flat=True)),
-        "can_write": may_write(request.user) and at is None,
+        "clusters": list(get_visible_clusters(request.user).values_list("name", flat=True)),
+        "can_write": may_write(request.user) and at is None and not hasattr(cluster, "mirror"),
         "may_import": may_create(request.user) or not request.user.is_authenticated,
         "at": at,
         "clock": clock(cluster.now_us, cluster.start_us) if cluster else "",

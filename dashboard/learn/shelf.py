@@ -9,6 +9,7 @@ from dashboard.learn.lesson import Lesson, library
 from dashboard.learn.reading import CaseError, read_case
 from scheduler.models import Case
 from scheduler.selectors.cache import LRUCache
+from scheduler.services.restrictions import Reader, get_visible_cases
 
 KEPT = 64
 _read: LRUCache[tuple[int, datetime], Lesson] = LRUCache(KEPT)
@@ -26,21 +27,22 @@ class Found(NamedTuple):
     case: Case | None
 
 
-def find(slug: str) -> Found | None:
+def find(slug: str, user: Reader = None) -> Found | None:
     """Raises `CaseError` if what was saved is no case any more."""
     if lesson := library().get(slug):
         return Found(lesson, None)
-    case = Case.objects.filter(slug=slug).first()
+    case = get_visible_cases(user).filter(slug=slug).first()
     if case is None:
         return None
     lesson = _read.of((case.pk, case.updated), lambda: read_case(f"{slug}.yaml", case.text, slug, strict=False))
     return Found(lesson, case)
 
 
-def beside(slug: str) -> tuple[Neighbour | None, Neighbour | None]:
+def beside(slug: str, user: Reader = None) -> tuple[Neighbour | None, Neighbour | None]:
     """The cases before and after it, among those of its kind."""
     ours = [Neighbour(one.slug, one.head.title) for one in library().values()]
-    shelf = ours if slug in library() else [Neighbour(*row) for row in Case.objects.values_list("slug", "title")]
+    saved = get_visible_cases(user).values_list("slug", "title")
+    shelf = ours if slug in library() else [Neighbour(*row) for row in saved]
     place = [one.slug for one in shelf].index(slug)
     return (shelf[place - 1] if place else None), (shelf[place + 1] if place + 1 < len(shelf) else None)
 

@@ -15,21 +15,25 @@ from dashboard.metrics.families import Numbers, family_of
 from dashboard.metrics.gauges import gauges
 from scheduler.engine.state.tally import TallyData
 from scheduler.models import Cluster
+from scheduler.services.restrictions import Reader, get_visible_clusters
 from scheduler.services.write_failures import correct_run_state
 
 
-def exposition() -> bytes:
-    """All metrics of all clusters in Prometheus' text format."""
+def exposition(user: Reader = None) -> bytes:
+    """All metrics of the clusters that the user can see, in Prometheus' text format."""
     registry = CollectorRegistry(auto_describe=False)
-    registry.register(ClusterMetrics())
+    registry.register(ClusterMetrics(user))
     return generate_latest(registry)
 
 
 class ClusterMetrics:
     """A collector: reads the tables when it is asked, keeps nothing."""
 
+    def __init__(self, user: Reader = None) -> None:
+        self.user = user
+
     def collect(self) -> Iterator[Metric]:
-        clusters = list(Cluster.objects.only("name", "seq", "now_us", "start_us", "wanted", "tally"))
+        clusters = list(get_visible_clusters(self.user).only("name", "seq", "now_us", "start_us", "wanted", "tally"))
         told = {cluster.name: msgspec.convert(cluster.tally or [], TallyData) for cluster in clusters}
         yield from counters(told)
         yield from histograms(told)

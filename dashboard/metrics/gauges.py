@@ -24,13 +24,13 @@ def gauges(names: dict[int, str]) -> Iterator[Metric]:
     pending: Numbers = Counter(
         {(name, queue): 0 for name in names.values() for queue in dict.fromkeys(QUEUES.values())}
     )
-    waiting = QueueEntry.objects.exclude(queue=IN_FLIGHT).order_by()
+    waiting = QueueEntry.objects.filter(cluster__in=list(names)).exclude(queue=IN_FLIGHT).order_by()
     for cluster, queue, count in waiting.values_list("cluster", "queue").annotate(rows=Count("pk")):
         pending[names[cluster], QUEUES[queue]] += count
     help_text = "Number of pending pods, by the queue type."
     yield family_of(GaugeMetricFamily, "scheduler_pending_pods", help_text, ("queue",), pending)
     refused: Numbers = Counter()
-    for cluster, profile, plugins, count in _refusals():
+    for cluster, profile, plugins, count in _refusals(list(names)):
         for plugin in plugins:
             refused[names[cluster], plugin, profile] += count
     help_text = "The number of unschedulable pods broken down by plugin name."
@@ -43,13 +43,13 @@ def gauges(names: dict[int, str]) -> Iterator[Metric]:
     yield family_of(GaugeMetricFamily, "scheduler_cache_size", help_text, ("type",), cached)
 
 
-def _refusals() -> Iterator[tuple[int, str, list[str], int]]:
+def _refusals(clusters: list[int]) -> Iterator[tuple[int, str, list[str], int]]:
     """(cluster, profile, plugins, pods): waiting pods by who refused them. Few differ, so SQL counts."""
     profiles: dict[int, list[str]] = defaultdict(list)
-    for cluster, name in Profile.objects.values_list("cluster", "scheduler_name"):
+    for cluster, name in Profile.objects.filter(cluster__in=clusters).values_list("cluster", "scheduler_name"):
         profiles[cluster].append(name)
     several = [cluster for cluster, own in profiles.items() if len(own) > 1]
-    waiting = QueueEntry.objects.exclude(queue=IN_FLIGHT).order_by()
+    waiting = QueueEntry.objects.filter(cluster__in=clusters).exclude(queue=IN_FLIGHT).order_by()
     sets = waiting.exclude(cluster__in=several).values_list("cluster", "unschedulable_plugins", "pending_plugins")
     for cluster, refused, pending, count in sets.annotate(rows=Count("pk")):
         yield cluster, next(iter(profiles[cluster]), DEFAULT_PROFILE), [*refused, *pending], count

@@ -1,4 +1,4 @@
-"""The Prometheus endpoint and the health check. Scraping needs anonymous read access or the token."""
+"""The Prometheus endpoint and the health check. Scraping needs anonymous read access or a token."""
 
 from django.conf import settings
 from django.contrib.auth.decorators import login_not_required
@@ -8,30 +8,31 @@ from django.utils.crypto import constant_time_compare
 from django.views.decorators.http import require_safe
 from prometheus_client import CONTENT_TYPE_LATEST
 
-from dashboard.access import may_read
+from dashboard.access import get_bearer_token, may_read
 from dashboard.metrics import exposition
+from scheduler.services.restrictions import Reader
+from scheduler.services.tokens import PREFIX, authenticate_token
 from scheduler.services.write_failures import has_recent_failure
 
-REFUSAL = "Send PODIUM_METRICS_TOKEN as 'Authorization: Bearer …', or log in.\n"
+REFUSAL = "Send PODIUM_METRICS_TOKEN or an API token as 'Authorization: Bearer …', or log in.\n"
 
 
 @login_not_required
 @require_safe
 def metrics(request: HttpRequest) -> HttpResponse:
-    if not may_scrape(request):
-        answer = HttpResponse(REFUSAL, status=401, content_type="text/plain; charset=utf-8")
-        answer["WWW-Authenticate"] = 'Bearer realm="metrics"'
-        return answer
-    return HttpResponse(exposition(), content_type=CONTENT_TYPE_LATEST)
-
-
-def may_scrape(request: HttpRequest) -> bool:
-    """Without a token set, only those who may read anyway."""
-    token = settings.PODIUM_METRICS_TOKEN
-    scheme, _, shown = request.headers.get("Authorization", "").partition(" ")
-    if token and scheme.lower() == "bearer" and constant_time_compare(shown.strip(), token):
-        return True
-    return may_read(request)
+    """PODIUM_METRICS_TOKEN shows the unrestricted clusters; an API token or a login, those of its user."""
+    token = get_bearer_token(request.headers)
+    user: Reader
+    if token and constant_time_compare(token, settings.PODIUM_METRICS_TOKEN):
+        user = None
+    elif token and (owner := authenticate_token(token)):
+        user = owner
+    elif may_read(request) and not token.startswith(PREFIX):  # a revoked token must not silently see less
+        user = request.user
+    else:
+        headers = {"WWW-Authenticate": 'Bearer realm="metrics"'}
+        return HttpResponse(REFUSAL, status=401, content_type="text/plain; charset=utf-8", headers=headers)
+    return HttpResponse(exposition(user), content_type=CONTENT_TYPE_LATEST)
 
 
 @login_not_required

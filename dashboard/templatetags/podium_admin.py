@@ -1,6 +1,7 @@
 """Words for the templates of the admin site."""
 
 from collections.abc import Iterable
+from itertools import islice
 from typing import Any
 
 from django import template
@@ -11,9 +12,11 @@ from django.urls import reverse
 
 from dashboard.clusters.presenters.recent_actions import RecentAction, list_recent_actions
 from scheduler.admin import origin as origins
+from scheduler.services.restrictions import Reader, may_use_name
 
 register = template.Library()
-UNLOGGED = ("cluster", "user", "group")
+ACCOUNTS = ("user", "group")
+UNLOGGED = ("cluster", "restriction", *ACCOUNTS)
 
 
 @register.filter
@@ -65,15 +68,17 @@ def leave_url(context: Any) -> str:
 
 
 @register.simple_tag
-def latest_deeds(limit: int) -> list[RecentAction]:
+def latest_deeds(limit: int, user: Reader = None) -> list[RecentAction]:
     """What people changed in clusters, newest first."""
-    return list_recent_actions(limit)
+    return list_recent_actions(limit, user)
 
 
 @register.simple_tag
-def accounts(entries: Iterable[Any], limit: int) -> list[Any]:
+def accounts(entries: Iterable[Any], limit: int, user: Reader = None) -> list[Any]:
     """Of Django's record of edits those that no log of a cluster tells of."""
-    return [one for one in entries if one.content_type and one.content_type.model in UNLOGGED][:limit]
+    found = (one for one in entries if one.content_type and one.content_type.model in UNLOGGED)
+    visible = (one for one in found if one.content_type.model in ACCOUNTS or may_use_name(user, one.object_repr))
+    return list(islice(visible, limit))
 
 
 @register.filter

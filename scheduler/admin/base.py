@@ -7,6 +7,7 @@ from django.contrib import admin, messages
 from django.core.exceptions import PermissionDenied
 from django.db import models
 from django.http import HttpRequest, HttpResponse, HttpResponseRedirect, QueryDict
+from django.urls import reverse
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
@@ -29,6 +30,7 @@ from scheduler.services.admit import kind_of
 from scheduler.services.doomed import counts, going_with
 from scheduler.services.history import edit_undo, versions
 from scheduler.services.objects import Overtaken, object_replace
+from scheduler.services.restrictions import get_visible_clusters
 
 YAML: tuple[str, Any] = ("YAML", {"fields": ("manifest", "base", "drawn"), "classes": ("yaml",)})
 
@@ -87,7 +89,7 @@ class ServiceAdmin(ReturningAdmin):
         """The cluster of the page or list that led here, and the only one there is, need not be chosen."""
         asked: dict[str, Any] = super().get_changeform_initial_data(request)
         cluster = asked.pop("cluster", "") or QueryDict(request.GET.get(FILTERS, "")).get(CLUSTER, "")
-        clusters = dict(Cluster.objects.values_list("name", "pk"))
+        clusters = dict(get_visible_clusters(request.user).values_list("name", "pk"))
         chosen = clusters.get(cluster, cluster) or (next(iter(clusters.values())) if len(clusters) == 1 else "")
         return {**asked, "cluster": str(chosen)}
 
@@ -200,7 +202,7 @@ class ObjectAdmin(ServiceAdmin):
 
     def page_of(self, obj: Any) -> str:
         """Where the dashboard shows this object."""
-        return f"/c/{obj.cluster.name}/"
+        return str(obj.cluster.get_absolute_url())
 
     def changeform_view(
         self, request: HttpRequest, object_id: str | None = None, form_url: str = "", extra_context: Any = None
@@ -268,12 +270,12 @@ def by_cluster(rows: models.QuerySet[Any]) -> dict[int, list[Any]]:
 
 def events_url(obj: Any, key: ObjectKey) -> str:
     """The log of one object."""
-    return f"/admin/scheduler/event/?cluster__id__exact={obj.cluster_id}&q={'/'.join(key)}"
+    return f"{reverse('admin:scheduler_event_changelist')}?cluster__id__exact={obj.cluster_id}&q={'/'.join(key)}"
 
 
 def _warn_if_controllers_are_off(request: HttpRequest, cluster: Cluster) -> None:
     with store.reading(cluster.pk) as simulation:
         if simulation.settings.controllers:
             return
-    text = 'Controllers are off, so this workload creates no pods. <a href="/c/{}/workloads/">Switch them on</a>.'
-    messages.warning(request, format_html(text, cluster.name))
+    text = 'Controllers are off, so this workload creates no pods. <a href="{}">Switch them on</a>.'
+    messages.warning(request, format_html(text, reverse("workloads", args=(cluster.name,))))

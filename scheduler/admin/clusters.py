@@ -7,6 +7,7 @@ from django import forms
 from django.contrib import admin
 from django.db import models
 from django.http import HttpRequest
+from django.urls import reverse
 from django.utils.safestring import SafeString
 
 from scheduler.admin.base import ServiceAdmin, actor_of
@@ -21,6 +22,7 @@ from scheduler.engine.profile import Profiles
 from scheduler.engine.state.tally import TallyData
 from scheduler.models import Cluster
 from scheduler.services import cluster_create, cluster_delete, run_pause
+from scheduler.services.restrictions import check_cluster_name, get_visible_clusters
 
 PARTS = (("node", "nodes"), ("pod", "pods"), ("kubeobject", "other objects"))
 SLOWEST = 0.01  # a cycle takes 10 ms of virtual time
@@ -54,8 +56,10 @@ class ClusterAdmin(ServiceAdmin):
     list_filter = (("wanted", ByState),)
     search_fields = ("name", "description")
     actions = ("pause",)
-    view_on_site = False
     standing = ("state", "why", "events", "cycles", "pace", "driver", "created")
+
+    def get_queryset(self, request: HttpRequest) -> models.QuerySet[Cluster]:
+        return get_visible_clusters(request.user)
 
     def get_fields(self, request: HttpRequest, obj: Cluster | None = None) -> Any:
         standing = [name for name in self.standing if name != "why" or (obj and obj.wanted_reason)]
@@ -68,6 +72,7 @@ class ClusterAdmin(ServiceAdmin):
         if change:
             Cluster.objects.filter(pk=obj.pk).update(description=obj.description)
             return
+        check_cluster_name(request.user, obj.name)
         options = {name: form.cleaned_data[name] for name in ("seed", "configuration", "description")}
         obj.pk = cluster_create(obj.name, actor=actor_of(request), **options).pk
 
@@ -94,7 +99,7 @@ class ClusterAdmin(ServiceAdmin):
 
     def after_delete(self, request: HttpRequest, obj: Cluster) -> str:
         address = self.leads_to(request, obj)
-        return "/" if address.startswith(self.page_of(obj)) else address
+        return reverse("home") if address.startswith(self.page_of(obj)) else address
 
     @admin.action(description="Pause the selected clusters", permissions=["change"])
     def pause(self, request: HttpRequest, rows: models.QuerySet[Cluster]) -> None:

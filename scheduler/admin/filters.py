@@ -3,9 +3,16 @@
 from collections.abc import Iterator
 from typing import Any
 
-from django.contrib.admin import AllValuesFieldListFilter, ChoicesFieldListFilter
+from django.contrib.admin import AllValuesFieldListFilter, ChoicesFieldListFilter, RelatedFieldListFilter
+
+from scheduler.services.restrictions import get_visible_clusters
 
 CLUSTER = "cluster__id__exact"
+
+
+class VisibleClusters(RelatedFieldListFilter):
+    def field_choices(self, field: Any, request: Any, model_admin: Any) -> list[Any]:
+        return list(get_visible_clusters(request.user).values_list("pk", "name"))
 
 
 class NamedValues(AllValuesFieldListFilter):

@@ -5,13 +5,17 @@ from urllib.parse import urlencode
 
 from django.contrib import admin, messages
 from django.contrib.admin.helpers import ACTION_CHECKBOX_NAME
+from django.db.models import QuerySet
 from django.http import HttpRequest, HttpResponse, HttpResponseRedirect
 from django.utils.html import format_html
 from django.utils.safestring import SafeString, mark_safe
 
+from scheduler.admin.filters import VisibleClusters
 from scheduler.admin.origin import EVERY_ROW, FILTERS, carried
 from scheduler.admin.words import ours
 from scheduler.engine.formatting import count
+from scheduler.models import Cluster
+from scheduler.services.restrictions import get_hidden_clusters, get_visible_clusters
 
 if TYPE_CHECKING:  # Django's own class takes no type argument when it runs
     ModelAdmin = admin.ModelAdmin[Any]
@@ -26,7 +30,23 @@ class ListAdmin(ModelAdmin):
     plural = ""  # the title of the list, where it is not Django's word
     noun = ""  # one of them, likewise
     nothing = ""  # what an empty list says, where Django's word for its rows does not do
+    view_on_site = False
     empty_value_display = mark_safe("<!-- -->")  # an empty cell, of which the style sheet says what to show
+
+    def get_queryset(self, request: HttpRequest) -> QuerySet[Any]:
+        """Leave out the rows of clusters that are hidden from the user."""
+        rows: QuerySet[Any] = super().get_queryset(request)
+        if not hasattr(self.model, "cluster"):
+            return rows
+        return rows.exclude(cluster__in=get_hidden_clusters(request.user).values("pk"))
+
+    def get_list_filter(self, request: HttpRequest) -> list[Any]:
+        return [("cluster", VisibleClusters) if one == "cluster" else one for one in super().get_list_filter(request)]
+
+    def formfield_for_foreignkey(self, db_field: Any, request: HttpRequest, **kwargs: Any) -> Any:
+        if db_field.related_model is Cluster:
+            kwargs["queryset"] = get_visible_clusters(request.user)
+        return super().formfield_for_foreignkey(db_field, request, **kwargs)
 
     def message_user(self, request: HttpRequest, message: Any, *args: Any, **kwargs: Any) -> None:
         super().message_user(request, ours(message, self.noun), *args, **kwargs)

@@ -8,6 +8,7 @@ from django.db.models import BigIntegerField, Case, F, When
 from django.db.models.fields.json import KT
 from django.db.models.functions import Cast, Coalesce
 from django.http import HttpRequest
+from django.urls import reverse
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
@@ -18,6 +19,7 @@ from scheduler.engine.cycle.decision import Outcome
 from scheduler.engine.events import Happening
 from scheduler.models import Checkpoint, Event, Job, QueueEntry
 from scheduler.services.access import mask_for_user
+from scheduler.services.restrictions import get_visible_jobs
 
 
 class KindFilter(admin.SimpleListFilter):
@@ -167,6 +169,9 @@ class JobAdmin(ReadOnlyAdmin):
     fields = ("cluster_name", "outcome", "progress", "user", "created", "updated", "attempt", "holder", "page")
     readonly_fields = ("outcome", "progress", "page")
 
+    def get_queryset(self, request: HttpRequest) -> models.QuerySet[Job]:
+        return get_visible_jobs(request.user)
+
     @admin.display(description="State", ordering="state")
     def outcome(self, job: Job) -> str:
         """A job that has read its file to the end, and then stored nothing, is done as well."""
@@ -186,4 +191,4 @@ class JobAdmin(ReadOnlyAdmin):
 
     @admin.display(description="Page")
     def page(self, job: Job) -> SafeString:
-        return format_html('<a href="/import/{}/">open</a>', job.pk)
+        return format_html('<a href="{}">open</a>', reverse("import-job", args=(job.pk,)))

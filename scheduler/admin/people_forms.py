@@ -22,7 +22,10 @@ WORDS = {  # label and help of a field
     "username": ("Username", USERNAME),
     "password": ("Password", ""),
     "is_active": ("Active", "Allows logging in. Clear this instead of deleting the account."),
-    "is_staff": ("Staff", "Allows access to the admin site, subject to the permissions below."),
+    "is_staff": (
+        "Staff",
+        "Allows access to the admin site, subject to the permissions below. Roles include it.",
+    ),
     "is_superuser": ("Superuser", "Grants all permissions without assigning them."),
 }
 
@@ -83,7 +86,7 @@ class NewPersonForm(UserCreationForm):  # type: ignore[type-arg]
 
 
 class PasswordForm(AdminPasswordChangeForm):  # type: ignore[type-arg]
-    """Everybody logs in with a password: there is no other way in that it could be switched off for."""
+    """Sets a password. To stop somebody from logging in, deactivate the user."""
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)

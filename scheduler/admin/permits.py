@@ -17,13 +17,13 @@ from scheduler.services.access import VIEW_SENSITIVE
 ACTIONS = ("view", "change", "add", "delete")
 ORDER = (
     "cluster", "node", "pod", "uniteddeployment", "kubeobject", "profile",
-    "event", "queueentry", "checkpoint", "job", "user", "group",
+    "event", "queueentry", "checkpoint", "job", "user", "group", "restriction", "apitoken",
 )  # fmt: skip
 SENSITIVE = VIEW_SENSITIVE.partition(".")[2]
 HELP = (
     "On clusters, Change also allows running and stepping, Add allows importing, and Delete allows "
     "replacing by import. Sensitive values are literal env values, commands, args and "
-    "last-applied-configuration."
+    "last-applied-configuration. Whoever can change cluster restrictions sees every cluster."
 )
 
 

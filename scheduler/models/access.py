@@ -1,1 +1,87 @@
-"""API tokens."""
+"""Access control: cluster restrictions, API tokens, OIDC identities and login counters."""
+
+from django.conf import settings
+from django.contrib.auth.models import Group
+from django.db import models
+from django.utils import timezone
+
+from scheduler.models.case import Case
+from scheduler.models.cluster import DNS_LABEL, Cluster
+
+
+class Restriction(models.Model):
+    """Limits a cluster, and everything derived from it, to the members of some groups.
+
+    It refers to the cluster by name, so it can precede an import and outlives a replacement or deletion.
+    """
+
+    cluster_name = models.CharField(max_length=63, unique=True, validators=[DNS_LABEL])
+    groups = models.ManyToManyField(Group, blank=True, related_name="restrictions")
+
+    class Meta:
+        ordering = ["cluster_name"]
+
+    def __str__(self) -> str:
+        return self.cluster_name
+
+
+class Ancestor(models.Model):
+    """A cluster whose data a branch or a saved case contains, directly or through other branches and cases."""
+
+    cluster = models.ForeignKey(Cluster, null=True, on_delete=models.CASCADE, related_name="ancestors")
+    case = models.ForeignKey(Case, null=True, on_delete=models.CASCADE, related_name="ancestors")
+    name = models.CharField(max_length=63, db_index=True)
+    mirrored = models.BooleanField(default=False, help_text="Whether it was a mirror of a live cluster.")
+
+    def __str__(self) -> str:
+        return self.name
+
+
+class ApiToken(models.Model):
+    """Authenticates as its user. Only the SHA-256 digest of the secret is stored."""
+
+    user = models.ForeignKey(settings.AUTH_USER_MODEL, on_delete=models.CASCADE, related_name="api_tokens")
+    name = models.CharField(max_length=100)
+    digest = models.CharField(max_length=64, unique=True, editable=False)
+    created = models.DateTimeField(auto_now_add=True)
+    expires = models.DateTimeField(null=True, blank=True)
+    last_used = models.DateTimeField(null=True, editable=False)
+    revoked = models.DateTimeField(null=True, editable=False)
+
+    class Meta:
+        ordering = ["-pk"]
+        verbose_name = "API token"
+
+    def __str__(self) -> str:
+        return self.name
+
+    @property
+    def state(self) -> str:
+        if self.revoked:
+            return "revoked"
+        return "expired" if self.expires and self.expires <= timezone.now() else "active"
+
+
+class OidcIdentity(models.Model):
+    """Links a user to an account at an OpenID Connect provider."""
+
+    user = models.OneToOneField(settings.AUTH_USER_MODEL, on_delete=models.CASCADE, related_name="oidc_identity")
+    issuer = models.CharField(max_length=400)
+    subject = models.CharField(max_length=255)
+
+    class Meta:
+        constraints = [models.UniqueConstraint(fields=["issuer", "subject"], name="oidc_issuer_subject")]
+
+    def __str__(self) -> str:
+        return self.subject
+
+
+class LoginCounter(models.Model):
+    """Failed logins within one time window, for a hashed address or address and user name."""
+
+    key = models.CharField(max_length=64, primary_key=True)
+    failures = models.IntegerField(default=0)
+    expires = models.DateTimeField(db_index=True)
+
+    def __str__(self) -> str:
+        return self.key

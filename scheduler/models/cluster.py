@@ -2,6 +2,7 @@
 
 from django.core.validators import RegexValidator
 from django.db import models
+from django.urls import reverse
 
 from scheduler.models.fields import OrderedJSONField
 
@@ -47,10 +48,13 @@ class Cluster(models.Model):
 
     class Meta:
         ordering = ["name"]
-        permissions = [("view_sensitive_values", "Can view sensitive values")]
+        permissions = [
+            ("view_sensitive_values", "Can view sensitive values"),
+            ("use_admin_site", "Can use the admin site without staff status"),
+        ]
 
     def __str__(self) -> str:
         return self.name
 
     def get_absolute_url(self) -> str:
-        return f"/c/{self.name}/"
+        return reverse("board", args=(self.name,))

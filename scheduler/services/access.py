@@ -8,6 +8,8 @@ VIEW_SENSITIVE = "scheduler.view_sensitive_values"
 WRITE = "scheduler.change_cluster"
 IMPORT = "scheduler.add_cluster"
 REPLACE = "scheduler.delete_cluster"
+RESTRICT = "scheduler.change_restriction"
+USE_ADMIN = "scheduler.use_admin_site"
 
 
 def may_write(user: AbstractUser | AnonymousUser) -> bool:
@@ -24,6 +26,15 @@ def may_create(user: AbstractUser | AnonymousUser) -> bool:
 
 def may_view_sensitive(user: AbstractUser | AnonymousUser) -> bool:
     return bool(user.is_authenticated and user.is_active and user.has_perm(VIEW_SENSITIVE))
+
+
+def may_restrict(user: AbstractUser | AnonymousUser) -> bool:
+    """Whoever can change restrictions could lift them, and therefore sees every cluster."""
+    return bool(user.is_authenticated and user.is_active and user.has_perm(RESTRICT))
+
+
+def may_use_admin(user: AbstractUser | AnonymousUser) -> bool:
+    return bool(user.is_active and (user.is_staff or user.has_perm(USE_ADMIN)))
 
 
 def mask_for_user(user: AbstractUser | AnonymousUser, data: Data) -> Data:

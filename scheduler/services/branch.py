@@ -11,6 +11,7 @@ from scheduler.services.news import publish
 from scheduler.services.past import settled_at
 from scheduler.services.projection import Changes, prepare
 from scheduler.services.projection.rebuild import history
+from scheduler.services.restrictions import inherit_restrictions
 from scheduler.services.sql import columns_of
 
 NAME_LENGTH = 63
@@ -38,6 +39,7 @@ def cluster_branch(cluster_id: int, seq: int | None = None, name: str = "", acto
     with transaction.atomic():
         Cluster.objects.select_for_update().only("pk").get(pk=cluster_id)  # not deleted while its log is copied
         _insert(branch)
+        inherit_restrictions(branch, origin)
         _copy_log(cluster_id, branch.pk, seq)
         prepare(branch.pk, simulation, changes, (), everything=True).write()
         store.checkpoint_save(branch.pk, seq, blob)

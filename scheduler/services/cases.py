@@ -7,21 +7,30 @@ from django.contrib.auth.models import AbstractUser, AnonymousUser, User
 from django.db import IntegrityError, transaction
 
 from scheduler.engine.errors import Refused
-from scheduler.models import Case
+from scheduler.models import Case, Cluster
 from scheduler.services.access import may_create
+from scheduler.services.restrictions import inherit_restrictions
 
 MOST_CASES = 500
 SLUG_LENGTH = 56
 
 
-def case_create(title: str, question: str, text: str, user: User, taken: Container[str] = ()) -> Case:
-    """Stored under a free name made of its title. `taken`: names that mean something else. Raises `Refused`."""
+def case_create(
+    title: str, question: str, text: str, user: User, taken: Container[str] = (), source: Cluster | None = None
+) -> Case:
+    """Stored under a free name made of its title. Raises `Refused`.
+
+    `taken`: names that mean something else. `source`: the cluster it was made from, whose restrictions it inherits.
+    """
     if Case.objects.count() >= MOST_CASES:
         raise Refused(f"The limit of {MOST_CASES} cases is reached. Delete a case first.")
     try:
         with transaction.atomic():
             slug = _free(title, taken)
-            return Case.objects.create(slug=slug, title=title, question=question, text=text, user=user)
+            case = Case.objects.create(slug=slug, title=title, question=question, text=text, user=user)
+            if source is not None:
+                inherit_restrictions(case, source)
+            return case
     except IntegrityError:
         raise Refused("Another user just saved a case with this title. Save it again.") from None
 

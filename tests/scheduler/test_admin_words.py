@@ -82,7 +82,7 @@ def test_faults_of_a_user_are_named_and_the_history_tells_the_edit(admin_client,
     refused = admin_client.post("/admin/password_change/", {"old_password": "x"}).content.decode()
     assert "Correct these fields: Old password, New password, New password confirmation." in refused
     admin_client.post("/admin/auth/group/add/", {"name": "team"})
-    told = said(admin_client, f"/admin/auth/group/{Group.objects.get().pk}/history/")
+    told = said(admin_client, f"/admin/auth/group/{Group.objects.get(name='team').pk}/history/")
     assert "1 edit in the admin, newest first." in told
     assert f"by {admin_user.username}" in told
 

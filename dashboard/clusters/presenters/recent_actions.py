@@ -9,6 +9,7 @@ from dashboard.clusters.presenters.timeline import DONE, OBJECT_KINDS, SCENARIO_
 from scheduler import store
 from scheduler.engine.formatting import count
 from scheduler.models import Cluster, Event
+from scheduler.services.restrictions import Reader, get_visible_clusters
 
 KINDS = (*OBJECT_KINDS, *SCENARIO_KINDS, "ProfileChanged", "Reset")
 LOOKED = 50_000  # events of a cluster that are looked at
@@ -28,9 +29,9 @@ class RecentAction:
     text: str
 
 
-def list_recent_actions(limit: int) -> list[RecentAction]:
-    """The newest first, over all clusters. What a cluster was made with is not among them."""
-    each = map(_of, Cluster.objects.order_by("-pk")[:CLUSTERS])
+def list_recent_actions(limit: int, user: Reader = None) -> list[RecentAction]:
+    """The newest first, over the clusters that the user can see. What a cluster was made with is not among them."""
+    each = map(_of, get_visible_clusters(user).order_by("-pk")[:CLUSTERS])
     return list(islice(merge(*each, key=lambda deed: deed.order, reverse=True), limit))
 
 

@@ -18,8 +18,9 @@ from scheduler.models import Cluster, Event, Job, Node, Pod, QueueEntry
 from scheduler.selectors.clock import present_us
 from scheduler.selectors.moves import tally_of
 from scheduler.selectors.past import rows_of
-from scheduler.services.access import may_delete, may_write
+from scheduler.services.access import may_delete, may_restrict, may_write
 from scheduler.services.clusters import cluster_delete, cluster_describe
+from scheduler.services.restrictions import get_visible_clusters, get_visible_jobs, list_restrictions
 from scheduler.services.write_failures import correct_run_state
 
 EACH = 6
@@ -41,11 +42,12 @@ def home(request: HttpRequest) -> HttpResponse:
             "waiting": counts[QueueEntry].get(cluster.pk, 0),
             "cycles": tally_of(cluster).cycles,
         }
-        for cluster in map(correct_run_state, Cluster.objects.all())
+        for cluster in map(correct_run_state, get_visible_clusters(request.user))
     ]
     may_edit = may_write(request.user) or may_delete(request.user)
     few = len(rows) <= FEW
-    imports = Job.objects.filter(user__id=request.user.pk or 0, state__in=(Job.State.WAITING, Job.State.RUNNING))
+    own_jobs = get_visible_jobs(request.user).filter(user__id=request.user.pk or 0)
+    imports = own_jobs.filter(state__in=(Job.State.WAITING, Job.State.RUNNING))
     return show(
         request,
         "clusters/list.html",
@@ -100,6 +102,7 @@ def _show(
 ) -> HttpResponse:
     """`fault`: what is wrong with the description; `refusal`: why it was not deleted."""
     counts = {model.__name__: model._default_manager.filter(cluster=row).count() for model in (Node, Pod, Event)}
+    restrictions = list_restrictions(row)
     response = show(
         request,
         "clusters/edit.html",
@@ -109,7 +112,11 @@ def _show(
         fault=fault,
         refusal=refusal,
         counts=counts,
+        can_write=may_write(request.user),  # a mirror's description can be changed too
         may_delete=may_delete(request.user),
+        may_restrict=may_restrict(request.user),
+        restrictions=restrictions,
+        own_restriction=next((one for one in restrictions if one.cluster_name == row.name), None),
         longest=Cluster._meta.get_field("description").max_length,
     )
     response.status_code = status

@@ -188,7 +188,7 @@ def _show(request: HttpRequest, row: Cluster, at: int | None, faults: _Faults, s
         may_create=may_create(request.user),
         off=_off(request, at),
         awaited=_awaited(row) if at is None else [],
-        branches=branches_of(row, BRANCHES_SHOWN),
+        branches=branches_of(row, BRANCHES_SHOWN, request.user),
         **_state(row, at, faults),
         **_undoable(row),
     )

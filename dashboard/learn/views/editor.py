@@ -10,6 +10,7 @@ from django.contrib.auth.views import redirect_to_login
 from django.core.exceptions import PermissionDenied
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
+from django.urls import reverse
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
 from dashboard.common.views import NotThere, asked_seq, cluster_or_404, show
@@ -25,6 +26,7 @@ from scheduler.models import Case, Cluster
 from scheduler.selectors.past import as_of
 from scheduler.services.access import may_create, may_view_sensitive
 from scheduler.services.cases import case_create, case_delete, case_replace, may_change_case
+from scheduler.services.restrictions import get_visible_cases
 
 RESERVED = "new"
 View = Callable[..., HttpResponseBase]
@@ -39,7 +41,7 @@ def may_make(view: View) -> View:
             return view(request, **kwargs)
         if request.user.is_authenticated:
             raise PermissionDenied("Creating lessons requires permission to add clusters.")
-        return redirect_to_login(request.get_full_path() if request.method == "GET" else "/learn/")
+        return redirect_to_login(request.get_full_path() if request.method == "GET" else reverse("learn"))
 
     return guarded
 
@@ -59,7 +61,8 @@ def case_save(request: HttpRequest, cluster: str) -> HttpResponseBase:
         try:
             wish = form.wish()
             text = case_text(moment(row, at or row.seq, wish.pod if wish.is_about_a_pod else "", form.most_nodes), wish)
-            return _stored(request, checked_case(NAME, text, strict=False), text)  # what the cluster holds is taken
+            lesson = checked_case(NAME, text, strict=False)  # what the cluster holds is taken
+            return _stored(request, lesson, text, row)
         except CaseError as fault:
             form.add_error(None, [one.message for one in fault.faults])
         except PodiumError as fault:
@@ -124,10 +127,10 @@ def case_file(request: HttpRequest, slug: str) -> HttpResponse:
     """Any case as the file that it was read from, with sensitive values masked for every reader."""
     if slug in library():
         text = text_of(slug)
-    elif case := Case.objects.filter(slug=slug).first():
+    elif case := get_visible_cases(request.user).filter(slug=slug).first():
         text = _mask_text(case)
     else:
-        raise NotThere(f"Lesson `{slug}` not found.", ("/learn/", "All lessons"))
+        raise NotThere(f"Lesson `{slug}` not found.", (reverse("learn"), "All lessons"))
     response = HttpResponse(text, content_type="application/yaml")
     response["Content-Disposition"] = f'attachment; filename="{slug}.yaml"'
     return response
@@ -138,22 +141,22 @@ def _mask_text(case: Case) -> str:
         return mask_case(case.text)
     except CaseError:
         reason = "This lesson is not valid YAML, so it cannot be masked. An administrator can correct it."
-        raise NotThere(reason, ("/learn/", "All lessons")) from None
+        raise NotThere(reason, (reverse("learn"), "All lessons")) from None
 
 
 def _own(request: HttpRequest, slug: str) -> Case:
-    case = Case.objects.filter(slug=slug).first()
+    case = get_visible_cases(request.user).filter(slug=slug).first()
     if case is None:
-        raise NotThere(f"Lesson `{slug}` not found, or not editable.", ("/learn/", "All lessons"))
+        raise NotThere(f"Lesson `{slug}` not found, or not editable.", (reverse("learn"), "All lessons"))
     if not may_change_case(request.user, case):
         raise PermissionDenied("This lesson belongs to another user. Download it and add your own copy.")
     return case
 
 
-def _stored(request: HttpRequest, lesson: Lesson, text: str) -> HttpResponseBase:
+def _stored(request: HttpRequest, lesson: Lesson, text: str, source: Cluster | None = None) -> HttpResponseBase:
     assert isinstance(request.user, User)
     head, taken = lesson.head, {*library(), RESERVED}
-    case = case_create(head.title, head.question, text, request.user, taken)
+    case = case_create(head.title, head.question, text, request.user, taken, source)
     messages.success(request, f"Saved “{head.title}”. The simulation’s answer is {head.answer}.")
     return redirect("lesson", slug=case.slug)
 

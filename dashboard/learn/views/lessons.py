@@ -22,10 +22,11 @@ from dashboard.learn.shelf import CaseError, Found, beside, find
 from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
 from scheduler.manifests.sensitive import mask_values
-from scheduler.models import Case, Cluster
+from scheduler.models import Cluster
 from scheduler.services.access import may_create
 from scheduler.services.cases import may_change_case
 from scheduler.services.clusters import cluster_create
+from scheduler.services.restrictions import Reader, get_visible_cases, inherit_restrictions
 from scheduler.services.scenarios import scenario_load
 
 STAGES = ("filter", "score", "pick", "answer")
@@ -36,7 +37,7 @@ def learn(request: HttpRequest) -> HttpResponse:
     """All lessons by theme, and the cases that people saved."""
     lessons = sorted(library().values(), key=lambda one: (THEMES.index(one.head.theme), one.number))
     themes = [(theme, list(some)) for theme, some in groupby(lessons, key=lambda one: one.head.theme)]
-    own = Case.objects.defer("text").select_related("user")
+    own = get_visible_cases(request.user).defer("text").select_related("user")
     return show(
         request,
         "learn/list.html",
@@ -54,11 +55,11 @@ def lesson_page(request: HttpRequest, slug: str) -> HttpResponse:
 
     `?present` shows one stage after the other to many people, with or without a guess.
     """
-    lesson, case = found(slug)
+    lesson, case = found(slug, request.user)
     guess = request.GET.get("guess", "")
     guess = guess if guess in lesson.choices else ""
     tiles, waiting, others = picture(lesson)
-    before, after = beside(slug)
+    before, after = beside(slug, request.user)
     context: dict[str, Any] = {
         "lesson": lesson,
         "head": lesson.head,
@@ -92,7 +93,7 @@ def _played(request: HttpRequest, lesson: Lesson, guess: str) -> dict[str, Any]:
 @require_POST
 def lesson_open(request: HttpRequest, slug: str) -> HttpResponse:
     """The lesson as a cluster of its own, to play with."""
-    lesson, _ = found(slug)
+    lesson, case = found(slug, request.user)
     if not may_create(request.user):
         raise PermissionDenied("You do not have permission to add clusters.")
     head = lesson.head
@@ -104,6 +105,7 @@ def lesson_open(request: HttpRequest, slug: str) -> HttpResponse:
         settings=msgspec.convert(head.settings, Settings),
         description=f"Lesson: {head.title}",
         actor=request.user.get_username(),
+        before_commit=(lambda created, _: inherit_restrictions(created, case)) if case else None,
     )
     if head.scenario:
         steps = read_scenario(slug, msgspec.json.encode(head.scenario).decode(), strict=False)
@@ -121,14 +123,14 @@ def _manifest(one: dict[str, Any]) -> dict[str, str]:
     }
 
 
-def found(slug: str) -> Found:
+def found(slug: str, user: Reader = None) -> Found:
     try:
-        one = find(slug)
+        one = find(slug, user)
     except CaseError as fault:
         change = (reverse("case-edit", args=[slug]), "Edit lesson")
         raise NotThere(f"This lesson is no longer valid. {fault.faults[0].message}", change) from None
     if one is None:
-        raise NotThere(f"Lesson `{slug}` not found.", ("/learn/", "All lessons"))
+        raise NotThere(f"Lesson `{slug}` not found.", (reverse("learn"), "All lessons"))
     return one
 
 

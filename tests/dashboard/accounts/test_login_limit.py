@@ -4,7 +4,6 @@ import logging
 
 import pytest
 from django.contrib.auth.models import User
-from django.core.cache import caches
 from django.urls import reverse
 
 from dashboard.accounts.throttling import OF_ADDRESS, Attempt
@@ -16,9 +15,6 @@ RIGHT = "a-right-password"
 @pytest.fixture(autouse=True)
 def limited(settings):
     settings.PODIUM_LOGIN_ATTEMPTS = 3
-    caches["logins"].clear()
-    yield
-    caches["logins"].clear()
 
 
 @pytest.fixture

@@ -1,0 +1,61 @@
+"""Creating, checking and revoking API tokens."""
+
+import hashlib
+import secrets
+from contextlib import suppress
+from datetime import timedelta
+
+from django.contrib.auth.models import User
+from django.db import OperationalError
+from django.db.models import Q, QuerySet
+from django.utils import timezone
+
+from scheduler.engine.errors import Invalid, Refused
+from scheduler.models.access import ApiToken
+
+PREFIX = "podium_"  # lets secret scanners recognize a token
+DEFAULT_DAYS = 90
+MAX_DAYS = 3650
+MAX_NAME_LENGTH = 100
+MAX_TOKENS = 100  # active ones, per user
+LAST_USED_PRECISION = timedelta(minutes=5)  # so that reading does not write every time
+
+
+def create_api_token(user: User, name: str, days: int = DEFAULT_DAYS) -> tuple[ApiToken, str]:
+    """Return a new token and its secret, which cannot be read again. With 0 `days` it never expires."""
+    name = name.strip()
+    if not 0 < len(name) <= MAX_NAME_LENGTH or not name.isprintable():
+        raise Invalid(f"must be 1 to {MAX_NAME_LENGTH} printable characters", "name")
+    if not 0 <= days <= MAX_DAYS:
+        raise Invalid(f"must be between 0 (no expiry) and {MAX_DAYS}", "days")
+    if _get_active_tokens().filter(user=user).count() >= MAX_TOKENS:
+        raise Refused(f"The limit of {MAX_TOKENS} tokens per user is reached. Revoke a token first.")
+    secret = PREFIX + secrets.token_hex(32)
+    expires = timezone.now() + timedelta(days=days) if days else None
+    return ApiToken.objects.create(user=user, name=name, digest=_hash_secret(secret), expires=expires), secret
+
+
+def authenticate_token(secret: str) -> User | None:
+    """Return the user of an active token, unless that user was deactivated."""
+    tokens = _get_active_tokens().filter(digest=_hash_secret(secret), user__is_active=True)
+    token, now = tokens.select_related("user").first(), timezone.now()
+    if token is None:
+        return None
+    if token.last_used is None or now - token.last_used > LAST_USED_PRECISION:
+        with suppress(OperationalError):  # a full or locked database can still be read
+            ApiToken.objects.filter(pk=token.pk).update(last_used=now)
+    return token.user
+
+
+def revoke_tokens(tokens: QuerySet[ApiToken]) -> int:
+    """Return how many of them had not been revoked before."""
+    return tokens.filter(revoked=None).update(revoked=timezone.now())
+
+
+def _get_active_tokens() -> QuerySet[ApiToken]:
+    return ApiToken.objects.filter(Q(expires=None) | Q(expires__gt=timezone.now()), revoked=None)
+
+
+def _hash_secret(secret: str) -> str:
+    """A fast hash is enough for 256 random bits."""
+    return hashlib.sha256(secret.encode(errors="replace")).hexdigest()
