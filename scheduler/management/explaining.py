@@ -15,20 +15,27 @@ from scheduler.engine.analysis.expansion import (
     initialize_unapplied,
     wait_for_rollout,
 )
-from scheduler.engine.analysis.workloads import WorkloadSummary, report_workloads, summarize_workloads
+from scheduler.engine.analysis.workloads import (
+    WorkloadSummary,
+    find_top_owner,
+    report_workload,
+    report_workloads,
+    summarize_workloads,
+)
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import cycle_report, gated_report
 from scheduler.engine.framework import Status
-from scheduler.engine.objects import Pod
-from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects.base import get_key, namespace_of
 from scheduler.engine.simulation.driver import Budget
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import is_ours
-from scheduler.management.offline import Input, Unreadable
+from scheduler.engine.state.owners import controller_of, guess_deployment
+from scheduler.management.offline import Input, Unreadable, check_namespace
 from scheduler.manifests.reading import Progress
 
 MAX_ROLLOUT_STEPS = 200_000
@@ -73,9 +80,18 @@ class Explainer:
     """The pods to explain: `key`, or else all pending pods and one replica of each workload that has no pods yet.
 
     `workloads` reports the expanded workloads and those with missing pods. Raises Unreadable.
+    Without `key`, `workload` or else `namespace` narrows both.
     """
 
-    def __init__(self, given: Input, key: str | None, *, workloads: bool = True) -> None:
+    def __init__(
+        self,
+        given: Input,
+        key: str | None,
+        *,
+        workloads: bool = True,
+        workload: ObjectKey | None = None,
+        namespace: str = "",
+    ) -> None:
         self.simulation = simulation = given.load_simulation()
         pods = {name: pod for name, pod in simulation.pods.items() if not pod.is_finished}
         self.workloads: list[dict[str, Any]] = []
@@ -89,10 +105,34 @@ class Explainer:
             return
         self.pods = [] if key else [(simulation, pod) for pod in pods.values() if is_pending(pod)]
         self._add_replicas(find_expandable(simulation) if workloads else [], key)
+        if workload:
+            self._select_workload(workload)
+        elif namespace and not key:
+            self._select_namespace(namespace)
         if not self.pods and not self.workloads:
             if key:
                 raise Unreadable([f'error: pod "{key}" not found{_did_you_mean(key, pods)}'])
-            raise Unreadable(["error: there is no pending pod in these files: every pod has a node"])
+            where = f"namespace {namespace}" if namespace else "this cluster" if given.is_cluster else "these files"
+            raise Unreadable([f"error: there is no pending pod in {where}: every pod has a node"])
+
+    def _select_namespace(self, namespace: str) -> None:
+        check_namespace(self.simulation, namespace)
+        self.pods = [(state, pod) for state, pod in self.pods if namespace_of(pod) == namespace]
+        self.workloads = [one for one in self.workloads if one["namespace"] == namespace]
+
+    def _select_workload(self, key: ObjectKey) -> None:
+        """Keep the pods that it owns, directly or not, and report its replicas even if none is pending."""
+        kind, namespace, name = key
+        if self.simulation.cluster.get(*key) is None:
+            known = [f"{namespace_of(one)}/{one.name}" for one in self.simulation.objects(kind)]
+            raise Unreadable(
+                [f'error: {kind} "{namespace}/{name}" not found{_did_you_mean(f"{namespace}/{name}", known)}']
+            )
+        self.pods = [(state, pod) for state, pod in self.pods if _is_owned_by(state, pod, key)]
+        top = find_top_owner(self.simulation, key)
+        self.workloads = [one for one in self.workloads if (one["kind"], one["namespace"], one["name"]) == top]
+        if not self.workloads and (summary := summarize_workloads(self.simulation).get(top)):
+            self.workloads = add_creation_events(self.simulation, [report_workload(self.simulation, summary)])
 
     def _add_replicas(self, expandable: list[WorkloadSummary], key: str | None) -> None:
         """Roll the workloads out. Of each, explain a replica that stays Pending or, if all fit, the first one."""
@@ -137,6 +177,15 @@ def explain(
 ) -> Iterator[Explained]:
     """Explain the pods that `Explainer` selects. `sample` searches as the profile says; `node` must exist."""
     yield from Explainer(given, key).explain(sample=sample, node=node, progress=progress)
+
+
+def _is_owned_by(state: Simulation, pod: Pod, owner: ObjectKey) -> bool:
+    key, seen = get_key("Pod", pod), set()
+    while key != owner and key not in seen:
+        seen.add(key)
+        found = state.cluster.get(*key)
+        key = (controller_of(found) if found else guess_deployment(key)) or key
+    return key == owner or find_top_owner(state, get_key("Pod", pod)) == owner
 
 
 def _check_pending(pod: Pod) -> Pod:

@@ -1,4 +1,4 @@
-"""Kubernetes files and a scheduler configuration, read for the commands that need no database."""
+"""The input of the commands that need no server: files, a live cluster or a stored one, and a configuration."""
 
 import re
 from argparse import ArgumentParser
@@ -6,6 +6,8 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
+
+import msgspec
 
 from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.analysis.expansion import list_unapplied
@@ -15,9 +17,10 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.plugins import line_up
 from scheduler.engine.profile import Profiles
-from scheduler.engine.settings import Settings
+from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.batch import START_US, load_admitted
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import contents
 from scheduler.engine.versions import NEWEST_BEHAVIOR
 from scheduler.management.version_option import add_version_option
 from scheduler.manifests.configuration import choose_configuration, configuration_document
@@ -25,6 +28,8 @@ from scheduler.manifests.faults import Fault, FileError
 from scheduler.manifests.kinds import KUBECTL
 from scheduler.manifests.lazy import LazyManifests
 from scheduler.manifests.limits import DEFAULT, Limits
+from scheduler.manifests.live.kubeconfig import Context
+from scheduler.manifests.live.lists import read_live
 from scheduler.manifests.locate import field_line
 from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import DUPLICATE_KEY, Manifest, Progress, Reader
@@ -46,13 +51,18 @@ class Unreadable(Exception):  # noqa: N818 - read as a sentence
 
 @dataclass
 class Input:
-    """`manifests`: of all objects, in file order. `notes`: what to know before trusting the verdicts."""
+    """`manifests`: of all objects, in file order. `notes`: what to know before trusting the verdicts.
+
+    `namespace`: where a name without one is looked up. `is_cluster`: it was not read from files.
+    """
 
     manifests: Collection[Manifest]
     configuration: dict[str, Any]
     profiles: Profiles
     notes: list[str]
     settings: Settings = field(default_factory=Settings)
+    namespace: str = "default"
+    is_cluster: bool = False
 
     def find_start_us(self) -> int:
         found = self.manifests
@@ -75,12 +85,16 @@ class Input:
 def add_arguments(
     parser: ArgumentParser, *, formats: tuple[str, ...] = ("table", "json"), requires_files: bool = True
 ) -> None:
-    """The arguments that name the input and the form of the output."""
+    """The arguments that name the input and the form of the output. Without `requires_files`, a cluster may be read."""
     parser.add_argument(
         "-f", "--filename", nargs="+", action="extend", required=requires_files, metavar="FILE",
         help="manifests or kubectl output, as files, directories or archives; - reads standard input. To dump a "
         f"cluster: {KUBECTL}",
     )  # fmt: skip
+    if not requires_files:
+        parser.allow_abbrev = False  # config.cli looks for --cluster before Django starts
+        parser.add_argument("--cluster", metavar="NAME", help="read a stored cluster")
+        add_context_arguments(parser, "KUBECONFIG, ~/.kube/config or in-cluster credentials")
     parser.add_argument(
         "--config",
         type=Path,
@@ -92,8 +106,13 @@ def add_arguments(
     parser.add_argument("-o", "--output", choices=formats, default="table")
 
 
+def add_context_arguments(parser: ArgumentParser, default: str) -> None:
+    parser.add_argument("--kubeconfig", default="", metavar="FILE", help=f"read a live cluster (default: {default})")
+    parser.add_argument("--context", default="", help="kubeconfig context to use (default: the current context)")
+
+
 def read(
-    filenames: Iterable[str],
+    filenames: Iterable[str] | Context,
     config: Path | None,
     progress: Progress | None = None,
     *,
@@ -101,11 +120,18 @@ def read(
     kube_version: str = "",
     lazy: bool = False,
 ) -> Input:
-    """Raises Unreadable, which lists every fault. The manifests are a list unless `lazy` is set."""
+    """Raises Unreadable, which lists every fault, and Refused if a live cluster cannot be read.
+
+    The manifests are a list unless `lazy` is set.
+    """
     configuration, profiles, warnings = _load_configuration(config)
     reader = Reader(DEFAULT, progress, webhooks=False)
     try:
-        reader.read(sources_of(filenames, DEFAULT))
+        if isinstance(filenames, Context):
+            reader.report.files.append(f"context {filenames.name}")
+            read_live(filenames, reader)
+        else:
+            reader.read(sources_of(filenames, DEFAULT))
     except FileError as error:
         raise Unreadable([error]) from None
     reader.check()
@@ -125,14 +151,48 @@ def read(
     if not manifests:
         raise Unreadable([f"error: {', '.join(reader.report.files)}: no objects relevant to scheduling found"])
     ignored = [f"skipped: {count:,} {kind}: {why}" for (kind, why), count in sorted(reader.report.ignored.items())]
-    found = [*reader.warnings.notices(), *reader.unknown.told(), *notices(manifests, profiles.by_name)]
+    if isinstance(filenames, Context):
+        ignored = [f"Read context {filenames.name}."]  # the user did not choose the objects that were skipped
+    found = [
+        *reader.report.warnings,
+        *reader.warnings.notices(),
+        *reader.unknown.told(),
+        *notices(manifests, profiles.by_name),
+    ]
     warnings = [*map(str, found), *warnings]
     try:
         settings = reader.build_settings(kube_version)
         profiles = Profiles.from_configuration(configuration, settings.behavior)
     except Invalid as error:
         raise Unreadable([f"error: {error}"]) from None
-    return Input(manifests, configuration, profiles, [*ignored, *(f"warning: {one}" for one in warnings)], settings)
+    notes = [*ignored, *(f"warning: {one}" for one in warnings)]
+    if isinstance(filenames, Context):
+        return Input(manifests, configuration, profiles, notes, settings, filenames.namespace, is_cluster=True)
+    return Input(manifests, configuration, profiles, notes, settings)
+
+
+def read_stored(name: str, config: Path | None, kube_version: str = "") -> Input:
+    """Read the latest state of a stored cluster, with its controllers off. Raises CommandError, Unreadable."""
+    # These import the models, which reading files does not need.
+    from scheduler import store
+    from scheduler.management.running import cluster_named
+    from scheduler.manifests.export import cluster_objects
+
+    cluster = cluster_named(name)
+    with store.reading(cluster.pk, cluster.seq) as stored:
+        configuration, settings = stored.configuration, msgspec.structs.replace(stored.settings, controllers=False)
+    settings = set_version(settings, kube_version)
+    if config:
+        configuration = read_configuration(config)[0]
+    manifests, profiles = list(cluster_objects(cluster)), Profiles.recorded(configuration, settings.behavior)
+    notes = [f"warning: {one}" for one in notices(manifests, profiles.by_name)]
+    return Input(manifests, configuration, profiles, notes, settings, is_cluster=True)
+
+
+def check_namespace(simulation: Simulation, namespace: str) -> None:
+    """Raises Unreadable: a misspelt namespace must not look like one without problems."""
+    if not simulation.cluster.get("Namespace", "", namespace) and not contents(simulation, namespace):
+        raise Unreadable([f'error: namespace "{namespace}" not found'])
 
 
 def read_configuration(path: Path | None) -> tuple[dict[str, Any], Profiles]:

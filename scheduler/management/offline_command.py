@@ -1,4 +1,4 @@
-"""A command that reads files and prints: its arguments, errors, exit codes and the end of a closed pipe."""
+"""A command that reads files or a cluster and prints: its arguments, errors, exit codes and closed pipes."""
 
 import os
 import sys
@@ -8,14 +8,16 @@ from typing import Any
 
 import django
 from django.apps import apps
-from django.core.management.base import BaseCommand, DjangoHelpFormatter
+from django.core.management.base import BaseCommand, CommandError, DjangoHelpFormatter
 
 from scheduler.engine.errors import PodiumError
 from scheduler.management import offline, plugin_files
 from scheduler.management.offline import Input, Unreadable
 from scheduler.management.progress import told_on
+from scheduler.manifests.live.kubeconfig import Context, NoKubeconfig, find_context
 
-FAILED, PENDING, INTERRUPTED = 1, 3, 130
+FAILED, USAGE_ERROR, PENDING, INTERRUPTED = 1, 2, 3, 130
+CHOOSE_INPUT = "Specify either files (-f), a stored cluster (--cluster) or a live one (--kubeconfig, --context)."
 
 
 def add_fail_option(parser: ArgumentParser) -> None:
@@ -70,9 +72,15 @@ class OfflineCommand(BaseCommand):
             sys.exit(PENDING)
 
     def read_input(self, options: dict[str, Any]) -> Input:
+        """Read the files, the stored cluster or the context that the options name; by default, the current context."""
+        is_live = options.get("kubeconfig") or options.get("context")
+        if sum(map(bool, (options["filename"], options.get("cluster"), is_live))) > 1 or options.get("cluster") == "":
+            raise CommandError(CHOOSE_INPUT, returncode=USAGE_ERROR)
+        if options.get("cluster"):
+            return offline.read_stored(options["cluster"], options["config"], options.get("kube_version", ""))
         with told_on(self.stderr) as progress:
             return offline.read(
-                options["filename"],
+                options["filename"] or _find_context(options),
                 options["config"],
                 progress,
                 skip_invalid=options["skip_invalid"],
@@ -86,3 +94,10 @@ class OfflineCommand(BaseCommand):
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:
         raise NotImplementedError
+
+
+def _find_context(options: dict[str, Any]) -> Context:
+    try:
+        return find_context(options.get("kubeconfig", ""), options.get("context", ""))
+    except NoKubeconfig as error:
+        raise CommandError(f"{error} {CHOOSE_INPUT}", returncode=USAGE_ERROR) from None

@@ -1,4 +1,4 @@
-"""`manage.py explain -f FILE…`: why a pending pod waits, or where it would go. Needs no database."""
+"""`podium explain`: why a pending pod waits, or where it would go. Needs no database."""
 
 import sys
 from argparse import ArgumentParser
@@ -11,11 +11,13 @@ import msgspec
 from scheduler.engine.analysis.diagnosis.pods import Outcome
 from scheduler.engine.analysis.workloads import find_top_owner
 from scheduler.engine.objects.base import get_key
+from scheduler.management import offline
 from scheduler.management.explain_text import told
 from scheduler.management.explaining import Explained, Explainer
 from scheduler.management.offline import Input
 from scheduler.management.offline_command import OfflineCommand
 from scheduler.management.progress import told_on
+from scheduler.management.targets import parse_target
 from scheduler.management.text import plain
 from scheduler.management.workload_text import describe_workload, format_workloads
 
@@ -29,9 +31,9 @@ class Command(OfflineCommand):
     help = "Explain what kube-scheduler would do with a pending pod, number for number. Needs no database."
     lesson = """\
 examples:
+  %(prog)s deploy/web -n shop                     the pending pods of a workload, in kubectl's current context
   %(prog)s -f cluster.json                        every pending pod, each on the cluster as it is
   %(prog)s -f nodes.yaml pods/ --pod shop/web-1   one pod; objects may lie in several files
-  kubectl get no,po -A -o json | %(prog)s -f -    straight from a cluster
   %(prog)s -f cluster.json --config sched.yaml    with profiles, weights and arguments of your own
   %(prog)s -f cluster.json --pod shop/web-1 --node node-3   also every filter and score there, step by step
   %(prog)s -f cluster.json --pod shop/web-1 --fixes         also what would make it fit, each change tried
@@ -44,7 +46,9 @@ without scoring. The table shows the best three nodes, JSON shows all.
 exit codes: 0 explained, 1 something in the files is wrong (told as error: FILE:LINE: …), 2 wrong use"""
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        super().add_arguments(parser)
+        offline.add_arguments(parser, requires_files=False)
+        parser.add_argument("target", nargs="*", metavar="[TYPE/]NAME", help="only this pod or workload")
+        parser.add_argument("-n", "--namespace", default="", help="namespace (default for a name: the context's)")
         parser.add_argument(
             "--no-workloads", action="store_true", help="do not create pods for workloads that have none"
         )
@@ -63,16 +67,31 @@ exit codes: 0 explained, 1 something in the files is wrong (told as error: FILE:
         if options["node"] and options["output"] == "json":
             self.stderr.write("error: --node goes with the table: JSON has no steps")
             sys.exit(WRONG_USE)
+        try:
+            if options["target"] and options["pod"]:
+                raise ValueError("specify either a name or --pod")
+            self.target = parse_target(options["target"], "") if options["target"] else None
+        except ValueError as error:
+            self.stderr.write(f"error: {error}")
+            sys.exit(WRONG_USE)
         super().handle(*args, **options)
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:
         self.node, self.wants_fixes = options["node"], options["fixes"]
-        explainer = Explainer(given, options["pod"] or None, workloads=not options["no_workloads"])
+        namespace, pod, workload = options["namespace"] or given.namespace, options["pod"], None
+        if self.target and self.target[0] == "Pod":
+            pod = self.target[2]
+        elif self.target:
+            workload = (self.target[0], namespace, self.target[2])
+        key = f"{namespace}/{pod}" if pod and "/" not in pod else pod or None
+        explainer = Explainer(
+            given, key, workloads=not options["no_workloads"], workload=workload, namespace=options["namespace"]
+        )
         self._note(f"warning: {error}" for key, error in explainer.forbidden.items() if key[0] != "Pod")
         with told_on(self.stderr) as progress:
             found = explainer.explain(node=self.node, sample=options["sample"], progress=progress)
             if options["output"] == "json":
-                self._write_json(self._build_reports(found, explainer), bool(options["pod"]))
+                self._write_json(self._build_reports(found, explainer), bool(key))
             else:
                 self._write_table(found, explainer)
 

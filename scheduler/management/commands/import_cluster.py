@@ -11,12 +11,13 @@ from django.core.management.base import BaseCommand
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import count
 from scheduler.management.migrated import initialize_empty_database
+from scheduler.management.offline import add_context_arguments
 from scheduler.management.progress import told_on
 from scheduler.management.version_option import add_version_option
 from scheduler.manifests.faults import FileError
 from scheduler.manifests.kinds import KUBECTL
 from scheduler.manifests.limits import DEFAULT
-from scheduler.manifests.live.kubeconfig import Context, context_of
+from scheduler.manifests.live.kubeconfig import Context, find_context
 from scheduler.manifests.report import Report
 from scheduler.manifests.sources import Source, sources_of
 from scheduler.services.imports import Imported, cluster_import
@@ -34,8 +35,7 @@ class Command(BaseCommand):
             "-f", "--filename", nargs="+", action="extend", metavar="FILE",
             help="files, directories or archives; - reads standard input",
         )  # fmt: skip
-        parser.add_argument("--kubeconfig", metavar="FILE", help="read a live cluster (default: PODIUM_KUBECONFIG)")
-        parser.add_argument("--context", default="", help="kubeconfig context to use (default: the current context)")
+        add_context_arguments(parser, "PODIUM_KUBECONFIG, then as kubectl")
         parser.add_argument(
             "--pods", choices=("keep", "reschedule"), default="keep",
             help="keep scheduled pods on their nodes (default) or requeue them",
@@ -98,7 +98,7 @@ class Command(BaseCommand):
 def _sources(files: list[str] | None, kubeconfig: str | None, context: str) -> list[Source] | Context:
     if bool(files) == bool(kubeconfig or context):
         raise Refused("Specify either files (-f) or a live cluster (--kubeconfig, --context).")
-    return sources_of(files, DEFAULT) if files else context_of(kubeconfig or settings.PODIUM_KUBECONFIG, context)
+    return sources_of(files, DEFAULT) if files else find_context(kubeconfig or settings.PODIUM_KUBECONFIG, context)
 
 
 def summary(report: Report) -> list[str]:

@@ -1,56 +1,161 @@
-"""The contexts of a kubeconfig. It may run programs and name any server, so it never comes from a browser."""
+"""Finds and merges kubeconfigs as kubectl does.
 
-from dataclasses import dataclass
+A kubeconfig may run programs and name any server, so it never comes from a browser.
+"""
+
+import os
+from dataclasses import dataclass, field
 from pathlib import Path
+from typing import Any
 
 import msgspec
 import yaml
 
 from scheduler.engine.errors import Refused
 
+SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
+IN_CLUSTER = "in-cluster"
+_PATH_FIELDS = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
+
+
+class NoKubeconfig(Refused):
+    """Nothing names a cluster: there is neither a kubeconfig nor a pod's service account."""
+
 
 @dataclass(frozen=True)
 class Context:
-    """A live cluster, as the kubeconfig at that path calls it."""
+    """A live cluster. `kubeconfig` is a path or a list of paths, or "" for the credentials of this pod."""
 
     kubeconfig: str
     name: str
+    namespace: str = "default"
+
+
+class _ContextFields(msgspec.Struct):
+    cluster: str | None = None
+    user: str | None = None
+    namespace: str | None = None
 
 
 class _Named(msgspec.Struct):
     name: str
+    context: _ContextFields | None = None
+    cluster: dict[str, Any] | None = None
+    user: dict[str, Any] | None = None
 
 
-class _Kubeconfig(msgspec.Struct, rename="kebab"):
+class _File(msgspec.Struct, rename="kebab"):
     contexts: list[_Named] | None = None
+    clusters: list[_Named] | None = None
+    users: list[_Named] | None = None
     current_context: str | None = None
+
+
+@dataclass
+class _Merged:
+    contexts: dict[str, _ContextFields] = field(default_factory=dict)
+    clusters: dict[str, dict[str, Any]] = field(default_factory=dict)
+    users: dict[str, dict[str, Any]] = field(default_factory=dict)
+    current: str = ""
 
 
 def context_names(kubeconfig: str) -> list[str]:
     """At least one. Raises `Refused`."""
-    return _read(kubeconfig)[0]
+    return sorted(_read(kubeconfig).contexts)
 
 
 def context_of(kubeconfig: str, name: str = "") -> Context:
-    """Without a name, the current one. Raises `Refused`."""
-    names, current = _read(kubeconfig)
-    name = name or current
-    if name not in names:
+    """A context of exactly this kubeconfig; without a name, the current one. Raises `Refused`."""
+    merged = _read(kubeconfig)
+    name = name or merged.current
+    if name not in merged.contexts:
         missing = f"context {name}" if name else "current context"
-        raise Refused(f"The kubeconfig has no {missing}. Choose one of: {', '.join(names)}.")
-    return Context(kubeconfig, name)
+        raise Refused(f"The kubeconfig has no {missing}. Choose one of: {', '.join(sorted(merged.contexts))}.")
+    return Context(kubeconfig, name, merged.contexts[name].namespace or "default")
 
 
-def _read(kubeconfig: str) -> tuple[list[str], str]:
-    """A parser's error quotes the file, which holds credentials: it is not passed on."""
+def find_context(kubeconfig: str = "", name: str = "") -> Context:
+    """Use `kubeconfig`, else KUBECONFIG, else ~/.kube/config, else the credentials of this pod. Raises `Refused`.
+
+    For commands only: the web process uses `context_of`, with the kubeconfig that its operator names.
+    """
+    if kubeconfig:
+        return context_of(kubeconfig, name)
+    default = os.environ.get("KUBECONFIG") or "~/.kube/config"
+    if _merge(default, skip_missing=True).contexts:
+        return context_of(default, name)
+    if name in ("", IN_CLUSTER) and _is_in_pod():
+        path = SERVICE_ACCOUNT / "namespace"
+        return Context("", IN_CLUSTER, path.read_text().strip() if path.is_file() else "default")
+    where = "KUBECONFIG names no file with a context" if os.environ.get("KUBECONFIG") else f"{default} has no context"
+    raise NoKubeconfig(f"No kubeconfig found: {where}.")
+
+
+def load_entries(context: Context) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Read the cluster and the user of a context again, with absolute paths. Raises `Refused`."""
+    if not context.kubeconfig:
+        host, port = os.environ["KUBERNETES_SERVICE_HOST"], os.environ["KUBERNETES_SERVICE_PORT"]
+        server = f"https://[{host}]:{port}" if ":" in host else f"https://{host}:{port}"
+        cluster = {"server": server, "certificate-authority": str(SERVICE_ACCOUNT / "ca.crt")}
+        return cluster, {"tokenFile": str(SERVICE_ACCOUNT / "token")}
+    merged = _read(context.kubeconfig)
+    fields = merged.contexts.get(context.name, _ContextFields())
+    return merged.clusters.get(fields.cluster or "", {}), merged.users.get(fields.user or "", {})
+
+
+def _is_in_pod() -> bool:
+    has_address = all(os.environ.get(f"KUBERNETES_SERVICE_{part}") for part in ("HOST", "PORT"))
+    return has_address and (SERVICE_ACCOUNT / "token").is_file()
+
+
+def _read(kubeconfig: str) -> _Merged:
     if not kubeconfig:
         raise Refused("No kubeconfig specified: PODIUM_KUBECONFIG is not set.")
+    merged = _merge(kubeconfig, skip_missing=len(_split(kubeconfig)) > 1 or kubeconfig.endswith(os.pathsep))
+    if not merged.contexts:
+        raise Refused("The kubeconfig has no context.")
+    return merged
+
+
+def _split(kubeconfig: str) -> list[Path]:
+    """A file may have a colon in its name, as those named after an EKS cluster's ARN do."""
+    whole = os.path.expanduser(kubeconfig)
+    parts = [whole] if os.path.exists(whole) else kubeconfig.split(os.pathsep)
+    return [Path(os.path.expanduser(part)).absolute() for part in parts if part]
+
+
+def _merge(kubeconfig: str, *, skip_missing: bool) -> _Merged:
+    """The first file that sets a name, or the current context, wins."""
+    merged = _Merged()
+    for path in _split(kubeconfig):
+        if skip_missing and not os.path.exists(path):
+            continue
+        file = _parse(path)
+        merged.current = merged.current or file.current_context or ""
+        for one in file.contexts or ():
+            merged.contexts.setdefault(one.name, one.context or _ContextFields())
+        for one in file.clusters or ():
+            merged.clusters.setdefault(one.name, _resolve_paths(one.cluster or {}, path.parent))
+        for one in file.users or ():
+            merged.users.setdefault(one.name, _resolve_paths(one.user or {}, path.parent))
+    return merged
+
+
+def _parse(path: Path) -> _File:
+    """A parser's error quotes the file, which holds credentials: it is not passed on."""
     try:
-        found = msgspec.convert(yaml.safe_load(Path(kubeconfig).expanduser().read_bytes()), _Kubeconfig)
+        return msgspec.convert(yaml.safe_load(path.read_bytes()) or {}, _File)
     except OSError as error:
         raise Refused(f"The kubeconfig cannot be read: {error.strerror}.") from None
-    except (yaml.YAMLError, ValueError):
+    except (yaml.YAMLError, ValueError, RecursionError):
         raise Refused("The kubeconfig is not valid. For details, run kubectl config view.") from None
-    if not found.contexts:
-        raise Refused("The kubeconfig has no context.")
-    return sorted(one.name for one in found.contexts), found.current_context or ""
+
+
+def _resolve_paths(entry: dict[str, Any], directory: Path) -> dict[str, Any]:
+    """Paths are relative to the file that has them. Empty fields count as absent."""
+    entry = {name: value for name, value in entry.items() if value not in (None, "")}
+    entry |= {name: str(directory / str(entry[name])) for name in _PATH_FIELDS if name in entry}
+    plugin = entry.get("exec")
+    if isinstance(plugin, dict) and os.sep in str(plugin.get("command")):
+        entry["exec"] = {**plugin, "command": str(directory / str(plugin["command"]))}
+    return entry

@@ -1,5 +1,7 @@
 """What is asked of a live cluster, page by page, and what its refusals mean."""
 
+from collections.abc import Iterator
+from dataclasses import dataclass, field
 from functools import partial
 from http import HTTPStatus
 from typing import TYPE_CHECKING
@@ -12,11 +14,13 @@ from scheduler.manifests.faults import FileError
 from scheduler.manifests.live.kubeconfig import Context
 from scheduler.manifests.reading import Reader
 from scheduler.manifests.report import Notice
+from scheduler.manifests.texts import Place, Texts
 
 if TYPE_CHECKING:
-    from scheduler.manifests.live.api import Api
+    from scheduler.manifests.live.api import Api, Waiting
 
 PAGE_SIZE = 500
+PAGED_ATTEMPTS = 2  # after that, a list that keeps expiring is requested whole, as client-go does
 REQUIRED = ("nodes", "pods")
 RESOURCES = {
     "": (
@@ -50,11 +54,13 @@ _ERRORS = {
 _WARNINGS = {
     403: "The kubeconfig's user cannot list these resources (403 Forbidden). Results may differ without them.",
     404: "The API server does not serve these resources as v1 (404 Not Found). Results may differ without them.",
+    500: "The API server failed to list these optional resources (5xx). Results may differ without them.",
 }
 
 
-class _ListMeta(msgspec.Struct):
+class _ListMeta(msgspec.Struct, rename="camel"):
     token: str | None = msgspec.field(default=None, name="continue")
+    resource_version: str | None = None
 
 
 class _Page(msgspec.Struct):
@@ -62,26 +68,67 @@ class _Page(msgspec.Struct):
     items: list[msgspec.Raw] | None
 
 
+@dataclass(frozen=True, slots=True)
+class Resource:
+    group: str
+    plural: str
+
+    @property
+    def name(self) -> str:
+        return f"{self.plural}.{self.group}" if self.group else self.plural
+
+
+@dataclass
+class Listed:
+    """A whole list, put aside until its last page has come. If `status` is not 200, it is left out and empty."""
+
+    status: int
+    path: str = ""
+    resource_version: str = ""
+    texts: Texts = field(default_factory=Texts)
+    places: list[Place] = field(default_factory=list)
+
+    def read_pages(self) -> Iterator[bytes]:
+        return (bytes(self.texts.get(place)) for place in self.places)
+
+
+def list_resources() -> list[Resource]:
+    return [Resource(group, plural) for group, plurals in RESOURCES.items() for plural in plurals]
+
+
 def read_live(context: Context, reader: Reader) -> None:
     """Gives the reader every list whole or, with a warning, not at all. Raises `Refused`."""
     from scheduler.manifests.live.api import connected  # half a second, which no start should wait for
 
-    left_out: dict[int, list[str]] = {}
+    left_out: dict[str, list[str]] = {}
     with connected(context, reader.limits, partial(reader.tell_reading, "the kubeconfig")) as api:
-        for group, resources in RESOURCES.items():
-            roots = _roots(api, reader, group)
-            for resource in resources:
-                name = f"{resource}.{group}" if group else resource
-                tried = (_read_list(api, reader, f"{root}/{resource}", name) for root in roots)
-                status = next((one for one in tried if one != HTTPStatus.NOT_FOUND), HTTPStatus.NOT_FOUND)
-                if status == HTTPStatus.FORBIDDEN or (status == HTTPStatus.NOT_FOUND and group not in CUSTOM):
-                    left_out.setdefault(status, []).append(name)
-        reader.server_version = _read_version(api, reader)
-    reader.report.warnings += [Notice(_WARNINGS[why], len(names), tuple(names)) for why, names in left_out.items()]
+        for resource in list_resources():
+            listed = fetch_list(api, resource, partial(reader.tell_reading, resource.name))
+            if warning := describe_omission(resource, listed.status):
+                left_out.setdefault(warning, []).append(resource.name)
+            for page in listed.read_pages():
+                try:
+                    reader.read_page(resource.name, page)
+                except FileError as error:
+                    raise Refused(f"The list of {resource.name} cannot be read: {error.fault.message}.") from None
+        reader.server_version = fetch_version(api, partial(reader.tell_reading, "the version"))
+    reader.report.warnings += [Notice(warning, len(names), tuple(names)) for warning, names in left_out.items()]
 
 
-def _read_version(api: "Api", reader: Reader) -> str:
-    status, body = api.get("/version", {}, partial(reader.tell_reading, "the version"))
+def describe_omission(resource: Resource, status: int) -> str:
+    """Return the warning for a list that was left out, or "" if nothing is missing."""
+    if status == HTTPStatus.OK or (status == HTTPStatus.NOT_FOUND and resource.group in CUSTOM):
+        return ""
+    return _WARNINGS[min(status, HTTPStatus.INTERNAL_SERVER_ERROR)]
+
+
+def describe_status(name: str, status: int) -> str:
+    return _ERRORS.get(status, f"The API server answered {status} when asked for {{}}.").format(name)
+
+
+def fetch_version(api: "Api", waiting: "Waiting") -> str:
+    """Return "" if the server does not say."""
+    status, body = api.get("/version", {}, waiting)
     try:
         return find_newest_version(
             [msgspec.json.decode(body, type=dict).get("gitVersion")] if status == HTTPStatus.OK else []
@@ -90,38 +137,55 @@ def _read_version(api: "Api", reader: Reader) -> str:
         return ""
 
 
-def _roots(api: "Api", reader: Reader, group: str) -> list[str]:
+def fetch_list(api: "Api", resource: Resource, waiting: "Waiting") -> Listed:
+    """List a resource in the first version that the server has. Raises `Refused` unless it can be left out."""
+    for path in _find_paths(api, resource, waiting):
+        for page_size in (*[PAGE_SIZE] * PAGED_ATTEMPTS, 0):
+            listed = _fetch_pages(api, resource, path, page_size, waiting)
+            if listed.status != HTTPStatus.GONE:
+                break
+        else:
+            raise Refused(describe_status(resource.name, HTTPStatus.GONE))
+        if listed.status != HTTPStatus.NOT_FOUND:
+            return listed
+    return Listed(HTTPStatus.NOT_FOUND)
+
+
+def _find_paths(api: "Api", resource: Resource, waiting: "Waiting") -> list[str]:
     """A server refuses a list before it looks whether there is one: only discovery tells absent from forbidden."""
+    group, plural = resource.group, resource.plural
     if group not in CUSTOM:
-        return [f"/apis/{group}/v1" if group else "/api/v1"]
-    status, _ = api.get(f"/apis/{group}", {}, partial(reader.tell_reading, group))
-    return [] if status == HTTPStatus.NOT_FOUND else [f"/apis/{group}/{version}" for version in CUSTOM[group]]
+        return [f"/apis/{group}/v1/{plural}" if group else f"/api/v1/{plural}"]
+    status, _ = api.get(f"/apis/{group}", {}, waiting)
+    return [] if status == HTTPStatus.NOT_FOUND else [f"/apis/{group}/{one}/{plural}" for one in CUSTOM[group]]
 
 
-def _read_list(api: "Api", reader: Reader, path: str, name: str) -> int:
-    """200, or the status by which a list that one can do without was refused."""
-    query, tell = {"limit": str(PAGE_SIZE)}, partial(reader.tell_reading, name)
-    for number in range(reader.limits.pages):
-        tell()
-        status, body = api.get(path, query, tell)
-        if status in _WARNINGS and name not in REQUIRED and number == 0:
-            return status
+def _fetch_pages(api: "Api", resource: Resource, path: str, page_size: int, waiting: "Waiting") -> Listed:
+    listed, size, name = Listed(HTTPStatus.OK, path), 0, resource.name
+    query = {"limit": str(page_size)} if page_size else {}
+    for number in range(api.limits.pages):
+        waiting()
+        status, body = api.get(path, query, waiting)
+        is_denied = status in (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND) and name not in REQUIRED and number == 0
+        is_broken = status >= HTTPStatus.INTERNAL_SERVER_ERROR and resource.group in CUSTOM
+        if is_denied or is_broken or status == HTTPStatus.GONE:
+            return Listed(status)
         if status != HTTPStatus.OK:
-            raise Refused(_ERRORS.get(status, f"The API server answered {status} when asked for {{}}.").format(name))
-        query["continue"] = _read_page(reader, name, body)
-        if not query["continue"]:
-            return status
-    raise Refused(f"The list of {name} is too long, expected at most {reader.limits.pages:,} pages.")
-
-
-def _read_page(reader: Reader, name: str, body: bytes) -> str:
-    """The token of the next one; "" after the last."""
-    try:
-        page = msgspec.json.decode(body, type=_Page)
+            raise Refused(describe_status(name, status))
+        if (size := size + len(body)) > api.limits.total_bytes:
+            raise Refused(f"The list of {name} is too large, expected at most {api.limits.total_bytes:,} bytes.")
+        page = _decode_page(name, body)
         if page.items:
-            reader.read_page(name, body)
+            listed.places.append(listed.texts.put(body))
+        listed.resource_version = page.metadata.resource_version or ""
+        if not page.metadata.token:
+            return listed
+        query["continue"] = page.metadata.token
+    raise Refused(f"The list of {name} is too long, expected at most {api.limits.pages:,} pages.")
+
+
+def _decode_page(name: str, body: bytes) -> _Page:
+    try:
+        return msgspec.json.decode(body, type=_Page)
     except (msgspec.DecodeError, RecursionError):
         raise Refused(f"The response for {name} is not a Kubernetes list. Check for a proxy or a login page.") from None
-    except FileError as error:
-        raise Refused(f"The list of {name} cannot be read: {error.fault.message}.") from None
-    return page.metadata.token or ""
