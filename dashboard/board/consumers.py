@@ -4,18 +4,16 @@ import asyncio
 import json
 import logging
 from collections.abc import Awaitable, Callable
-from importlib import import_module
+from time import monotonic
 from typing import Any
 
-from channels.auth import get_user
 from channels.db import database_sync_to_async
 from channels.generic.websocket import AsyncWebsocketConsumer
-from django.conf import settings
 from django.core.exceptions import PermissionDenied
 
 from dashboard import access
 from dashboard.board.feed import Feed, Stalled
-from dashboard.board.presenters.delta import news_text
+from dashboard.board.poller import Status, Viewer, get_poller
 from scheduler.models import Cluster
 
 LOOK_SECONDS = 2.0  # a hint may get lost, or no broker be there: then the head of the log is looked at
@@ -29,6 +27,7 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
     """Speaks `hello`, `news`, `progress` (see payloads) and hears `{"type": "ack"}`, with `seq` after a fetch."""
 
     feed: Feed | None = None
+    viewer: Viewer | None = None
     group = ""
 
     def __init__(self) -> None:
@@ -36,16 +35,28 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         self.closed = False
         self.tasks: list[asyncio.Task[None]] = []
 
+    async def __call__(self, *args: Any) -> None:
+        """Clean up here, because Channels does not call `disconnect` after an error."""
+        try:
+            await super().__call__(*args)
+        finally:
+            for task in self.tasks:
+                task.cancel()
+            if self.viewer:
+                get_poller().remove(self.viewer)
+
     async def connect(self) -> None:
-        cluster = await self._cluster() if await self._allowed() else None
-        if cluster is None:
+        self.viewer = await self._identify_viewer()
+        if self.viewer is None:
             await self.close()  # before accept: the handshake is answered with 403
             return
-        self.cluster_id, self.group = cluster.pk, f"cluster-{cluster.pk}"
+        get_poller().add(self.viewer)
+        self.cluster_id, self.group = self.viewer.cluster_id, f"cluster-{self.viewer.cluster_id}"
         await self.channel_layer.group_add(self.group, self.channel_name)
+        self.joined_at = self.changed_at = monotonic()  # read after joining: nothing falls between
         try:
-            self.seen = await self._head()  # read after joining: nothing falls between
-        except Cluster.DoesNotExist:
+            self.seen = (await self._read_status(self.joined_at)).heads[self.cluster_id]
+        except (Cluster.DoesNotExist, PermissionDenied):
             await self.close()
             return
         self.feed = Feed(self.seen[0])
@@ -54,8 +65,6 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         self.tasks = [asyncio.create_task(self._run_task(work, self.feed)) for work in (self._send_turns, self._look)]
 
     async def disconnect(self, code: int) -> None:
-        for task in self.tasks:
-            task.cancel()
         if self.group:
             await self.channel_layer.group_discard(self.group, self.channel_name)
 
@@ -73,10 +82,12 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
             self.feed.acknowledge(message.get("seq"))
 
     async def news(self, message: dict[str, Any]) -> None:
+        self.changed_at = monotonic()
         if self.feed:
             self.feed.news(message["seq"])
 
     async def progress(self, message: dict[str, Any]) -> None:
+        self.changed_at = monotonic()
         if self.feed:
             self.feed.add_progress(message)
 
@@ -107,22 +118,21 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
     async def _send_turns(self, feed: Feed) -> None:
         while True:
             await feed.turn()
-            await self._check_access()
-            await self._send_turn(feed)
+            await self._send_turn(feed, await self._read_status(self.changed_at))
 
     async def _look(self, feed: Feed) -> None:
         """Poll for changes whose hint was lost: newer events, or another run state."""
         while True:
             await asyncio.sleep(LOOK_SECONDS)
-            await self._check_access()
-            seen = await self._head()
+            status = await self._read_status(max(self.joined_at, monotonic() - LOOK_SECONDS / 2))
+            seen = status.heads[self.cluster_id]
             if self.seen[0] > feed.newest or seen[1:] != self.seen[1:]:
                 feed.news(seen[0])
             self.seen = seen
 
-    async def _send_turn(self, feed: Feed) -> None:
+    async def _send_turn(self, feed: Feed, status: Status) -> None:
         if span := feed.take_news():
-            await self.send(await database_sync_to_async(news_text)(self.cluster_id, *span))
+            await self.send(await status.build_news(self.cluster_id, *span))
         elif progress := feed.take_progress():
             await self._say(progress)
         else:
@@ -131,27 +141,21 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
     async def _say(self, message: dict[str, Any]) -> None:
         await self.send(json.dumps(message, separators=(",", ":")))
 
-    async def _check_access(self) -> None:
-        if not await self._allowed():
+    async def _read_status(self, after: float) -> Status:
+        """Raise unless the cluster existed, and the viewer had access to it, at some time after `after`."""
+        status = await get_poller().read(after)
+        if self.viewer not in status.allowed:
             raise PermissionDenied
+        if self.cluster_id not in status.heads:
+            raise Cluster.DoesNotExist
+        return status
 
-    async def _allowed(self) -> bool:
+    @database_sync_to_async  # type: ignore[untyped-decorator]
+    def _identify_viewer(self) -> Viewer | None:
         headers = {name.decode("latin1"): value.decode("latin1") for name, value in self.scope["headers"]}
-        host = headers.get("host", "")
+        host, client = headers.get("host", ""), (self.scope.get("client") or ("",))[0]
         if not access.same_origin(headers.get("origin", ""), host):
-            return False
-        client = (self.scope.get("client") or ("",))[0]
-        if access.anonymous_may_read(host, client, headers, self.scope.get("http_version", "1.1")):
-            return True
-        # The scope caches the session and user of the handshake. Reload them to notice a logout or deactivation.
-        session = import_module(settings.SESSION_ENGINE).SessionStore(self.scope["session"].session_key)
-        return bool((await get_user({"session": session})).is_authenticated)
-
-    @database_sync_to_async  # type: ignore[untyped-decorator]
-    def _cluster(self) -> Cluster | None:
-        return Cluster.objects.filter(name=self.scope["url_route"]["kwargs"].get("cluster", "")).only("pk").first()
-
-    @database_sync_to_async  # type: ignore[untyped-decorator]
-    def _head(self) -> tuple[Any, ...]:
-        """The head of the log and what the runner is asked to do."""
-        return Cluster.objects.values_list("seq", "wanted", "wanted_reason", "speed").get(pk=self.cluster_id)
+            return None
+        cluster = Cluster.objects.filter(name=self.scope["url_route"]["kwargs"].get("cluster", "")).only("pk").first()
+        may_be_anonymous = access.anonymous_may_read(host, client, headers, self.scope.get("http_version", "1.1"))
+        return cluster and Viewer(cluster.pk, self.scope["session"].session_key or "", may_be_anonymous)

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+from time import monotonic
 
 import pytest
 from asgiref.sync import sync_to_async
@@ -9,11 +10,12 @@ from channels.auth import AuthMiddlewareStack
 from channels.layers import get_channel_layer
 from channels.routing import URLRouter
 from django.contrib.auth.models import User
-from django.db import OperationalError
+from django.db import OperationalError, connection
 from django.test import Client
+from django.test.utils import CaptureQueriesContext
 
 from config.asgi import application
-from dashboard.board import consumers, feed
+from dashboard.board import consumers, feed, poller
 from dashboard.board.schemas import Hello, News
 from dashboard.routing import websocket_urlpatterns
 from scheduler import services
@@ -253,10 +255,10 @@ async def test_a_failing_task_is_logged_and_closes_the_socket(cluster, monkeypat
     browser = socket()
     await opened(browser)
     if task == "send":
-        monkeypatch.setattr(consumers, "news_text", fail)
+        monkeypatch.setattr(poller, "news_text", fail)
         await step(cluster)
     else:
-        monkeypatch.setattr(consumers.BoardConsumer, "_head", fail)
+        monkeypatch.setattr(poller, "read_status", fail)
     assert await browser.closed() == 4500
     assert "too many connections" in caplog.text
     await browser.leave()
@@ -295,3 +297,31 @@ async def test_no_state_is_sent_after_the_login_has_ended(cluster, settings, mon
         await step(cluster)
     assert await browser.closed() == 4403
     await browser.leave()
+
+
+def test_the_queries_of_a_poll_do_not_grow_with_the_viewers(cluster):
+    def count_queries(numbers):
+        clients = [Client() for _ in numbers]
+        for number, client in zip(numbers, clients, strict=True):
+            client.force_login(User.objects.create(username=f"user-{number}"))
+        viewers = {poller.Viewer(cluster.pk, client.session.session_key, False) for client in clients}
+        with CaptureQueriesContext(connection) as queries:
+            assert poller.read_status([*viewers, poller.Viewer(cluster.pk, "unknown", False)]).allowed == viewers
+        return len(queries)
+
+    assert count_queries(range(1)) == count_queries(range(1, 9))
+
+
+async def test_idle_sockets_share_one_poll(cluster, monkeypatch):
+    polls, read_status = [], poller.read_status
+    monkeypatch.setattr(poller, "read_status", lambda viewers: polls.append(monotonic()) or read_status(viewers))
+    monkeypatch.setattr(consumers, "LOOK_SECONDS", 0.1)
+    browsers = [socket() for _ in range(10)]
+    for browser in browsers:
+        await opened(browser)
+    polls.clear()
+    while len(polls) < 4:
+        await asyncio.sleep(0.02)
+    assert polls[3] - polls[0] > 0.1  # ten sockets that each polled would have made four polls sooner
+    for browser in browsers:
+        await browser.leave()

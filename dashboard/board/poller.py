@@ -1,0 +1,114 @@
+"""What the websockets of a process need from the database, read for all of them at once."""
+
+import asyncio
+from collections import Counter, defaultdict
+from collections.abc import Collection, Hashable
+from dataclasses import dataclass, field
+from time import monotonic
+from typing import Any, NamedTuple
+from weakref import WeakKeyDictionary
+
+from channels.db import database_sync_to_async
+from django.contrib.auth import HASH_SESSION_KEY, SESSION_KEY
+from django.contrib.auth.models import AnonymousUser, User
+from django.contrib.sessions.models import Session
+from django.utils import timezone
+from django.utils.crypto import constant_time_compare
+
+from dashboard.board.presenters.delta import news_text
+from scheduler.models import Cluster
+from scheduler.services.restrictions import get_hidden_clusters
+
+
+class Viewer(NamedTuple):
+    cluster_id: int
+    session_key: str
+    may_be_anonymous: bool
+
+
+@dataclass
+class Status:
+    """`heads`: each cluster's latest event and run state. `allowed`: the viewers that may still see their cluster."""
+
+    heads: dict[int, tuple[Any, ...]]
+    allowed: set[Viewer]
+    _news: dict[tuple[int, int, int], "asyncio.Task[str]"] = field(default_factory=dict)
+
+    async def build_news(self, cluster_id: int, from_seq: int, seq: int) -> str:
+        key = (cluster_id, from_seq, seq)
+        if key not in self._news:
+            self._news[key] = asyncio.create_task(database_sync_to_async(news_text)(*key))
+        return await asyncio.shield(self._news[key])
+
+
+class Poller:
+    """Shares one reading among all sockets that can use it, so the number of queries does not grow with theirs."""
+
+    def __init__(self) -> None:
+        self._viewers: Counter[Viewer] = Counter()
+        self._lock = asyncio.Lock()
+        self._status, self._read_at = Status({}, set()), float("-inf")
+
+    def add(self, viewer: Viewer) -> None:
+        self._viewers[viewer] += 1
+
+    def remove(self, viewer: Viewer) -> None:
+        self._viewers -= Counter([viewer])
+
+    async def read(self, after: float) -> Status:
+        """Return a status that was read after this time of `monotonic()`."""
+        async with self._lock:
+            if self._read_at <= after:
+                started = monotonic()
+                self._status = await database_sync_to_async(read_status)(list(self._viewers))
+                self._read_at = started
+            return self._status
+
+
+_pollers: WeakKeyDictionary[asyncio.AbstractEventLoop, Poller] = WeakKeyDictionary()
+
+
+def get_poller() -> Poller:
+    return _pollers.setdefault(asyncio.get_running_loop(), Poller())
+
+
+def read_status(viewers: Collection[Viewer]) -> Status:
+    clusters = Cluster.objects.filter(pk__in={viewer.cluster_id for viewer in viewers})
+    heads = {row[0]: row[1:] for row in clusters.values_list("pk", "seq", "wanted", "wanted_reason", "speed")}
+    users = _load_users({viewer.session_key for viewer in viewers} - {""})
+    rights = _summarize_rights(users.values())
+    hidden: dict[Hashable, set[int]] = {}
+    allowed = set()
+    for viewer in viewers:
+        user = users.get(viewer.session_key)
+        if user is None and not viewer.may_be_anonymous:
+            continue
+        key = rights[user.pk] if user else None
+        if key not in hidden:
+            hidden[key] = set(get_hidden_clusters(user or AnonymousUser()).values_list("pk", flat=True))
+        if viewer.cluster_id not in hidden[key]:
+            allowed.add(viewer)
+    return Status(heads, allowed)
+
+
+def _load_users(session_keys: set[str]) -> dict[str, User]:
+    """Return the user of each session that is still logged in, with the checks of `django.contrib.auth.get_user`."""
+    sessions = Session.objects.filter(session_key__in=session_keys, expire_date__gt=timezone.now())
+    logins = {session.session_key: data for session in sessions if SESSION_KEY in (data := session.get_decoded())}
+    users = User.objects.filter(is_active=True).in_bulk({data[SESSION_KEY] for data in logins.values()})
+    return {
+        key: user
+        for key, data in logins.items()
+        if (user := users.get(int(data[SESSION_KEY])))
+        and constant_time_compare(data.get(HASH_SESSION_KEY, ""), user.get_session_auth_hash())
+    }
+
+
+def _summarize_rights(users: Collection[User]) -> dict[int, Hashable]:
+    """Return a key for each user. Users with equal keys see the same clusters."""
+    grants: defaultdict[int, set[tuple[str, int]]] = defaultdict(set)
+    rows = User.objects.filter(pk__in={user.pk for user in users})
+    for relation in ("groups", "user_permissions"):
+        for user_id, granted in rows.values_list("pk", relation):
+            grants[user_id].add((relation, granted))
+    return {user.pk: (user.is_superuser, frozenset(grants[user.pk])) for user in users}
