@@ -5,19 +5,24 @@ import os
 from django.core.asgi import get_asgi_application
 
 os.environ.setdefault("DJANGO_SETTINGS_MODULE", "config.settings")
+os.environ.setdefault("_PODIUM_WEB", "true")  # read by config.env
 http = get_asgi_application()
 
 from channels.auth import AuthMiddlewareStack  # noqa: E402  (needs Django set up)
 from channels.routing import ProtocolTypeRouter, URLRouter  # noqa: E402
 from channels.security.websocket import AllowedHostsOriginValidator  # noqa: E402
 
+from dashboard.load import LimitExpensiveRequests  # noqa: E402
+from dashboard.paths import NormalizePaths, RestoreBasePath  # noqa: E402
 from dashboard.routing import websocket_urlpatterns  # noqa: E402
 from dashboard.staticfiles import CollectedFiles  # noqa: E402
 from dashboard.uploads import BoundedBodies  # noqa: E402
 
-application = ProtocolTypeRouter(
-    {
-        "http": CollectedFiles(BoundedBodies(http)),
-        "websocket": AllowedHostsOriginValidator(AuthMiddlewareStack(URLRouter(websocket_urlpatterns))),
-    }
+application = NormalizePaths(
+    ProtocolTypeRouter(
+        {
+            "http": CollectedFiles(BoundedBodies(LimitExpensiveRequests(RestoreBasePath(http)))),
+            "websocket": AllowedHostsOriginValidator(AuthMiddlewareStack(URLRouter(websocket_urlpatterns))),
+        }
+    )
 )

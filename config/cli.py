@@ -52,6 +52,10 @@ GROUPS = {
         "rebuild": "Rebuild the tables from the event log",
     },
     **OFFLINE_GROUPS,
+    "Manage access": {
+        "token": "Create, list or revoke API tokens",
+        "restrict": "Restrict a cluster to groups",
+    },
     "Run one part of the server": {
         "web": "Serve the dashboard",
         "worker": "Run scoring tasks and background jobs",
@@ -125,6 +129,7 @@ def run_command(argv: list[str]) -> None:
     reads_files = name in OFFLINE_COMMANDS and "--cluster" not in options
     offline = reads_files or name in HELP or bool(options & {"--help", "-h", "--version"})
     os.environ["_PODIUM_OFFLINE"] = str(offline)  # read by config.settings
+    os.environ["_PODIUM_WEB"] = str(name == "web")
     try:
         if reads_files and name in FILE_COMMANDS and not options & {"--settings", "--pythonpath"}:
             _run_file_command(argv)

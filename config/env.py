@@ -1,9 +1,10 @@
 """Typed reading of environment variables. A bad value is one clear line, not a traceback."""
 
 import os
+import re
 from pathlib import Path
 from typing import Any
-from urllib.parse import SplitResult, parse_qsl, unquote, urlsplit
+from urllib.parse import SplitResult, parse_qsl, quote, unquote, urlsplit
 
 from django.core.exceptions import ImproperlyConfigured
 
@@ -85,7 +86,11 @@ def env_database(name: str, default_file: Path) -> dict[str, Any]:
 
 
 def _postgresql(url: SplitResult, port: int | None) -> dict[str, Any]:
-    options = {"connect_timeout": "5", **dict(parse_qsl(url.query))}
+    options: dict[str, Any] = {"connect_timeout": "5", **dict(parse_qsl(url.query))}
+    # Under ASGI every request has its own connection. Other processes use a few, and a pool does not survive a fork.
+    is_pooled = env_bool("_PODIUM_WEB")
+    if is_pooled:
+        options["pool"] = {"min_size": 1, "max_size": env_int("DATABASE_POOL_SIZE", 10, 4, 1_000), "timeout": 30}
     return {
         "ENGINE": "django.db.backends.postgresql",
         "NAME": unquote(url.path[1:]),
@@ -94,6 +99,7 @@ def _postgresql(url: SplitResult, port: int | None) -> dict[str, Any]:
         "HOST": options.pop("host", "") or unquote(url.hostname or ""),
         "PORT": str(port or ""),
         "CONN_MAX_AGE": 0,
+        "CONN_HEALTH_CHECKS": is_pooled,
         "OPTIONS": options,
     }
 
@@ -122,24 +128,57 @@ def names_of(host: str) -> list[str]:
     return [f"[{host}]" if ":" in host else host]
 
 
+def env_public_url(name: str) -> SplitResult:
+    """The URL at which browsers reach Podium, without a final slash; all parts are empty if it is not set."""
+    raw = env_str(name)
+    if raw and not re.fullmatch(r"https?://([\w.-]+|\[[\da-fA-F:]+\])(:\d{1,5})?(/[\w~-][\w.~-]*)*/?", raw, re.ASCII):
+        raise ImproperlyConfigured(f"{name}={raw!r} must look like https://HOST/ or https://HOST:PORT/PATH/.")
+    url = urlsplit(raw.rstrip("/"))
+    return url._replace(netloc=url.netloc.lower().removesuffix(":443" if url.scheme == "https" else ":80"))
+
+
 def build_channel_prefix(redis_url: str) -> str:
     """Pub/sub ignores the database number, so the prefix has to separate installations that share a server."""
-    parts = urlsplit(redis_url)
-    in_path = "" if parts.scheme == "unix" else parts.path.strip("/")
-    database = dict(parse_qsl(parts.query)).get("db", in_path).lstrip("0")
+    database = _get_redis_database(urlsplit(redis_url)).lstrip("0")
     return f"podium-{database}" if database else "podium"
+
+
+def _get_redis_database(url: SplitResult) -> str:
+    return dict(parse_qsl(url.query)).get("db", "" if url.scheme == "unix" else url.path.strip("/"))
 
 
 def env_redis(name: str) -> str:
     """A `redis://`, `rediss://` or `unix://` address, or "" for the embedded server."""
     raw = env_str(name)
-    if raw and urlsplit(raw).scheme not in ("redis", "rediss", "unix"):
-        raise ImproperlyConfigured(f"{name}={raw!r} must begin with redis://, rediss:// or unix://.")
+    try:
+        url = urlsplit(raw)
+        url.port  # noqa: B018 - raises ValueError
+    except ValueError:
+        raise ImproperlyConfigured(f"{name} is not a valid URL. Percent-encode the password.") from None
+    if raw and url.scheme not in ("redis", "rediss", "unix"):
+        raise ImproperlyConfigured(f"{name} must begin with redis://, rediss:// or unix://.")
+    if not re.fullmatch(r"[0-9]*", _get_redis_database(url)):
+        raise ImproperlyConfigured(f"{name}: the database must be a number.")
     return raw
 
 
 def broker_url(redis_url: str) -> str:
-    """The same server as Celery writes its address."""
-    if not redis_url.startswith("unix://"):
-        return redis_url
-    return redis_url.replace("unix://", "redis+socket://", 1).replace("db=", "virtual_host=", 1)
+    """Rewrite a redis-py URL for Celery, which takes no database, credentials or other options from the query."""
+    url = urlsplit(redis_url)
+    options, database = dict(parse_qsl(url.query)), _get_redis_database(url)
+    user = url.username or quote(options.get("username", ""), safe="")
+    password = url.password or quote(options.get("password", ""), safe="")
+    credentials = f"{user}:{password}@" if user or password else ""
+    if url.scheme == "unix":
+        return f"redis+socket://{credentials}{url.path}" + (f"?virtual_host={database}" if database else "")
+    return f"{url.scheme}://{credentials}{url.netloc.rpartition('@')[2]}/{database or 0}"
+
+
+def build_broker_tls(redis_url: str) -> dict[str, Any] | None:
+    """Celery's TLS options. Left alone, it would not verify the server as redis-py does."""
+    url = urlsplit(redis_url)
+    if url.scheme != "rediss":
+        return None
+    options: dict[str, Any] = {name: value for name, value in parse_qsl(url.query) if name.startswith("ssl_")}
+    checks_hostname = options.get("ssl_check_hostname", "true").lower() not in ("0", "f", "false", "n", "no")
+    return {"ssl_cert_reqs": "required", **options, "ssl_check_hostname": checks_hostname}

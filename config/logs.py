@@ -20,3 +20,10 @@ class ShortRefusals(logging.Filter):
         if getattr(record, "status_code", None) == FORBIDDEN:
             record.exc_info = record.exc_text = None
         return True
+
+
+class NoAbandonedRequests(logging.Filter):
+    """Python 3.14 logs a traceback whenever a client leaves before its response is ready."""
+
+    def filter(self, record: logging.LogRecord) -> bool:
+        return not record.getMessage().startswith("CancelledError exception in shielded future")

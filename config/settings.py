@@ -7,12 +7,14 @@ from config.auth import *  # noqa: F403
 from config.auth import AUTH_APPS, AUTH_MIDDLEWARE
 from config.env import (
     broker_url,
+    build_broker_tls,
     build_channel_prefix,
     env_bool,
     env_database,
     env_directory,
     env_int,
     env_list,
+    env_public_url,
     env_redis,
     env_str,
     names_of,
@@ -40,15 +42,23 @@ SECRET_KEY = secrets.token_urlsafe(50) if _offline else _secret_key()
 DEBUG = env_bool("DEBUG")
 HOST = env_str("HOST", "127.0.0.1")
 PORT = env_int("PORT", 8000, 1, 65535)
-ALLOWED_HOSTS = list(dict.fromkeys(["localhost", "127.0.0.1", "[::1]", *names_of(HOST), *env_list("ALLOWED_HOSTS")]))
-CSRF_TRUSTED_ORIGINS = env_list("CSRF_TRUSTED_ORIGINS")
+_url = env_public_url("PODIUM_URL")
+PODIUM_URL = _url.geturl()
+PODIUM_TRUSTED_PROXIES = env_list("PODIUM_TRUSTED_PROXIES")  # their X-Forwarded-For and -Proto headers are believed
+FORCE_SCRIPT_NAME = _url.path or None
+_hosts = [*names_of(HOST), *(names_of(_url.hostname) if _url.hostname else ()), *env_list("ALLOWED_HOSTS")]
+ALLOWED_HOSTS = list(dict.fromkeys(["localhost", "127.0.0.1", "[::1]", *_hosts]))
+CSRF_TRUSTED_ORIGINS = env_list("CSRF_TRUSTED_ORIGINS") + ([f"{_url.scheme}://{_url.netloc}"] if PODIUM_URL else [])
+_https_only = env_bool("HTTPS_ONLY", _url.scheme == "https")
 
 # Who may read without logging in: "loopback" (requests addressed to this machine alone), "everyone" or "nobody".
 # A non-local host or HTTPS implies a proxy or remote visitors, and a proxy can make them look local.
-_local_only = are_all_local([HOST, *ALLOWED_HOSTS, *CSRF_TRUSTED_ORIGINS]) and not env_bool("HTTPS_ONLY")
+_has_proxy = bool(_https_only or PODIUM_URL or PODIUM_TRUSTED_PROXIES)
+_local_only = are_all_local([HOST, *ALLOWED_HOSTS, *CSRF_TRUSTED_ORIGINS]) and not _has_proxy
 PODIUM_ANONYMOUS_READ = env_str("PODIUM_ANONYMOUS_READ", "loopback" if _local_only else "nobody")
 PODIUM_METRICS_TOKEN = env_str("PODIUM_METRICS_TOKEN")  # lets Prometheus read /metrics from elsewhere
 PODIUM_MAX_UPLOAD_MIB = env_int("PODIUM_MAX_UPLOAD_MIB", 1024)
+PODIUM_EXPENSIVE_REQUESTS = env_int("PODIUM_EXPENSIVE_REQUESTS", 8, 1, 1_000)  # per web process, running or waiting
 PODIUM_KUBECONFIG = env_str("PODIUM_KUBECONFIG")  # a path; the import page offers its contexts
 
 INSTALLED_APPS = [
@@ -66,6 +76,7 @@ INSTALLED_APPS = [
 ]
 
 MIDDLEWARE = [
+    "dashboard.probes.ProbeMiddleware",
     "django.middleware.security.SecurityMiddleware",
     "dashboard.staticfiles.StaticFilesMiddleware",
     "django.contrib.sessions.middleware.SessionMiddleware",
@@ -115,6 +126,7 @@ CHANNEL_LAYERS = {
 }
 
 CELERY_BROKER_URL = broker_url(REDIS_URL)
+CELERY_BROKER_USE_SSL = build_broker_tls(REDIS_URL)
 CELERY_TASK_SERIALIZER = "json"
 CELERY_ACCEPT_CONTENT = ["json"]
 CELERY_TASK_IGNORE_RESULT = True
@@ -137,10 +149,9 @@ FORMAT_MODULE_PATH = ["config.formats"]
 TIME_ZONE = "UTC"
 USE_TZ = True
 LOGIN_URL = "login"
-LOGIN_REDIRECT_URL = "/"
-LOGOUT_REDIRECT_URL = "/"
+LOGIN_REDIRECT_URL = LOGOUT_REDIRECT_URL = "home"
 
-STATIC_URL = "/static/"
+STATIC_URL = f"{_url.path}/static/"
 STATIC_ROOT = DATA_DIR / "static"
 if not _offline:
     STATIC_ROOT.mkdir(exist_ok=True)  # whitenoise warns of a missing one, also before the first collectstatic
@@ -166,7 +177,8 @@ SESSION_COOKIE_HTTPONLY = True
 SESSION_COOKIE_SAMESITE = "Lax"
 CSRF_COOKIE_SAMESITE = "Lax"
 CSRF_FAILURE_VIEW = "dashboard.common.errors.csrf_failure"
-SESSION_COOKIE_SECURE = CSRF_COOKIE_SECURE = env_bool("HTTPS_ONLY")
+SESSION_COOKIE_SECURE = CSRF_COOKIE_SECURE = _https_only
+SESSION_COOKIE_PATH = CSRF_COOKIE_PATH = f"{_url.path}/"
 SECURE_CONTENT_TYPE_NOSNIFF = True
 SECURE_REFERRER_POLICY = "same-origin"
 X_FRAME_OPTIONS = "DENY"
@@ -175,8 +187,12 @@ LOGGING = {
     "version": 1,
     "disable_existing_loggers": False,
     "formatters": {"line": {"format": "%(asctime)s %(levelname)s %(name)s: %(message)s"}},
-    "filters": {"no_conflicts": {"()": "config.logs.NoConflicts"}, "refusals": {"()": "config.logs.ShortRefusals"}},
+    "filters": {
+        "no_conflicts": {"()": "config.logs.NoConflicts"},
+        "refusals": {"()": "config.logs.ShortRefusals"},
+        "abandoned": {"()": "config.logs.NoAbandonedRequests"},
+    },
     "handlers": {"console": {"class": "logging.StreamHandler", "formatter": "line"}},
-    "loggers": {"django.request": {"filters": ["no_conflicts", "refusals"]}},
+    "loggers": {"django.request": {"filters": ["no_conflicts", "refusals"]}, "asyncio": {"filters": ["abandoned"]}},
     "root": {"handlers": ["console"], "level": env_str("LOG_LEVEL", "WARNING").upper()},
 }

@@ -9,6 +9,7 @@ from typing import IO, Any, Literal, TextIO, TypeVar
 
 import msgspec
 from asgiref.sync import sync_to_async
+from channels.db import database_sync_to_async
 from django.core.handlers.asgi import ASGIRequest
 from django.db.models import QuerySet
 from django.http import HttpRequest, StreamingHttpResponse
@@ -81,7 +82,7 @@ def _pieces(write: Write) -> Iterator[bytes]:
 
 async def _pieces_async(write: Write) -> AsyncIterator[bytes]:
     with TemporaryFile() as file:
-        await sync_to_async(_written)(write, file)
+        await database_sync_to_async(_written)(write, file)  # returns the connection before a slow download
         while piece := await sync_to_async(file.read)(PIECE):
             yield piece
 

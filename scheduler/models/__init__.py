@@ -3,7 +3,8 @@
 from scheduler.models import access, mirror, what_if  # noqa: F401
 from scheduler.models.case import Case
 from scheduler.models.cluster import Cluster
-from scheduler.models.job import Job
+from scheduler.models.counters import CounterOffset
+from scheduler.models.job import Job, UploadChunk
 from scheduler.models.log import Checkpoint, Event
 from scheduler.models.objects import KubeObject, Node, Pod, UnitedDeployment
 from scheduler.models.queue import Profile, QueueEntry
@@ -12,6 +13,7 @@ __all__ = [
     "Case",
     "Checkpoint",
     "Cluster",
+    "CounterOffset",
     "Event",
     "Job",
     "KubeObject",
@@ -20,4 +22,5 @@ __all__ = [
     "Profile",
     "QueueEntry",
     "UnitedDeployment",
+    "UploadChunk",
 ]

@@ -2,6 +2,7 @@
 
 from django.conf import settings
 from django.db import models
+from django.urls import reverse
 
 
 class Case(models.Model):
@@ -22,4 +23,4 @@ class Case(models.Model):
         return self.title
 
     def get_absolute_url(self) -> str:
-        return f"/learn/{self.slug}/"
+        return reverse("lesson", args=[self.slug])

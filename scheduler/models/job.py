@@ -32,3 +32,17 @@ class Job(models.Model):
 
     def __str__(self) -> str:
         return f"{self.kind} of {self.cluster_name}"
+
+
+class UploadChunk(models.Model):
+    """Part of an uploaded file that waits for its import, where a worker on another machine can read it."""
+
+    upload = models.CharField(max_length=64, db_index=True)
+    created = models.DateTimeField(auto_now_add=True)
+    data = models.BinaryField()
+
+    class Meta:
+        default_permissions = ()
+
+    def __str__(self) -> str:
+        return f"part of upload {self.upload}"

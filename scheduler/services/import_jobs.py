@@ -5,17 +5,20 @@ it is sent, whatever dies on the way, it is done once.
 """
 
 import logging
-import shutil
+import os
 import socket
 import threading
 import time
+import zlib
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
 from celery import current_app
 from django.conf import settings
-from django.db import connection, connections, transaction
+from django.db import DatabaseError, connection, connections, transaction
 from django.db.models import F
 from django.utils import timezone
 
@@ -31,6 +34,14 @@ from scheduler.manifests.sources import GZIP, Source
 from scheduler.models import Job
 from scheduler.services import job_signs
 from scheduler.services.imports import DEMOS, Imported, cluster_import
+from scheduler.services.restrictions import check_cluster_name
+from scheduler.services.uploads import (
+    delete_upload,
+    measure_upload,
+    open_upload,
+    read_chunks,
+    share_upload,
+)
 
 log = logging.getLogger(__name__)
 
@@ -38,13 +49,13 @@ KIND = "import"
 TASK = "podium.import"
 TOLD_EVERY_SECONDS = 0.4
 UNCLAIMED_SECONDS = 8.0
-SILENT_SECONDS = 120.0
+HEARTBEAT_SECONDS = 3.0
+SILENT_SECONDS = 30.0
 SWEPT_EVERY_SECONDS = 3.0
 MOST_ATTEMPTS = 3
 WAITING_STAGE = "Waiting for a worker"
 LOST_NEXT = "Nothing was stored. Increase the server's memory or remove objects, then upload the file again."
 TURN_STAGE = "Waiting for another import to finish"
-KEPT_HOURS = 24
 MENDED_BYTES = 512 << 10
 SMALL_BYTES = 64 << 10  # done within tenths of a second
 WAITING, RUNNING, DONE, FAILED, CANCELLED = (
@@ -64,10 +75,13 @@ def _turn() -> Path:
     return Path(settings.DATA_DIR / "jobs" / "turn")
 
 
-def uploads() -> Path:
-    directory = settings.DATA_DIR / "uploads"
-    directory.mkdir(mode=0o700, parents=True, exist_ok=True)
-    return Path(directory)
+def _get_upload(arguments: dict[str, Any]) -> Path:
+    return Path(arguments.get("file", "/nonexistent"))
+
+
+def get_holder() -> str:
+    """Name the processes that can see one another's locks: those with this host name and data directory."""
+    return f"{socket.gethostname()[:55]}:{zlib.crc32(os.fsencode(settings.DATA_DIR)):08x}"
 
 
 # --- asking for one ---------------------------------------------------------------------------------------------------
@@ -79,7 +93,9 @@ def import_start(user: Any, name: str, **arguments: Any) -> Job:
     Arguments: `file` and `file_name`, or `sample`, or `context`; `skip_invalid`, `replace`, `reschedule`, `anonymise`,
     `redact`.
     """
-    job = Job.objects.create(kind=KIND, user=user, cluster_name=name, arguments=arguments, stage=WAITING_STAGE)
+    with transaction.atomic():
+        share_upload(_get_upload(arguments))
+        job = Job.objects.create(kind=KIND, user=user, cluster_name=name, arguments=arguments, stage=WAITING_STAGE)
     job_signs.clear(job.pk)  # of a job of another database in the same directory
     transaction.on_commit(lambda: send(job.pk))
     return job
@@ -125,7 +141,7 @@ def job_look_after(job: Job) -> None:
 
 def is_lost(job: Job) -> bool:
     """A lock on another machine cannot be seen from here: there, only silence tells."""
-    here = job.holder == socket.gethostname()
+    here = job.holder == get_holder()
     silent = timezone.now() - job.updated > timedelta(seconds=SILENT_SECONDS)
     return not job_signs.is_held(job.pk) and (here or silent)
 
@@ -133,11 +149,11 @@ def is_lost(job: Job) -> bool:
 def is_small(job_id: int) -> bool:
     """Whether it is done at once: a short text as it is, while no other import is being done."""
     arguments = Job.objects.filter(pk=job_id).values_list("arguments", flat=True).first() or {}
-    path = Path(arguments.get("file", "/nonexistent"))
-    if not path.is_file() or path.stat().st_size > SMALL_BYTES:
+    head = _read_upload(arguments, SMALL_BYTES)
+    if head is None:
         return False
-    with path.open("rb") as file, job_signs.held(_turn()) as free:
-        head = file.read(HEADER_BYTES)
+    head = head[:HEADER_BYTES]
+    with job_signs.held(_turn()) as free:
         return free and not head.startswith(GZIP) and not is_archive(head)
 
 
@@ -157,6 +173,11 @@ def sweep() -> None:
     for job in Job.objects.filter(kind=KIND, state=RUNNING):
         if is_lost(job):
             send_again(job)
+    now = timezone.now()
+    unclaimed = Job.objects.filter(kind=KIND, state=WAITING, updated__lt=now - timedelta(seconds=SILENT_SECONDS))
+    for job_id in unclaimed.values_list("pk", flat=True):  # its message died with the broker or a worker
+        if unclaimed.filter(pk=job_id).update(updated=now):
+            send(job_id)
 
 
 def sweep_until(stop: threading.Event) -> None:
@@ -178,16 +199,36 @@ def job_run(job_id: int) -> None:
     with job_signs.held(job_signs.lock_of(job_id)) as free:
         job = _claimed(job_id) if free else None
         if job is not None:
-            _run(job)
+            with _send_heartbeats(job):
+                _run(job)
             job_signs.clear(job_id)
+
+
+@contextmanager
+def _send_heartbeats(job: Job) -> Iterator[None]:
+    """Show other machines that the job is alive, also while its own connection is in a long transaction."""
+    stop = threading.Event()
+
+    def beat() -> None:
+        while not stop.wait(HEARTBEAT_SECONDS):
+            with suppress(DatabaseError):
+                Job.objects.filter(pk=job.pk, attempt=job.attempt, state=RUNNING).update(updated=timezone.now())
+            connections.close_all()
+
+    if connection.vendor != "sqlite":  # one machine, where the lock shows it
+        threading.Thread(target=beat, daemon=True, name=f"import-{job.pk}-heartbeat").start()
+    try:
+        yield
+    finally:
+        stop.set()
 
 
 def _claimed(job_id: int) -> Job | None:
     """The job, if it is to be done. Its lock is ours: one that runs on this machine has lost its process."""
-    now, here = timezone.now(), socket.gethostname()
+    now, here = timezone.now(), get_holder()
     jobs = Job.objects.filter(pk=job_id, kind=KIND, attempt__lt=MOST_ATTEMPTS)
-    claim = {"state": RUNNING, "attempt": F("attempt") + 1, "holder": here[:64], "updated": now}
-    if jobs.filter(state=WAITING).update(**claim) or jobs.filter(state=RUNNING, holder=here[:64]).update(**claim):
+    claim = {"state": RUNNING, "attempt": F("attempt") + 1, "holder": here, "updated": now}
+    if jobs.filter(state=WAITING).update(**claim) or jobs.filter(state=RUNNING, holder=here).update(**claim):
         return Job.objects.select_related("user").get(pk=job_id)
     return None
 
@@ -221,12 +262,14 @@ def _in_turn(job: Job) -> dict[str, Any]:
     while True:
         with job_signs.held(_turn()) as free:
             if free:
-                return _carry_out(job, tell)
+                with open_upload(_get_upload(job.arguments)) as upload:
+                    return _carry_out(job, tell, upload)
         tell(TURN_STAGE, 0, 0)
         time.sleep(TOLD_EVERY_SECONDS / 2)
 
 
-def _carry_out(job: Job, tell: "_Teller") -> dict[str, Any]:
+def _carry_out(job: Job, tell: "_Teller", upload: Path) -> dict[str, Any]:
+    check_cluster_name(job.user, job.cluster_name)
     actor, wanted = job.user.get_username() if job.user else "", job.arguments
     sample = BY_SLUG.get(wanted.get("sample", ""))
     if sample is not None and sample.source is None:
@@ -238,7 +281,7 @@ def _carry_out(job: Job, tell: "_Teller") -> dict[str, Any]:
             before_commit=lambda made, _: _end_with(job, {"cluster": made.name}),
         )
         return {"cluster": cluster.name}
-    sources = _sources(wanted, sample.source if sample else None)
+    sources = _sources(wanted, sample.source if sample else None, upload)
     imported = cluster_import(
         job.cluster_name,
         sources,
@@ -254,11 +297,11 @@ def _carry_out(job: Job, tell: "_Teller") -> dict[str, Any]:
     return _told(job, imported, sources)
 
 
-def _sources(wanted: dict[str, Any], sample: Source | None) -> list[Source] | Context:
+def _sources(wanted: dict[str, Any], sample: Source | None, upload: Path) -> list[Source] | Context:
     """A job names a context alone: which kubeconfig is read is for the operator to say."""
     if wanted.get("context"):
         return context_of(settings.PODIUM_KUBECONFIG, wanted["context"])
-    return [sample or Source(wanted["file_name"], Path(wanted["file"]))]
+    return [sample or Source(wanted["file_name"], upload)]
 
 
 def _end_with(job: Job, result: dict[str, Any]) -> None:
@@ -321,28 +364,24 @@ def with_progress(job: Job) -> Job:
 def has_file(job: Job) -> bool:
     """Whether the job can be done again."""
     needs_none = job.arguments.get("sample") or job.arguments.get("context")
-    return bool(needs_none) or Path(job.arguments.get("file", "/nonexistent")).is_file()
+    return bool(needs_none) or measure_upload(_get_upload(job.arguments)) is not None
 
 
 def short_text(job: Job) -> str:
     """What was sent, if it is text that a person could mend by hand; "" otherwise."""
-    path = Path(job.arguments.get("file", "/nonexistent"))
-    if not path.is_file() or path.stat().st_size > MENDED_BYTES:
-        return ""
     try:
-        return path.read_text()
+        return (_read_upload(job.arguments, MENDED_BYTES) or b"").decode()
     except UnicodeDecodeError:
         return ""
 
 
+def _read_upload(arguments: dict[str, Any], max_bytes: int) -> bytes | None:
+    """Return the job's upload, or None if it has none or a larger one."""
+    path = _get_upload(arguments)
+    size = measure_upload(path)
+    return None if size is None or size > max_bytes else b"".join(read_chunks(path))
+
+
 def forget_file(job: Job) -> None:
     if file := job.arguments.get("file"):
-        shutil.rmtree(Path(file).parent, ignore_errors=True)
-
-
-def forget_old_files() -> None:
-    """Uploads that nobody came back to."""
-    oldest = time.time() - KEPT_HOURS * 3600
-    for directory in uploads().iterdir():
-        if directory.stat().st_mtime < oldest:
-            shutil.rmtree(directory, ignore_errors=True)
+        delete_upload(Path(file))

@@ -1,4 +1,6 @@
 // The websocket: applies news, acknowledges each frame, comes back after a break, fetches the truth after a gap.
+import { ROOT } from './site.js';
+
 const FIRST_WAIT = 500;
 const LONGEST_WAIT = 15_000;
 const PAINTED_BY = 1_000; // ms; a hidden page paints nothing, and hears what is new all the same
@@ -18,7 +20,7 @@ export class Live {
     clearTimeout(this.timer);
     if (this.socket && this.socket.readyState <= WebSocket.OPEN) return;
     const scheme = location.protocol === 'https:' ? 'wss' : 'ws';
-    const socket = new WebSocket(`${scheme}://${location.host}/ws${this.base}`);
+    const socket = new WebSocket(`${scheme}://${location.host}${ROOT}ws/${this.base.slice(ROOT.length)}`);
     this.socket = socket;
     socket.addEventListener('message', (event) => this.hear(JSON.parse(event.data)));
     socket.addEventListener('close', () => {

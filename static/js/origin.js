@@ -1,7 +1,9 @@
 // Links into the admin carry the page along that one comes back to: as it is now, with what script changed of its address.
+import { ROOT, getClusterName } from './site.js';
+
 export function startOrigin() {
   document.addEventListener('click', ({ target }) => {
-    const link = target.closest?.('a[href^="/admin/"]');
+    const link = target.closest?.(`a[href^="${ROOT}admin/"]`);
     const next = link && new URL(link.href).searchParams.get('next');
     if (!next || new URL(next, location.href).pathname !== location.pathname) return;
     const address = new URL(link.href);
@@ -11,10 +13,10 @@ export function startOrigin() {
 }
 
 // Import is offered where the rail of pages leads to it.
-export const mayImport = () => document.querySelector('nav a[href="/import/"]') !== null;
+export const mayImport = () => document.querySelector(`nav a[href="${ROOT}import/"]`) !== null;
 
 // Where one adds an object to the cluster of this page.
 export function adding(model) {
-  const [, , cluster = ''] = (document.documentElement.dataset.base ?? '').split('/');
-  return `/admin/scheduler/${model}/add/?${new URLSearchParams({ cluster, next: location.pathname + location.search })}`;
+  const cluster = getClusterName(document.documentElement.dataset.base ?? '');
+  return `${ROOT}admin/scheduler/${model}/add/?${new URLSearchParams({ cluster, next: location.pathname + location.search })}`;
 }

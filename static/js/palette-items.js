@@ -1,12 +1,13 @@
 // What the command palette offers for a text: pages, actions, pods, nodes, cycles. Pure.
 import { age, plural } from './format.js';
+import { ROOT } from './site.js';
 
 const EACH = 6; // hits a group
-const IMPORT = { icon: 'import', text: 'Import a cluster: file, text or sample', note: '', href: '/import/' };
+const IMPORT = { icon: 'import', text: 'Import a cluster: file, text or sample', note: '', href: `${ROOT}import/` };
 const PAGES = [
-  { icon: 'board', text: 'All clusters', note: '', href: '/' },
-  { icon: 'learn', text: 'Learn: scheduling lessons', note: '', href: '/learn/' },
-  { icon: 'admin', text: 'Admin: edit nodes, pods and users', note: '', href: '/admin/' },
+  { icon: 'board', text: 'All clusters', note: '', href: ROOT },
+  { icon: 'learn', text: 'Learn: scheduling lessons', note: '', href: `${ROOT}learn/` },
+  { icon: 'admin', text: 'Admin: edit nodes, pods and users', note: '', href: `${ROOT}admin/` },
 ];
 
 const ofCluster = (base) =>

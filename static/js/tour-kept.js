@@ -1,4 +1,6 @@
 // What a browser keeps of the tour: that it was seen, and where a login interrupted it.
+import { ROOT } from './site.js';
+
 const SEEN = 'podium-tour';
 const LEFT_AT = 'podium-tour-at'; // the step of a tour that was left, for who comes back from the login
 
@@ -24,7 +26,7 @@ export function left() {
   try {
     const at = sessionStorage.getItem(LEFT_AT);
     sessionStorage.removeItem(LEFT_AT);
-    return at !== null && new URL(document.referrer || location.origin).pathname === '/login/' ? Number(at) : null;
+    return at !== null && new URL(document.referrer || location.origin).pathname === `${ROOT}login/` ? Number(at) : null;
   } catch {
     return null;
   }

@@ -3,12 +3,13 @@ import { h, icon, setText } from './dom.js';
 import { offer } from './keys.js';
 import { fresh, leave, left, remember } from './tour-kept.js';
 import { beside, present, wordsOf } from './tour-steps.js';
+import { ROOT } from './site.js';
 
 const PAUSE_MS = 250; // parts come and go while the page lives: how often the note looks where its part is
 let tour = null;
 
 export function startTour() {
-  const home = document.documentElement.dataset.base ?? document.querySelector('main a[href^="/c/"]')?.getAttribute('href');
+  const home = document.documentElement.dataset.base ?? document.querySelector(`main a[href^="${ROOT}c/"]`)?.getAttribute('href');
   for (const button of document.querySelectorAll('[data-tour-open]')) button.hidden = !home;
   if (!home) return;
   document.addEventListener('click', ({ target }) => target.closest?.('[data-tour-open]') && begin(home));

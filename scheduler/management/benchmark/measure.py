@@ -1,6 +1,7 @@
 """One measurement: a cluster is set up, then the clock runs until the last waiting pod is bound."""
 
 import resource
+import sys
 from dataclasses import dataclass
 from time import perf_counter_ns
 
@@ -18,6 +19,7 @@ from scheduler.management.benchmark.yardstick import yardstick_us
 START_US = 1_735_689_600_000_000
 SEED = 1
 FRUITLESS = 3
+MAXRSS_PER_MIB = 1 << 20 if sys.platform == "darwin" else 1 << 10  # bytes on macOS, KiB elsewhere
 
 
 class StuckError(ValueError):
@@ -47,7 +49,7 @@ def measure(workload: Workload, size: Size, percentage: int, kube_version: str =
         round(size.pods / seconds, 1),
         round(float(p50), 1),
         round(float(p99), 1),
-        round(resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024, 1),
+        round(resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / MAXRSS_PER_MIB, 1),
         round(min(before, yardstick_us()), 2),
     )
 

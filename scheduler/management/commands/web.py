@@ -2,6 +2,7 @@
 
 import gc
 import socket
+import sys
 from typing import Any
 
 import uvicorn
@@ -16,7 +17,8 @@ UVICORN: dict[str, Any] = {
     "ws_per_message_deflate": False,
     "ws_max_size": 1 << 20,
     "lifespan": "off",
-    "proxy_headers": False,
+    "proxy_headers": bool(settings.PODIUM_TRUSTED_PROXIES),
+    "forwarded_allow_ips": settings.PODIUM_TRUSTED_PROXIES,
     "server_header": False,
     "access_log": False,
     "log_config": None,
@@ -27,6 +29,8 @@ UVICORN: dict[str, Any] = {
 # States and pictures of clusters are long-lived and free of circles: looking through them for garbage every 700 new
 # objects costs a step a third of its time.
 NEW_OBJECTS = 50_000
+# A page gives up the interpreter at every query, and waits this long to get it back from a thread that simulates.
+SWITCH_SECONDS = 0.0002
 
 
 class Command(BaseCommand):
@@ -38,5 +42,6 @@ class Command(BaseCommand):
 
     def handle(self, *, fd: int | None, **options: Any) -> None:
         gc.set_threshold(NEW_OBJECTS)
+        sys.setswitchinterval(SWITCH_SECONDS)
         listener = socket.socket(fileno=fd) if fd is not None else listen(settings.HOST, settings.PORT)
         uvicorn.Server(uvicorn.Config("config.asgi:application", **UVICORN)).run(sockets=[listener])

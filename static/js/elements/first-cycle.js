@@ -4,6 +4,7 @@ import { h, icon, parted, redraw } from '../dom.js';
 import { count, plural } from '../format.js';
 import { shortcut } from '../keyboard.js';
 import { adding, mayImport } from '../origin.js';
+import { ROOT } from '../site.js';
 
 // The framework's words, and plain ones.
 const STEPS = [
@@ -59,13 +60,13 @@ class FirstCycle extends HTMLElement {
         'p',
         { class: 'first-more soft' },
         h('button', { class: 'button button-quiet', type: 'button', 'data-tour-open': true }, icon('info'), 'Take the tour'),
-        h('a', { class: 'button button-quiet', href: '/learn/' }, icon('learn'), 'Browse lessons'),
+        h('a', { class: 'button button-quiet', href: `${ROOT}learn/` }, icon('learn'), 'Browse lessons'),
       ),
     ];
   }
 
   buttons(commands, { can_write: may }, { pending, next: then }) {
-    const login = `/login/?next=${encodeURIComponent(location.pathname)}`;
+    const login = `${ROOT}login/?next=${encodeURIComponent(location.pathname)}`;
     if (!may && document.documentElement.dataset.user) return h('p', { class: 'soft' }, 'You have read-only access.');
     if (!may) return h('p', {}, h('a', { class: 'button button-primary', href: login }, 'Log in to step, run or branch'));
     return h(
@@ -112,7 +113,7 @@ function making([one, ...others]) {
 }
 
 function noPod(base, gated) {
-  const file = mayImport() ? [h('a', { href: '/import/' }, gated ? 'Import more' : 'Import some'), ', or '] : [];
+  const file = mayImport() ? [h('a', { href: `${ROOT}import/` }, gated ? 'Import more' : 'Import some'), ', or '] : [];
   const ways = [...file, h('a', { href: adding('pod') }, file.length ? 'add one' : 'Add one'), '.'];
   if (!gated) return ['No pods to schedule', ways];
   const pods = h('a', { href: `${base}queue/#lane-gated` }, plural(gated, 'pod'));

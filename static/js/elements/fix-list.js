@@ -2,6 +2,7 @@
 // Every request tries a few; the rows grow until all are told.
 import { announce, h, icon, meter, setMeter } from '../dom.js';
 import { better, branchWith, summary } from '../fixes.js';
+import { fetchWithRetry } from '../retry.js';
 import { count } from '../format.js';
 import { then } from '../past.js';
 import { drawn } from '../rich.js';
@@ -128,7 +129,7 @@ async function ask(address, from, at) {
   const url = new URL(then(address), location.href);
   if (from) url.searchParams.set('from', from);
   if (at && !url.searchParams.has('at')) url.searchParams.set('at', at);
-  const answer = await fetch(url).catch(() => null);
+  const answer = await fetchWithRetry(url).catch(() => null);
   const told = answer?.headers.get('content-type')?.startsWith('application/json') ? await answer.json() : null;
   if (answer?.ok && told) return told;
   return { status: answer?.status, error: told?.error ?? 'Could not load fixes: the server did not respond.' };

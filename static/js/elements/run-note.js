@@ -5,9 +5,10 @@ import { announce, h, icon, setProps, setText } from '../dom.js';
 import { withKey } from '../keyboard.js';
 import { dismiss } from '../messages.js';
 import { close, forget, wasTold } from '../run-told.js';
+import { ROOT } from '../site.js';
 
 const loginLink = () =>
-  h('a', { href: `/login/?next=${encodeURIComponent(location.pathname + location.search)}` }, LOG_IN);
+  h('a', { href: `${ROOT}login/?next=${encodeURIComponent(location.pathname + location.search)}` }, LOG_IN);
 
 class RunNote extends HTMLElement {
   start(store, { base }) {

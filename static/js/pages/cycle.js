@@ -5,6 +5,7 @@ import { bind } from '../keys.js';
 import { savePicture } from '../charts/picture.js';
 import { order, totalsOf } from '../scores.js';
 import { totalOf } from '../total.js';
+import { getClusterName } from '../site.js';
 import '../elements/cycle-verdict.js';
 import '../elements/phase-strip.js';
 import '../elements/podium-bars.js';
@@ -44,7 +45,7 @@ for (const button of pictures) {
   button.addEventListener('click', () => {
     const { cycle, ui } = store.state;
     const rows = order(cycle, totalsOf(cycle).totals, ui.sort, ui.layer);
-    savePicture(base.split('/')[2], cycle, { layer: ui.layer, order: rows }, button.dataset.picture);
+    savePicture(getClusterName(base), cycle, { layer: ui.layer, order: rows }, button.dataset.picture);
   });
 }
 

@@ -6,6 +6,7 @@ import { mapPicture, pngBlob, save, svgBlob } from '../node-export.js';
 import { keepFocus } from '../refocus.js';
 import { fetched, fill, follow, swap } from '../swap.js';
 import { startTransport } from '../transport.js';
+import { getClusterName } from '../site.js';
 import '../elements/node-field.js';
 import '../elements/node-tiles.js';
 
@@ -124,7 +125,7 @@ bind('T', 'toggle table and map', () => {
 });
 bind('V', 'switch view: bars, tiles, map, table', () => (form.querySelector('.segmented [aria-current] + a') ?? form.querySelector('.segmented a')).click());
 
-const file = document.documentElement.dataset.base.split('/')[2];
+const file = getClusterName(document.documentElement.dataset.base);
 const field = main.querySelector('node-field');
 const picture = () => mapPicture(field.field, document.getElementById('n-sentence').textContent);
 for (const [selector, ending, blob] of [['[data-map-png]', 'png', pngBlob], ['[data-map-svg]', 'svg', svgBlob]]) {

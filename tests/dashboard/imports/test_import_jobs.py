@@ -2,7 +2,6 @@
 
 import errno
 import os
-import socket
 import time
 from datetime import timedelta
 from pathlib import Path
@@ -13,8 +12,8 @@ from django.utils import timezone
 
 from scheduler import store
 from scheduler.manifests.texts import Texts
-from scheduler.models import Cluster, Job
-from scheduler.services import import_jobs, job_signs, tasks
+from scheduler.models import Cluster, Job, UploadChunk
+from scheduler.services import import_jobs, job_signs, tasks, uploads
 from scheduler.services.import_jobs import TASK, job_run
 from scheduler.services.staging import Staging
 from tests.dashboard.import_page import BAD, GOOD, a_file, browser, home, post, sent, user
@@ -63,9 +62,9 @@ def test_cancelled_while_it_runs(browser, home, monkeypatch):
     job, _ = post(browser, file=a_file())
     original = import_jobs._carry_out
 
-    def cancelled_meanwhile(running, tell):
+    def cancelled_meanwhile(*arguments):
         browser.post(f"/import/{job.pk}/cancel/")
-        return original(running, tell)
+        return original(*arguments)
 
     monkeypatch.setattr(import_jobs, "_carry_out", cancelled_meanwhile)
     job_run(job.pk)
@@ -88,7 +87,9 @@ def test_job_that_no_worker_takes_is_taken_up_here(browser, monkeypatch):
 
 def lost(job, **fields):
     """A job whose process is gone: nobody holds its lock."""
-    Job.objects.filter(pk=job.pk).update(**{"state": "running", "attempt": 1, "holder": socket.gethostname()} | fields)
+    Job.objects.filter(pk=job.pk).update(
+        **{"state": "running", "attempt": 1, "holder": import_jobs.get_holder()} | fields
+    )
     with job_signs.held(job_signs.lock_of(job.pk)):
         pass
 
@@ -275,3 +276,37 @@ def test_the_notice_of_an_import_counts_its_warnings(browser):
     assert f'object, with <a class="warn" href="#problems-told">{warnings} warnings</a>.' in page
     assert 'id="problems-told"' in page
     assert "API server drops them" in page
+
+
+def test_a_worker_without_the_web_servers_disk_reads_the_upload_from_the_database(
+    browser, settings, tmp_path, monkeypatch
+):
+    monkeypatch.setattr(uploads, "connection", SimpleNamespace(vendor="postgresql"))
+    monkeypatch.setattr(uploads, "CHUNK_BYTES", 50)
+    job, _ = post(browser, file=a_file())
+    assert not Path(job.arguments["file"]).exists()
+    assert UploadChunk.objects.count() > 1
+    assert import_jobs.short_text(job) == GOOD
+    settings.DATA_DIR = tmp_path / "worker"
+    job_run(job.pk)
+    assert Cluster.objects.get().name == job.cluster_name
+    assert not UploadChunk.objects.exists()
+    assert not any(uploads.get_directory().iterdir())
+
+
+def test_a_job_in_another_data_directory_of_this_host_is_not_taken_for_lost(browser, settings, tmp_path):
+    job, _ = post(browser, file=a_file())
+    job.holder = import_jobs.get_holder()
+    settings.DATA_DIR = tmp_path / "runner"
+    assert not import_jobs.is_lost(job)
+
+
+def test_a_job_whose_message_was_lost_is_sent_again(browser, sent):
+    job, _ = post(browser, file=a_file())
+    sent.clear()
+    import_jobs.sweep()
+    assert sent == []
+    Job.objects.update(updated=timezone.now() - timedelta(minutes=1))
+    import_jobs.sweep()
+    import_jobs.sweep()
+    assert sent == [job.pk]

@@ -180,3 +180,19 @@ def test_from_elsewhere_the_token_decides(settings, cluster, token, shown, statu
 
 def test_nothing_can_be_posted(cluster):
     assert Client(SERVER_NAME="localhost").post("/metrics").status_code == 405
+
+
+def test_counters_do_not_fall_on_undo_or_rise_on_redo(cluster):
+    def read_totals():
+        return {key: number for key, number in samples().items() if key[0].endswith(("_total", "_bucket", "_sum"))}
+
+    def count_attempts():
+        return sum(labelled("scheduler_schedule_attempts_total").values())
+
+    before, attempts = read_totals(), count_attempts()
+    for action in (services.undo, services.undo, services.redo):
+        action(cluster.pk)
+        assert {key[0] for key, number in read_totals().items() - before.items()} == {"podium_events_total"}
+        assert read_totals().keys() == before.keys()
+    services.cycle_step(cluster.pk)
+    assert count_attempts() == attempts + 1

@@ -1,0 +1,95 @@
+"""A bound on requests that replay or simulate a cluster.
+
+They compete with every other request for the interpreter, so a web process runs one at a time. The others wait here,
+where they hold no thread and no database connection, and those beyond the bound are refused.
+"""
+
+import asyncio
+import json
+from urllib.parse import parse_qs
+
+from django.conf import settings
+from django.template.loader import render_to_string
+from django.urls import Resolver404, resolve
+
+from dashboard.uploads import Application, Message, Receive, Send, reads_pages
+
+EXPENSIVE_ROUTES = frozenset({"pod-fixes", "node-drain"})
+MAX_WAIT_SECONDS = 30
+RETRY_AFTER_SECONDS = 2
+REFUSAL_DELAY_SECONDS = 0.25  # slows down a client that ignores Retry-After
+BUSY = "The server is busy with other simulations. Try again in a few seconds."
+
+
+def is_expensive(scope: Message) -> bool:
+    if scope["method"] not in ("GET", "HEAD"):
+        return False
+    if "at" in parse_qs(scope["query_string"].decode("latin-1")):
+        return True
+    try:
+        return resolve(scope["path"]).url_name in EXPENSIVE_ROUTES
+    except Resolver404:
+        return False
+
+
+class LimitExpensiveRequests:
+    """Run expensive requests in turn; answer 429 once PODIUM_EXPENSIVE_REQUESTS are running or waiting."""
+
+    def __init__(self, application: Application) -> None:
+        self.application = application
+        self.admitted = 0
+        self.turn = asyncio.Lock()
+
+    async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
+        if not is_expensive(scope):
+            return await self.application(scope, receive, send)
+        if not await self._acquire():
+            await asyncio.sleep(REFUSAL_DELAY_SECONDS)
+            return await _refuse(scope, send)
+        is_running = True
+
+        def release() -> None:
+            nonlocal is_running
+            if is_running:
+                is_running = False
+                self.admitted -= 1
+                self.turn.release()
+
+        async def send_and_release(message: Message) -> None:
+            if message["type"] == "http.response.body":  # the work is done; a slow reader must not hold the turn
+                release()
+            await send(message)
+
+        try:
+            return await self.application(scope, receive, send_and_release)
+        finally:
+            release()
+
+    async def _acquire(self) -> bool:
+        if self.admitted >= settings.PODIUM_EXPENSIVE_REQUESTS:
+            return False
+        if not self.admitted:
+            self.turn = asyncio.Lock()  # a lock belongs to one event loop, and the application may outlive it
+        self.admitted += 1
+        is_acquired = False
+        try:
+            async with asyncio.timeout(MAX_WAIT_SECONDS):
+                is_acquired = await self.turn.acquire()
+        except TimeoutError:
+            pass
+        finally:
+            self.admitted -= not is_acquired
+        return is_acquired
+
+
+async def _refuse(scope: Message, send: Send) -> None:
+    headers = {"retry-after": str(RETRY_AFTER_SECONDS), "cache-control": "no-store"}
+    if reads_pages(scope):
+        text = render_to_string("429.html", {"sentence": BUSY})
+        headers["content-type"] = "text/html; charset=utf-8"
+    else:
+        text = json.dumps({"ok": False, "error": BUSY})
+        headers["content-type"] = "application/json"
+    encoded = [(name.encode(), value.encode()) for name, value in headers.items()]
+    await send({"type": "http.response.start", "status": 429, "headers": encoded})
+    await send({"type": "http.response.body", "body": text.encode()})

@@ -1,0 +1,33 @@
+"""ASGI middleware for request URLs: the sub-path that Podium is served under, and characters that no name contains."""
+
+from django.conf import settings
+from django.urls import set_script_prefix
+
+from dashboard.uploads import Application, Message, Receive, Send
+
+
+class NormalizePaths:
+    """Remove the sub-path, which a proxy may or may not have removed, and replace NUL, which PostgreSQL refuses."""
+
+    def __init__(self, application: Application) -> None:
+        self.application = application
+
+    async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
+        if "path" in scope:
+            base, path = settings.FORCE_SCRIPT_NAME or "", scope["path"].replace("\0", "\ufffd")
+            set_script_prefix(base)  # Django does this for HTTP only
+            if f"{path}/".startswith(f"{base}/"):
+                path = path.removeprefix(base) or "/"
+            query = scope.get("query_string", b"").replace(b"%00", b"%EF%BF%BD")
+            scope = {**scope, "path": path, "query_string": query}
+        await self.application(scope, receive, send)
+
+
+class RestoreBasePath:
+    """Give Django the path as the browser sees it, so that `request.path` can be used in links."""
+
+    def __init__(self, application: Application) -> None:
+        self.application = application
+
+    async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
+        await self.application({**scope, "path": (settings.FORCE_SCRIPT_NAME or "") + scope["path"]}, receive, send)

@@ -1,0 +1,17 @@
+// @ts-check
+// Requests that the server may refuse while it is busy with other simulations.
+const MAX_ATTEMPTS = 6;
+
+/**
+ * Fetch, and wait as the server asks while it answers 429.
+ * @param {string | URL} url
+ * @returns {Promise<Response>}
+ */
+export async function fetchWithRetry(url) {
+  for (let attempt = 1; ; attempt += 1) {
+    const response = await fetch(url);
+    if (response.status !== 429 || attempt === MAX_ATTEMPTS) return response;
+    const seconds = Number(response.headers.get('retry-after')) || 1;
+    await new Promise((resolve) => setTimeout(resolve, seconds * 1000));
+  }
+}

@@ -1,0 +1,134 @@
+"""Serving a team: a public URL with a sub-path, probes, and the bound on expensive requests."""
+
+import asyncio
+import re
+import runpy
+from pathlib import Path
+from urllib.parse import unquote
+
+import pytest
+from asgiref.sync import sync_to_async
+from asgiref.testing import ApplicationCommunicator
+from django.test import Client
+from django.urls import set_script_prefix
+
+from config import settings as settings_module
+from config.asgi import application
+from dashboard import load
+from scheduler import services
+from tests.dashboard.sockets import Socket
+from tests.scheduler.builders import a_cluster
+
+ROOT = Path(__file__).parents[2]
+
+
+async def fetch(app, url, **headers):
+    path, _, query = url.partition("?")
+    scope = {
+        "type": "http",
+        "method": "GET",
+        "path": unquote(path),
+        "query_string": query.encode(),
+        "headers": [(name.encode(), value.encode()) for name, value in {"host": "localhost", **headers}.items()],
+        "client": ("127.0.0.1", 50_000),
+    }
+    request = ApplicationCommunicator(app, scope)
+    await request.send_input({"type": "http.request"})
+    start = await request.receive_output(30)
+    await request.wait(30)
+    parts = [request.output_queue.get_nowait().get("body", b"") for _ in range(request.output_queue.qsize())]
+    return start["status"], {name.lower(): value for name, value in start["headers"]}, b"".join(parts).decode()
+
+
+def test_the_public_url_sets_host_origin_path_and_cookies(monkeypatch):
+    monkeypatch.setenv("PODIUM_URL", "https://Tools.example.com:443/ops/podium/")
+    found = runpy.run_path(settings_module.__file__)
+    assert "tools.example.com" in found["ALLOWED_HOSTS"]
+    assert found["CSRF_TRUSTED_ORIGINS"] == ["https://tools.example.com"]
+    assert (found["FORCE_SCRIPT_NAME"], found["STATIC_URL"]) == ("/ops/podium", "/ops/podium/static/")
+    assert (found["SESSION_COOKIE_PATH"], found["SESSION_COOKIE_SECURE"]) == ("/ops/podium/", True)
+    assert found["PODIUM_ANONYMOUS_READ"] == "nobody"
+
+
+def test_no_template_or_script_assumes_that_podium_is_at_the_root():
+    pattern = re.compile(r"""(?:href|src|action)="/|["'`]/(?:c|api|admin|import|learn|login|static|ws)/""")
+    files = [*ROOT.glob("templates/**/*.html"), *ROOT.glob("static/js/**/*.js")]
+    assert [file.name for file in files if file.name != "site.js" and pattern.search(file.read_text())] == []
+
+
+@pytest.fixture
+def sub_path(settings):
+    settings.FORCE_SCRIPT_NAME, settings.STATIC_URL = "/ops/podium", "/ops/podium/static/"
+    yield "/ops/podium"
+    set_script_prefix("/")
+
+
+@pytest.mark.django_db(transaction=True)
+async def test_every_link_stays_under_the_sub_path(sub_path, admin_client):
+    cluster = await sync_to_async(a_cluster)(nodes=1, pods=2, bound=0, name="demo")
+    await sync_to_async(services.cycle_step)(cluster.pk)
+    cookie = f"sessionid={admin_client.cookies['sessionid'].value}"
+    pages = ["", "c/demo/?at=3", "c/demo/cycles/1/", "c/demo/pods/default/web-0/", "c/demo/nodes/node-0/"]
+    for page in (*pages, "c/demo/nodes/nowhere/x/", "admin/scheduler/pod/"):
+        status, _, text = await fetch(application, f"{sub_path}/{page}", cookie=cookie)
+        assert status == (404 if "nowhere" in page else 200)
+        links = re.findall(r'''(?:href|src|action|data-[a-z-]+)="(/[^"]+)"''', text)
+        assert links
+        assert [link for link in links if not link.startswith(f"{sub_path}/")] == [], page
+    _, headers, _ = await fetch(application, "/import/")  # the proxy removed the sub-path
+    assert headers[b"location"] == b"/ops/podium/login/?next=/ops/podium/import/"
+    socket = Socket(application, f"{sub_path}/ws/c/demo/", {"host": "localhost", "origin": "http://localhost"}, "::1")
+    assert await socket.connect()
+    await socket.leave()
+
+
+@pytest.mark.django_db(transaction=True)
+async def test_nul_in_a_url_matches_nothing():
+    await sync_to_async(a_cluster)(nodes=1, pods=1, bound=0, name="demo")
+    expected = {
+        "pods/?q=%00": 200,
+        "find.json?q=%00": 200,
+        "moves/?pod=%00": 200,
+        "nodes/%00/": 404,
+        "pods/a/%00/": 404,
+    }
+    assert {url: (await fetch(application, f"/c/demo/{url}"))[0] for url in expected} == expected
+
+
+@pytest.mark.django_db
+@pytest.mark.parametrize(("path", "status"), [("/livez", 200), ("/readyz", 200), ("/healthz", 200), ("/login/", 400)])
+def test_only_probes_accept_any_host(path, status):
+    assert Client().get(path, headers={"host": "10.1.2.3:8000"}).status_code == status
+
+
+@pytest.mark.django_db
+def test_a_login_through_an_unknown_proxy_names_the_setting():
+    client = Client(enforce_csrf_checks=True, SERVER_NAME="localhost")
+    response = client.post("/login/", headers={"origin": "https://podium.example.com"})
+    assert response.status_code == 403
+    assert "CSRF_TRUSTED_ORIGINS" in response.text
+
+
+async def test_expensive_requests_take_turns_and_the_rest_are_refused(settings, monkeypatch):
+    monkeypatch.setattr(load, "REFUSAL_DELAY_SECONDS", 0)
+    settings.PODIUM_EXPENSIVE_REQUESTS = 2
+    running, finish = [], asyncio.Event()
+
+    async def view(scope, receive, send):
+        if load.is_expensive(scope):
+            running.append(scope["path"])
+            await finish.wait()
+        await send({"type": "http.response.start", "status": 200, "headers": []})
+        await send({"type": "http.response.body"})
+
+    app = load.LimitExpensiveRequests(view)
+    admitted = [asyncio.create_task(fetch(app, url)) for url in ("/c/a/?at=3", "/c/a/pods/b/c/fixes.json")]
+    while app.admitted < 2:
+        await asyncio.sleep(0)
+    assert (await fetch(app, "/c/a/"))[0] == 200
+    status, headers, text = await fetch(app, "/c/a/nodes/?q=x&at=4", accept="text/html")
+    assert (status, headers[b"retry-after"], "Server busy" in text) == (429, b"2", True)
+    assert running == ["/c/a/"]
+    finish.set()
+    assert [status for status, *_ in await asyncio.gather(*admitted)] == [200, 200]
+    assert app.admitted == 0
