@@ -6,7 +6,7 @@ is in the event. So a log keeps its meaning when the deciding code changes.
 
 from __future__ import annotations
 
-from typing import Any, Self, TypeAlias
+from typing import Any, Literal, Self, TypeAlias
 
 import msgspec
 
@@ -105,17 +105,33 @@ class PhaseReached(_Happening, tag="PhaseReached", frozen=True):
     phase: str
 
 
+class Observation(msgspec.Struct, frozen=True, omit_defaults=True):
+    """How an attempt of a real scheduler compares with Podium's result for the same state.
+
+    `verdict`: the real node is among Podium's `best`, scores `lower`, or is `rejected` by a filter; it is `unknown` if
+    Podium cannot simulate the pod, and `failed` if the real attempt found no node. `reasons`: likely causes of a
+    difference (see `analysis.agreement`). `presets`: those under which the real node is among the best.
+    """
+
+    verdict: Literal["best", "lower", "rejected", "unknown", "failed"]
+    rank: int = 0
+    reasons: tuple[str, ...] = ()
+    presets: tuple[str, ...] = ()
+
+
 class CycleFinished(_Happening, tag="CycleFinished", frozen=True):
     """The open cycle ended. `decision` is `decision.Decision` as plain data.
 
     Outcome `bound`: from here on the pod is on `decision["node"]` and runs. Otherwise the PodMoved that follows puts it
     back. `woke`: the assigned pod was an event of interest, so the move request cycle is now the scheduling cycle.
+    With an `observation`, a real scheduler decided: the pod gets its node, and its status is left to later events.
     """
 
     number: int
     pod: str
     decision: dict[str, Any]
     woke: bool = False
+    observation: Observation | None = None
 
 
 class PodNominated(_Happening, tag="PodNominated", frozen=True):
@@ -242,6 +258,28 @@ class ResetDone(_Happening, tag="Reset", frozen=True):
     cycle: int = 0
 
 
+class GapObserved(_Happening, tag="GapObserved", frozen=True):
+    """A mirror saw nothing since `since_us`.
+
+    If `relisted` names a resource, only the net differences follow. Otherwise every change follows, but late.
+    """
+
+    since_us: int
+    relisted: str = ""
+
+
+class HistoryPruned(_Happening, tag="HistoryPruned", frozen=True):
+    """Ends the summary that replaced the start of a log, and restores what its other events cannot.
+
+    The summary is a ClusterCreated, an ObjectAdded for each object and a PodMoved for each queued pod. No state before
+    this event can be shown.
+    """
+
+    cycle: int
+    tally: list[Any]
+    messages: dict[str, str]
+
+
 Happening: TypeAlias = (
     ClusterCreated
     | ObjectAdded
@@ -264,6 +302,8 @@ Happening: TypeAlias = (
     | ReconcilePlanned
     | EventRecorded
     | ResetDone
+    | GapObserved
+    | HistoryPruned
 )
 
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
+from scheduler.engine.analysis.agreement import select_node
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.cycle.schedule_one import Cycle
@@ -126,12 +127,16 @@ def attempt(cycle: Cycle, record: CycleRecord, report: dict[str, Any] | None) ->
     finished = record.decision is not None
     reached = len(PHASES) - 1 if finished else max(FIRST_SHOWN, _index(record.phase))
     made = Attempt(cycle, record, reached, report or {})
+    if record.observation is not None:  # which nodes the real scheduler sampled is not known
+        cycle.percentage, cycle.start_index = 100, 0
     steps = (("PreFilter", cycle.pre_filter), ("Filter", cycle.filter), ("PreScore", cycle.pre_score))
     for phase, step in steps:
         if made.shows(phase):
             step()
     if made.shows("Sum"):
         cycle.finish_here()
+    if record.observation is not None and record.decision is not None:
+        select_node(cycle, record.decision.node)
     return made
 
 

@@ -5,10 +5,12 @@ from dataclasses import dataclass, field
 from itertools import islice
 from typing import Literal
 
+import msgspec
 from django.db.models import Q
 
 from scheduler import store
 from scheduler.engine.cycle.decision import Decision
+from scheduler.engine.events import Observation
 from scheduler.models import Event
 
 Outcome = Literal["open", "bound", "unschedulable", "error"]
@@ -19,7 +21,10 @@ CYCLE_KINDS = ("CycleStarted", "PhaseReached", "CycleFinished")
 
 @dataclass(slots=True)
 class CycleRecord:
-    """A cycle as the log tells it. `phase`: the last one shown; `decision`: None while it is open."""
+    """A cycle as the log tells it. `phase`: the last one shown; `decision`: None while it is open.
+
+    `observation` is set if a real scheduler made the attempt.
+    """
 
     number: int
     pod: str = ""
@@ -30,6 +35,7 @@ class CycleRecord:
     finished_seq: int | None = None
     finished_us: int | None = None
     decision: Decision | None = field(default=None, repr=False)
+    observation: Observation | None = None
 
     @property
     def outcome(self) -> Outcome:
@@ -107,4 +113,5 @@ def _folded(rows: Iterable[Event | store.Logged]) -> dict[int, CycleRecord]:
             record = records[number]
             record.finished_seq, record.finished_us = row.seq, row.at_us
             record.decision = Decision.from_data(row.payload["decision"])
+            record.observation = msgspec.convert(row.payload.get("observation"), Observation | None)
     return records

@@ -37,7 +37,10 @@ def cluster_branch(cluster_id: int, seq: int | None = None, name: str = "", acto
     branch.cycle, branch.speed, branch.tally = simulation.last_cycle, origin.speed, simulation.tally.dump()
     changes, blob = Changes.of(history(cluster_id, seq)), codec.encode_checkpoint(simulation)
     with transaction.atomic():
-        Cluster.objects.select_for_update().only("pk").get(pk=cluster_id)  # not deleted while its log is copied
+        Cluster.objects.select_for_update().only("pk").get(
+            pk=cluster_id
+        )  # not deleted or pruned while its log is copied
+        store.check_kept(cluster_id, seq)
         _insert(branch)
         inherit_restrictions(branch, origin)
         _copy_log(cluster_id, branch.pk, seq)

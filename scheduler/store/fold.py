@@ -2,17 +2,28 @@
 
 import logging
 
+from scheduler.engine.events import HistoryPruned
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Checkpoint
-from scheduler.store.log import Stretch, checkpoint_seq, events_between, events_in, find_replay_path, last_reset
+from scheduler.store.log import (
+    Stretch,
+    check_kept,
+    checkpoint_seq,
+    events_between,
+    events_in,
+    find_replay_path,
+    last_reset,
+    pruned_seq,
+)
 
 CHECKPOINT_EVERY = 2_000
 logger = logging.getLogger(__name__)
 
 
 def load(cluster_id: int, seq: int) -> Simulation:
-    """The state at `seq`, made from the nearest intact checkpoint that no reset has undone."""
+    """The state at `seq`, made from the nearest intact checkpoint that no reset has undone. Raises `Pruned`."""
+    check_kept(cluster_id, seq)
     path = find_replay_path(cluster_id, seq)
     usable = (at for at in _list_checkpoints(cluster_id) if any(after < at <= last for after, last in path))
     simulation = next(filter(None, (_read_checkpoint(cluster_id, at) for at in usable)), None) or Simulation()
@@ -55,9 +66,11 @@ def catch_up(simulation: Simulation, cluster_id: int, seq: int) -> Simulation:
     """`simulation` moved on to `seq`. After a reset in between it is another object: use what is returned."""
     if simulation.seq >= seq:
         return simulation
-    if last_reset(cluster_id, simulation.seq, seq):
+    if last_reset(cluster_id, simulation.seq, seq) or simulation.seq < pruned_seq(cluster_id):
         return load(cluster_id, seq)
     for event in events_between(cluster_id, simulation.seq, seq):
+        if isinstance(event.happening, HistoryPruned):  # pruned meanwhile: the events just applied were its summary
+            return load(cluster_id, seq)
         simulation.apply(event)
     return simulation
 

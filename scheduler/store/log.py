@@ -3,6 +3,7 @@
 In plain SQL: an index answers each of these far sooner than the ORM words it, and a step asks twenty.
 """
 
+from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
@@ -10,6 +11,7 @@ import msgspec
 from django.db import connection
 from django.db.models import BigIntegerField
 
+from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.codec import codec
 from scheduler.models import Checkpoint, Cluster, Event
@@ -21,6 +23,10 @@ _MOST = BigIntegerField.MAX_BIGINT
 _LOG = f"FROM {Event._meta.db_table} WHERE cluster_id = %s"
 _WITHIN = "seq > %s AND seq <= %s"
 _CHECKPOINTS = f"FROM {Checkpoint._meta.db_table} WHERE cluster_id = %s"
+
+
+class Pruned(Refused, LookupError):  # noqa: N818 - named like its base
+    """The event is older than the history that is kept."""
 
 
 class Stretch(NamedTuple):
@@ -114,7 +120,7 @@ def find_replay_path(cluster_id: int, seq: int) -> list[Stretch]:
         if reset_seq <= seq:
             stretches.append(Stretch(reset_seq - 1, seq))
             seq = to_seq
-    return [Stretch(0, seq), *reversed(stretches)]
+    return [Stretch(min(first_seq(cluster_id) - 1, seq), seq), *reversed(stretches)]
 
 
 def lineage(cluster_id: int, seq: int) -> list[Stretch]:
@@ -124,6 +130,32 @@ def lineage(cluster_id: int, seq: int) -> list[Stretch]:
     """
     first, *later = find_replay_path(cluster_id, seq)
     return [first, *(Stretch(after + 1, last) for after, last in later if after + 1 < last or last == seq)]
+
+
+def first_seq(cluster_id: int) -> int:
+    """The first event in the log: 1, unless it was pruned."""
+    return int(_rows(f"SELECT MIN(seq) {_LOG}", cluster_id)[0][0] or 1)
+
+
+def pruned_seq(cluster_id: int) -> int:
+    """The oldest event whose state can still be shown; 0 if the log was never pruned."""
+    return int(_rows(f"SELECT MAX(seq) {_LOG} AND kind = %s", cluster_id, "HistoryPruned")[0][0] or 0)
+
+
+def check_kept(cluster_id: int, seq: int) -> None:
+    """Raises `Pruned`."""
+    if seq < (oldest := pruned_seq(cluster_id)):
+        raise Pruned(f"Event {seq} is older than the history that is kept. The oldest event is {oldest}.")
+
+
+def find_seq_at(cluster_id: int, at_us: int) -> int:
+    """The last event up to that time, or else the oldest one that can be shown. For logs without resets."""
+    oldest, head = born_seq(cluster_id), identity_of(cluster_id)[1]
+
+    def read_time(seq: int) -> int:
+        return next((int(row[0]) for row in _rows(f"SELECT at_us {_LOG} AND seq = %s", cluster_id, seq)), 0)
+
+    return oldest + bisect_right(range(oldest + 1, head + 1), at_us, key=read_time)
 
 
 def born_seq(cluster_id: int) -> int:

@@ -20,7 +20,7 @@ from scheduler.engine.framework.cluster_event import (
     spelled,
 )
 from scheduler.engine.hints.table import is_implicit
-from scheduler.engine.state.moves import BIND, POP, POP_FROM_BACKOFF, REMOVE
+from scheduler.engine.state.moves import BIND, OBSERVED, POP, POP_FROM_BACKOFF, REMOVE
 
 OWN = {
     POD_ADD: "a new pod",
@@ -32,6 +32,7 @@ OWN = {
     POP: "next in queue",
     POP_FROM_BACKOFF: "popped early because ActiveQ was empty",
     BIND: "bound to a node",
+    OBSERVED: "inferred from what the real cluster reported",
     REMOVE: "removed from the queue",
 }
 """Causes that are no change of an object."""

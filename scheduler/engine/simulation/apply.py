@@ -16,6 +16,7 @@ from scheduler.engine.queue.entry import ACTIVE, IN_FLIGHT
 from scheduler.engine.queue.in_flight import Change
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.tally import Tally, TallyData
 
 DURATION_ANNOTATION = "podium.dev/duration"
 _replace = msgspec.structs.replace
@@ -67,6 +68,7 @@ def _object_patched(state: SimulationState, happening: events.ObjectPatched) -> 
     new = state.cluster.update(kind, patched(kind, old, happening.patch))
     state.changes.objects.add((kind, namespace, name))
     if isinstance(new, Pod) and isinstance(old, Pod):
+        state.changes.nodes.update(filter(None, (old.node_name, new.node_name)))
         _pod_replaced(state, old, new)
     marks.patched(state, kind, new, is_status=set(happening.patch) == {"status"})
 
@@ -191,14 +193,16 @@ def _cycle_finished(state: SimulationState, happening: events.CycleFinished) -> 
         marks.tried(state, happening.pod)
     del opened
     if decision["outcome"] == "bound":
-        _bind(state, state.pods[happening.pod], decision["node"])
+        _bind(state, state.pods[happening.pod], decision["node"], starts=happening.observation is None)
     if happening.woke:
         state.queue.record(None)
 
 
-def _bind(state: SimulationState, pod: Pod, node: str) -> None:
-    """The pod runs on the node, started now."""
-    status = _replace(pod.status or PodStatus(), phase="Running", start_time=clock.to_rfc3339(state.now_us))
+def _bind(state: SimulationState, pod: Pod, node: str, *, starts: bool) -> None:
+    """Put the pod on the node. In a simulation it also `starts` at once, because there is no kubelet."""
+    status = pod.status
+    if starts:
+        status = _replace(status or PodStatus(), phase="Running", start_time=clock.to_rfc3339(state.now_us))
     state.queue.nominator.remove(pod)
     bound = state.cluster.update_pod(_replace(pod, spec=_replace(pod.spec, node_name=node), status=status))
     state.changes.objects.add(("Pod", pod.namespace or "default", pod.name))
@@ -235,12 +239,19 @@ def _reconcile_planned(state: SimulationState, happening: events.ReconcilePlanne
         state.work.failures[key] = happening.failures
 
 
-def _event_recorded(state: SimulationState, happening: events.EventRecorded) -> None:
+def _event_recorded(state: SimulationState, happening: events.EventRecorded | events.GapObserved) -> None:
     """Only told, never read."""
 
 
 def _reset(state: SimulationState, happening: events.ResetDone) -> None:
     state.last_cycle = max(state.last_cycle, happening.cycle)
+
+
+def _history_pruned(state: SimulationState, happening: events.HistoryPruned) -> None:
+    state.last_cycle, state.messages = happening.cycle, dict(happening.messages)
+    state.tally = Tally.load(msgspec.convert(happening.tally, TallyData))
+    for queued in state.queue:
+        state.queue.nominator.add(queued.pod)
 
 
 _APPLY: dict[type, Callable[[SimulationState, Any], None]] = {
@@ -265,4 +276,6 @@ _APPLY: dict[type, Callable[[SimulationState, Any], None]] = {
     events.ReconcilePlanned: _reconcile_planned,
     events.EventRecorded: _event_recorded,
     events.ResetDone: _reset,
+    events.GapObserved: _event_recorded,
+    events.HistoryPruned: _history_pruned,
 }

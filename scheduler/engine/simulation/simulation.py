@@ -75,7 +75,7 @@ class Simulation(SimulationState):
             raise Invalid("must be before the year 9999", "start_us")
         simulation.clock.now_us = start_us
         simulation.emit(ClusterCreated(name, seed, start_us, dict(configuration or {}), plain))
-        return simulation, simulation._take_emitted()
+        return simulation, simulation.take_emitted()
 
     @property
     def next_timer_us(self) -> int | None:
@@ -88,11 +88,14 @@ class Simulation(SimulationState):
         Raises Invalid for a manifest or configuration that cannot be read.
         """
         _HANDLERS[type(command)](self, command)
-        return self._take_emitted()
+        return self.take_emitted()
 
     def apply(self, event: Event) -> None:
-        """Fold one event. Raises ValueError unless it is the next one (after a Reset, any later one)."""
-        if event.seq != self.seq + 1 and not isinstance(event.happening, ResetDone):
+        """Fold one event. Raises ValueError unless it is the next one.
+
+        A Reset may have any later number, and so may the first event, because a log may have been pruned.
+        """
+        if event.seq != self.seq + 1 and not isinstance(event.happening, ResetDone if self.seq else ClusterCreated):
             raise ValueError(f"event {event.seq} cannot follow event {self.seq}")
         self.seq = event.seq
         if not isinstance(event.happening, ResetDone):
@@ -134,7 +137,8 @@ class Simulation(SimulationState):
         initial, longest = self.profiles.initial_backoff_seconds, self.profiles.max_backoff_seconds
         return Backoff(initial * SECOND_US, longest * SECOND_US, aligned=self.settings.pop_from_backoff)
 
-    def _take_emitted(self) -> list[Event]:
+    def take_emitted(self) -> list[Event]:
+        """Return the events emitted since the last call."""
         taken, self._emitted = self._emitted, []
         return taken
 

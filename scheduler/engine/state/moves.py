@@ -14,6 +14,9 @@ BOUND, GONE = "bound", "gone"
 POP, POP_FROM_BACKOFF, BIND, REMOVE = "Pop", "PopFromBackoffQ", "Bind", "Remove"
 """Causes that no PodMoved has. PopFromBackoffQ is kube-scheduler's own label."""
 
+OBSERVED = "Observed"
+"""The cause of a move in a mirror, where the real queue cannot be seen."""
+
 
 class Move(NamedTuple):
     """`source`, `target`: places of `queue.entry`, "" for a pod that was not queued, or one of those above.

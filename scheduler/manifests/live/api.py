@@ -99,9 +99,9 @@ class Api:
         self._reloading, self._reloaded = threading.Lock(), -RELOAD_SECONDS
         self._connection = self._connect(waiting)
 
-    def get(self, path: str, query: dict[str, str], waiting: Waiting) -> tuple[int, bytes]:
+    def get(self, path: str, query: dict[str, str], waiting: Waiting, retries: int = MAX_RETRIES) -> tuple[int, bytes]:
         """Return the status and the body."""
-        response, body = self._request(path, query, waiting)
+        response, body = self._request(path, query, waiting, retries)
         if len(body) > self.limits.value_bytes:
             raise Refused(self._describe_size(path))
         return response.status, body
@@ -109,7 +109,7 @@ class Api:
     @contextmanager
     def watch(self, path: str, query: dict[str, str], waiting: Waiting) -> Iterator[tuple[int, Iterator[bytes]]]:
         """Give the status and the lines of a watch. `query` must have a timeoutSeconds."""
-        response, _ = self._request(path, {**query, "watch": "true"}, waiting)
+        response, _ = self._request(path, {**query, "watch": "true"}, waiting, MAX_RETRIES)
         self._watches.add(response)
         try:
             yield response.status, self._read_lines(path, response)
@@ -138,9 +138,11 @@ class Api:
         connection: Connection = call.outcome("The kubeconfig's credential plugin", self.limits.answer_seconds, waiting)
         return connection
 
-    def _request(self, path: str, query: dict[str, str], waiting: Waiting) -> tuple[BaseHTTPResponse, bytes]:
+    def _request(
+        self, path: str, query: dict[str, str], waiting: Waiting, retries: int
+    ) -> tuple[BaseHTTPResponse, bytes]:
         has_reloaded = False
-        for retries_left in range(MAX_RETRIES, -1, -1):
+        for retries_left in range(retries, -1, -1):
             call = _Call(partial(self._send, path, query))
             response, body = call.outcome("The API server", self.limits.answer_seconds, waiting)
             if response.status == HTTPStatus.UNAUTHORIZED and not has_reloaded:

@@ -111,7 +111,7 @@ def read_live(context: Context, reader: Reader) -> None:
                     reader.read_page(resource.name, page)
                 except FileError as error:
                     raise Refused(f"The list of {resource.name} cannot be read: {error.fault.message}.") from None
-        reader.server_version = fetch_version(api, partial(reader.tell_reading, "the version"))
+        reader.server_version = read_version(*api.get("/version", {}, partial(reader.tell_reading, "the version")))
     reader.report.warnings += [Notice(warning, len(names), tuple(names)) for warning, names in left_out.items()]
 
 
@@ -126,9 +126,8 @@ def describe_status(name: str, status: int) -> str:
     return _ERRORS.get(status, f"The API server answered {status} when asked for {{}}.").format(name)
 
 
-def fetch_version(api: "Api", waiting: "Waiting") -> str:
-    """Return "" if the server does not say."""
-    status, body = api.get("/version", {}, waiting)
+def read_version(status: int, body: bytes) -> str:
+    """Read the response for /version; "" if it does not say."""
     try:
         return find_newest_version(
             [msgspec.json.decode(body, type=dict).get("gitVersion")] if status == HTTPStatus.OK else []

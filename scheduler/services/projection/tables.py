@@ -58,12 +58,8 @@ class Rows:
 
     def _delete(self) -> None:
         for kind, keys in groupby(sorted(self.deleted), key=lambda key: key[0]):
-            table = table_of(kind)
             for namespace, names in by_namespace([key[1:] for key in keys]):
-                where = {} if table is Node else {"namespace": namespace}
-                if table is KubeObject:
-                    where["kind"] = kind
-                _owned(table, self.cluster_id).filter(name__in=names, **where).delete()
+                _select(self.cluster_id, kind, namespace).filter(name__in=names).delete()
 
     def _write_pods(self) -> None:
         table = Pod._meta.db_table
@@ -126,9 +122,20 @@ def chunks(items: Sequence[Any]) -> Iterator[list[Any]]:
 
 def load_manifest(cluster_id: int, key: ObjectKey) -> dict[str, Any] | None:
     """Return an object's stored manifest, or None."""
-    kind, namespace, name = key
-    where = {} if kind == "Node" else {"namespace": namespace}
-    if table_of(kind) is KubeObject:
-        where["kind"] = kind
-    row = table_of(kind)._default_manager.filter(cluster_id=cluster_id, name=name, **where).values("manifest").first()
-    return None if row is None else row["manifest"]
+    return load_manifests(cluster_id, [key]).get(key)
+
+
+def load_manifests(cluster_id: int, keys: Iterable[ObjectKey]) -> dict[ObjectKey, dict[str, Any]]:
+    """Return the stored manifests of those objects that exist."""
+    found = {}
+    for kind, of_kind in groupby(sorted(keys), key=lambda key: key[0]):
+        for namespace, names in by_namespace(key[1:] for key in of_kind):
+            rows = _select(cluster_id, kind, namespace).filter(name__in=names).values_list("name", "manifest")
+            found.update({(kind, namespace, name): manifest for name, manifest in rows})
+    return found
+
+
+def _select(cluster_id: int, kind: str, namespace: str) -> models.QuerySet[Any]:
+    table = table_of(kind)
+    where = {} if table is Node else {"namespace": namespace}
+    return _owned(table, cluster_id).filter(**where, **({"kind": kind} if table is KubeObject else {})).order_by()

@@ -1,0 +1,116 @@
+"""`podium watch NAME`: keep a stored cluster in step with a live one. Needs only the database."""
+
+import re
+import signal
+import sys
+import threading
+from argparse import SUPPRESS, ArgumentParser, ArgumentTypeError
+from contextlib import suppress
+from datetime import timedelta
+from pathlib import Path
+from typing import Any
+
+from django.conf import settings
+from django.core.management.base import BaseCommand
+
+from scheduler.engine.clock import duration_us
+from scheduler.engine.errors import Invalid, PodiumError, Refused
+from scheduler.management import offline, plugin_files
+from scheduler.management.migrated import initialize_empty_database
+from scheduler.manifests.live.kubeconfig import Context, context_of, find_context
+from scheduler.mirror.source import Source
+from scheduler.mirror.watcher import Watcher
+from scheduler.models import Cluster
+from scheduler.models.mirror import Mirror
+from scheduler.services import mirrors
+from scheduler.services.clusters import checked
+
+INTERRUPTED = 130
+
+
+class Command(BaseCommand):
+    help = "Keep a stored, read-only cluster in step with a live one. Run it again to resume."
+    requires_system_checks: list[str] = []
+
+    def add_arguments(self, parser: ArgumentParser) -> None:
+        parser.add_argument("name", help="name of the mirror; it is created if it does not exist")
+        offline.add_context_arguments(parser, "PODIUM_KUBECONFIG, then as kubectl")
+        parser.add_argument(
+            "--config", type=Path, metavar="FILE",
+            help="the real scheduler's KubeSchedulerConfiguration (default: as before, at first the default profile)",
+        )  # fmt: skip
+        parser.add_argument(
+            "--retention", type=parse_retention, metavar="DURATION",
+            help="how long to keep history, such as 12h or 30d (default: as before, at first 7d)",
+        )  # fmt: skip
+        parser.add_argument("--managed", action="store_true", help=SUPPRESS)  # started by the runner
+
+    def handle(self, *args: Any, **options: Any) -> None:
+        try:
+            for line in plugin_files.warnings():
+                self.say(line)
+            configuration = offline.read_configuration(options["config"])[0] if options["config"] else None
+            mirror, context = _open_managed(options["name"]) if options["managed"] else _open(options)
+            if options["retention"]:
+                mirrors.set_retention(mirror.pk, options["retention"])
+            watcher = Watcher(mirror.pk, context, self.say, configuration)
+            if threading.current_thread() is threading.main_thread():
+                for number in (signal.SIGINT, signal.SIGTERM):
+                    signal.signal(number, lambda *_: watcher.stop())
+            self.say(f'Watching {context.name} as cluster "{options["name"]}".')
+            watcher.run()
+        except (PodiumError, offline.Unreadable) as error:
+            self.stderr.write(f"error: {error}" if isinstance(error, PodiumError) else str(error))
+            sys.exit(1)
+        except KeyboardInterrupt:
+            sys.exit(INTERRUPTED)
+        self.say("Stopped.")
+
+    def say(self, line: str) -> None:
+        self.stdout.write(line)
+        self.stdout.flush()
+
+
+def parse_retention(text: str) -> timedelta:
+    """A Go duration, which may begin with days."""
+    micro = duration_us(re.sub(r"^([0-9]{1,6})d", lambda days: f"{24 * int(days[1])}h", text))
+    if micro is None:
+        raise ArgumentTypeError(f"expected a duration such as 12h or 7d, got {text!r}")
+    try:
+        return mirrors.check_retention(timedelta(microseconds=micro))
+    except Invalid as error:
+        raise ArgumentTypeError(error.message) from None
+
+
+def _open(options: dict[str, Any]) -> tuple[Mirror, Context]:
+    """Find the mirror, or create it once the cluster has proved readable."""
+    name, kubeconfig = options["name"], options["kubeconfig"] or settings.PODIUM_KUBECONFIG
+    initialize_empty_database()
+    mirror = Mirror.objects.filter(cluster__name=name).first()
+    if mirror is not None:
+        if not options["context"]:
+            with suppress(Refused):  # `kubectl config use-context` must not redirect a mirror
+                return mirror, find_context(kubeconfig, mirror.context)
+        return mirror, find_context(kubeconfig, options["context"])
+    if Cluster.objects.filter(name=name).exists():
+        raise Refused(f'Cluster "{name}" already exists and is not a mirror. Choose another name.')
+    checked(Cluster(name=name))
+    context = find_context(kubeconfig, options["context"])
+    source = Source(context, threading.Event())
+    try:
+        source.check_access()
+    finally:
+        source.api.disconnect()
+    return mirrors.create_mirror(name, context.name), context
+
+
+def _open_managed(name: str) -> tuple[Mirror, Context]:
+    """A browser chose the context, so only the operator's kubeconfig is used."""
+    mirror = Mirror.objects.filter(cluster__name=name, managed=True).first()
+    if mirror is None:
+        raise Refused(f'Mirror "{name}" not found.')
+    try:
+        return mirror, context_of(settings.PODIUM_KUBECONFIG, mirror.context)
+    except Refused:
+        mirrors.report_error(mirror.pk, "", "The runner's PODIUM_KUBECONFIG is not set, or lacks this context.")
+        raise

@@ -1,0 +1,91 @@
+"""What the streams have received and the session has not stored yet."""
+
+import threading
+import time
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
+from itertools import groupby
+
+from scheduler.engine.objects import ObjectKey
+from scheduler.manifests.live.lists import Resource
+from scheduler.manifests.order import rank_of
+from scheduler.mirror.objects import Manifest, get_kind
+
+CAPACITY = 5_000  # beyond this the streams stop reading, which bounds memory
+BATCH_SIZE = 500
+
+Cursor = tuple[str, str]
+"""The path of a resource, and the resourceVersion to resume from."""
+
+
+@dataclass(slots=True)
+class Received:
+    """Without more, a bookmark. `order` rises within a resource; `at` is the Unix time of arrival."""
+
+    resource: Resource
+    cursor: Cursor | None
+    order: int = field(default=0, kw_only=True)
+    at: float = field(default_factory=time.time, kw_only=True)
+
+
+@dataclass(slots=True)
+class Change(Received):
+    """`manifest` is None for a deletion."""
+
+    key: ObjectKey
+    manifest: Manifest | None
+
+
+@dataclass(slots=True)
+class Listing(Received):
+    """Every object of a resource. `since` is when the resource was last followed, None if it never was."""
+
+    manifests: Iterable[Manifest]
+    since: float | None
+
+
+class Inbox:
+    def __init__(self) -> None:
+        self._items: list[Received] = []
+        self._changed = threading.Condition()
+
+    def put(self, item: Received, waiting: Callable[[], None]) -> None:
+        """Wait for room, unless it is a listing: the session may be holding everything else back for it."""
+        with self._changed:
+            while len(self._items) >= CAPACITY and not isinstance(item, Listing):
+                self._changed.wait(0.2)
+                waiting()
+            self._items.append(item)
+
+    def get_oldest_time(self) -> float | None:
+        with self._changed:
+            return min((item.at for item in self._items), default=None)
+
+    def has_listing(self) -> bool:
+        with self._changed:
+            return any(isinstance(item, Listing) for item in self._items)
+
+    def take(self, received_before: float) -> list[Received]:
+        """Take a batch of what arrived before that time, with whatever arrived later but happened earlier.
+
+        Each resource has its own connection, so a pod's binding can overtake the change to a node that caused it.
+        Resources in one etcd share a counter for their resourceVersions, which restores the order. With separate ones,
+        the order within each resource still holds.
+        """
+        with self._changed:
+            last = max((item.order for item in self._items if item.at <= received_before), default=-1)
+            self._items.sort(key=lambda item: item.order)
+            batch = [item for item in self._items[:BATCH_SIZE] if item.order <= last]
+            del self._items[: len(batch)]
+            self._changed.notify_all()
+        ordered: list[Received] = []
+        for are_listings, items in groupby(batch, lambda item: isinstance(item, Listing)):
+            run = list(items)
+            ordered += sorted(run, key=_rank_listing) if are_listings else run
+        return ordered
+
+
+def _rank_listing(item: Received) -> tuple[bool, int]:
+    """What pods refer to comes before them, and Events refer to pods."""
+    kind = get_kind(item.resource)
+    return kind == "Event", rank_of(kind)

@@ -1,0 +1,91 @@
+"""What a mirror keeps of an object, and which changes to it are worth storing."""
+
+from functools import cache
+from typing import Any
+
+from scheduler.engine.objects import KubernetesObject, ObjectKey, key_of, kind_of, strip_nulls
+from scheduler.manifests.events import is_older, normalize_event
+from scheduler.manifests.kinds import STORED
+from scheduler.manifests.live.lists import Resource
+from scheduler.manifests.sensitive import has_sensitive_values, remove_values
+from scheduler.services.projection.columns import kubelet_version
+
+Manifest = dict[str, Any]
+
+
+@cache
+def get_api_kind(resource: Resource) -> str:
+    for group, kind in STORED:
+        name = kind.lower()
+        if group == resource.group and resource.plural in (f"{name}s", f"{name}es", f"{name[:-1]}ies"):
+            return kind
+    return "Event"
+
+
+def get_kind(resource: Resource) -> str:
+    """Return the kind under which Podium stores the resource."""
+    return kind_of(f"{resource.group}/v1", get_api_kind(resource))
+
+
+def clean_manifest(resource: Resource, path: str, item: Manifest) -> Manifest:
+    """Drop sensitive values and the API server's bookkeeping. `item` is modified."""
+    version = "/".join(path.split("/")[2:-1])
+    manifest = {"apiVersion": version, "kind": get_api_kind(resource), **item}
+    for name in ("managedFields", "resourceVersion"):
+        manifest["metadata"].pop(name, None)
+    if has_sensitive_values(manifest):
+        remove_values(manifest)
+    strip_nulls(manifest)
+    return manifest
+
+
+def is_unchanged(kind: str, old: Manifest, new: Manifest, held: KubernetesObject, decoded: KubernetesObject) -> bool:
+    """Whether the manifests differ only in status fields that Podium does not read, such as heartbeats."""
+    if held != decoded:
+        return False
+    if kind == "Event":
+        return True
+    return {**old, "status": None} == {**new, "status": None} and kubelet_version(old) == kubelet_version(new)
+
+
+def build_merge_patch(old: Manifest, new: Manifest) -> Manifest:
+    """Return the JSON merge patch from one manifest to another. Neither may hold nulls."""
+    patch: Manifest = dict.fromkeys(name for name in old if name not in new)
+    for name, value in new.items():
+        before = old.get(name)
+        if value != before:
+            are_maps = isinstance(before, dict) and isinstance(value, dict)
+            patch[name] = build_merge_patch(old[name], value) if are_maps else value
+    return patch
+
+
+class EventIndex:
+    """Keeps the newest Event for each object and reason, as an import does, while Events come and expire."""
+
+    def __init__(self) -> None:
+        self._events: dict[ObjectKey, dict[str, Manifest]] = {}
+
+    def update(self, item: Manifest, *, is_deleted: bool = False) -> tuple[ObjectKey, Manifest | None] | None:
+        """Return a key and its newest Event, which is None after the last has expired; None for an irrelevant Event."""
+        event = normalize_event(item)
+        if event is None:
+            return None
+        strip_nulls(event)
+        key, name = key_of("Event", event), item["metadata"]["name"]
+        repetitions = self._events.setdefault(key, {})
+        repetitions.pop(name, None)
+        if not is_deleted:
+            repetitions[name] = event
+        if not repetitions:
+            del self._events[key]
+        return key, self._find_newest(key)
+
+    def list_newest(self) -> list[Manifest]:
+        return list(filter(None, map(self._find_newest, self._events)))
+
+    def _find_newest(self, key: ObjectKey) -> Manifest | None:
+        newest = None
+        for _, event in sorted(self._events.get(key, {}).items()):
+            if newest is None or not is_older(event, newest):
+                newest = event
+        return newest

@@ -1,0 +1,105 @@
+"""Turns observed objects into events. Nothing is simulated: no timer fires, and no deletion cascades."""
+
+from typing import cast
+
+from scheduler.engine.analysis.diagnosis.reported import Report
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.config import DEFAULT_SCHEDULER_NAME
+from scheduler.engine.events import GapObserved, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated
+from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, decode
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.mirror.objects import Manifest, build_merge_patch, is_unchanged
+from scheduler.mirror.queues import infer_queue, record_binding
+
+CONCURRENT_US = SECOND_US  # a change this shortly before a binding may not have reached the real scheduler
+
+
+class Recorder:
+    """Records one batch. `stored` has the current manifest of every object that the batch names and the mirror has.
+
+    `moved_us` is the time of the last change to the nodes or to the pods on them.
+    """
+
+    def __init__(self, state: Simulation, stored: dict[ObjectKey, Manifest], moved_us: int = 0) -> None:
+        self.state, self.moved_us = state, moved_us
+        self.gap: GapObserved | None = None  # recorded before the first difference, if there is one
+        self._stored = stored
+
+    def set_time(self, at: float) -> None:
+        """The log's time never goes back, even if the machine's does."""
+        self.state.clock.now_us = max(self.state.now_us, int(at * SECOND_US))
+
+    def mark_gap(self) -> None:
+        if self.gap is not None:
+            self.state.emit(self.gap)
+            self.gap = None
+
+    def record(self, key: ObjectKey, new: Manifest | None, *, in_gap: bool = False) -> None:
+        """Record an object's new manifest, or its deletion. Recording the same one again does nothing."""
+        held = self.state.cluster.get(*key)
+        decoded = None if new is None else decode(key[0], new)
+        if held is not None and (decoded is None or _is_replaced(held, decoded)):
+            self._delete(key, held)
+            held = None
+        if new is None or decoded is None:
+            return
+        if held is not None and is_unchanged(key[0], self._stored[key], new, held, decoded):
+            return
+        self.mark_gap()
+        if held is None:
+            self.state.emit(ObjectAdded(key[0], new))
+            self._stored[key] = new
+        elif isinstance(held, Pod) and isinstance(decoded, Pod) and decoded.node_name and not held.node_name:
+            self._bind(key, held, new, in_gap)
+        else:
+            self._update(key, new)
+        if isinstance(decoded, Pod):
+            infer_queue(self.state, self.state.pods[decoded.key])
+        elif key[0] == "Event":
+            self._read_event(new)
+        if key[0] == "Node" or _get_placement(held) != _get_placement(decoded):
+            self.moved_us = self.state.now_us
+
+    def _delete(self, key: ObjectKey, held: KubernetesObject) -> None:
+        self.mark_gap()
+        if isinstance(held, Pod):
+            self.state.control.remove(held.key)
+        self.state.emit(ObjectDeleted(*key))
+        if key[0] == "Node" or _get_placement(held):
+            self.moved_us = self.state.now_us
+
+    def _update(self, key: ObjectKey, new: Manifest) -> None:
+        """Pods and statuses change often and little, so they are stored as patches."""
+        kind, patch = key[0], build_merge_patch(self._stored[key], new)
+        if patch:
+            is_patch = kind == "Pod" or (kind != "Node" and patch.keys() == {"status"})
+            self.state.emit(ObjectPatched(*key, patch) if is_patch else ObjectUpdated(kind, new))
+        self._stored[key] = new
+
+    def _bind(self, key: ObjectKey, pod: Pod, new: Manifest, in_gap: bool) -> None:
+        node = new["spec"]["nodeName"]
+        is_concurrent = self.state.now_us - self.moved_us < CONCURRENT_US
+        record_binding(self.state, pod, node, is_concurrent=is_concurrent, in_gap=in_gap)
+        old = self._stored[key]
+        self._stored[key] = {**old, "spec": {**old["spec"], "nodeName": node}}
+        self._update(key, new)
+
+    def _read_event(self, event: Manifest) -> None:
+        """Autoscalers use the same reason, but only the pod's own scheduler knows its queue."""
+        about = event["involvedObject"]
+        pod = cast(Pod | None, self.state.cluster.get("Pod", about["namespace"], about["name"]))
+        if event["reason"] != "FailedScheduling" or about["kind"] != "Pod" or pod is None:
+            return
+        scheduler = pod.spec.scheduler_name or DEFAULT_SCHEDULER_NAME
+        if about.get("uid", pod.uid) == pod.uid and event["reportingComponent"] in ("", scheduler):
+            infer_queue(self.state, pod, Report("Event", "Unschedulable", event["message"]))
+
+
+def _get_placement(one: KubernetesObject | None) -> str:
+    return one.node_name if isinstance(one, Pod) and not one.is_finished else ""
+
+
+def _is_replaced(old: KubernetesObject, new: KubernetesObject) -> bool:
+    """Whether a list shows another object under the same name."""
+    has_moved = isinstance(old, Pod) and isinstance(new, Pod) and old.node_name not in ("", new.node_name)
+    return old.uid != new.uid or has_moved

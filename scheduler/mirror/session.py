@@ -1,0 +1,136 @@
+"""One connection to the API server: starts the streams, stores what they receive, and reports how current it is."""
+
+import logging
+import threading
+import time
+from datetime import UTC, datetime
+from typing import Any
+
+from django.db import DatabaseError, connection
+
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.errors import PodiumError
+from scheduler.engine.formatting import list_some
+from scheduler.manifests.live.lists import REQUIRED, list_resources
+from scheduler.manifests.reading import about
+from scheduler.mirror.inbox import Inbox
+from scheduler.mirror.source import Source
+from scheduler.mirror.streams import Stream
+from scheduler.mirror.writer import Writer
+from scheduler.models import Cluster
+from scheduler.models.mirror import STALE_AFTER, Mirror
+from scheduler.services.mirrors import begin_history, save_progress
+from scheduler.services.retention import prune_history
+
+TICK_SECONDS = 0.1
+SETTLE_SECONDS = 0.05  # how long a change waits for earlier ones on other connections
+RECONNECT_SECONDS = 2.5  # the same while a stream is reconnecting
+REPORT_SECONDS = 1.0
+PRUNE_SECONDS = 3600.0
+logger = logging.getLogger(__name__)
+
+
+class Session:
+    def __init__(self, mirror: Mirror, holder: str, source: Source) -> None:
+        self._mirror, self._holder, self._source = mirror, holder, source
+        self._inbox, self._writer = Inbox(), Writer(mirror, holder, source.check_stopping)
+        self._synced = mirror.synced.timestamp() if mirror.synced else None
+        self._streams = [
+            Stream(source, self._inbox, one, self._writer.cursors.get(one.name), self._synced)
+            for one in list_resources()
+        ]
+        self._version, self._lag = "", 0.0
+        self._reported = self._reconnected = 0.0
+        self._outage_since = None if self.has_synced else self._synced
+
+    def start(self, configuration: dict[str, Any] | None) -> None:
+        """Raises `Invalid` for a configuration that the server's version does not accept."""
+        self._version = self._source.version
+        self._writer.configure(self._version, configuration)
+        for target in (self._source.keep_probing, self._keep_pruning):
+            threading.Thread(target=target, name=target.__name__, daemon=True).start()
+        for stream in self._streams:
+            stream.start()
+
+    def advance(self) -> bool:
+        """Store one batch and report. Return whether more is waiting."""
+        now = time.time()
+        contact = self._get_contact(now)
+        if contact is not None and now - contact > STALE_AFTER.total_seconds():
+            self._outage_since = self._outage_since or contact
+        batch = self._inbox.take(now - self._get_delay(now))
+        if self._outage_since and contact and now - contact < STALE_AFTER.total_seconds():
+            self._writer.mark_outage(self._outage_since)
+            self._outage_since = None
+        if batch:
+            self._writer.write(batch)
+            self._lag = max(self._lag, time.time() - min(item.at for item in batch))
+        if self._source.version != self._version:
+            self._version = self._source.version
+            self._writer.configure(self._version)
+        if now - self._reported >= REPORT_SECONDS or self._synced is None:
+            self._report()
+        return len(batch) > 100
+
+    def _get_contact(self, now: float) -> float | None:
+        """Return the last time at which every resource was being followed, or None if that never happened."""
+        times = [stream.get_contact(now) for stream in self._streams]
+        return None if None in times else min(self._source.contact, *filter(None, times))
+
+    def _get_delay(self, now: float) -> float:
+        waiting = [stream for stream in self._streams if not stream.is_current]
+        if self._synced is None and any(one.resource.name in REQUIRED and not one.error for one in waiting):
+            return now  # the first list is stored in order
+        if waiting:
+            self._reconnected = now
+            return RECONNECT_SECONDS
+        return RECONNECT_SECONDS if now - self._reconnected < 2 * TICK_SECONDS else SETTLE_SECONDS
+
+    def _report(self) -> None:
+        now = self._reported = time.time()
+        contact, oldest = self._get_contact(now), self._inbox.get_oldest_time()
+        if contact is not None and (self._synced is not None or not self._inbox.has_listing()):
+            if self._synced is None:
+                begin_history(self._mirror.pk)
+            self._synced = max(self._synced or 0, min(contact, oldest or now))
+        save_progress(
+            self._mirror.pk,
+            self._holder,
+            synced=None if self._synced is None else datetime.fromtimestamp(self._synced, UTC),
+            lag_seconds=max(self._lag, now - (oldest or now)),
+            error=self.get_error(),
+            warnings=self.list_warnings(),
+        )
+        self._lag = 0.0
+
+    @property
+    def has_synced(self) -> bool:
+        return self._synced is not None and time.time() - self._synced < STALE_AFTER.total_seconds()
+
+    def get_error(self) -> str:
+        return self._source.error or next((stream.error for stream in self._streams if stream.error), "")
+
+    def list_warnings(self) -> list[str]:
+        names: dict[str, list[str]] = {}
+        for stream in self._streams:
+            if stream.warning:
+                names.setdefault(stream.warning, []).append(stream.resource.name)
+        if skipped := sorted(map(about, self._writer.skipped)):
+            names["Podium cannot read these objects, so they are missing or out of date."] = skipped
+        return [f"{warning} ({list_some(listed, 10)})" for warning, listed in names.items()]
+
+    def _keep_pruning(self) -> None:
+        """Prune hourly, or more often for a short retention, and beside the main thread because it takes seconds."""
+        pruned = 0.0
+        while not self._source.stopping.wait(REPORT_SECONDS):
+            try:
+                retention = Mirror.objects.values_list("retention", flat=True).get(pk=self._mirror.pk).total_seconds()
+                if time.time() - pruned > min(PRUNE_SECONDS, retention / 10):
+                    pruned = time.time()
+                    prune_history(self._mirror.pk, int((pruned - retention) * SECOND_US))
+            except (Mirror.DoesNotExist, Cluster.DoesNotExist):
+                break
+            except (DatabaseError, PodiumError, LookupError) as error:
+                logger.warning("Cannot prune the history of %s: %s", self._mirror.cluster, error)
+                connection.close()
+        connection.close()

@@ -1,0 +1,167 @@
+"""Follows one resource: list, then watch, and resume or list again after each failure."""
+
+import logging
+import random
+import threading
+import time
+from collections.abc import Iterator
+from http import HTTPStatus
+from typing import Any
+
+import msgspec
+
+from scheduler.engine.errors import Refused
+from scheduler.engine.objects import key_of
+from scheduler.manifests.live.lists import REQUIRED, Listed, Resource, describe_omission, describe_status, fetch_list
+from scheduler.mirror.inbox import Change, Cursor, Inbox, Listing, Received
+from scheduler.mirror.objects import EventIndex, Manifest, clean_manifest, get_kind
+from scheduler.mirror.source import Source, StoppedError
+
+WATCH_SECONDS = (60, 120)  # spread, so that the watches do not all end together
+FIRST_PAUSE, MAX_PAUSE = 0.25, 2.0
+OMITTED_PAUSE = 60.0  # a resource that is forbidden or not installed may become available
+logger = logging.getLogger(__name__)
+
+
+class _Notification(msgspec.Struct):
+    type: str
+    object: dict[str, Any]
+
+
+class Stream(threading.Thread):
+    """`error` says why the resource is not being followed, and `warning` why the mirror does without it."""
+
+    def __init__(
+        self, source: Source, inbox: Inbox, resource: Resource, cursor: Cursor | None, since: float | None
+    ) -> None:
+        super().__init__(name=f"watch-{resource.name}", daemon=True)
+        self.source, self.inbox, self.resource = source, inbox, resource
+        self.cursor, self._since = cursor, since
+        self.error = self.warning = ""
+        self.is_current = False
+        self._order = 0
+        self._kind = get_kind(resource)
+        self._events = EventIndex() if self._kind == "Event" else None
+
+    def get_contact(self, now: float) -> float | None:
+        """Return the last time at which changes were coming in, or None if they never have."""
+        return now if self.is_current else self._since
+
+    def run(self) -> None:
+        pause, needs_check = 0.0, True
+        while not self.source.stopping.wait(pause * random.uniform(0.5, 1)):
+            began = time.monotonic()
+            try:
+                if needs_check or self.cursor is None:
+                    self._check_position()
+                self._follow()
+                needs_check = False
+            except StoppedError:
+                return
+            except Refused as error:
+                self._lose_contact()
+                self.error, needs_check = str(error), True
+            except Exception as error:  # the thread must outlive an answer that no API server should give
+                self._lose_contact()
+                logger.debug("Cannot follow %s", self.resource.name, exc_info=True)
+                self.error = f"The response for {self.resource.name} cannot be read ({type(error).__name__})."
+            if self.is_current:  # without the resource
+                pause = min(max(2 * pause, 1), OMITTED_PAUSE) if self.warning else OMITTED_PAUSE
+            else:
+                pause = 0 if time.monotonic() - began > MAX_PAUSE else min(max(2 * pause, FIRST_PAUSE), MAX_PAUSE)
+
+    def _lose_contact(self) -> None:
+        self._since, self.is_current = self.get_contact(time.time()), False
+
+    def _check_position(self) -> None:
+        self.source.check_identity()
+        if self.cursor and self.source.is_behind(*self.cursor):
+            self.cursor = None
+
+    def _follow(self) -> None:
+        if self.cursor is None:
+            self._list()
+        if self.cursor is not None:
+            self._watch(*self.cursor)
+
+    def _list(self) -> None:
+        began = time.time()
+        listed = fetch_list(self.source.api, self.resource, self.source.check_stopping)
+        if listed.status == HTTPStatus.OK:
+            self.cursor = (listed.path, listed.resource_version)
+            manifests = self._read_items(listed)
+            if self._events is not None:
+                self._events = index = EventIndex()
+                for item in manifests:
+                    index.update(item)
+                manifests = iter(index.list_newest())
+            self._put(Listing(self.resource, self.cursor, manifests, self.get_contact(began)))
+            self._since, self.is_current = began, False
+            return
+        if listed.status == HTTPStatus.NOT_FOUND:
+            self._put(Listing(self.resource, None, (), self.get_contact(began)))
+        self.error, self.warning, self.is_current = "", describe_omission(self.resource, listed.status), True
+
+    def _read_items(self, listed: Listed) -> Iterator[Manifest]:
+        for page in listed.read_pages():
+            for item in msgspec.json.decode(page)["items"]:
+                yield item if self._kind == "Event" else clean_manifest(self.resource, listed.path, item)
+
+    def _watch(self, path: str, resource_version: str) -> None:
+        query = {
+            "resourceVersion": resource_version,
+            "allowWatchBookmarks": "true",
+            "timeoutSeconds": str(random.randint(*WATCH_SECONDS)),
+        }
+        with self.source.api.watch(path, query, self.source.check_stopping) as (status, lines):
+            if status == HTTPStatus.OK:
+                self.error, self.warning, self.is_current = "", "", True
+                since, began, has_news = self._since, time.time(), False
+                for line in lines:
+                    notification = msgspec.json.decode(line, type=_Notification)
+                    if notification.type == "ERROR":
+                        status = notification.object.get("code", HTTPStatus.INTERNAL_SERVER_ERROR)
+                        break
+                    self._receive(path, notification)
+                    has_news = True
+                self._lose_contact()
+                if status != HTTPStatus.OK and not has_news and time.time() - began < MAX_PAUSE:
+                    self._since = since  # a watch that is refused at once still begins with 200
+        if status != HTTPStatus.OK:
+            self._handle_refusal(status)
+
+    def _handle_refusal(self, status: int) -> None:
+        forbidden = "The kubeconfig's user cannot watch {} (403 Forbidden)."
+        if status in (HTTPStatus.GONE, HTTPStatus.NOT_FOUND):
+            self.cursor = None
+        elif status != HTTPStatus.FORBIDDEN:
+            raise Refused(describe_status(self.resource.name, status))
+        elif self.resource.name in REQUIRED:
+            raise Refused(f"{forbidden.format(self.resource.name)} See docs/import.md for the required ClusterRole.")
+        else:
+            self.error, self.is_current = "", True
+            self.warning = f"{forbidden.format('these resources')} They may be out of date."
+
+    def _receive(self, path: str, notification: _Notification) -> None:
+        item, is_deleted = notification.object, notification.type == "DELETED"
+        cursor = (path, item["metadata"]["resourceVersion"])
+        if notification.type == "BOOKMARK":
+            received = Received(self.resource, cursor)
+        elif self._events is None:
+            manifest = None if is_deleted else clean_manifest(self.resource, path, item)
+            received = Change(self.resource, cursor, key_of(self._kind, item), manifest)
+        elif update := self._events.update(item, is_deleted=is_deleted):
+            received = Change(self.resource, cursor, *update)
+        else:
+            self.cursor = cursor
+            return
+        self._put(received)
+        self.cursor = cursor
+
+    def _put(self, item: Received) -> None:
+        if item.cursor and item.cursor[1].isdecimal():
+            self._order = max(self._order, int(item.cursor[1]))
+        item.order = self._order
+        if self._events is not None:
+            item.cursor = None  # the index is not stored, so a new session lists Events again
+        self.inbox.put(item, self.source.check_stopping)

@@ -1,0 +1,167 @@
+"""Stores what the streams received. Events and the position to resume from are committed together."""
+
+import logging
+import time
+from collections.abc import Callable, Iterable, Sequence
+from itertools import groupby, islice
+from typing import Any
+
+import msgspec
+from django.db import DataError
+
+from scheduler import store
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.errors import Invalid
+from scheduler.engine.events import Event, GapObserved, ProfileChanged
+from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.settings import set_version
+from scheduler.engine.simulation.simulation import Simulation, check_configuration
+from scheduler.manifests.live.lists import REQUIRED
+from scheduler.manifests.order import WAITING_POD, order_of
+from scheduler.manifests.reading import about
+from scheduler.mirror.inbox import BATCH_SIZE, Change, Cursor, Listing, Received
+from scheduler.mirror.objects import Manifest, get_kind
+from scheduler.mirror.queues import infer_queue
+from scheduler.mirror.recorder import Recorder
+from scheduler.models.mirror import Mirror
+from scheduler.services.commit import write_observed
+from scheduler.services.mirrors import save_progress
+from scheduler.services.projection.tables import load_manifests
+
+logger = logging.getLogger(__name__)
+Update = tuple[ObjectKey, Manifest | None, float]
+"""An object, its manifest (None if it is gone) and the Unix time at which that was seen."""
+
+_BAD_OBJECT = (Invalid, DataError, ArithmeticError, AttributeError, KeyError, TypeError, ValueError)
+
+
+class Writer:
+    """`skipped` has the objects that could not be stored. Methods raise `Displaced`, `Busy` and database errors."""
+
+    def __init__(self, mirror: Mirror, holder: str, check_stopping: Callable[[], None] = lambda: None) -> None:
+        self.cluster_id, self._holder, self._check_stopping = mirror.pk, holder, check_stopping
+        self.cursors: dict[str, Cursor] = {name: (path, version) for name, (path, version) in mirror.cursors.items()}
+        self.skipped: set[ObjectKey] = set()
+        self._moved_us = 0
+
+    def write(self, batch: Sequence[Received]) -> None:
+        for are_listings, items in groupby(batch, lambda item: isinstance(item, Listing)):
+            run = list(items)
+            if not are_listings:
+                updates = [(one.key, one.manifest, one.at) for one in run if isinstance(one, Change)]
+                self._commit(updates, {one.resource.name: one.cursor for one in run})
+            for listing in run:
+                if isinstance(listing, Listing):
+                    self._write_listing(listing)
+
+    def mark_outage(self, since: float) -> None:
+        def decide(recorder: Recorder) -> None:
+            recorder.set_time(time.time())
+            recorder.state.emit(GapObserved(int(since * SECOND_US)))
+
+        self._append(decide, {}, self.cursors)
+
+    def configure(self, version: str, configuration: dict[str, Any] | None = None) -> None:
+        """Follow the server's version and, unless None, use a new scheduler configuration. Raises `Invalid`."""
+
+        def decide(recorder: Recorder) -> None:
+            state = recorder.state
+            settings = set_version(state.settings, version, "the API server")
+            wanted = state.configuration if configuration is None else configuration
+            if (settings, wanted) != (state.settings, state.configuration):
+                check_configuration(wanted, msgspec.to_builtins(settings))
+                recorder.set_time(time.time())
+                state.emit(ProfileChanged(wanted, msgspec.to_builtins(settings)))
+                for pod in [pod for pod in state.pods.values() if not pod.node_name]:
+                    infer_queue(state, pod)
+
+        self._append(decide, {}, self.cursors)
+
+    def _write_listing(self, listing: Listing) -> None:
+        """Store the differences in batches. Until the last, there is no cursor, so a crash leads to another list."""
+        name, kind = listing.resource.name, get_kind(listing.resource)
+        has_gap = listing.since is not None and kind != "Event"
+        gap = GapObserved(int((listing.since or 0) * SECOND_US), name) if has_gap else None
+        updates = iter(self._list_updates(kind, listing))
+        while chunk := list(islice(updates, BATCH_SIZE)):
+            self._check_stopping()
+            gap = self._commit(chunk, {name: None}, gap, in_gap=True, marks_gap=name in REQUIRED)
+        self._commit([], {name: listing.cursor}, gap, marks_gap=name in REQUIRED)
+
+    def _list_updates(self, kind: str, listing: Listing) -> Iterable[Update]:
+        """Pending pods come last, oldest first, so that their failures are explained on the complete cluster."""
+        with store.reading(self.cluster_id) as state:
+            gone = {
+                key_of(kind, {"metadata": {"name": one.name, "namespace": one.namespace}})
+                for one in state.objects(kind)
+            }
+        gone |= {key for key in self.skipped if key[0] == kind}
+        pending: list[tuple[tuple[int, int], bytes]] = []
+        for manifest in listing.manifests:
+            key, order = key_of(kind, manifest), order_of(manifest)
+            gone.discard(key)
+            if order[0] == WAITING_POD:
+                pending.append((order, msgspec.json.encode(manifest)))
+            else:
+                yield key, manifest, listing.at
+        yield from ((key, None, listing.at) for key in sorted(gone))
+        for _, text in sorted(pending, key=lambda one: one[0]):
+            manifest = msgspec.json.decode(text)
+            yield key_of(kind, manifest), manifest, listing.at
+
+    def _commit(
+        self,
+        updates: Sequence[Update],
+        cursors: dict[str, Cursor | None],
+        gap: GapObserved | None = None,
+        *,
+        in_gap: bool = False,
+        marks_gap: bool = False,
+    ) -> GapObserved | None:
+        """Return the gap if it is not marked yet. An object that cannot be stored must not hold up the others."""
+
+        def decide(recorder: Recorder) -> None:
+            recorder.gap = gap
+            recorder.set_time(updates[0][2] if updates else time.time() if gap and marks_gap else 0)
+            if marks_gap:
+                recorder.mark_gap()
+            for key, manifest, at in updates:
+                recorder.set_time(at)
+                recorder.record(key, manifest, in_gap=in_gap)
+
+        position = {name: cursor for name, cursor in (self.cursors | cursors).items() if cursor}
+        stored = load_manifests(self.cluster_id, {key for key, _, _ in updates})
+        try:
+            gap = self._append(decide, stored, position).gap
+        except _BAD_OBJECT as error:
+            if not updates:
+                raise
+            if len(updates) == 1:
+                logger.warning("Skipped %s, which cannot be stored (%s).", about(updates[0][0]), type(error).__name__)
+                self.skipped.add(updates[0][0])
+                return self._commit([], cursors, gap)
+            # The cursors of a half are not known here, so a crash between the two leads to a list.
+            half = len(updates) // 2
+            gap = self._commit(updates[:half], dict.fromkeys(cursors), gap, in_gap=in_gap, marks_gap=marks_gap)
+            return self._commit(updates[half:], cursors, gap, in_gap=in_gap, marks_gap=marks_gap)
+        self.skipped.difference_update(key for key, _, _ in updates)
+        return gap
+
+    def _append(
+        self, decide: Callable[[Recorder], None], stored: dict[ObjectKey, Manifest], cursors: dict[str, Cursor]
+    ) -> Recorder:
+        recorders: list[Recorder] = []
+
+        def emit_events(state: Simulation) -> list[Event]:
+            recorders.append(Recorder(state, stored, self._moved_us))
+            try:
+                decide(recorders[0])
+            finally:
+                state.clock.now_us = state.recorded_us  # a change that stored nothing leaves no trace
+            return state.take_emitted()
+
+        write_observed(
+            self.cluster_id, emit_events, lambda: save_progress(self.cluster_id, self._holder, cursors=cursors)
+        )
+        self.cursors, self._moved_us = cursors, recorders[0].moved_us
+        return recorders[0]

@@ -1,0 +1,81 @@
+"""Pruning a mirror's history: the start of its log is replaced by a summary that gives the same state.
+
+Later events keep their numbers, so permalinks stay valid. A branch has its own copy of the log and is not affected.
+"""
+
+from collections.abc import Iterator
+
+import msgspec
+from django.db import transaction
+from django.db.models import Exists, OuterRef, Value
+from django.db.models.functions import Concat
+
+from scheduler import store
+from scheduler.engine import events
+from scheduler.engine.queue.entry import NOWHERE
+from scheduler.engine.simulation.codec import codec
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.moves import OBSERVED
+from scheduler.models import Checkpoint, Cluster, Event, KubeObject, Node, Pod, Profile
+from scheduler.models.mirror import Mirror
+from scheduler.services import log
+from scheduler.services.projection import Changes
+from scheduler.services.projection.rebuild import history
+from scheduler.services.projection.tables import table_of
+from scheduler.services.sql import execute_many
+
+
+def prune_history(cluster_id: int, before_us: int) -> int:
+    """Drop a mirror's history up to that time. Return the oldest event that is left, or 0 if nothing was dropped."""
+    if not Mirror.objects.filter(pk=cluster_id, synced__isnull=False).exists():
+        return 0
+    # The events of one change share their time, so this never falls inside a cycle.
+    seq, born = store.find_seq_at(cluster_id, before_us), store.born_seq(cluster_id)
+    if seq == born:
+        return 0
+    _, simulation = store.borrow(cluster_id, seq)
+    entries = list(_summarize(simulation, Changes.of(history(cluster_id, seq))))
+    if len(entries) > seq:
+        return 0
+    summary = [events.Event(number, *entry) for number, entry in enumerate(entries, seq - len(entries) + 1)]
+    blob = codec.encode_checkpoint(simulation)
+    with transaction.atomic():
+        Cluster.objects.select_for_update().only("pk").get(pk=cluster_id)  # no branch copies the log meanwhile
+        store.check_kept(cluster_id, seq)
+        Event.objects.filter(cluster_id=cluster_id, seq__lte=seq).delete()
+        Checkpoint.objects.filter(cluster_id=cluster_id, seq__lte=seq).delete()
+        log.append(cluster_id, summary)
+        store.checkpoint_save(cluster_id, seq, blob)
+        _renumber_rows(cluster_id, Changes.of(summary), seq)
+    return seq
+
+
+def _summarize(state: Simulation, changes: Changes) -> Iterator[tuple[int, events.Happening]]:
+    """Yield times and events. Unlike a checkpoint, they hold whole manifests and stay readable after an upgrade."""
+    settings = msgspec.to_builtins(state.settings)
+    yield state.start_us, events.ClusterCreated(state.name, state.seed, state.start_us, state.configuration, settings)
+    for (kind, _, _), stored in changes.objects.items():
+        yield stored.created_us, events.ObjectAdded(kind, stored.manifest)
+    for queued in state.queue:
+        yield state.now_us, events.PodMoved(queued.key, NOWHERE, queued.place, OBSERVED, "", queued.entry)
+    tally = list(msgspec.to_builtins(state.tally.dump()))
+    yield state.now_us, events.HistoryPruned(state.last_cycle, tally, state.messages)
+
+
+def _renumber_rows(cluster_id: int, summary: Changes, seq: int) -> None:
+    """Point rows at the events of the summary, so that the tables still equal what the log gives."""
+    updates: dict[str, list[tuple[object, ...]]] = {}
+    for (kind, namespace, name), stored in summary.objects.items():
+        table = table_of(kind)
+        key = {"name": name} | ({} if table is Node else {"namespace": namespace})
+        key |= {"kind": kind} if table is KubeObject else {}
+        where = " AND ".join(f"{column} = %s" for column in ("cluster_id", *key))
+        statement = f"UPDATE {table._meta.db_table} SET changed_seq = %s WHERE changed_seq <= %s AND {where}"
+        changed = summary.pods[namespace, name]["changed_seq"] if table is Pod else stored.seq
+        updates.setdefault(statement, []).append((changed, seq, cluster_id, *key.values()))
+    for statement, parameters in updates.items():
+        execute_many(statement, parameters)
+    Profile.objects.filter(cluster_id=cluster_id, changed_seq__lte=seq).update(changed_seq=summary.configuration_seq)
+    object_key = Concat(Value("Pod/"), OuterRef("namespace"), Value("/"), OuterRef("name"))
+    cycles = Event.objects.filter(cluster_id=cluster_id, object_key=object_key).exclude(cycle=None)
+    Pod.objects.filter(~Exists(cycles), cluster_id=cluster_id, queue="", attempts__gt=0).update(attempts=0)
