@@ -72,7 +72,7 @@ $(VENV)/.browser: $(VENV)/.dev scripts/browser.sh
 	@touch $@
 
 $(KUBE)/.installed: | $(BIN)/python
-	@command -v micromamba >/dev/null || { echo "error: install micromamba, or set PODIUM_KUBE_BIN to a directory with etcd, kubectl and the Kubernetes server binaries" >&2; exit 1; }
+	@command -v micromamba >/dev/null || { echo "error: install micromamba, or set PODIUM_KUBE_BIN to a directory with etcd, kubectl, helm and the Kubernetes server binaries" >&2; exit 1; }
 	micromamba create --yes --quiet --prefix "$(abspath $(KUBE))" --override-channels --channel conda-forge \
-	    kubernetes-server=$(KUBE_VERSION) kubernetes-client=$(KUBE_VERSION) etcd
+	    kubernetes-server=$(KUBE_VERSION) kubernetes-client=$(KUBE_VERSION) kubernetes-helm etcd
 	@touch $@

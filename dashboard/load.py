@@ -6,6 +6,7 @@ where they hold no thread and no database connection, and those beyond the bound
 
 import asyncio
 import json
+from time import monotonic
 from urllib.parse import parse_qs
 
 from django.conf import settings
@@ -18,6 +19,7 @@ EXPENSIVE_ROUTES = frozenset({"pod-fixes", "node-drain"})
 MAX_WAIT_SECONDS = 30
 RETRY_AFTER_SECONDS = 2
 REFUSAL_DELAY_SECONDS = 0.25  # slows down a client that ignores Retry-After
+MAX_PAUSE_SECONDS = 2.0
 BUSY = "The server is busy with other simulations. Try again in a few seconds."
 
 
@@ -39,19 +41,22 @@ class LimitExpensiveRequests:
         self.application = application
         self.admitted = 0
         self.turn = asyncio.Lock()
+        self.last_ordinary = self.paused_until = 0.0
 
     async def __call__(self, scope: Message, receive: Receive, send: Send) -> None:
         if not is_expensive(scope):
+            self.last_ordinary = monotonic()
             return await self.application(scope, receive, send)
         if not await self._acquire():
             await asyncio.sleep(REFUSAL_DELAY_SECONDS)
             return await _refuse(scope, send)
-        is_running = True
+        is_running, began = True, max(monotonic(), self.paused_until)
 
         def release() -> None:
             nonlocal is_running
             if is_running:
                 is_running = False
+                self._plan_pause(began)
                 self.admitted -= 1
                 self.turn.release()
 
@@ -61,9 +66,16 @@ class LimitExpensiveRequests:
             await send(message)
 
         try:
+            await asyncio.sleep(began - monotonic())
             return await self.application(scope, receive, send_and_release)
         finally:
             release()
+
+    def _plan_pause(self, began: float) -> None:
+        """While many are waiting and other pages are in use, leave half of the time to those pages."""
+        if self.admitted > settings.PODIUM_EXPENSIVE_REQUESTS / 2 + 1 and self.last_ordinary > began:
+            now = monotonic()
+            self.paused_until = now + min(now - began, MAX_PAUSE_SECONDS)
 
     async def _acquire(self) -> bool:
         if self.admitted >= settings.PODIUM_EXPENSIVE_REQUESTS:

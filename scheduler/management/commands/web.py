@@ -7,8 +7,10 @@ from typing import Any
 
 import uvicorn
 from django.conf import settings
-from django.core.management.base import BaseCommand, CommandParser
+from django.core.management.base import BaseCommand, CommandError, CommandParser
 
+from scheduler.management.bootstrap import collect_static
+from scheduler.management.errors import StartError
 from scheduler.management.preflight import listen
 
 # Compressing for each browser apart costs 15 times the CPU; a frame is small or already packed.
@@ -43,5 +45,10 @@ class Command(BaseCommand):
     def handle(self, *, fd: int | None, **options: Any) -> None:
         gc.set_threshold(NEW_OBJECTS)
         sys.setswitchinterval(SWITCH_SECONDS)
-        listener = socket.socket(fileno=fd) if fd is not None else listen(settings.HOST, settings.PORT)
+        if fd is None:
+            collect_static(self.stdout.write)  # `up` has done this for the server that it starts
+        try:
+            listener = socket.socket(fileno=fd) if fd is not None else listen(settings.HOST, settings.PORT)
+        except StartError as error:
+            raise CommandError(str(error)) from None
         uvicorn.Server(uvicorn.Config("config.asgi:application", **UVICORN)).run(sockets=[listener])
