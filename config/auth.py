@@ -1,11 +1,49 @@
 """Settings for logging in, included by `config.settings`."""
 
-from config.env import env_int
+from urllib.parse import urlsplit
+
+from django.core.exceptions import ImproperlyConfigured
+
+from config.env import env_int, env_list, env_str
+from config.hosts import is_loopback
 
 AUTH_APPS: list[str] = []
 AUTH_MIDDLEWARE: list[str] = []
 
 PODIUM_LOGIN_ATTEMPTS = env_int("PODIUM_LOGIN_ATTEMPTS", 10, 0, 1_000_000)  # that may fail in 5 minutes; 0: no limit
+
+
+def _read_group_mapping(name: str) -> list[tuple[str, str]]:
+    """Read `PROVIDER_GROUP=PODIUM_GROUP,…`. A provider's group name may itself contain `=`."""
+    pairs = [(theirs.strip(), ours.strip()) for theirs, _, ours in (one.rpartition("=") for one in env_list(name))]
+    if not all(theirs and ours for theirs, ours in pairs):
+        raise ImproperlyConfigured(f"{name} must be a list of PROVIDER_GROUP=PODIUM_GROUP, such as sre=operator.")
+    return pairs
+
+
+def _check_oidc_settings() -> None:
+    try:
+        url = urlsplit(PODIUM_OIDC_ISSUER)
+    except ValueError as error:
+        raise ImproperlyConfigured(f"PODIUM_OIDC_ISSUER is not a valid URL: {error}.") from None
+    if not url.hostname or not (url.scheme == "https" or (url.scheme == "http" and is_loopback(url.hostname))):
+        raise ImproperlyConfigured("PODIUM_OIDC_ISSUER must be an https:// URL, unless the provider is on loopback.")
+    if not (PODIUM_OIDC_CLIENT_ID and PODIUM_OIDC_GROUPS):
+        raise ImproperlyConfigured("PODIUM_OIDC_ISSUER also needs PODIUM_OIDC_CLIENT_ID and PODIUM_OIDC_GROUPS.")
+    if "openid" not in PODIUM_OIDC_SCOPES.split():
+        raise ImproperlyConfigured("PODIUM_OIDC_SCOPES must be separated by spaces and include openid.")
+
+
+PODIUM_OIDC_ISSUER = env_str("PODIUM_OIDC_ISSUER").rstrip("/")
+PODIUM_OIDC_CLIENT_ID = env_str("PODIUM_OIDC_CLIENT_ID")
+PODIUM_OIDC_CLIENT_SECRET = env_str("PODIUM_OIDC_CLIENT_SECRET")
+PODIUM_OIDC_SCOPES = env_str("PODIUM_OIDC_SCOPES", "openid profile email")
+PODIUM_OIDC_USERNAME_CLAIM = env_str("PODIUM_OIDC_USERNAME_CLAIM", "preferred_username")
+PODIUM_OIDC_GROUPS_CLAIM = env_str("PODIUM_OIDC_GROUPS_CLAIM", "groups")
+PODIUM_OIDC_GROUPS = _read_group_mapping("PODIUM_OIDC_GROUPS")
+PODIUM_OIDC_SESSION_HOURS = env_int("PODIUM_OIDC_SESSION_HOURS", 12, 1, 24 * 365)
+if PODIUM_OIDC_ISSUER:
+    _check_oidc_settings()
 
 AUTH_PASSWORD_VALIDATORS = [
     {"NAME": "dashboard.passwords.Long", "OPTIONS": {"min_length": 10}},

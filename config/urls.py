@@ -1,10 +1,11 @@
-"""Every address: the dashboard at the root, the admin site beside it."""
+"""Every address: the dashboard at the root, the admin site and the API beside it."""
 
 from django.contrib import admin
 from django.urls import include, path
 
 urlpatterns = [
     path("admin/", admin.site.urls),
+    path("api/v1/", include("dashboard.api.v1.urls")),
     path("", include("dashboard.urls")),
 ]
 

@@ -10,6 +10,7 @@ from django.http import Http404, HttpRequest, HttpResponse, HttpResponseBase, Js
 from django.urls import reverse
 
 from config.hosts import hostname, is_loopback
+from dashboard.api import is_api
 from dashboard.staticfiles import PLOTLY_STYLE_HASH
 from scheduler.models import Cluster
 from scheduler.services.restrictions import may_view_cluster
@@ -111,11 +112,6 @@ def _get_http_version(request: HttpRequest) -> str:
     return str(request.META.get("SERVER_PROTOCOL", "")).removeprefix("HTTP/")
 
 
-def get_bearer_token(headers: Any) -> str:
-    scheme, _, token = headers.get("authorization", "").partition(" ")
-    return str(token.strip()) if scheme.lower() == "bearer" else ""
-
-
 def same_origin(origin: str, host: str) -> bool:
     """Whether a request comes from our own page (or one that CSRF_TRUSTED_ORIGINS names)."""
     return bool(origin) and (origin in (f"http://{host}", f"https://{host}") or origin in settings.CSRF_TRUSTED_ORIGINS)
@@ -126,4 +122,4 @@ def remote(request: HttpRequest) -> str:
 
 
 def wants_json(request: HttpRequest) -> bool:
-    return request.content_type == "application/json" or request.path.endswith(".json")
+    return request.content_type == "application/json" or request.path.endswith(".json") or is_api(request.path_info)

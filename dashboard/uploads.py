@@ -3,6 +3,7 @@
 Only an import may be large, and only for somebody who is logged in and may import.
 """
 
+import json
 from collections.abc import Awaitable, Callable, MutableMapping
 from importlib import import_module
 from typing import Any, TypeAlias
@@ -13,7 +14,9 @@ from django.contrib.auth import get_user
 from django.http import HttpRequest, parse_cookie
 from django.template.loader import render_to_string
 
+from dashboard.api import get_bearer_token, is_api
 from scheduler.services.access import IMPORT
+from scheduler.services.tokens import authenticate_token
 
 Message: TypeAlias = MutableMapping[str, Any]
 Receive: TypeAlias = Callable[[], Awaitable[Message]]
@@ -23,6 +26,7 @@ Application: TypeAlias = Callable[..., Awaitable[None]]
 MIB = 1 << 20
 ORDINARY_BYTES = 8 * MIB
 IMPORT_PATH = "/import/"
+API_IMPORT_PATH = "/api/v1/imports"
 
 
 class TooLargeError(Exception):
@@ -51,7 +55,7 @@ class BoundedBodies:
                 raise TooLargeError
             await self.application(scope, bounded_receive, send)
         except TooLargeError:
-            await _refuse(most, reads_pages(scope), send)
+            await _refuse(most, scope, send)
 
 
 def declared(scope: MutableMapping[str, Any]) -> int:
@@ -61,13 +65,21 @@ def declared(scope: MutableMapping[str, Any]) -> int:
 
 async def bound(scope: MutableMapping[str, Any]) -> int:
     """Bytes that this request may send."""
-    if scope["path"] != IMPORT_PATH or scope["method"] != "POST":
+    if scope["path"] not in (IMPORT_PATH, API_IMPORT_PATH) or scope["method"] != "POST":
         return ORDINARY_BYTES
-    cookies = parse_cookie(dict(scope["headers"]).get(b"cookie", b"").decode("latin-1"))
-    session = cookies.get(settings.SESSION_COOKIE_NAME, "")
-    if session and await database_sync_to_async(may_import)(session):
+    headers = {name.decode("latin-1"): value.decode("latin-1") for name, value in scope["headers"]}
+    if scope["path"] == API_IMPORT_PATH:
+        check, credential = _may_token_import, get_bearer_token(headers)
+    else:
+        check, credential = may_import, parse_cookie(headers.get("cookie", "")).get(settings.SESSION_COOKIE_NAME, "")
+    if credential and await database_sync_to_async(check)(credential):
         return settings.PODIUM_MAX_UPLOAD_MIB * MIB + MIB
     return ORDINARY_BYTES
+
+
+def _may_token_import(token: str, /) -> bool:
+    user = authenticate_token(token)
+    return user is not None and user.has_perm(IMPORT)
 
 
 def may_import(session_key: str) -> bool:
@@ -82,10 +94,14 @@ def reads_pages(scope: MutableMapping[str, Any]) -> bool:
     return b"text/html" in dict(scope["headers"]).get(b"accept", b"")
 
 
-async def _refuse(most: int, as_page: bool, send: Send) -> None:
+async def _refuse(most: int, scope: Message, send: Send) -> None:
     sentence = f"The request is too large: the limit is {most // MIB} MiB."
-    text = (render_to_string("413.html", {"sentence": sentence}) if as_page else f"{sentence}\n").encode()
-    kind = b"text/html" if as_page else b"text/plain"
+    if is_api(scope["path"]):
+        text, kind = json.dumps({"ok": False, "error": sentence}).encode(), b"application/json"
+    elif reads_pages(scope):
+        text, kind = render_to_string("413.html", {"sentence": sentence}).encode(), b"text/html"
+    else:
+        text, kind = f"{sentence}\n".encode(), b"text/plain"
     headers = [(b"content-type", kind + b"; charset=utf-8"), (b"content-length", str(len(text)).encode())]
     await send({"type": "http.response.start", "status": 413, "headers": [*headers, (b"connection", b"close")]})
     await send({"type": "http.response.body", "body": text})

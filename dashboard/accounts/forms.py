@@ -1,12 +1,14 @@
-"""The form of the login page: refuses to go on guessing."""
+"""The login form, which limits guessing, and the form for a new API token."""
 
 import math
 from typing import Any
 
+from django import forms
 from django.contrib.auth.forms import AuthenticationForm
 from django.core.exceptions import NON_FIELD_ERRORS, ValidationError
 
 from dashboard.accounts.throttling import WINDOW_SECONDS, Attempt
+from scheduler.services.tokens import DEFAULT_DAYS, MAX_NAME_LENGTH
 
 TOO_MANY = f"Too many failed login attempts. Try again in {math.ceil(WINDOW_SECONDS / 60)} minutes."
 
@@ -32,3 +34,18 @@ class LoginForm(AuthenticationForm):
         cleaned: dict[str, Any] = super().clean()
         attempt.forgiven()
         return cleaned
+
+
+class TokenForm(forms.Form):
+    name = forms.CharField(
+        label="What it is for",
+        max_length=MAX_NAME_LENGTH,
+        widget=forms.TextInput({"class": "input", "autocomplete": "off"}),
+    )
+    days = forms.TypedChoiceField(
+        label="Expires",
+        choices=[*((days, f"In {days} days") for days in (7, 30, DEFAULT_DAYS, 365)), (0, "Never")],
+        coerce=int,
+        initial=DEFAULT_DAYS,
+        widget=forms.Select({"class": "select"}),
+    )

@@ -1,20 +1,31 @@
-"""Logging in, with a password or with the link that `up` prints."""
+"""Logging in with a password, a link or OIDC, and managing one's API tokens."""
 
+from datetime import timedelta
 from typing import Any
 
+from django.conf import settings
 from django.contrib import auth, messages
-from django.contrib.auth.decorators import login_not_required
+from django.contrib.auth.decorators import login_not_required, login_required
+from django.contrib.auth.models import User
 from django.contrib.auth.views import LoginView
-from django.http import HttpRequest, HttpResponse
+from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import redirect
 from django.views.decorators.cache import never_cache
-from django.views.decorators.http import require_GET
+from django.views.decorators.http import require_GET, require_http_methods, require_POST
 
 from dashboard.access import may_read
-from dashboard.accounts.forms import LoginForm
+from dashboard.accounts import oidc
+from dashboard.accounts.forms import LoginForm, TokenForm
+from dashboard.common.views import paged, show
+from scheduler.engine.errors import PodiumError, Refused
+from scheduler.models.access import ApiToken
+from scheduler.services.addresses import own_address
+from scheduler.services.identities import sync_oidc_user
+from scheduler.services.tokens import create_api_token, revoke_tokens
 from scheduler.services.login_links import redeem_token
 
 INVALID_LINK = "This login link has expired or was already used. Enter your password, or restart Podium for a new link."
+NEXT_KEY = "oidc_next"
 
 
 class PasswordLoginView(LoginView):
@@ -23,7 +34,8 @@ class PasswordLoginView(LoginView):
     redirect_authenticated_user = True
 
     def get_context_data(self, **kwargs: Any) -> dict[str, Any]:
-        return super().get_context_data(**kwargs, may_import=True, can_read_anonymously=may_read(self.request))
+        context = {"can_read_anonymously": may_read(self.request), "has_oidc": bool(settings.PODIUM_OIDC_ISSUER)}
+        return super().get_context_data(**kwargs, **context, may_import=True)
 
 
 login = PasswordLoginView.as_view()
@@ -40,3 +52,66 @@ def login_link(request: HttpRequest) -> HttpResponse:
         messages.error(request, INVALID_LINK)
         return redirect("login")
     return redirect("home")
+
+
+@login_not_required
+@never_cache
+@require_GET
+def start_oidc_login(request: HttpRequest) -> HttpResponse:
+    """A link and not a form, because the Content-Security-Policy forbids a form that ends at another origin."""
+    _check_oidc_enabled()
+    request.session[NEXT_KEY] = own_address(request.GET.get("next", ""))
+    try:
+        return oidc.redirect_to_provider(request)
+    except Refused as error:
+        messages.error(request, str(error))
+        return redirect("login")
+
+
+@login_not_required
+@never_cache
+@require_GET
+def finish_oidc_login(request: HttpRequest) -> HttpResponse:
+    _check_oidc_enabled()
+    try:
+        user = sync_oidc_user(oidc.fetch_claims(request))
+    except Refused as error:
+        messages.error(request, str(error))
+        return redirect("login")
+    address = request.session.pop(NEXT_KEY, "")
+    auth.login(request, user)
+    request.session.set_expiry(timedelta(hours=settings.PODIUM_OIDC_SESSION_HOURS))
+    return redirect(address or "home")
+
+
+def _check_oidc_enabled() -> None:
+    if not settings.PODIUM_OIDC_ISSUER:
+        raise Http404("Single sign-on is not configured.")
+
+
+@never_cache
+@login_required
+@require_http_methods(["GET", "HEAD", "POST"])
+def manage_tokens(request: HttpRequest) -> HttpResponse:
+    """The secret goes into this response only. A redirect would have to store it in a cookie or the session."""
+    assert isinstance(request.user, User)
+    form, secret = TokenForm(request.POST if request.method == "POST" else None), ""
+    if form.is_valid():
+        try:
+            secret, form = create_api_token(request.user, **form.cleaned_data)[1], TokenForm()
+        except PodiumError as error:
+            form.add_error(None, str(error))
+    tokens = paged(request, request.user.api_tokens.all())
+    response = show(request, "accounts/tokens.html", "tokens", form=form, secret=secret, paging=tokens)
+    response.status_code = 400 if form.errors else 200
+    return response
+
+
+@require_POST
+def revoke_token(request: HttpRequest, number: int) -> HttpResponse:
+    tokens = ApiToken.objects.filter(pk=number, user=request.user.pk)
+    if not tokens.exists():
+        raise Http404(f"Token {number} not found.")
+    revoke_tokens(tokens)
+    messages.success(request, f"Revoked the token “{tokens.get()}”.")
+    return redirect("tokens")

@@ -8,7 +8,8 @@ from django.utils.crypto import constant_time_compare
 from django.views.decorators.http import require_safe
 from prometheus_client import CONTENT_TYPE_LATEST
 
-from dashboard.access import get_bearer_token, may_read
+from dashboard.access import may_read
+from dashboard.api import get_bearer_token
 from dashboard.metrics import exposition
 from scheduler.services.restrictions import Reader
 from scheduler.services.tokens import PREFIX, authenticate_token

@@ -1,6 +1,5 @@
 """Problems by workload and cause, and all workloads with their replica counts."""
 
-from datetime import datetime
 from functools import partial
 from typing import Any
 
@@ -12,23 +11,21 @@ from dashboard.common import actions
 from dashboard.common.views import cluster_or_404, paged, past_view, show
 from scheduler import services, store
 from scheduler.engine.analysis.diagnosis.pods import Outcome
-from scheduler.engine.analysis.diagnosis.problems import Problem, ProblemFinder, summarize_problems
+from scheduler.engine.analysis.diagnosis.problems import Problem, summarize_problems
 from scheduler.engine.analysis.diagnosis.reported import is_pending
 from scheduler.engine.analysis.workloads import summarize_workloads
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
-from scheduler.selectors.cache import LRUCache
+from scheduler.selectors.problems import find_problems
 
-DRY_RUN_STEPS = 3_000
 LISTED_PODS = 20
-_problems: LRUCache[tuple[int, datetime, int], list[Problem]] = LRUCache(8)
 
 
 @past_view
 def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    problems = find_problems(cluster)
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        key, controllers = (cluster.pk, cluster.created, cluster.seq), simulation.settings.controllers
-        problems = _problems.of(key, lambda: ProblemFinder(simulation, steps=DRY_RUN_STEPS).find())
+        controllers = simulation.settings.controllers
     page = paged(request, [one for one in problems if _matches(request, one.workload, one.diagnosis.reason)])
     return show(
         request,

@@ -36,9 +36,9 @@ def restrict_cluster(name: str, group_names: Iterable[str]) -> None:
             Restriction.objects.filter(cluster_name=name).delete()
 
 
-def list_restrictions(cluster: Cluster) -> list[Restriction]:
+def list_restrictions(name: str) -> list[Restriction]:
     """The cluster's own restriction and the inherited ones. A user must satisfy all of them."""
-    applies = Q(cluster_name=cluster.name) | Q(cluster_name__in=cluster.ancestors.values("name"))
+    applies = Q(cluster_name=name) | Q(cluster_name__in=Ancestor.objects.filter(cluster__name=name).values("name"))
     return list(Restriction.objects.filter(applies).prefetch_related("groups"))
 
 
@@ -73,6 +73,12 @@ def get_visible_jobs(user: Reader) -> QuerySet[Job]:
         return Job.objects.all()
     hidden = get_hidden_clusters(user).values("name")
     return Job.objects.exclude(_match_hidden_names(user, "cluster_name") | Q(cluster_name__in=hidden))
+
+
+def get_own_imports(user: AbstractUser | AnonymousUser) -> QuerySet[Job]:
+    """A report quotes the uploaded file, so only its uploader and superusers can read it."""
+    jobs = get_visible_jobs(user).filter(kind="import")
+    return jobs if user.is_superuser else jobs.filter(user__id=user.pk or 0)
 
 
 def may_view_cluster(user: Reader, name: str) -> bool:

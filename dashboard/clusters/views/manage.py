@@ -102,7 +102,7 @@ def _show(
 ) -> HttpResponse:
     """`fault`: what is wrong with the description; `refusal`: why it was not deleted."""
     counts = {model.__name__: model._default_manager.filter(cluster=row).count() for model in (Node, Pod, Event)}
-    restrictions = list_restrictions(row)
+    restrictions = list_restrictions(row.name)
     response = show(
         request,
         "clusters/edit.html",

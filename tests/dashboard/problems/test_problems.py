@@ -33,7 +33,7 @@ def test_every_pending_pod_of_a_real_cluster_is_listed(browser):
 
 
 def test_unfinished_dry_run_promises_nothing(browser, monkeypatch):
-    monkeypatch.setattr("dashboard.problems.views.DRY_RUN_STEPS", 1)
+    monkeypatch.setattr("scheduler.selectors.problems.DRY_RUN_STEPS", 1)
     services.cluster_create("c", [NODE, *(a_pod(name, "2") for name in "abc")])
     assert "Unknown: the dry run ended first" in browser.get("/c/c/problems/").text
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
+from typing import Any
 
 from scheduler.engine.analysis.diagnosis.pods import Diagnoser, Diagnosis, Outcome, needs_diagnosis
 from scheduler.engine.analysis.diagnosis.reported import ReportIndex, list_stalled_rollouts
@@ -46,6 +47,11 @@ class Problem:
     @property
     def title(self) -> str:
         return "{} {}/{}".format(*self.workload)
+
+    def as_json(self) -> dict[str, Any]:
+        counts = {"ready": self.ready, "desired": self.desired, "affected": self.affected, "pods": list(self.pods)}
+        identity = dict(zip(("kind", "namespace", "name"), self.workload, strict=True))
+        return {**identity, **counts, **self.diagnosis.as_json()}
 
 
 class ProblemFinder:

@@ -1,0 +1,86 @@
+"""Logging in through an OpenID Connect provider: the authorization code flow with PKCE, by Authlib."""
+
+import logging
+from collections.abc import Iterator
+from contextlib import contextmanager
+from functools import cache
+from typing import Any
+from urllib.parse import urljoin
+
+from django.conf import settings
+from django.http import HttpRequest, HttpResponse
+from django.urls import reverse
+
+from scheduler.engine.errors import Refused
+
+TIMEOUT_SECONDS = 10
+LEEWAY_SECONDS = 60
+FAILED = "Single sign-on failed. Try again, or ask an administrator to check the server log."
+log = logging.getLogger(__name__)
+
+
+def redirect_to_provider(request: HttpRequest) -> HttpResponse:
+    """Raises `Refused` if the provider cannot be reached."""
+    path = reverse("oidc-callback")
+    callback = urljoin(settings.PODIUM_URL, path) if settings.PODIUM_URL else request.build_absolute_uri(path)
+    with _report_failures():
+        response: HttpResponse = _get_client().authorize_redirect(request, callback)
+    return response
+
+
+def fetch_claims(request: HttpRequest) -> dict[str, Any]:
+    """Exchange the code, and return the claims of the verified ID token. Raises `Refused`.
+
+    If the token lacks the user name or the groups, the userinfo endpoint is asked for them.
+    """
+    with _report_failures():
+        client = _get_client()
+        expected = {
+            "iss": {"essential": True, "value": client.load_server_metadata()["issuer"]},
+            "aud": {"essential": True, "value": settings.PODIUM_OIDC_CLIENT_ID},
+        }
+        token = client.authorize_access_token(request, claims_options=expected, leeway=LEEWAY_SECONDS)
+        claims = dict(token["userinfo"])  # Authlib's key for the claims of a verified ID token
+        wanted = {settings.PODIUM_OIDC_USERNAME_CLAIM, settings.PODIUM_OIDC_GROUPS_CLAIM}
+        if not wanted <= set(claims) and client.server_metadata.get("userinfo_endpoint"):
+            more = client.userinfo(token=token)
+            if more["sub"] != claims["sub"]:
+                raise ValueError("userinfo describes another subject than the ID token")
+            claims = {**more, **claims}
+    return claims
+
+
+@contextmanager
+def _report_failures() -> Iterator[None]:
+    """Network, protocol and signature errors have no common base class, and all end the login."""
+    try:
+        yield
+    except Exception as error:
+        log.warning("OIDC login failed: %r", error)
+        raise Refused(FAILED) from error
+
+
+def _get_client() -> Any:
+    client = _create_client(
+        settings.PODIUM_OIDC_ISSUER,
+        settings.PODIUM_OIDC_CLIENT_ID,
+        settings.PODIUM_OIDC_CLIENT_SECRET,
+        settings.PODIUM_OIDC_SCOPES,
+    )
+    issuer = client.load_server_metadata()["issuer"]
+    if issuer.rstrip("/") != settings.PODIUM_OIDC_ISSUER:
+        raise ValueError(f"the provider calls itself {issuer}, which differs from PODIUM_OIDC_ISSUER")
+    return client
+
+
+@cache
+def _create_client(issuer: str, client_id: str, secret: str, scopes: str) -> Any:
+    from authlib.integrations.django_client import OAuth  # slow to import, and most installations do not need it
+
+    return OAuth().register(
+        "podium",
+        client_id=client_id,
+        client_secret=secret or None,
+        server_metadata_url=f"{issuer}/.well-known/openid-configuration",
+        client_kwargs={"scope": scopes, "code_challenge_method": "S256", "default_timeout": TIMEOUT_SECONDS},
+    )

@@ -1,0 +1,111 @@
+"""Import a cluster from an uploaded file, as a background job."""
+
+from datetime import datetime
+from typing import Any, Literal
+
+from django.http import Http404, HttpRequest
+from ninja import Field, File, Form, Query, Router, Schema, Status, UploadedFile
+
+from dashboard.api.v1.auth import require_permissions
+from dashboard.api.v1.errors import describe_responses
+from dashboard.api.v1.parameters import NAME_PATTERN, Number, Page, Paging, paginate
+from dashboard.imports.forms import ImportForm
+from scheduler.engine.errors import Invalid
+from scheduler.models import Cluster, Job
+from scheduler.services import import_jobs
+from scheduler.services.access import IMPORT, REPLACE
+from scheduler.services.admit import InvalidObject
+from scheduler.services.clusters import checked
+from scheduler.services.restrictions import check_cluster_name, get_own_imports
+
+router = Router(tags=["Imports"])
+NOTHING_STORED = "Nothing was stored, because the file has invalid objects or none to import. See the report."
+
+
+class ImportOptions(Schema):
+    name: str = Field(pattern=NAME_PATTERN, description="Name of the new cluster.")
+    replace: bool = Field(False, description="Replace the cluster of this name, if there is one.")
+    skip_invalid: bool = Field(False, description="Import the valid objects of a file that has invalid ones.")
+    reschedule: bool = Field(False, description="Unbind the pods, so that they are scheduled again.")
+    redact: bool = Field(False, description="Drop sensitive values.")
+    anonymise: bool = Field(False, description="Replace names and drop what scheduling does not read.")
+
+
+class Progress(Schema):
+    stage: str
+    done: int
+    total: int = Field(description="0 if unknown.")
+
+
+class ImportJob(Schema):
+    id: int
+    state: Literal["waiting", "running", "done", "failed", "cancelled"] = Field(
+        description="`done` means that the cluster was stored."
+    )
+    cluster: str
+    created: datetime
+    progress: Progress
+    error: str = Field(description="Why the import failed; empty otherwise.")
+    report: dict[str, Any] | None = Field(description="What `podium import-cluster -o json` reports.")
+
+
+class ImportPage(Page):
+    items: list[ImportJob]
+
+
+def _describe_job(job: Job) -> dict[str, Any]:
+    """The import page calls a job done once it has read the file; a script must not take that for success."""
+    job = import_jobs.with_progress(job)
+    stored_nothing = job.state == Job.State.DONE and not job.result.get("cluster")
+    return {
+        "id": job.pk,
+        "state": "failed" if stored_nothing else str(job.state),
+        "cluster": job.cluster_name,
+        "created": job.created,
+        "progress": {"stage": job.stage, "done": job.done, "total": job.total},
+        "error": NOTHING_STORED if stored_nothing else job.result.get("error", ""),
+        "report": job.result.get("report"),
+    }
+
+
+def _get_job(request: HttpRequest, number: int) -> Job:
+    require_permissions(request, IMPORT)
+    job = get_own_imports(request.user).filter(pk=number).first()
+    if job is None:
+        raise Http404(f"Import {number} not found.")
+    return job
+
+
+@router.get("/imports", response=describe_responses(200, ImportPage))
+def list_imports(request: HttpRequest, paging: Query[Paging]) -> Any:
+    """The user's own imports, newest first. A superuser sees everybody's."""
+    require_permissions(request, IMPORT)
+    return paginate(get_own_imports(request.user).order_by("-pk"), paging, lambda jobs: map(_describe_job, jobs))
+
+
+@router.post("/imports", response=describe_responses(202, ImportJob))
+def start_import(request: HttpRequest, options: Form[ImportOptions], file: File[UploadedFile]) -> Any:
+    """Upload a file in any format that the import page accepts. Poll the job until it has ended."""
+    require_permissions(request, IMPORT, *([REPLACE] if options.replace else []))
+    check_cluster_name(request.user, options.name)
+    checked(Cluster(name=options.name), options.replace)
+    data = {**options.model_dump(), "pods": "reschedule" if options.reschedule else "keep"}
+    form = ImportForm(data, {"file": file}, may_replace=options.replace, user=request.user)
+    if not form.is_valid():
+        raise InvalidObject([Invalid(str(errors[0]), field) for field, errors in form.errors.items()])
+    return Status(202, _describe_job(import_jobs.import_start(request.user, options.name, **form.arguments())))
+
+
+@router.get("/imports/{number}", response=describe_responses(200, ImportJob))
+def read_import(request: HttpRequest, number: Number) -> Any:
+    """The progress of an import, and its report once it has ended."""
+    job = _get_job(request, number)
+    import_jobs.job_look_after(job)
+    return _describe_job(job)
+
+
+@router.post("/imports/{number}/cancel", response=describe_responses(200, ImportJob))
+def cancel_import(request: HttpRequest, number: Number) -> Any:
+    """Ask an import to stop. A cancelled import stores nothing; one that has ended is not affected."""
+    import_jobs.job_cancel(_get_job(request, number))
+    return _describe_job(_get_job(request, number))

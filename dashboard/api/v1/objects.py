@@ -1,0 +1,139 @@
+"""Read, apply and delete the Kubernetes objects of a cluster."""
+
+from collections.abc import Iterable
+from typing import Annotated, Any, Literal
+
+from django.db.models import QuerySet
+from django.http import Http404, HttpRequest
+from ninja import Field, Query, Router, Schema
+from ninja.params import functions
+
+from dashboard.api.v1.auth import get_cluster, require_permissions
+from dashboard.api.v1.errors import describe_responses
+from dashboard.api.v1.parameters import NAME_PATTERN, ClusterName, ObjectName, Page, Paging, paginate
+from scheduler import services
+from scheduler.engine.events import ObjectDeleted
+from scheduler.engine.objects import CLUSTER_SCOPED, KINDS, ObjectKey
+from scheduler.models import Cluster, KubeObject
+from scheduler.services.access import WRITE, mask_for_user
+from scheduler.services.apply import apply_manifests, read_manifests
+from scheduler.services.commit import check_writable
+from scheduler.services.projection.tables import load_manifest, table_of
+
+router = Router(tags=["Objects"])
+
+Kind = Annotated[
+    str, functions.Path(pattern=r"^[A-Za-z][-.A-Za-z0-9]{0,62}$", description="As in a manifest, such as Pod.")
+]
+Namespace = Annotated[str, functions.Query(pattern=NAME_PATTERN, description="Ignored for cluster-scoped kinds.")]
+NamespaceFilter = Annotated[str | None, functions.Query(pattern=NAME_PATTERN, description="Default: all namespaces.")]
+_EXAMPLE = {
+    "apiVersion": "v1",
+    "kind": "Pod",
+    "metadata": {"name": "web"},
+    "spec": {"containers": [{"name": "web", "image": "nginx", "resources": {"requests": {"cpu": "500m"}}}]},
+}
+_MANIFESTS = {
+    "required": True,
+    "content": {
+        "application/json": {"schema": {"type": ["object", "array"]}, "example": _EXAMPLE},
+        "application/yaml": {"schema": {"type": ["object", "array"]}},
+    },
+}
+
+
+class ObjectPage(Page):
+    items: list[dict[str, Any]] = Field(description="Manifests.")
+
+
+class ObjectChange(Schema):
+    kind: str
+    namespace: str
+    name: str
+    action: Literal["created", "replaced", "unchanged", "deleted"]
+
+
+class Changes(Schema):
+    seq: int = Field(description="Number of the latest event after the request.")
+    objects: list[ObjectChange]
+    warnings: list[str] = Field(description="Objects that were skipped, and fields that Kubernetes would ignore.")
+
+
+def _list_manifests(cluster: Cluster, kind: str) -> QuerySet[Any]:
+    """An empty list for a misspelled kind would look like an answer."""
+    model = table_of(kind)
+    rows: QuerySet[Any] = model._default_manager.filter(cluster=cluster)
+    if model is KubeObject:
+        rows = rows.filter(kind=kind)
+    if kind not in KINDS and not rows.exists():
+        raise Http404(f"Kind {kind} not found. Use the kind as written in a manifest, such as Pod or Deployment.")
+    return rows.values_list("manifest", flat=True)
+
+
+def _find_object(cluster: Cluster, kind: str, namespace: str, name: str) -> tuple[ObjectKey, dict[str, Any]]:
+    key = (kind, "" if kind in CLUSTER_SCOPED else namespace, name)
+    manifest = load_manifest(cluster.pk, key)
+    if manifest is None:
+        raise Http404(f"{kind} {'/'.join(filter(None, key[1:]))} not found in cluster {cluster.name}.")
+    return key, manifest
+
+
+def _require_action(request: HttpRequest, action: str, keys: Iterable[ObjectKey]) -> None:
+    """Objects need the same permissions as in the admin."""
+    require_permissions(request, *{f"scheduler.{action}_{table_of(key[0])._meta.model_name}" for key in keys})
+
+
+def _describe_changes(actions: Iterable[tuple[ObjectKey, str]]) -> list[dict[str, str]]:
+    return [dict(zip(ObjectChange.model_fields, (*key, action), strict=True)) for key, action in actions]
+
+
+@router.post(
+    "/clusters/{cluster}/objects", response=describe_responses(200, Changes), openapi_extra={"requestBody": _MANIFESTS}
+)
+def apply_objects(request: HttpRequest, cluster: ClusterName) -> Any:
+    """Create or replace objects, all or none. The body is YAML or JSON: one object, several documents or a List.
+
+    An existing object is replaced as a whole, not merged. Where a value is `<masked>`, the stored value is kept.
+    Kinds that an import skips, such as Secrets, are skipped with a warning.
+    """
+    row = get_cluster(request, cluster, WRITE)
+    check_writable(row.pk)
+    manifests, warnings = read_manifests(request.body)
+    stored = {key: load_manifest(row.pk, key) for key in manifests}
+    _require_action(request, "add", (key for key in manifests if stored[key] is None))
+    _require_action(request, "change", (key for key in manifests if stored[key] is not None))
+    seq, actions = apply_manifests(row.pk, manifests, stored, request.user.get_username())
+    return {"seq": seq, "objects": _describe_changes(actions.items()), "warnings": warnings}
+
+
+@router.get("/clusters/{cluster}/objects/{kind}", response=describe_responses(200, ObjectPage))
+def list_objects(
+    request: HttpRequest, cluster: ClusterName, kind: Kind, paging: Query[Paging], namespace: NamespaceFilter = None
+) -> Any:
+    """Manifests by namespace and name. Sensitive values are masked unless the user may view them."""
+    rows = _list_manifests(get_cluster(request, cluster), kind)
+    if namespace and kind not in CLUSTER_SCOPED:
+        rows = rows.filter(namespace=namespace)
+    return paginate(rows, paging, lambda page: (mask_for_user(request.user, manifest) for manifest in page))
+
+
+@router.get("/clusters/{cluster}/objects/{kind}/{name}", response=describe_responses(200, dict[str, Any]))
+def read_object(
+    request: HttpRequest, cluster: ClusterName, kind: Kind, name: ObjectName, namespace: Namespace = "default"
+) -> Any:
+    """One manifest. Sensitive values are masked unless the user may view them."""
+    return mask_for_user(request.user, _find_object(get_cluster(request, cluster), kind, namespace, name)[1])
+
+
+@router.delete("/clusters/{cluster}/objects/{kind}/{name}", response=describe_responses(200, Changes))
+def delete_object(
+    request: HttpRequest, cluster: ClusterName, kind: Kind, name: ObjectName, namespace: Namespace = "default"
+) -> Any:
+    """Delete an object together with what it owns or contains. The response lists everything that was deleted."""
+    row = get_cluster(request, cluster, WRITE)
+    key, _ = _find_object(row, kind, namespace, name)
+    _require_action(request, "delete", [key])
+    committed = services.objects_delete(row.pk, [key], request.user.get_username())
+    events = (event.happening for event in committed.events)
+    deleted = [(one.object_kind, one.namespace, one.name) for one in events if isinstance(one, ObjectDeleted)]
+    return {"seq": committed.last_seq, "objects": _describe_changes((one, "deleted") for one in deleted), "warnings": []}

@@ -1,0 +1,39 @@
+"""`podium restrict CLUSTER`: show, set or lift the restriction of a cluster to groups."""
+
+from argparse import ArgumentParser
+from typing import Any
+
+from django.core.management.base import BaseCommand, CommandError
+
+from scheduler.engine.errors import Invalid
+from scheduler.models import Cluster
+from scheduler.services.restrictions import list_restrictions, restrict_cluster
+
+
+class Command(BaseCommand):
+    help = "Restrict a cluster and its branches to groups. Without options, show who can see it."
+    requires_system_checks: list[str] = []
+
+    def add_arguments(self, parser: ArgumentParser) -> None:
+        parser.add_argument("cluster", help="cluster name; the cluster need not exist yet")
+        change = parser.add_mutually_exclusive_group()
+        change.add_argument("--group", action="append", help="a group that can see it; repeat for several")
+        change.add_argument("--clear", action="store_true", help="lift the restriction")
+
+    def handle(self, *args: Any, **options: Any) -> None:
+        name = options["cluster"]
+        if options["group"] or options["clear"]:
+            try:
+                restrict_cluster(name, options["group"] or ())
+            except Invalid as error:
+                raise CommandError(str(error)) from None
+        restrictions = list_restrictions(name)
+        for one in restrictions:
+            groups = " or ".join(sorted(group.name for group in one.groups.all()))
+            members = f" and members of {groups}" if groups else ""
+            origin = f" (inherited from {one})" if one.cluster_name != name else ""
+            self.stdout.write(f"{name} is restricted to administrators{members}{origin}.")
+        if not restrictions:
+            self.stdout.write(f"{name} is not restricted.")
+        if not Cluster.objects.filter(name=name).exists():
+            self.stderr.write(f'warning: there is no cluster "{name}" at the moment')

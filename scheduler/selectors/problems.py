@@ -1,0 +1,17 @@
+"""The problems of a stored cluster, cached by event."""
+
+from datetime import datetime
+
+from scheduler import store
+from scheduler.engine.analysis.diagnosis.problems import Problem, ProblemFinder
+from scheduler.models import Cluster
+from scheduler.selectors.cache import LRUCache
+
+DRY_RUN_STEPS = 3_000
+_problems: LRUCache[tuple[int, datetime, int], list[Problem]] = LRUCache(8)
+
+
+def find_problems(cluster: Cluster) -> list[Problem]:
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        key = (cluster.pk, cluster.created, cluster.seq)
+        return _problems.of(key, lambda: ProblemFinder(simulation, steps=DRY_RUN_STEPS).find())

@@ -1,0 +1,72 @@
+"""Applying YAML or JSON text to a stored cluster. The text is read as an import would read it."""
+
+from collections.abc import Mapping
+from typing import Any
+
+import msgspec
+
+from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import ObjectKey
+from scheduler.manifests.limits import MIB, Limits
+from scheduler.manifests.order import rank_of
+from scheduler.manifests.reading import Reader, about
+from scheduler.manifests.sensitive import MASK, restore_values
+from scheduler.manifests.sources import Source
+from scheduler.services.admit import InvalidObject
+from scheduler.services.objects import objects_apply
+
+Manifest = dict[str, Any]
+LIMITS = Limits(total_bytes=4 * MIB, objects=1_000, files=100)
+_UNRESTORABLE = f"contains {MASK}, but there is no stored value to keep. Replace it with the real value."
+
+
+def read_manifests(text: bytes) -> tuple[dict[ObjectKey, Manifest], list[str]]:
+    """Return the objects in the order in which to apply them, and warnings. Raises `Invalid`."""
+    reader = Reader(LIMITS)
+    reader.read([Source("body", content=text)])
+    for entry in reader.entries.values():
+        entry.needs_class = ""  # the cluster may have the PriorityClass; admission checks that
+    reader.check()
+    if faults := list(reader.report.faults):
+        places = (", ".join(filter(None, (one.object, one.line and f"line {one.line}"))) for one in faults)
+        raise InvalidObject([Invalid(one.message, place or "body") for one, place in zip(faults, places, strict=True)])
+    warnings = [f"Skipped {kind} ({count}): {why}." for (kind, why), count in reader.report.ignored.items()]
+    warnings += map(str, [*reader.warnings.notices(), *reader.unknown.told()])
+    if reader.configurations:
+        warnings.append("The scheduler configuration was not applied.")
+    if not reader.entries:
+        raise Invalid(" ".join(["contains no objects to apply.", *warnings]), "body")
+    return {key: reader.entries[key].manifest for key in sorted(reader.entries, key=lambda key: rank_of(key[0]))}, warnings
+
+
+def apply_manifests(
+    cluster_id: int, manifests: Mapping[ObjectKey, Manifest], stored: Mapping[ObjectKey, Manifest | None], actor: str
+) -> tuple[int, dict[ObjectKey, str]]:
+    """Apply all or none. Return the latest event, and for each object "created", "replaced" or "unchanged".
+
+    `stored` has the current manifests, which supply the masked values. Raises `Invalid`, `Refused`.
+    """
+    restored = {key: _restore_masked(key, manifest, stored[key]) for key, manifest in manifests.items()}
+    keys = [key for key in restored if restored[key] != stored[key]]
+
+    def refuse(index: int, error: Invalid) -> None:
+        raise Invalid(str(error), about(keys[index]))
+
+    committed = objects_apply(cluster_id, (restored[key] for key in keys), actor, refuse)
+    actions = dict.fromkeys(manifests, "unchanged")
+    actions.update({key: "created" if stored[key] is None else "replaced" for key in keys})
+    return committed.last_seq, actions
+
+
+def _restore_masked(key: ObjectKey, manifest: Manifest, stored: Manifest | None) -> Manifest:
+    try:
+        restored = restore_values(manifest, stored) if stored is not None else manifest
+    except Invalid as error:
+        raise Invalid(str(error), about(key)) from None
+    if _count_masks(restored) > _count_masks(stored):
+        raise Invalid(_UNRESTORABLE, about(key))
+    return restored
+
+
+def _count_masks(manifest: Manifest | None) -> int:
+    return msgspec.json.encode(manifest).count(MASK.encode())
