@@ -3,7 +3,10 @@
 from typing import Any
 
 from django.apps import AppConfig
+from django.db.backends.signals import connection_created
 from django.db.models.signals import post_migrate
+
+from config.poolers import adapt_to_pooler
 
 
 class SchedulerConfig(AppConfig):
@@ -15,6 +18,7 @@ class SchedulerConfig(AppConfig):
         from scheduler.management import plugin_files  # noqa: F401 - registers its check; needs a loaded registry of apps
 
         post_migrate.connect(_create_roles, sender=self)
+        connection_created.connect(adapt_to_pooler)
 
 
 def _create_roles(**kwargs: Any) -> None:

@@ -16,6 +16,7 @@ from dashboard.access import may_read, wants_json
 from dashboard.common.views import asked_seq, refuse, show
 from scheduler.models import Cluster
 from scheduler.selectors.past import as_of
+from scheduler.services.addresses import strip_base_path
 from scheduler.services.restrictions import get_visible_clusters
 
 DEEPEST = 8  # parts of an address that are looked at: it may have been made up
@@ -35,6 +36,10 @@ TEXTS = {
 
 PAGES = {"pod": "pods", "node": "nodes", "cycle": "cycles", "uniteddeployment": "uniteddeployments"}
 STALE = "CSRF verification failed. Reload the page and try again."
+UNTRUSTED_ORIGIN = (
+    "CSRF verification failed: the request came from another origin. If Podium is behind a proxy, "
+    "set `PODIUM_URL` or `CSRF_TRUSTED_ORIGINS` to its public URL."
+)
 NOTHING = "Page not found."
 SENDS = "This URL only accepts form submissions. Nothing was changed."
 READS = "This URL is read-only. Nothing was changed."
@@ -93,12 +98,13 @@ def server_error(request: HttpRequest) -> HttpResponse:
 
 def csrf_failure(request: HttpRequest, reason: str = "") -> HttpResponse:
     """A write without the token of our own page: forged, or sent by a page from before the last login."""
+    sentence = UNTRUSTED_ORIGIN if reason.startswith("Origin checking failed") else STALE
     if wants_json(request):
-        return refuse(STALE, 403)
+        return refuse(sentence.replace("`", ""), 403)
     before = urlsplit(request.headers.get("referer", ""))
     ours = before.netloc == request.get_host() and not before.path.startswith("//")
     link = (f"{before.path}?{before.query}".rstrip("?"), "Reload") if ours else find_parent_page(request.path)
-    return _page(request, 403, STALE, link, stale=True)
+    return _page(request, 403, sentence, link, stale=True)
 
 
 def _page(request: HttpRequest, status: int, sentence: str, *links: tuple[str, str], **more: Any) -> HttpResponse:
@@ -106,7 +112,7 @@ def _page(request: HttpRequest, status: int, sentence: str, *links: tuple[str, s
     match = request.resolver_match
     cluster = _cluster(request) if may_read(request) else None
     page = PAGES.get((match.url_name or "").partition("-")[0], "") if match is not None else ""
-    links = tuple(dict.fromkeys(link for link in links if link[0] != "/"))
+    links = tuple(dict.fromkeys(link for link in links if link[0] != reverse("home")))
     response = show(request, f"{status}.html", page, cluster, sentence=sentence, links=links, **more)
     response.status_code = status
     return response
@@ -134,7 +140,7 @@ def _sentence(exception: Exception) -> str:
 
 def find_parent_page(path: str) -> tuple[str, str]:
     """(address, text) of the page that the button of this address stands on, as far as addresses tell."""
-    return next((link for address in _candidates(path) if (link := _link(address))), ("/", TEXTS["home"]))
+    return next((link for address in _candidates(path) if (link := _link(address))), (reverse("home"), TEXTS["home"]))
 
 
 def _candidates(path: str) -> Iterator[str]:
@@ -144,9 +150,9 @@ def _candidates(path: str) -> Iterator[str]:
     if match and name.endswith("-delete"):
         with suppress(NoReverseMatch):
             yield reverse(name.removesuffix("delete") + "edit", kwargs=match.kwargs)
-    parts = path.strip("/").split("/")[:DEEPEST]
+    parts = strip_base_path(path).strip("/").split("/")[:DEEPEST]
     for many in range(len(parts) - 1, 0, -1):
-        yield "/" + "/".join(parts[:many]) + "/"
+        yield reverse("home") + "/".join(parts[:many]) + "/"
 
 
 def _link(address: str) -> tuple[str, str] | None:
@@ -158,12 +164,12 @@ def _link(address: str) -> tuple[str, str] | None:
 
 def resolved(path: str) -> ResolverMatch | None:
     try:
-        return resolve(path)
+        return resolve(strip_base_path(path))
     except Resolver404:
         return None
 
 
 def cluster_name(path: str) -> str:
     """Of the cluster that an address is below, known or not; "" outside of one."""
-    first, _, rest = path.lstrip("/").partition("/")
+    first, _, rest = strip_base_path(path).lstrip("/").partition("/")
     return rest.partition("/")[0] if first == "c" else ""

@@ -6,15 +6,14 @@ queries, however long the logs are. Source of names: v1.34.1, metrics/metrics.go
 
 from collections.abc import Iterator
 
-import msgspec
 from prometheus_client import CollectorRegistry, generate_latest
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metric
 
 from dashboard.metrics.counters import counters, histograms
 from dashboard.metrics.families import Numbers, family_of
 from dashboard.metrics.gauges import gauges
-from scheduler.engine.state.tally import TallyData
 from scheduler.models import Cluster
+from scheduler.services.counters import read_counters
 from scheduler.services.restrictions import Reader, get_visible_clusters
 from scheduler.services.write_failures import correct_run_state
 
@@ -33,8 +32,8 @@ class ClusterMetrics:
         self.user = user
 
     def collect(self) -> Iterator[Metric]:
-        clusters = list(get_visible_clusters(self.user).only("name", "seq", "now_us", "start_us", "wanted", "tally"))
-        told = {cluster.name: msgspec.convert(cluster.tally or [], TallyData) for cluster in clusters}
+        clusters = list(get_visible_clusters(self.user).select_related("counter_offset"))
+        told = {cluster.name: read_counters(cluster) for cluster in clusters}
         yield from counters(told)
         yield from histograms(told)
         yield from gauges({cluster.pk: cluster.name for cluster in clusters})

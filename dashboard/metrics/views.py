@@ -1,8 +1,7 @@
-"""The Prometheus endpoint and the health check. Scraping needs anonymous read access or a token."""
+"""The Prometheus endpoint. Scraping needs anonymous read access or a token."""
 
 from django.conf import settings
 from django.contrib.auth.decorators import login_not_required
-from django.db import Error, connection
 from django.http import HttpRequest, HttpResponse
 from django.utils.crypto import constant_time_compare
 from django.views.decorators.http import require_safe
@@ -13,7 +12,6 @@ from dashboard.api import get_bearer_token
 from dashboard.metrics import exposition
 from scheduler.services.restrictions import Reader
 from scheduler.services.tokens import PREFIX, authenticate_token
-from scheduler.services.write_failures import has_recent_failure
 
 REFUSAL = "Send PODIUM_METRICS_TOKEN or an API token as 'Authorization: Bearer …', or log in.\n"
 
@@ -34,16 +32,3 @@ def metrics(request: HttpRequest) -> HttpResponse:
         headers = {"WWW-Authenticate": 'Bearer realm="metrics"'}
         return HttpResponse(REFUSAL, status=401, content_type="text/plain; charset=utf-8", headers=headers)
     return HttpResponse(exposition(user), content_type=CONTENT_TYPE_LATEST)
-
-
-@login_not_required
-@require_safe
-def healthz(request: HttpRequest) -> HttpResponse:
-    try:
-        with connection.cursor() as cursor:
-            cursor.execute("SELECT 1")
-        if has_recent_failure():
-            return HttpResponse("database writes fail\n", status=503, content_type="text/plain")
-    except Error:
-        return HttpResponse("database unreachable\n", status=503, content_type="text/plain")
-    return HttpResponse("ok\n", content_type="text/plain")

@@ -138,7 +138,7 @@ class NodeAdmin(NodeActions):
         return delete_told(rows)
 
     def page_of(self, obj: Node) -> str:
-        return f"/c/{obj.cluster.name}/nodes/{obj.name}/"
+        return f"{obj.cluster.get_absolute_url()}nodes/{obj.name}/"
 
 
 def share(text: str, part: int, whole: int) -> str:

@@ -6,7 +6,7 @@ from urllib.parse import parse_qsl, urlencode, urlsplit
 from django.http import HttpRequest
 from django.urls import Resolver404, resolve, reverse
 
-from scheduler.services.addresses import own_address
+from scheduler.services.addresses import own_address, strip_base_path
 
 NEXT = "next"
 FILTERS = "_changelist_filters"
@@ -40,14 +40,14 @@ def way_back(request: HttpRequest, opts: Any, cluster_id: int | None = None) -> 
 
 def above(address: str, page: str) -> str:
     """`address`, but where it is on an object's `page`, which will be gone, the list above that: `/c/demo/pods/`."""
-    steps = page.split("/")  # "", "c", cluster, "pods", …
-    return "/".join([*steps[:4], ""]) if len(steps) > 5 and address.startswith(page) else address
+    steps = strip_base_path(page).split("/")  # "", "c", cluster, "pods", …
+    return reverse("home") + "/".join([*steps[1:4], ""]) if len(steps) > 5 and address.startswith(page) else address
 
 
 def place(address: str) -> str:
     """What the page at an address of the dashboard is called: `pods of demo`, `web-1`; "" for one without a name."""
     try:
-        match = resolve(urlsplit(address).path)
+        match = resolve(strip_base_path(urlsplit(address).path))
     except Resolver404:
         return ""
     cluster, name = match.kwargs.get("cluster"), str(match.url_name)

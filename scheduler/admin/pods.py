@@ -118,8 +118,8 @@ class PodAdmin(PodActions):
         """Why it is where it is; its last attempt; the map."""
         cycles = Event.objects.filter(cluster=obj.cluster, object_key=f"Pod/{obj.key}", kind="CycleFinished")
         last = cycles.order_by("-seq").values_list("cycle", flat=True).first()
-        cycle = [(f"Cycle {last}", f"/c/{obj.cluster.name}/cycles/{last}/")] if last is not None else []
-        return [("Why", self.page_of(obj)), *cycle, ("Board", f"/c/{obj.cluster.name}/")]
+        cycle = [(f"Cycle {last}", f"{obj.cluster.get_absolute_url()}cycles/{last}/")] if last is not None else []
+        return [("Why", self.page_of(obj)), *cycle, ("Board", str(obj.cluster.get_absolute_url()))]
 
     def page_of(self, obj: Pod) -> str:
-        return f"/c/{obj.cluster.name}/pods/{obj.namespace}/{obj.name}/"
+        return f"{obj.cluster.get_absolute_url()}pods/{obj.namespace}/{obj.name}/"

@@ -123,10 +123,10 @@ class ProfileAdmin(ServiceAdmin):
         return listed, {"profiles": len(listed)}, missing, []
 
     def page_of(self, obj: Profile) -> str:
-        return f"/c/{obj.cluster.name}/profiles/"
+        return f"{obj.cluster.get_absolute_url()}profiles/"
 
     def links(self, obj: Profile) -> list[tuple[str, str]]:
-        return [("Profiles page", self.page_of(obj)), ("Board", f"/c/{obj.cluster.name}/")]
+        return [("Profiles page", self.page_of(obj)), ("Board", str(obj.cluster.get_absolute_url()))]
 
     @admin.display(description="Page")
     def board(self, profile: Profile) -> SafeString:

@@ -124,4 +124,4 @@ class UnitedDeploymentAdmin(ScaleAction):
         )
 
     def page_of(self, obj: UnitedDeployment) -> str:
-        return f"/c/{obj.cluster.name}/uniteddeployments/{obj.namespace}/{obj.name}/"
+        return f"{obj.cluster.get_absolute_url()}uniteddeployments/{obj.namespace}/{obj.name}/"
