@@ -40,6 +40,8 @@ def fetch_claims(request: HttpRequest) -> dict[str, Any]:
             "aud": {"essential": True, "value": settings.PODIUM_OIDC_CLIENT_ID},
         }
         token = client.authorize_access_token(request, claims_options=expected, leeway=LEEWAY_SECONDS)
+        if "id_token" not in token:
+            raise ValueError("the provider sent no ID token")
         claims = dict(token["userinfo"])  # Authlib's key for the claims of a verified ID token
         wanted = {settings.PODIUM_OIDC_USERNAME_CLAIM, settings.PODIUM_OIDC_GROUPS_CLAIM}
         if not wanted <= set(claims) and client.server_metadata.get("userinfo_endpoint"):

@@ -1,0 +1,211 @@
+"""Every route of the URLconf, for every role. A new route is private and closed to viewers unless it is listed here."""
+
+import json
+import re
+from http.cookies import SimpleCookie
+from typing import NamedTuple
+
+import pytest
+from django.contrib import admin
+from django.contrib.auth.models import Group, User
+from django.core.files.uploadedfile import SimpleUploadedFile
+from django.db import connection, transaction
+from django.test import Client
+from django.urls import URLResolver, get_resolver, reverse
+
+from dashboard.api.v1.urls import build_schema
+from dashboard.learn.lesson import library, text_of
+from scheduler import services, store
+from scheduler.engine.settings import Settings
+from scheduler.models import Cluster, Job
+from scheduler.models.access import ApiToken
+from scheduler.models.mirror import Mirror
+from scheduler.services.cases import case_create
+from scheduler.services.restrictions import restrict_cluster
+from scheduler.services.tokens import create_api_token
+from tests.dashboard.roles import create_user
+from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.sensitive import build_objects
+
+pytestmark = pytest.mark.django_db
+SECRET = "classified"  # part of the name of everything that is restricted
+LIVE = "livecluster"  # likewise for the mirror
+PUBLIC = {
+    *("login", "login-link", "oidc-login", "oidc-callback", "healthz"),
+    *("api-v1:api-root", "api-v1:openapi", "api-v1:reference"),
+}
+ANY_USER_WRITES = {
+    *("login", "logout", "tokens", "token-revoke", "admin:login", "admin:logout", "admin:password_change"),
+    *("what-if-start", "what-if-cancel", "api-v1:start-what-if", "api-v1:cancel-what-if"),
+}
+ADMINS_ONLY = re.compile(r"admin:(auth_|scheduler_(restriction|apitoken)_)")
+NOBODY = re.compile(r"admin:scheduler_((event|queueentry|checkpoint|job)_(add|change|delete)|apitoken_add)")
+BODIES = {
+    "api-v1:create-cluster": {"name": "new"},
+    "api-v1:update-cluster": {"description": "new"},
+    "api-v1:apply-objects": a_pod("new"),
+    "api-v1:start-what-if": {"kind": "outage", "nodes": ["app"]},
+}
+
+
+class Route(NamedTuple):
+    name: str
+    parameters: tuple[str, ...]
+
+
+def list_routes(patterns, namespace="", inherited=()):
+    for pattern in patterns:
+        parameters = (*inherited, *pattern.pattern.regex.groupindex)
+        if isinstance(pattern, URLResolver):
+            inner = f"{pattern.namespace}:" if pattern.namespace else namespace
+            yield from list_routes(pattern.url_patterns, inner, parameters)
+        elif pattern.name:
+            yield Route(namespace + pattern.name, parameters)
+        else:
+            assert namespace, f"{pattern} needs a name"  # the admin and the API have redirects and catch-alls
+
+
+def list_methods(route):
+    """The API declares one method for each route. Every other route is tried with GET and POST."""
+    wanted = route.name.removeprefix("api-v1:").replace("-", "_") if route.name.startswith("api-v1:") else ""
+    return [OPERATIONS[wanted]] if wanted in OPERATIONS else ["GET", "POST"]
+
+
+OPERATIONS = {
+    operation["operationId"]: method.upper()
+    for operations in build_schema()["paths"].values()
+    for method, operation in operations.items()
+}
+ROUTES = list(list_routes(get_resolver().url_patterns))
+
+
+def create_cluster(name, user):
+    """Returns the URL parameters that address the cluster and what belongs to it."""
+    extra = [a_node(f"{name}-node"), a_pod(f"{name}-pod", cpu="999", namespace=name)]
+    cluster = a_cluster(0, 0, 0, name, more=[*build_objects(), *extra], settings=Settings(controllers=True))
+    services.cycle_step(cluster.pk)
+    services.nodes_cordon(cluster.pk, [f"{name}-node"], actor="somebody")
+    case = case_create(f"{name} case", "Where?", text_of(next(iter(library()))), user, source=cluster)
+    job = Job.objects.create(kind="import", state="done", user=user, cluster_name=name, result={"cluster": name})
+    return {"cluster": name, "slug": case.slug, "job": job.pk}
+
+
+def find_row(route, user, cluster):
+    model = next(one for one in admin.site._registry if f"_{one._meta.model_name}_" in route.name)
+    rows = model.objects.all()
+    if hasattr(model, "cluster"):
+        return rows.filter(cluster__name=cluster).first()
+    if model in (Cluster, Job):
+        return rows.filter(**{"name" if model is Cluster else "cluster_name": cluster}).first()
+    return user if model is User else rows.first()
+
+
+def build_url(route, user, target):
+    values = {"namespace": "default", "name": "app", "kind": "Pod", "number": 1, "lane": "active", **target}
+    values["app_label"] = "scheduler"
+    if "import" in route.name:
+        values["number"] = target["job"]
+    if route.name == "token-revoke":
+        values["number"] = ApiToken.objects.get(user=user).pk
+    if {"object_id", "id"} & set(route.parameters):
+        values["object_id"] = values["id"] = find_row(route, user, target["cluster"]).pk
+    return reverse(route.name, kwargs={name: values[name] for name in route.parameters})
+
+
+def is_about_cluster(route):
+    is_row = "object_id" in route.parameters and not ADMINS_ONLY.match(route.name)
+    is_job = "import" in route.name and "number" in route.parameters
+    return is_row or is_job or bool({"cluster", "slug"} & set(route.parameters))
+
+
+def request(client, route, method, url):
+    """Returns the response, its text, and whether it changed Podium's data. The change is rolled back."""
+    writes = []
+
+    def record(execute, sql, *arguments):
+        if re.match(r'(INSERT|UPDATE|DELETE)\b.*?"?(scheduler|auth)_(?!apitoken|logincounter|checkpoint)', sql):
+            writes.append(sql)
+        return execute(sql, *arguments)
+
+    cookies = client.cookies.output(attrs=[], header="", sep=";")
+    with transaction.atomic(), connection.execute_wrapper(record):
+        if method == "GET":
+            response = client.get(url, {"node": "app", "q": "a"} if "admin" not in route.name else {})
+        elif route.name == "api-v1:start-import":
+            response = client.post(url, {"name": "new", "file": SimpleUploadedFile("new.yaml", b"{}")})
+        elif route.name.startswith("api-v1:"):
+            response = client.generic(method, url, json.dumps(BODIES.get(route.name, {})), "application/json")
+        else:
+            response = client.post(url)
+        text = response.getvalue().decode() + response.get("Location", "")
+        transaction.set_rollback(True)
+    client.cookies = SimpleCookie(cookies)
+    if writes:
+        store.forget()
+    return response, text, bool(writes)
+
+
+def is_refused(response):
+    asks_for_login = response.status_code == 302 and re.match(r"(/admin)?/login/", response["Location"])
+    return bool(asks_for_login) or response.status_code in (401, 403)
+
+
+def is_missing(response):
+    """The admin sends a request for a missing row back to its home page."""
+    return response.status_code == 404 or response.get("Location") == reverse("admin:index")
+
+
+def check_visible(role, route, method, response, has_written):
+    refused, name = is_refused(response) or response.status_code == 405, route.name
+    if name in PUBLIC or name in ("admin:login", "admin:logout"):
+        return response.status_code < 500 and not has_written
+    if role == "remote" or (role == "local" and (method != "GET" or ":" in name or name == "tokens")):
+        return refused and not has_written
+    if role == "user" and name.startswith("admin:"):
+        return refused
+    if (ADMINS_ONLY.match(name) and role != "admin") or (NOBODY.fullmatch(name) and method == "POST"):
+        return (refused or is_missing(response)) and not has_written
+    if role in ("operator", "admin"):
+        return bool(NOBODY.fullmatch(name)) or not is_refused(response)
+    if method == "GET":
+        return not has_written and (not refused or response.status_code == 405 or is_editor(route))
+    only_shows = name.startswith("admin:") and response.status_code == 200  # lists and indexes also answer POST
+    return name in ANY_USER_WRITES or ((refused or only_shows) and not has_written)
+
+
+def is_editor(route):
+    """Forms that only lead to a write are closed to those who may not write."""
+    return bool(re.search(r"import|edit|delete|drain|clone|add$|case-(new|save)|mirror", route.name))
+
+
+@pytest.mark.parametrize("role", ["remote", "local", "user", "viewer", "operator", "admin"])
+def test_every_route_for_every_role(role, settings, monkeypatch):
+    monkeypatch.setattr("dashboard.pods.presenters.fixes.BUDGET_SECONDS", 0)
+    settings.PODIUM_ANONYMOUS_READ = "nobody" if role == "remote" else "loopback"
+    user = create_user("somebody", *Group.objects.filter(name=role).values_list("name", flat=True))
+    client, token = Client(SERVER_NAME="localhost"), create_api_token(user, "test")[1]
+    if role not in ("remote", "local"):
+        client = Client(SERVER_NAME="localhost", headers={"Authorization": f"Bearer {token}"})
+        client.force_login(user)
+    visible, hidden = create_cluster("demo", user), create_cluster(SECRET, user)
+    services.cluster_branch(Cluster.objects.get(name="demo").pk, name=f"{SECRET}-branch")
+    Mirror.objects.create(cluster=a_cluster(name=LIVE))
+    for name in (SECRET, f"{SECRET}-branch"):
+        restrict_cluster(name, [Group.objects.get_or_create(name="team")[0].name])
+    secrets = {"admin": [], "local": [SECRET, LIVE], "remote": [SECRET, LIVE]}.get(role, [SECRET])
+
+    wrong, revealing = [], set()
+    for route in ROUTES:
+        for method in list_methods(route):
+            response, text, has_written = request(client, route, method, build_url(route, user, visible))
+            if not check_visible(role, route, method, response, has_written) or any(one in text for one in secrets):
+                wrong.append(f"{method} {route.name}: {response.status_code}")
+            revealing |= {route.name} if SECRET in text else set()
+            if role in ("admin", "remote") or not is_about_cluster(route) or response.status_code == 405:
+                continue
+            response, text, has_written = request(client, route, method, build_url(route, user, hidden))
+            if not (is_refused(response) or is_missing(response)) or has_written or f"{SECRET}-node" in text:
+                wrong.append(f"{method} {route.name} of a restricted cluster: {response.status_code}")
+    assert wrong == []
+    if role == "admin":
+        assert {"home", "board", "metrics", "learn", "time", "admin:index", "api-v1:list-clusters"} <= revealing
