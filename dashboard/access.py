@@ -72,7 +72,7 @@ class AccessMiddleware:
         if request.user.is_authenticated or (request.method in SAFE_METHODS and may_read(request)):
             if "cluster" not in kwargs or may_view_cluster(request.user, kwargs["cluster"]):
                 return None
-            if request.user.is_authenticated:
+            if request.user.is_authenticated or not Cluster.objects.filter(name=kwargs["cluster"]).exists():
                 raise Http404(f"Cluster `{kwargs['cluster']}` not found.")
         if wants_json(request):
             return JsonResponse({"ok": False, "error": "Log in first."}, status=403)

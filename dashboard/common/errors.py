@@ -120,7 +120,8 @@ def _page(request: HttpRequest, status: int, sentence: str, *links: tuple[str, s
 
 def _cluster(request: HttpRequest) -> Cluster | None:
     """The one that the address is below, as it was at the moment that is asked for, if there was one."""
-    cluster = get_visible_clusters(request.user).filter(name=cluster_name(request.path)).first()
+    name = cluster_name(request.path)
+    cluster = get_visible_clusters(request.user).filter(name=name).first() if name else None
     if cluster is not None:
         with suppress(Http404):
             at = asked_seq(request, cluster)

@@ -85,7 +85,7 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
     context = {
         "page": page,
         "cluster": cluster,
-        "clusters": list(get_visible_clusters(request.user).values_list("name", flat=True)),
+        "clusters": list(get_visible_clusters(request.user).values_list("name", flat=True)) if cluster else [],
         "can_write": may_write(request.user) and at is None and not hasattr(cluster, "mirror"),
         "may_import": may_create(request.user) or not request.user.is_authenticated,
         "at": at,

@@ -10,6 +10,7 @@ from django.db.models import Q, QuerySet
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Case, Cluster, Job
 from scheduler.models.access import Ancestor, Restriction
+from scheduler.models.mirror import Mirror
 from scheduler.services.access import may_restrict
 
 Reader = AbstractUser | AnonymousUser | None
@@ -46,33 +47,28 @@ def inherit_restrictions(heir: Cluster | Case, source: Cluster | Case) -> None:
     """Record that `heir` contains data of `source`. Call it in the transaction that creates `heir`."""
     ancestors = set(source.ancestors.values_list("name", "mirrored"))
     if isinstance(source, Cluster):
-        ancestors.add((source.name, _get_mirrors().filter(pk=source.pk).exists()))
+        ancestors.add((source.name, Mirror.objects.filter(cluster=source.pk).exists()))
     owner = {"cluster" if isinstance(heir, Cluster) else "case": heir}
     Ancestor.objects.bulk_create(Ancestor(name=name, mirrored=mirrored, **owner) for name, mirrored in ancestors)
 
 
 def get_hidden_clusters(user: Reader) -> QuerySet[Cluster]:
-    if _sees_everything(user):
-        return Cluster.objects.none()
-    inherited = _get_hidden_ancestors(user).filter(cluster__isnull=False).values("cluster")
-    return Cluster.objects.filter(_match_hidden_names(user) | Q(pk__in=inherited))
+    hidden = _match_hidden_clusters(user)
+    return Cluster.objects.filter(hidden) if hidden else Cluster.objects.none()
 
 
 def get_visible_clusters(user: Reader) -> QuerySet[Cluster]:
-    return Cluster.objects.exclude(pk__in=get_hidden_clusters(user).values("pk"))
+    """Whether the user may read at all is not checked here."""
+    return Cluster.objects.exclude(_match_hidden_clusters(user))
 
 
 def get_visible_cases(user: Reader) -> QuerySet[Case]:
-    if _sees_everything(user):
-        return Case.objects.all()
-    return Case.objects.exclude(pk__in=_get_hidden_ancestors(user).filter(case__isnull=False).values("case"))
+    return Case.objects.exclude(_match_heirs(user, _list_restricted_names(user), "case"))
 
 
 def get_visible_jobs(user: Reader) -> QuerySet[Job]:
-    if _sees_everything(user):
-        return Job.objects.all()
-    hidden = get_hidden_clusters(user).values("name")
-    return Job.objects.exclude(_match_hidden_names(user, "cluster_name") | Q(cluster_name__in=hidden))
+    hidden = {*_list_restricted_names(user), *get_hidden_clusters(user).values_list("name", flat=True)}
+    return Job.objects.exclude(cluster_name__in=hidden)
 
 
 def get_own_imports(user: AbstractUser | AnonymousUser) -> QuerySet[Job]:
@@ -82,15 +78,13 @@ def get_own_imports(user: AbstractUser | AnonymousUser) -> QuerySet[Job]:
 
 
 def may_view_cluster(user: Reader, name: str) -> bool:
-    """False if the cluster exists and is hidden from the user. Whether they may read at all is not checked here."""
-    return not get_hidden_clusters(user).filter(name=name).exists()
+    """False also if there is no such cluster."""
+    return get_visible_clusters(user).filter(name=name).exists()
 
 
 def may_use_name(user: Reader, name: str) -> bool:
-    """Like `may_view_cluster`, but also False for a restricted name that no cluster has at the moment."""
-    if _sees_everything(user):
-        return True
-    return may_view_cluster(user, name) and not _get_unmet_restrictions(user).filter(cluster_name=name).exists()
+    """False if a cluster of this name is hidden from the user, or would be if it existed."""
+    return name not in _list_restricted_names(user) and not get_hidden_clusters(user).filter(name=name).exists()
 
 
 def check_cluster_name(user: Reader, name: str) -> None:
@@ -99,28 +93,29 @@ def check_cluster_name(user: Reader, name: str) -> None:
         raise Refused(f'The name "{name}" is not available. Choose another name.')
 
 
-def _get_unmet_restrictions(user: Reader) -> QuerySet[Restriction]:
-    if user is None or not user.is_authenticated:
-        return Restriction.objects.all()
-    return Restriction.objects.exclude(groups__in=user.groups.values("pk"))
+def _list_restricted_names(user: Reader) -> set[str]:
+    """Return the names whose own restriction excludes the user. Usually there are none, and this is the only query."""
+    rows = list(Restriction.objects.values_list("cluster_name", "groups"))
+    if not rows or (user is not None and may_restrict(user)):
+        return set()
+    groups = set(user.groups.values_list("pk", flat=True)) if user is not None and user.is_authenticated else set()
+    return {name for name, _ in rows} - {name for name, group in rows if group in groups}
 
 
-def _match_hidden_names(user: Reader, field: str = "name") -> Q:
-    hidden = Q(**{f"{field}__in": _get_unmet_restrictions(user).values("cluster_name")})
-    return hidden | Q(**{f"{field}__in": _get_mirrors().values("name")}) if _is_anonymous(user) else hidden
+def _match_hidden_clusters(user: Reader) -> Q:
+    names = _list_restricted_names(user)
+    hidden = Q(name__in=names) if names else Q()
+    if _is_anonymous(user):
+        hidden |= Q(mirror__isnull=False)
+    return hidden | _match_heirs(user, names, "cluster")
 
 
-def _get_hidden_ancestors(user: Reader) -> QuerySet[Ancestor]:
-    hidden = _match_hidden_names(user)
-    return Ancestor.objects.filter(hidden | Q(mirrored=True) if _is_anonymous(user) else hidden)
-
-
-def _get_mirrors() -> QuerySet[Cluster]:
-    return Cluster.objects.filter(mirror__isnull=False)
-
-
-def _sees_everything(user: Reader) -> bool:
-    return user is not None and may_restrict(user)
+def _match_heirs(user: Reader, names: set[str], heir: str) -> Q:
+    """Match the clusters or cases with a hidden ancestor. It is a subquery, so a branch created meanwhile is hidden."""
+    hidden = Q(name__in=names) if names else Q()
+    if _is_anonymous(user):
+        hidden |= Q(mirrored=True)
+    return Q(pk__in=Ancestor.objects.filter(hidden, **{f"{heir}__isnull": False}).values(heir)) if hidden else Q()
 
 
 def _is_anonymous(user: Reader) -> bool:

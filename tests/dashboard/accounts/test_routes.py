@@ -40,6 +40,11 @@ ANY_USER_WRITES = {
 }
 ADMINS_ONLY = re.compile(r"admin:(auth_|scheduler_(restriction|apitoken)_)")
 NOBODY = re.compile(r"admin:scheduler_((event|queueentry|checkpoint|job)_(add|change|delete)|apitoken_add)")
+QUERIES = {
+    "admin:autocomplete": {"app_label": "scheduler", "model_name": "node", "field_name": "cluster"},
+    "explain": {"node": "app"},
+    "find": {"q": "s"},
+}
 BODIES = {
     "api-v1:create-cluster": {"name": "new"},
     "api-v1:update-cluster": {"description": "new"},
@@ -130,7 +135,7 @@ def request(client, route, method, url):
     cookies = client.cookies.output(attrs=[], header="", sep=";")
     with transaction.atomic(), connection.execute_wrapper(record):
         if method == "GET":
-            response = client.get(url, {"node": "app", "q": "a"} if "admin" not in route.name else {})
+            response = client.get(url, QUERIES.get(route.name, {}))
         elif route.name == "api-v1:start-import":
             response = client.post(url, {"name": "new", "file": SimpleUploadedFile("new.yaml", b"{}")})
         elif route.name.startswith("api-v1:"):
@@ -208,4 +213,4 @@ def test_every_route_for_every_role(role, settings, monkeypatch):
                 wrong.append(f"{method} {route.name} of a restricted cluster: {response.status_code}")
     assert wrong == []
     if role == "admin":
-        assert {"home", "board", "metrics", "learn", "time", "admin:index", "api-v1:list-clusters"} <= revealing
+        assert {"home", "board", "metrics", "learn", "time", "admin:index", "admin:autocomplete", "api-v1:list-clusters"} <= revealing
