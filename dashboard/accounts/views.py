@@ -21,8 +21,8 @@ from scheduler.engine.errors import PodiumError, Refused
 from scheduler.models.access import ApiToken
 from scheduler.services.addresses import own_address
 from scheduler.services.identities import sync_oidc_user
-from scheduler.services.tokens import create_api_token, revoke_tokens
 from scheduler.services.login_links import redeem_token
+from scheduler.services.tokens import create_api_token, revoke_tokens
 
 INVALID_LINK = "This login link has expired or was already used. Enter your password, or restart Podium for a new link."
 NEXT_KEY = "oidc_next"

@@ -36,7 +36,9 @@ def read_manifests(text: bytes) -> tuple[dict[ObjectKey, Manifest], list[str]]:
         warnings.append("The scheduler configuration was not applied.")
     if not reader.entries:
         raise Invalid(" ".join(["contains no objects to apply.", *warnings]), "body")
-    return {key: reader.entries[key].manifest for key in sorted(reader.entries, key=lambda key: rank_of(key[0]))}, warnings
+    return {
+        key: reader.entries[key].manifest for key in sorted(reader.entries, key=lambda key: rank_of(key[0]))
+    }, warnings
 
 
 def apply_manifests(

@@ -10,11 +10,11 @@ from dashboard.api.v1.errors import describe_responses
 from dashboard.api.v1.parameters import At, ClusterName, ObjectName, Page, Paging, paginate
 from dashboard.pods.presenters.page import attempt_lines, seen
 from dashboard.pods.views.detail import attempts_of, pod_or_404
-from scheduler.selectors.problems import find_problems
 from scheduler.engine.analysis.diagnosis.pods import Outcome
 from scheduler.engine.analysis.diagnosis.problems import summarize_problems
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects import Pod, decode
+from scheduler.selectors.problems import find_problems
 
 router = Router(tags=["Problems and explanations"])
 

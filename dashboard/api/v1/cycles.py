@@ -86,7 +86,8 @@ def describe_cycle(record: CycleRecord) -> dict[str, Any]:
         "pod": record.pod,
         "attempt": record.attempt,
         "outcome": record.outcome,
-        "decision": decision and {
+        "decision": decision
+        and {
             "node": decision.node,
             "total": scored_total(decision),
             "tied": decision.tied_count,

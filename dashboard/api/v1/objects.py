@@ -136,4 +136,8 @@ def delete_object(
     committed = services.objects_delete(row.pk, [key], request.user.get_username())
     events = (event.happening for event in committed.events)
     deleted = [(one.object_kind, one.namespace, one.name) for one in events if isinstance(one, ObjectDeleted)]
-    return {"seq": committed.last_seq, "objects": _describe_changes((one, "deleted") for one in deleted), "warnings": []}
+    return {
+        "seq": committed.last_seq,
+        "objects": _describe_changes((one, "deleted") for one in deleted),
+        "warnings": [],
+    }

@@ -75,7 +75,9 @@ def _list_fields(schema: Json, place: str, schemas: Json) -> Iterator[Field]:
 
 def _build_field(name: str, place: str, schema: Json, required: bool, schemas: Json) -> Field:
     own = {**schema.get("anyOf", [{}])[0], **schema}
-    notes = [f"{label}: {own[key]:,.0f}." for key, label in _LIMITS.items() if own.get(key, _LARGEST_SHOWN) < _LARGEST_SHOWN]
+    notes = [
+        f"{label}: {own[key]:,.0f}." for key, label in _LIMITS.items() if own.get(key, _LARGEST_SHOWN) < _LARGEST_SHOWN
+    ]
     if own.get("default") not in (None, "", []):
         notes.append(f"Default: `{json.dumps(own['default'])}`.")
     description = " ".join(filter(None, (own.get("description"), *notes)))

@@ -52,7 +52,9 @@ class Command(BaseCommand):
         tokens = (user.api_tokens if user else ApiToken.objects).select_related("user")
         rows = [["ID", "USER", "STATE", "EXPIRES", "LAST USED", "NAME"]]
         for one in tokens:
-            rows.append([str(one.pk), str(one.user), one.state, *map(_format_day, (one.expires, one.last_used)), one.name])
+            rows.append(
+                [str(one.pk), str(one.user), one.state, *map(_format_day, (one.expires, one.last_used)), one.name]
+            )
         widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
         for row in rows:
             self.stdout.write("  ".join(map(str.ljust, row, widths)).rstrip())

@@ -1,12 +1,16 @@
 """Guessing passwords ends after a few attempts, on the login page; who knows the password is let in as ever."""
 
 import logging
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from django.contrib.auth.models import User
+from django.db import connection
 from django.urls import reverse
+from django.utils import timezone
 
 from dashboard.accounts.throttling import OF_ADDRESS, Attempt
+from scheduler.models.access import LoginCounter
 
 pytestmark = pytest.mark.django_db
 RIGHT = "a-right-password"
@@ -96,3 +100,17 @@ def test_no_field_is_marked_as_wrong_where_only_waiting_helps(user, client):
     assert "aria-invalid" not in refused
     assert 'autocapitalize="none" autofocus' in refused
     assert refused.count(" autofocus") == 1
+
+
+@pytest.mark.django_db(transaction=True)
+def test_simultaneous_attempts_on_separate_connections_share_one_limit():
+    def attempt(_):
+        try:
+            return Attempt("10.0.0.5", "ann").may_go_on()
+        finally:
+            connection.close()
+
+    with ThreadPoolExecutor(8) as pool:
+        assert sum(pool.map(attempt, range(16))) == 3
+    LoginCounter.objects.update(expires=timezone.now())
+    assert attempt(0)

@@ -206,11 +206,20 @@ def test_every_route_for_every_role(role, settings, monkeypatch):
             if not check_visible(role, route, method, response, has_written) or any(one in text for one in secrets):
                 wrong.append(f"{method} {route.name}: {response.status_code}")
             revealing |= {route.name} if SECRET in text else set()
-            if role in ("admin", "remote") or not is_about_cluster(route) or response.status_code == 405:
-                continue
+            if role not in ("local", "operator") or not is_about_cluster(route) or response.status_code == 405:
+                continue  # an operator can do all that the roles below can
             response, text, has_written = request(client, route, method, build_url(route, user, hidden))
             if not (is_refused(response) or is_missing(response)) or has_written or f"{SECRET}-node" in text:
                 wrong.append(f"{method} {route.name} of a restricted cluster: {response.status_code}")
     assert wrong == []
     if role == "admin":
-        assert {"home", "board", "metrics", "learn", "time", "admin:index", "admin:autocomplete", "api-v1:list-clusters"} <= revealing
+        assert {
+            "home",
+            "board",
+            "metrics",
+            "learn",
+            "time",
+            "admin:index",
+            "admin:autocomplete",
+            "api-v1:list-clusters",
+        } <= revealing
