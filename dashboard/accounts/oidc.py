@@ -55,6 +55,8 @@ def fetch_claims(request: HttpRequest) -> dict[str, Any]:
 @contextmanager
 def _report_failures() -> Iterator[None]:
     """Network, protocol and signature errors have no common base class, and all end the login."""
+    if not settings.PODIUM_OIDC_ISSUER:
+        raise Refused("Single sign-on is not configured.")
     try:
         yield
     except Exception as error:

@@ -59,20 +59,19 @@ def login_link(request: HttpRequest) -> HttpResponse:
 @require_GET
 def start_oidc_login(request: HttpRequest) -> HttpResponse:
     """A link and not a form, because the Content-Security-Policy forbids a form that ends at another origin."""
-    _check_oidc_enabled()
-    request.session[NEXT_KEY] = own_address(request.GET.get("next", ""))
     try:
-        return oidc.redirect_to_provider(request)
+        response = oidc.redirect_to_provider(request)
     except Refused as error:
         messages.error(request, str(error))
         return redirect("login")
+    request.session[NEXT_KEY] = own_address(request.GET.get("next", ""))
+    return response
 
 
 @login_not_required
 @never_cache
 @require_GET
 def finish_oidc_login(request: HttpRequest) -> HttpResponse:
-    _check_oidc_enabled()
     try:
         user = sync_oidc_user(oidc.fetch_claims(request))
     except Refused as error:
@@ -82,11 +81,6 @@ def finish_oidc_login(request: HttpRequest) -> HttpResponse:
     auth.login(request, user)
     request.session.set_expiry(timedelta(hours=settings.PODIUM_OIDC_SESSION_HOURS))
     return redirect(address or "home")
-
-
-def _check_oidc_enabled() -> None:
-    if not settings.PODIUM_OIDC_ISSUER:
-        raise Http404("Single sign-on is not configured.")
 
 
 @never_cache

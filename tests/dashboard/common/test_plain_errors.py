@@ -52,6 +52,7 @@ def test_what_is_not_there_in_a_cluster_that_is_keeps_its_menu(admin_client):
     ],
 )
 def test_an_address_of_a_button_says_so_and_leads_to_its_page(admin_client, address, way):
+    a_cluster(name="demo")
     answer = admin_client.get(address)
     assert (answer.status_code, answer["Allow"].split(", ")[0]) == (405, "POST")
     assert "only accepts form submissions" in answer.text
