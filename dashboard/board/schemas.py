@@ -87,6 +87,7 @@ class Mark(TypedDict):
         "held",  # a controller found that a subset takes no more pods
         "back",  # or that it takes pods again
         "undo",
+        "gap",
     ]
     title: str
     cycle: NotRequired[int]

@@ -22,6 +22,8 @@ __all__ = [
 
 SECOND_US = 1_000_000
 
+WALL_CLOCK_US = 10**15  # the year 2001
+
 
 def begin_alike(names: Sequence[str]) -> int:
     """How many letters all names begin with; at least one name."""
@@ -41,8 +43,10 @@ def percent(part: float, whole: float) -> str:
 
 
 def clock(now_us: int, start_us: int) -> str:
-    """Time since the cluster began: `00:03:12.480`."""
+    """Time since the cluster began: `00:03:12.480`. A mirror counts from 1970 and shows UTC: `Jan 31 03:12:00.480`."""
     seconds, micro = divmod(max(0, now_us - start_us), SECOND_US)
+    if not start_us and now_us > WALL_CLOCK_US:
+        return f"{datetime.fromtimestamp(seconds, UTC):%b %d %H:%M:%S}.{micro // 1000:03d}"
     return f"{seconds // 3600:02d}:{seconds // 60 % 60:02d}:{seconds % 60:02d}.{micro // 1000:03d}"
 
 

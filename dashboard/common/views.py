@@ -19,6 +19,7 @@ from django.views.decorators.http import require_safe
 
 from dashboard.common.branches import origin_of
 from dashboard.common.formatting import clock
+from scheduler import store
 from scheduler.models import Cluster, Event, Profile
 from scheduler.selectors.clock import at_present
 from scheduler.selectors.past import as_of
@@ -110,6 +111,9 @@ def asked_seq(request: HttpRequest, cluster: Cluster) -> int | None:
     if not seq or seq > cluster.seq:
         now = (reverse("board", args=(cluster.name,)), f"Latest state of {cluster.name}")
         raise NotThere(f"Event {raw[:20]} not found in `{cluster.name}`. The latest event is {cluster.seq}.", now)
+    if seq < (oldest := store.pruned_seq(cluster.pk)):
+        first = (f"{reverse('board', args=(cluster.name,))}?at={oldest}", f"Oldest state of {cluster.name}")
+        raise NotThere(f"Event {seq} is older than the history that `{cluster.name}` keeps.", first)
     return seq
 
 

@@ -1,8 +1,6 @@
 """What somebody may send to have a cluster imported: a file, text, a sample or a context; and how to store it."""
 
-import re
 import uuid
-from pathlib import PurePath
 from typing import Any
 
 from django import forms
@@ -14,7 +12,9 @@ from scheduler.manifests.live.kubeconfig import context_names
 from scheduler.manifests.samples import BY_SLUG
 from scheduler.models import Cluster
 from scheduler.models.cluster import DNS_LABEL
-from scheduler.services.import_jobs import forget_old_files, uploads
+from scheduler.services.names import free_name
+from scheduler.services.restrictions import Reader, may_use_name
+from scheduler.services.uploads import delete_old_uploads, get_directory
 
 MIB = 1 << 20
 PASTED = "pasted.yaml"
@@ -32,15 +32,16 @@ class ImportForm(forms.Form):
     text = forms.CharField(required=False, strip=False)
     sample = forms.ChoiceField(required=False, choices=[(slug, slug) for slug in BY_SLUG])
     context = forms.CharField(required=False, strip=False)
+    watch = forms.BooleanField(required=False)
     pods = forms.ChoiceField(required=False, choices=[("keep", "Keep placement"), ("reschedule", "Reschedule")])
     anonymise = forms.BooleanField(required=False)
     redact = forms.BooleanField(required=False)
     replace = forms.BooleanField(required=False)
     skip_invalid = forms.BooleanField(required=False)
 
-    def __init__(self, *args: Any, may_replace: bool = False, **kwargs: Any) -> None:
+    def __init__(self, *args: Any, may_replace: bool = False, user: Reader = None, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
-        self.may_replace = may_replace
+        self.may_replace, self.user = may_replace, user
         self.contexts: list[str] = []
         self.kubeconfig_fault = ""
         if settings.PODIUM_KUBECONFIG:
@@ -72,6 +73,14 @@ class ImportForm(forms.Form):
             self.add_error("file", "Choose a file, paste text, or pick a sample.")
         if not data.get("name") and "name" not in self.errors:
             data["name"] = free_name(self._base())
+        if data.get("watch") and not self.errors and not data["sample"]:
+            if not data["context"]:
+                self.add_error("context", "Choose the context to watch.")
+            elif data["anonymise"] or data["pods"] == "reschedule":
+                self.add_error("context", "A mirror cannot be anonymized or rescheduled.")
+        if data.get("name") and not may_use_name(self.user, data["name"]):
+            self.add_error("name", f"The name {data['name']} is not available. Choose another name.")
+            return data
         wished, data["replace"] = data.get("replace"), data.get("replace") and self.may_replace
         if not data["replace"] and Cluster.objects.filter(name=data.get("name")).exists():
             advice = MAY_NOT_REPLACE if wished else "Choose another name, or replace it."
@@ -92,20 +101,11 @@ class ImportForm(forms.Form):
         chosen |= {"reschedule": data["pods"] == "reschedule", "anonymise": data["anonymise"], "redact": data["redact"]}
         if data["context"]:
             return {"context": data["context"], **chosen}
-        forget_old_files()
-        directory = uploads() / uuid.uuid4().hex
+        delete_old_uploads()
+        directory = get_directory() / uuid.uuid4().hex
         directory.mkdir(mode=0o700)
         path = directory / "upload"
         with path.open("wb") as target:
             for chunk in data["file"].chunks() if data["file"] else [data["text"].encode()]:
                 target.write(chunk)
         return {"file": str(path), "file_name": data["file"].name if data["file"] else PASTED, **chosen}
-
-
-def free_name(file_name: str) -> str:
-    """A name for a cluster out of a file's name, with a number where it is taken."""
-    stem = PurePath(file_name).name.split(".")[0].lower()
-    base = re.sub(r"[^a-z0-9]+", "-", stem).strip("-")[:55].strip("-") or "cluster"
-    taken = set(Cluster.objects.filter(name__startswith=base).values_list("name", flat=True))
-    numbered = (f"{base}-{number}" for number in range(2, len(taken) + 3))
-    return base if base not in taken else next(name for name in numbered if name not in taken)

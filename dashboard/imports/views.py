@@ -18,6 +18,7 @@ from django.views.decorators.http import require_http_methods, require_POST, req
 from dashboard.common.views import refuse, show
 from dashboard.imports.forms import ImportForm
 from dashboard.imports.presenters import steps_of, waits_for
+from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count
 from scheduler.manifests.kinds import KUBECTL
 from scheduler.manifests.limits import DEFAULT, MIB
@@ -25,6 +26,8 @@ from scheduler.manifests.samples import SAMPLES
 from scheduler.models import Cluster, Job
 from scheduler.services import import_jobs
 from scheduler.services.access import IMPORT, REPLACE
+from scheduler.services.mirrors import create_mirror
+from scheduler.services.restrictions import get_visible_clusters, get_visible_jobs
 
 ENDED = (Job.State.DONE, Job.State.FAILED, Job.State.CANCELLED)
 View = Callable[..., HttpResponseBase]
@@ -52,7 +55,7 @@ def own_job(view: View) -> View:
     @may_import
     @wraps(view)
     def with_job(request: HttpRequest, number: int) -> HttpResponseBase:
-        jobs = Job.objects.filter(kind=import_jobs.KIND)
+        jobs = get_visible_jobs(request.user).filter(kind=import_jobs.KIND)
         owned = jobs if request.user.is_superuser else jobs.filter(user__id=request.user.pk or 0)
         return view(request, get_object_or_404(owned, pk=number))
 
@@ -64,13 +67,22 @@ def own_job(view: View) -> View:
 def import_page(request: HttpRequest) -> HttpResponseBase:
     may_replace = request.user.has_perm(REPLACE)
     given = (request.POST, request.FILES) if request.method == "POST" else ()
-    form = ImportForm(*given, may_replace=may_replace)
-    if form.is_valid():
+    form = ImportForm(*given, may_replace=may_replace, user=request.user)
+    if form.is_valid() and form.cleaned_data["watch"] and form.cleaned_data["context"]:
+        data = form.cleaned_data
+        try:
+            create_mirror(
+                data["name"], data["context"], managed=True, replace=data["replace"], actor=request.user.get_username()
+            )
+            return redirect("board", data["name"])
+        except Refused as error:
+            form.add_error("name", str(error))
+    elif form.is_valid():
         job = import_jobs.import_start(request.user, form.cleaned_data["name"], **form.arguments())
         return _accepted(request, job)
     if request.method == "POST" and _is_scripted(request):
         return JsonResponse({"ok": False, "errors": form.errors.get_json_data()}, status=400)
-    recent = Job.objects.filter(kind=import_jobs.KIND, user__id=request.user.pk or 0)[:5]
+    recent = get_visible_jobs(request.user).filter(kind=import_jobs.KIND, user__id=request.user.pk or 0)[:5]
     page = show(
         request,
         "imports/page.html",
@@ -107,7 +119,9 @@ def _accepted(request: HttpRequest, job: Job) -> HttpResponse:
 def import_job(request: HttpRequest, job: Job) -> HttpResponse:
     import_jobs.job_look_after(job)
     result, seen = job.result, import_jobs.with_progress(job)
-    cluster = Cluster.objects.filter(name=result["cluster"]).first() if result.get("cluster") else None
+    cluster = (
+        get_visible_clusters(request.user).filter(name=result["cluster"]).first() if result.get("cluster") else None
+    )
     if cluster and result.get("report") and request.GET.get("open") == "problems":
         _announce_import(request, cluster, result["report"])
         return redirect("problems", cluster.name)

@@ -12,6 +12,8 @@ from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metri
 from dashboard.metrics.counters import counters, histograms
 from dashboard.metrics.families import Numbers, family_of
 from dashboard.metrics.gauges import gauges
+from dashboard.metrics.mirrors import collect_mirrors
+from scheduler.engine.state.tally import TallyData
 from scheduler.models import Cluster
 from scheduler.services.counters import read_counters
 from scheduler.services.restrictions import Reader, get_visible_clusters
@@ -38,6 +40,7 @@ class ClusterMetrics:
         yield from histograms(told)
         yield from gauges({cluster.pk: cluster.name for cluster in clusters})
         yield from _own(clusters)
+        yield from collect_mirrors([cluster.pk for cluster in clusters])
 
 
 def _own(clusters: list[Cluster]) -> Iterator[Metric]:

@@ -186,6 +186,11 @@ def read_stored(name: str, config: Path | None, kube_version: str = "") -> Input
         configuration = read_configuration(config)[0]
     manifests, profiles = list(cluster_objects(cluster)), Profiles.recorded(configuration, settings.behavior)
     notes = [f"warning: {one}" for one in notices(manifests, profiles.by_name)]
+    if hasattr(cluster, "mirror"):
+        notes += [f"warning: {one}" for one in cluster.mirror.warnings]
+        if cluster.mirror.is_stale:
+            since = f"{cluster.mirror.synced:%Y-%m-%d %H:%M:%S} UTC" if cluster.mirror.synced else "never"
+            notes.append(f"warning: This mirror is stale (last in sync: {since}).")
     return Input(manifests, configuration, profiles, notes, settings, is_cluster=True)
 
 

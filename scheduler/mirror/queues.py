@@ -7,16 +7,14 @@ same message, or the backoff before one.
 import msgspec
 
 from scheduler.engine.analysis.agreement import compare_binding
-from scheduler.engine.analysis.diagnosis.reported import Report, read_scheduled_condition
+from scheduler.engine.analysis.diagnosis.reported import Report, read_refusals, read_scheduled_condition
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.events import CycleFinished, CycleStarted, Entry, Observation, PodMoved
-from scheduler.engine.framework import Code
 from scheduler.engine.framework.cluster_event import ATTEMPT_FAILURE, POD_ADD
 from scheduler.engine.framework.reasons import decode_fit_error
 from scheduler.engine.objects import Pod
 from scheduler.engine.queue.entry import ACTIVE, ERROR_BACKOFF, GATED, IN_FLIGHT, NOWHERE, UNSCHEDULABLE
-from scheduler.engine.runtime.diagnosis import Refusal
 from scheduler.engine.simulation.queue_plugins import run_pre_enqueue
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.moves import OBSERVED
@@ -77,10 +75,7 @@ def _start_cycle(state: Simulation, pod: Pod) -> Entry:
 def _record_failure(state: Simulation, pod: Pod, failure: Report) -> None:
     """The decision holds what the real scheduler reported, not what Podium would say."""
     entry, message, is_error = _start_cycle(state, pod), _get_message(failure), failure.reason == "SchedulerError"
-    error = decode_fit_error(message)
-    nodes = error.node_count or 0
-    reasons = () if is_error else error.reasons or ([(error.pod_reason, nodes)] if error.pod_reason else ())
-    refusals = tuple(Refusal(one.code.plugin, one.message, Code.UNSCHEDULABLE.label, count) for one, count in reasons)
+    nodes, refusals = decode_fit_error(message).node_count or 0, () if is_error else read_refusals(message)
     # With a reason of an unknown plugin, any change may help the pod in a branch.
     plugins = tuple(sorted({one.plugin for one in refusals})) if all(one.plugin for one in refusals) else ()
     decision = Decision(

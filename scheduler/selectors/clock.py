@@ -1,5 +1,6 @@
 """The virtual time that a page shows: of the past the event's, else the present, which a run at a speed is ahead of."""
 
+from scheduler.engine.clock import SECOND_US
 from scheduler.execution import pacemaker
 from scheduler.models import Cluster
 
@@ -11,6 +12,8 @@ def present_us(cluster: Cluster, now_us: int) -> int:
 
 def present(cluster: Cluster, now_us: int) -> tuple[int, float]:
     """The same, and how many virtual seconds a real one pass now: those of the run's speed, or more where it waits."""
+    if not cluster.start_us and not hasattr(cluster, "at") and hasattr(cluster, "mirror") and cluster.mirror.synced:
+        return max(now_us, int(cluster.mirror.synced.timestamp() * SECOND_US)), cluster.speed
     if cluster.wanted != Cluster.Wanted.RUNNING or hasattr(cluster, "at"):
         return now_us, cluster.speed
     beat = pacemaker.beat(cluster.pk)

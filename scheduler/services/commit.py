@@ -22,6 +22,7 @@ from scheduler.execution.precedence import Precedence
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
 from scheduler.services import log, write_failures
+from scheduler.services.counters import preserve_counters
 from scheduler.services.news import publish
 from scheduler.services.projection import Changes, Rows, prepare, undone
 from scheduler.services.projection.tables import load_manifest
@@ -176,6 +177,8 @@ def _append(
     if not by_run:
         head["wanted_reason"] = ""  # why the last run ended is true no longer
     with transaction.atomic():
+        if any(event.kind == "Reset" for event in events):
+            preserve_counters(cluster_id, simulation.tally.dump())
         if not Cluster.objects.filter(pk=cluster_id, seq=expected).update(**head):
             raise _ConflictError
         log.append(cluster_id, events, actor)

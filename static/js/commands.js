@@ -10,10 +10,14 @@ export function blocked(state, name) {
   const { cluster } = state;
   if (state.past) return name !== 'branch' ? 'The past is read-only. Go to the latest event first' : document.documentElement.dataset.user ? '' : LOG_IN;
   if (!cluster.can_write) return mayNot();
+  if (isMirror() && name !== 'branch' && !ON_A_BRANCH.includes(name)) return 'A mirror is read-only. Step or edit it in a branch';
   if (cluster.wanted === 'running' && ['step', 'step-phase', 'event', 'advance', 'undo', 'redo', 'reset'].includes(name))
     return 'Pause the simulation first';
   return '';
 }
+
+const isMirror = () => Boolean(globalThis.document?.documentElement.dataset.mirror);
+const ON_A_BRANCH = ['step', 'step-phase', 'event', 'advance', 'cordon', 'uncordon'];
 
 export const LOG_IN = 'Log in to step, run or branch.';
 const NO_PERMISSION =
@@ -43,13 +47,23 @@ export function send(store, base, body) {
 
 async function serve(store, base, body) {
   underWay = true;
-  const answer = await give(store, base, body).finally(() => {
+  const needsBranch = isMirror() && ON_A_BRANCH.includes(body.command) && !blocked(store.state, body.command);
+  const answer = await (needsBranch ? giveOnBranch : give)(store, base, body).finally(() => {
     underWay = false;
   });
   if (!answer?.ok) for (const one of waiting.splice(0)) one.drop(); // they were to follow what was not done
   if (waiting.length) waiting.shift().begin();
   else store.dispatch({ type: 'command', command: { next: '' } });
   return answer;
+}
+
+// A mirror is read-only: the command goes to a new branch, which opens even if it had nothing to do there.
+async function giveOnBranch(store, base, body) {
+  const created = await give(store, base, { command: 'branch' });
+  if (!created?.ok) return created;
+  await give(store, created.address, body);
+  location.href = created.address;
+  return null;
 }
 
 async function give(store, base, body) {

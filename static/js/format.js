@@ -1,5 +1,6 @@
 // How figures are written: clocks, kubectl's ages, counts, durations. Times are virtual microseconds.
 export const SECOND = 1_000_000;
+const WALL_CLOCK_US = 1e15; // a mirror counts from 1970, and its clock shows the date and time in UTC
 
 // Made once: a formatter of its own for every number costs ten times as much.
 const WHOLE = new Intl.NumberFormat('en-US');
@@ -12,7 +13,8 @@ export function clock(nowUs, startUs, withMillis = true) {
   const total = Math.max(0, Math.floor((nowUs - startUs) / 1000));
   const seconds = Math.floor(total / 1000);
   const two = (value) => String(value).padStart(2, '0');
-  const whole = `${two(Math.floor(seconds / 3600))}:${two(Math.floor(seconds / 60) % 60)}:${two(seconds % 60)}`;
+  const date = !startUs && nowUs > WALL_CLOCK_US ? new Date(total).toUTCString().split(' ') : null;
+  const whole = date ? `${date[2]} ${date[1]} ${date[4]}` : `${two(Math.floor(seconds / 3600))}:${two(Math.floor(seconds / 60) % 60)}:${two(seconds % 60)}`;
   return withMillis ? `${whole}.${String(total % 1000).padStart(3, '0')}` : whole;
 }
 

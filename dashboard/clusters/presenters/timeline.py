@@ -7,6 +7,7 @@ from typing import Any
 from django.db.models import Q, QuerySet
 
 from dashboard.board.schemas import Mark
+from dashboard.common.formatting import age
 from dashboard.uniteddeployments.presenters.status import Manifest, Standing, Told, patched, standing, told
 from scheduler import store
 from scheduler.engine.explain.causes import named
@@ -28,7 +29,7 @@ QUEUES = {NOWHERE: "new", **NAMES, ERROR_BACKOFF: NAMES[BACKOFF]}
 DONE = {"ObjectAdded": "added", "ObjectUpdated": "changed", "ObjectPatched": "changed", "ObjectDeleted": "deleted"}
 OBJECT_KINDS = tuple(DONE)
 SCENARIO_KINDS = ("ScenarioLoaded", "ScenarioStepPlayed", "ScenarioCancelled")
-OTHER_KINDS = ("CycleFinished", "PodMoved", "ProfileChanged", "Reset", "EventRecorded", *SCENARIO_KINDS)
+OTHER_KINDS = ("CycleFinished", "PodMoved", "ProfileChanged", "Reset", "EventRecorded", "GapObserved", *SCENARIO_KINDS)
 KINDS = {*OBJECT_KINDS, *OTHER_KINDS, "Reconciled"}
 
 
@@ -66,10 +67,8 @@ def _of_objects(cluster_id: int, stretch: store.Stretch, limit: int) -> list[Mar
 def _birth(cluster_id: int, born: int) -> list[Mark]:
     """The mark that leads to the cluster as it was made: whole, before anything was scheduled."""
     found = Event.objects.filter(cluster_id=cluster_id, seq=born).values_list("seq", "at_us")
-    return [
-        {"seq": seq, "at_us": at_us, "track": "events", "sign": "object", "title": "Cluster created"}
-        for seq, at_us in found
-    ]
+    title = "Older history was pruned" if store.pruned_seq(cluster_id) else "Cluster created"
+    return [{"seq": seq, "at_us": at_us, "track": "events", "sign": "object", "title": title} for seq, at_us in found]
 
 
 def _acted(made: Mark, told: Sequence[Told]) -> Mark:
@@ -101,6 +100,9 @@ def mark(row: Event | store.Logged, payload: dict[str, Any]) -> Mark:
         made["sign"], made["title"] = "controller", f"{LOOKED}{_name(payload)} reconciled"
     elif row.kind == "EventRecorded":
         made["sign"], made["title"] = "error", f"{_name(payload)}: {payload['reason']}: {payload['message']}"[:200]
+    elif row.kind == "GapObserved":
+        effect = f"{payload['relisted']} listed again" if payload.get("relisted") else "changes recorded late"
+        made["sign"], made["title"] = "gap", f"Gap of {age(row.at_us - payload['since_us'])}: {effect}"
     elif row.kind == "Reset":
         made["sign"], made["to_seq"] = "undo", payload["to_seq"]
         made["title"] = f"Reverted to event {payload['to_seq']}"

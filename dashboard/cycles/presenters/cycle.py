@@ -88,7 +88,7 @@ def scores_of(made: Attempt) -> ScoreMatrix:
 
 def tie(made: Attempt) -> Tie | None:
     scores = made.scores
-    if scores is None or len(scores.tied) < 2 or not made.shows("Select"):
+    if scores is None or len(scores.tied) < 2 or not made.shows("Select") or made.record.observation:
         return None
     listed = [made.feasible_names[place] for place in scores.tied[:LISTED_TIES].tolist()]
     return {"nodes": listed, "count": len(scores.tied), "drawn": scores.drawn, "seed": made.cycle.seed}
@@ -137,7 +137,7 @@ def _differences(names: list[str], own: list[int | None], best: list[int | None]
 def tie_draws(made: Attempt) -> list[OtherDraw]:
     """With each of the ten seeds after the cluster's own; [] where nothing was drawn."""
     scores = made.scores
-    if scores is None or len(scores.tied) < 2 or not made.shows("Select"):
+    if scores is None or len(scores.tied) < 2 or not made.shows("Select") or made.record.observation:
         return []
     drawn: list[OtherDraw] = []
     for seed in range(made.cycle.seed + 1, made.cycle.seed + 1 + SEEDS):

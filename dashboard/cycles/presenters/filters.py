@@ -57,7 +57,7 @@ def first_word(plugin: str, reasons: tuple[str, ...]) -> str:
 
 def winner(made: Attempt) -> str:
     """The chosen node once Select is shown, "" before and where there is none."""
-    decision = made.cycle.decision
+    decision = made.record.decision if made.record.observation else made.cycle.decision
     return decision.node if decision is not None and made.shows("Select") else ""
 
 

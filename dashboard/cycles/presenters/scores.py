@@ -35,6 +35,10 @@ class ScoreMatrix:
 def score_rows(scores: ScoreMatrix) -> ScoreRows:
     order = row_order(scores)
     starts, sizes = row_bins(len(order))
+    if scores.winner is not None:  # a real scheduler's choice may rank anywhere, and keeps a row of its own
+        place = int(np.flatnonzero(order == scores.winner)[0])
+        starts = np.union1d(starts, [place, min(place + 1, len(order) - 1)])
+        sizes = np.diff(np.append(starts, len(order)))
     bins = list(zip(starts.tolist(), sizes.tolist(), strict=True))
 
     def column(values: Int64Array | None) -> list[int] | None:

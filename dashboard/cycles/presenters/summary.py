@@ -1,5 +1,7 @@
 """What a cycle came to, or how far it has come, in one sentence of plain words. Names stand in backticks."""
 
+from scheduler.engine.analysis.agreement import describe_reasons
+from scheduler.engine.events import Observation
 from scheduler.engine.explain import placement as finished
 from scheduler.engine.explain.pending.text import summarize_pending
 from scheduler.engine.formatting import count
@@ -15,6 +17,8 @@ def sentence(made: Attempt) -> str:
             else f"{pod} is unschedulable"
         )
         return f"{went}. Details can no longer be recomputed. {made.lost}"
+    if made.record.observation is not None:
+        return _describe_observed(made, made.record.observation)
     if not made.is_open:
         return finished.describe_outcome(made.cycle)
     if not made.shows("Filter"):
@@ -32,6 +36,36 @@ def sentence(made: Attempt) -> str:
     lead = made.feasible_names[int(scores.tied[0])]
     ahead = finished.describe_runner_up(made.feasible_names, scores)
     return f"Scheduling {pod}: `{lead}` leads with score {int(scores.totals.max())}{ahead}."
+
+
+def _describe_observed(made: Attempt, observation: Observation) -> str:
+    """What the real scheduler did, and whether Podium agrees."""
+    pod, decision, cycle = f"`{made.record.pod}`", made.record.decision, made.cycle
+    assert decision is not None
+    if observation.verdict == "failed":
+        if decision.outcome == "unschedulable" and not len(cycle.feasible) and not cycle.unsupported_feature:
+            return summarize_pending(cycle)
+        found = f" Podium finds {count(len(cycle.feasible), 'feasible node')}." if len(cycle.feasible) else ""
+        return f"The real scheduler could not schedule {pod}: {decision.message.rstrip('.')}.{found}"
+    return f"{pod} was bound to `{decision.node}`{_compare_node(made, observation)}.{describe_reasons(observation)}"
+
+
+def _compare_node(made: Attempt, observation: Observation) -> str:
+    decision, scores = made.record.decision, made.scores
+    assert decision is not None
+    if observation.verdict == "unknown":
+        return ". Podium cannot simulate this pod"
+    if observation.verdict == "rejected":
+        status = made.trace.first_failures.get(made.cycle.snapshot.row_of.get(decision.node, -1))
+        return f", which Podium rejects: {'; '.join(status.reasons)}" if status else ", which Podium did not evaluate"
+    if scores is None:
+        return ", Podium's best and only candidate"
+    best = int(scores.totals.max())
+    if observation.verdict == "best":
+        tie = f"one of Podium's {len(scores.tied):,} best nodes" if len(scores.tied) > 1 else "Podium's best node"
+        return f", {tie} (score {best})"
+    leader = made.feasible_names[int(scores.tied[0])]
+    return f", not among Podium's best: rank {observation.rank:,} with score {decision.total}, `{leader}` has {best}"
 
 
 def _selected(made: Attempt, pod: str) -> str:

@@ -18,6 +18,8 @@ def versus(made: Attempt, other: str = "") -> Versus | None:
     decision, names = made.record.decision, made.feasible_names
     if decision is None or decision.outcome != "bound" or made.lost:
         return None
+    if made.record.observation is not None and decision.node not in names:
+        return None
     there = other or _next_best(made)
     if not there or there == decision.node:
         return None
@@ -60,7 +62,7 @@ def _compared(made: Attempt, scores: Scores, there: str) -> Versus:
     ]
     sentence = in_words(compare_scores(scores, scores.winner, place), decision.node, there)
     margin = int(scores.totals[scores.winner] - scores.totals[place])
-    if not margin:
+    if not margin and scores.winner in scores.tied:
         sentence += f" Random tie-break among {count(len(scores.tied), 'node')}."
     least = smallest(found)
     return _answer(decision.node, there, sentence, margin, [], parts, _flipped(made, least, there) if least else None)

@@ -67,7 +67,7 @@ def _evidence(made: Attempt) -> Evidence:
     if made.lost or not made.shows("Filter") or _passed_over(made.record):
         return Evidence(sentence(made), made.lost, None, None, {}, [], None, None)
     table, decision = columns(made), made.record.decision
-    refused = decision is not None and decision.outcome == "unschedulable"
+    refused = decision is not None and decision.outcome == "unschedulable" and not len(made.cycle.feasible)
     why = explain_pending(made.cycle) if refused else None
     usable = _usable(made)
     scarce = next((one for one in table.rooms if why is not None and one.resource == why.resource), None)

@@ -49,6 +49,7 @@ def _line(row: Event) -> Line:
     texts = {
         "ObjectAdded": ("plus", "Created"),
         "ObjectUpdated": ("pen", "Changed"),
+        "ObjectPatched": ("pen", "Changed"),
         "ObjectDeleted": ("minus", "Deleted"),
     }
     sign, text = texts.get(row.kind, ("out", "Removed from the queue"))

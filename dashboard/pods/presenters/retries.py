@@ -58,7 +58,8 @@ def build_retry_history(cluster: Cluster, key: str, up_to: int, chosen: int | No
     near = [row for row in rows if row.seq > rows[0].seq - FARTHEST]
     if chosen is not None and chosen not in {row.seq for row in near}:
         near += Event.objects.filter(cluster=cluster, seq=chosen, seq__lte=up_to)
-    near = [row for row in near if row.seq > 1]  # before the first event there was no cluster to ask
+    oldest = store.pruned_seq(cluster.pk) or 1
+    near = [row for row in near if row.seq > oldest]  # before the first event there was no cluster to ask
     near.sort(key=lambda row: row.seq)  # states are cheapest in the order of the log
     events = [weigh(cluster, key, row) for row in near]
     left_out = len(rows) - len(near)

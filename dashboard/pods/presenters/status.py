@@ -87,20 +87,22 @@ def _queued(simulation: Simulation, name: str, queued: QueuedPod, last: Last | N
         is_open = last is not None and last.record.decision is None
         return PodStatus(last.evidence.told if last and is_open else f"{name} is being scheduled.", "run", facts)
     lane = next(lane for lane, places in PLACES.items() if queued.place in places)
-    facts.append(format_html("in {}, queued {} ago", WORDS[lane], aged(now_us, entry.timestamp_us)))
+    is_inferred = last is not None and last.record.observation is not None
+    where = f"{WORDS[lane]} (inferred)" if is_inferred else WORDS[lane]
+    facts.append(format_html("in {}, queued {} ago", where, aged(now_us, entry.timestamp_us)))
     if entry.gating_plugin == "DynamicResources":
         reason = check_claims_exist(simulation.cluster.glance(), queued.pod).message
         return PodStatus(f"{name} is **waiting for a ResourceClaim**{reason and f': {reason}'}.", "lock", facts)
     if queued.place == GATED:
         return PodStatus(f"{name} is blocked by {_held_by(queued)}.", "lock", facts)
     if queued.place == UNSCHEDULABLE:
-        if flush := flushed_us(simulation, entry.timestamp_us):
+        if not is_inferred and (flush := flushed_us(simulation, entry.timestamp_us)):
             facts.append(format_html("periodic retry in {}", ahead(now_us, flush)))
         woken = describe_retry_events(
             simulation.settings, [*entry.unschedulable_plugins, *entry.pending_plugins], LISTED_EVENTS
         )
         facts.append(format_html('<span title="{}">retried on {}</span>', woken.whole, woken.short))
-    elif lane == "backoff":
+    elif lane == "backoff" and not is_inferred:
         released = released_us(simulation, entry.backoff_expiry_us)
         facts.append(format_html("backoff ends in {}", ahead(now_us, released)))
     sign = "cross" if queued.place == UNSCHEDULABLE else "wait"

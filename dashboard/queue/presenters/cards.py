@@ -13,6 +13,7 @@ from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, 
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import flushed_us
+from scheduler.models.mirror import Mirror
 from scheduler.selectors.rejections import get_last_rejections, get_latest_events
 from scheduler.store import Logged
 
@@ -72,7 +73,10 @@ def _say_reasons(made: list[Lane], cluster_id: int, simulation: Simulation) -> N
         refused[key]["plugins"] = found.ordered(refused[key]["plugins"])
         if (pod := simulation.pod(key)) and (words := found.words(pod)):
             refused[key]["reason"] = words
+    is_mirror = not simulation.start_us and Mirror.objects.filter(pk=cluster_id).exists()
     for one in chain.from_iterable(lane["cards"] for lane in made if lane["name"] == "unschedulable"):
+        if is_mirror:  # the real scheduler's timers cannot be seen
+            one.pop("flush_us", None)
         one["wakes"] = describe_retry_events(simulation.settings, one.get("plugins", ()), 1).short
 
 

@@ -63,10 +63,11 @@ def lane_chart(log: LaneCounts, start_us: int, now_us: int, *, by_time: bool) ->
     moves = len(log.seq)
     if not moves:
         return None
-    by_time = by_time and now_us - start_us >= LEAST_US
+    first_us = start_us or int(log.at_us[0])  # a mirror's clock starts in 1970
+    by_time = by_time and now_us - first_us >= LEAST_US
     if by_time:
-        firsts = np.searchsorted(log.at_us - start_us, np.linspace(0, now_us - start_us, COLUMNS, endpoint=False))
-        labels = [clock(at_us, start_us) for at_us in (start_us, (start_us + now_us) // 2, now_us)]
+        firsts = np.searchsorted(log.at_us - first_us, np.linspace(0, now_us - first_us, COLUMNS, endpoint=False))
+        labels = [clock(at_us, start_us) for at_us in (first_us, (first_us + now_us) // 2, now_us)]
     else:
         firsts = np.linspace(0, moves, min(moves, COLUMNS), endpoint=False, dtype=np.int64)
         labels = [f"event {log.seq[move]:,}" for move in (0, moves // 2, -1)]

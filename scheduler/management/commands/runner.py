@@ -6,12 +6,13 @@ from typing import Any
 
 from django.core.management.base import BaseCommand
 
+from scheduler.management.managed_mirrors import supervise_mirrors
 from scheduler.runner import Runner
 from scheduler.services.import_jobs import sweep_until
 
 
 class Command(BaseCommand):
-    help = "Advance the clusters that are running."
+    help = "Advance the clusters that are running, and run the watchers of mirrors that the Import page created."
     requires_system_checks: list[str] = []
 
     def handle(self, **options: Any) -> None:
@@ -19,4 +20,10 @@ class Command(BaseCommand):
         for number in (signal.SIGINT, signal.SIGTERM):
             signal.signal(number, lambda *_: stop.set())
         threading.Thread(target=sweep_until, args=[stop], name="sweep-jobs", daemon=True).start()
-        Runner(stop).run()
+        mirrors = threading.Thread(target=supervise_mirrors, args=[stop, self.stdout.write], name="mirrors")
+        mirrors.start()
+        try:
+            Runner(stop).run()
+        finally:
+            stop.set()
+            mirrors.join()

@@ -5,6 +5,7 @@ import signal
 import sys
 import threading
 import time
+from argparse import ArgumentParser
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
@@ -13,14 +14,20 @@ from typing import Any
 
 from django.conf import settings
 from django.core.management.base import BaseCommand
+from django.urls import reverse
 
 from config.installation import build_command
+from scheduler.engine.errors import PodiumError
 from scheduler.management import bootstrap, plugin_files, preflight
 from scheduler.management.embedded import clear_stale_socket, embedded_socket, server_command, wait_for_redis
 from scheduler.management.errors import StartError
 from scheduler.management.supervisor import Child, Supervisor
 from scheduler.management.web_client import displayed, status_of
 from scheduler.management.welcome import welcome
+from scheduler.manifests.live.kubeconfig import Context, find_context
+from scheduler.models.mirror import Mirror
+from scheduler.services.mirrors import create_mirror
+from scheduler.services.names import free_name
 
 TEND_SECONDS = 0.25
 REDIS_SECONDS = 10.0
@@ -32,7 +39,14 @@ class Command(BaseCommand):
     help = "Start Podium: database, broker, worker, runner and web server."
     requires_system_checks: list[str] = []
 
+    def add_arguments(self, parser: ArgumentParser) -> None:
+        parser.add_argument(
+            "--watch", action="append", default=[], metavar="CONTEXT",
+            help="also keep a mirror of this kubeconfig context (repeatable)",
+        )  # fmt: skip
+
     def handle(self, **options: Any) -> None:
+        self.contexts = list(dict.fromkeys(options["watch"]))
         self.began = time.monotonic()
         self.stopping = threading.Event()
         self.supervisor = Supervisor(self.say)
@@ -40,7 +54,7 @@ class Command(BaseCommand):
             self.start()
             while not self.stopping.wait(TEND_SECONDS):
                 self.supervisor.tend()
-        except StartError as fault:
+        except (StartError, PodiumError) as fault:
             self.stderr.write(f"error: {fault}", self.style.ERROR)
             sys.exit(1)
         finally:
@@ -53,6 +67,7 @@ class Command(BaseCommand):
 
     def start(self) -> None:
         """Cheap checks first, then the slow things side by side."""
+        contexts = [find_context(settings.PODIUM_KUBECONFIG, name) for name in self.contexts]
         self.lock = preflight.lock_data_directory(settings.DATA_DIR)
         # Kept open here: while the web server is started again, browsers wait instead of being refused.
         self.listener = listener = preflight.listen(settings.HOST, settings.PORT)
@@ -71,11 +86,21 @@ class Command(BaseCommand):
             bootstrap.migrate()
             password = bootstrap.first_start(self.say)
             self.start_child("runner")
+            mirrors = [self.start_watcher(context) for context in contexts]
             gathered.result()
         self.start_child("web", f"--fd={listener.fileno()}", fds=[listener.fileno()])
         if self.wait_for_web():
             token = bootstrap.create_admin_token()
             self.say("\n".join(welcome(address, password, time.monotonic() - self.began, token)))
+            for name in mirrors:
+                self.say(f"Mirror (log in to see it): {address.rstrip('/')}{reverse('board', args=(name,))}")
+
+    def start_watcher(self, context: Context) -> str:
+        """Resume the mirror of a context, or create one named after it. Return its name."""
+        mirror = Mirror.objects.filter(context=context.name).order_by("managed", "pk").first()
+        name = (mirror or create_mirror(free_name(context.name), context.name)).cluster.name
+        self.start_child("watch", name, f"--context={context.name}")
+        return name
 
     def start_redis(self) -> None:
         if not settings.REDIS_EMBEDDED:

@@ -13,7 +13,7 @@ class ClusterClock extends HTMLElement {
     this.millis = h('span', { class: 'hide-s' });
     this.event = h('a', { class: 'hide-m', title: 'Permanent link to this event' });
     this.replaceChildren(
-      h('span', { title: 'Virtual time since the simulation started' }, this.hours, this.whole, this.millis),
+      h('span', { title: store.state.cluster.start_us ? 'Virtual time since the simulation started' : 'Time in UTC' }, this.hours, this.whole, this.millis),
       this.event,
     );
   }

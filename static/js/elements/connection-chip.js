@@ -5,6 +5,7 @@ const LOOKS = {
   connecting: ['chip', 'Connecting', 'Connecting to the server'],
   live: ['chip chip-ok', 'Running', 'The simulation is running on a snapshot of the cluster'],
   paused: ['chip', 'Paused', 'The simulation is paused. This is a snapshot, not a live cluster'],
+  mirror: ['chip', 'Mirror', 'This cluster follows a live one. The banner says whether it is current'],
   reconnecting: [
     'chip chip-warn',
     'Reconnecting',
@@ -27,13 +28,14 @@ class ConnectionChip extends HTMLElement {
   }
 
   update({ link, cluster }) {
-    const look = link.state === 'live' && cluster.wanted !== 'running' ? 'paused' : link.state;
+    const { mirror } = document.documentElement.dataset;
+    const look = link.state === 'live' && cluster.wanted !== 'running' ? (mirror ? 'mirror' : 'paused') : link.state;
     const key = `${look} ${cluster.executor}`;
     this.since = link.state === 'reconnecting' ? link.since : 0;
     if (key === this.drawn) return;
     this.drawn = key;
     const [looks, word, title] = LOOKS[look];
-    this.word = h('span', {}, link.state === 'live' ? h('span', { class: 'connection-source' }, 'Snapshot · ') : '', word);
+    this.word = h('span', {}, link.state === 'live' && !mirror ? h('span', { class: 'connection-source' }, 'Snapshot · ') : '', word);
     const parts = [
       h(
         'span',
@@ -42,7 +44,7 @@ class ConnectionChip extends HTMLElement {
         this.word,
       ),
     ];
-    if (cluster.executor in EXECUTORS) {
+    if (!mirror && cluster.executor in EXECUTORS) {
       const [executor, why] = EXECUTORS[cluster.executor];
       parts.push(h('span', { class: 'chip chip-line hide-m', title: why }, icon('info'), h('span', {}, executor)));
     }

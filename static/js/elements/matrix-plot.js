@@ -121,7 +121,7 @@ function summary(cycle) {
   const { totals, final } = totalsOf(cycle);
   const leader = totals ? cycle.rows.names[totals.indexOf(Math.max(...totals))] : '';
   const lead = leader
-    ? `; ${cycle.winner || leader} ${final ? 'leads' : 'leads so far'} with ${Math.max(...totals)}`
+    ? `; ${totals[cycle.rows.names.indexOf(cycle.winner)] === Math.max(...totals) ? cycle.winner : leader} ${final ? 'leads' : 'leads so far'} with ${Math.max(...totals)}`
     : '';
   return `Scores of ${plural(cycle.feasible, 'feasible node')} by ${plural(cycle.algorithms.length, 'plugin')}${lead}. Press M to navigate cells, T for the table.`;
 }

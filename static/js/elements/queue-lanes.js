@@ -37,7 +37,7 @@ class QueueLanes extends HTMLElement {
       h(
         'header',
         { class: 'pane-head' },
-        h('h2', {}, 'Queues'),
+        h('h2', {}, document.documentElement.dataset.mirror ? 'Queues (inferred)' : 'Queues'),
         this.waiting,
         h('span', { class: 'push' }),
         h('div', { class: 'filter lane-filter' }, icon('search'), this.filter),

@@ -15,6 +15,7 @@ const SIGNS = [
   ['held', 'subset unschedulable'],
   ['back', 'subset schedulable'],
   ['scenario', 'scenario'],
+  ['gap', 'gap in the mirror'],
   ['undo', 'undo or redo'],
   ['undone', 'undone'],
 ];

@@ -29,6 +29,8 @@ export function shape(sign, wide = false) {
       return s('path', { class: 'no-m', d: 'M3.5 0a3.5 3.5 0 1 1-7 0a3.5 3.5 0 1 1 7 0zM-3.5 0h7' });
     case 'back':
       return s('path', { class: 'back-m', d: 'M3.5 0a3.5 3.5 0 1 1-7 0a3.5 3.5 0 1 1 7 0zM-1.5 0l1.2 1.4 2-2.6' });
+    case 'gap':
+      return s('path', { class: 'no-m', d: 'm-3.5 4 3-8m1 8 3-8' });
     case 'undo':
       return s('path', { class: 'pre-m', d: 'M2.5-3.5-2.5 0l5 3.5' });
     default:
@@ -69,12 +71,13 @@ export function times(all, off, place, cluster, width) {
   all.forEach((mark, at) => {
     if (off.has(mark.seq)) return;
     const text = clock(mark.at_us, cluster.start_us, fine);
-    if (text === last || place(at) < next || place(at) + LABEL_WIDTH > width + 16) return;
+    const labelWidth = Math.max(LABEL_WIDTH, text.length * 8);
+    if (text === last || place(at) < next || place(at) + labelWidth > width + 16) return;
     parts.push(
       s('line', { class: 'grid', x1: place(at), x2: place(at), y1: 0, y2: 50 }),
       s('text', { x: place(at), y: 62, dx: 3 }, text),
     );
-    [last, next] = [text, place(at) + LABEL_WIDTH];
+    [last, next] = [text, place(at) + labelWidth];
   });
   return parts;
 }

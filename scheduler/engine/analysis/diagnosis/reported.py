@@ -6,11 +6,14 @@ from dataclasses import dataclass
 from typing import Any, cast
 
 from scheduler.engine.analysis.workloads import WorkloadSummary, summarize_workloads
+from scheduler.engine.framework import Code
+from scheduler.engine.framework.reasons import decode_fit_error
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, PodStatus, Workload, api_kind
 from scheduler.engine.objects.base import get_key, namespace_of, read_field
 from scheduler.engine.objects.events import Event
 from scheduler.engine.objects.pods import ContainerState
 from scheduler.engine.objects.storage import ObjectReference, PersistentVolumeClaim
+from scheduler.engine.runtime.diagnosis import Refusal
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.claims import claims_named, is_bound
 
@@ -42,6 +45,13 @@ def read_scheduled_condition(pod: Pod) -> Report | None:
                 return None
             return Report("PodScheduled condition", one.reason or "Unschedulable", one.message or "")
     return None
+
+
+def read_refusals(message: str) -> tuple[Refusal, ...]:
+    """Return the reasons in a real scheduler's message, which names neither the nodes nor the status codes."""
+    error = decode_fit_error(message)
+    reasons = error.reasons or ([(error.pod_reason, error.node_count or 0)] if error.pod_reason else [])
+    return tuple(Refusal(one.code.plugin, one.message, Code.UNSCHEDULABLE.label, nodes) for one, nodes in reasons)
 
 
 def list_waiting_containers(pod: Pod) -> list[Report]:

@@ -1,0 +1,22 @@
+"""The forms of the Mirror page."""
+
+from datetime import UTC
+
+from django import forms
+from django.utils import timezone
+
+from scheduler.engine.clock import SECOND_US
+from scheduler.services.mirrors import MAX_RETENTION
+
+
+class TimeForm(forms.Form):
+    time = forms.DateTimeField(error_messages={"invalid": "Enter a date and time, such as 2026-01-31 03:12."})
+
+    def read_time_us(self) -> int | None:
+        """Return None if the input is invalid. A time without an offset is in UTC."""
+        with timezone.override(UTC):
+            return int(self.cleaned_data["time"].timestamp() * SECOND_US) if self.is_valid() else None
+
+
+class RetentionForm(forms.Form):
+    days = forms.FloatField(min_value=0.01, max_value=MAX_RETENTION.days)

@@ -1,0 +1,108 @@
+"""The Mirror page, the status that every page polls, and the way from any page to the same page of a branch."""
+
+from datetime import timedelta
+
+from django.contrib import messages
+from django.core.exceptions import PermissionDenied
+from django.http import HttpRequest, HttpResponse, HttpResponseBase
+from django.shortcuts import redirect, render
+from django.urls import reverse
+from django.views.decorators.http import require_POST
+
+from dashboard.common import actions
+from dashboard.common.branches import announce_branch
+from dashboard.common.formatting import clock
+from dashboard.common.views import NotThere, cluster_or_404, cluster_view, paged, show
+from dashboard.mirror.forms import RetentionForm, TimeForm
+from dashboard.mirror.presenters import build_status
+from scheduler import services, store
+from scheduler.engine.analysis.agreement import PRESETS, REASONS, describe_reasons
+from scheduler.engine.errors import Refused
+from scheduler.models import Cluster
+from scheduler.models.mirror import Mirror
+from scheduler.selectors.mirrors import WINDOW, list_bindings, list_gaps
+from scheduler.services.access import may_create, may_delete
+from scheduler.services.addresses import own_address
+from scheduler.services.mirrors import set_retention
+
+LISTED_GAPS = 20
+BINDINGS_PER_PAGE = 25
+
+
+def _get_mirror(cluster: Cluster) -> Mirror:
+    if not hasattr(cluster, "mirror"):
+        raise NotThere(f"Cluster `{cluster.name}` is not a mirror.", (reverse("board", args=(cluster.name,)), "Board"))
+    return cluster.mirror
+
+
+@cluster_view
+def show_mirror(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
+    """With `?time=`, go to the cycles up to that time."""
+    status = build_status(_get_mirror(cluster))
+    form = TimeForm(request.GET if "time" in request.GET else None)
+    oldest = next(store.events_between(cluster.pk, (born := store.born_seq(cluster.pk)) - 1, born))
+    if (at_us := form.read_time_us()) is not None:
+        if at_us >= oldest.at_us:
+            return redirect(f"{reverse('cycles', args=(cluster.name,))}?at={store.find_seq_at(cluster.pk, at_us)}")
+        form.add_error("time", f"History begins at {clock(oldest.at_us, cluster.start_us)} UTC.")
+    agreement, only_different = status["agreement"], "different" in request.GET
+    bindings = [one for one in list_bindings(cluster) if not only_different or one.observation.verdict != "best"]
+    page = paged(request, bindings, BINDINGS_PER_PAGE)
+    return show(
+        request,
+        "mirror/page.html",
+        "mirror",
+        cluster,
+        **status,
+        window=WINDOW,
+        reasons=[(REASONS.get(name, name), number) for name, number in agreement.reasons.most_common()],
+        presets=[(name, agreement.presets[name]) for name in PRESETS],
+        bindings=[(one, clock(one.at_us, cluster.start_us), describe_reasons(one.observation)) for one in page],
+        paging=page,
+        only_different=only_different,
+        gaps=[
+            (one, clock(one.since_us, cluster.start_us), clock(one.until_us, cluster.start_us))
+            for one in list_gaps(cluster, LISTED_GAPS)
+        ],
+        form=form,
+        oldest=clock(oldest.at_us, cluster.start_us),
+        days=f"{cluster.mirror.retention / timedelta(days=1):g}",
+        may_prune=may_delete(request.user),
+    )
+
+
+@cluster_view
+def show_status(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    return render(request, "mirror/_status.html", build_status(_get_mirror(cluster)))
+
+
+@require_POST
+def open_branch(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    """Branch at the latest event, and open the page `next` there."""
+    actions.check(request)
+    if not may_create(request.user):
+        raise PermissionDenied("Creating a branch requires permission to add clusters.")
+    origin = _get_mirror(cluster_or_404(cluster)).cluster
+    board = reverse("board", args=(origin.name,))
+    try:
+        branch = services.cluster_branch(origin.pk, actor=request.user.get_username())
+    except Refused as error:
+        messages.error(request, str(error))
+        return redirect(board)
+    announce_branch(request, origin.name, branch)
+    page = own_address(request.POST.get("next", ""))
+    is_shared = page.startswith(board) and not page.startswith(reverse("mirror", args=(origin.name,)))
+    return redirect(reverse("board", args=(branch.name,)) + (page.removeprefix(board) if is_shared else ""))
+
+
+@require_POST
+def change_retention(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    if not may_delete(request.user):
+        raise PermissionDenied("A shorter retention deletes history, which requires permission to delete clusters.")
+    mirror, form = _get_mirror(cluster_or_404(cluster)), RetentionForm(request.POST)
+    if form.is_valid():
+        set_retention(mirror.pk, timedelta(days=form.cleaned_data["days"]))
+        messages.success(request, "Retention changed.")
+    else:
+        messages.error(request, f"Retention was not changed: {form.errors['days'][0]}")
+    return redirect("mirror", cluster)

@@ -1,0 +1,22 @@
+"""Template tags for mirrors."""
+
+from hashlib import sha256
+from typing import Any
+
+from django import template
+
+from dashboard.mirror.presenters import build_status
+from scheduler.models.mirror import Mirror
+
+register = template.Library()
+
+
+@register.inclusion_tag("mirror/_status.html")
+def mirror_status(mirror: Mirror) -> dict[str, Any]:
+    return build_status(mirror)
+
+
+@register.filter
+def digest(value: object) -> str:
+    """A key by which a page that follows a mirror recognizes a part that has not changed."""
+    return sha256(ascii(value).encode()).hexdigest()[:16]

@@ -1,0 +1,81 @@
+"""Reads of a mirror: its real bindings, their agreement with Podium, its gaps, and why its pods are pending."""
+
+from collections import Counter
+from datetime import datetime
+from typing import NamedTuple
+
+import msgspec
+from django.db.models import Count
+
+from scheduler import store
+from scheduler.engine.analysis.agreement import Agreement, summarize_agreement
+from scheduler.engine.analysis.diagnosis.reported import read_refusals
+from scheduler.engine.events import Observation
+from scheduler.engine.explain.pending.text import sort_rejections
+from scheduler.engine.queue.entry import ERROR_BACKOFF, GATED, UNSCHEDULABLE
+from scheduler.models import Cluster, Event, Pod
+from scheduler.selectors.cache import LRUCache
+
+WINDOW = 1_000  # bindings in the agreement rate
+_bindings: LRUCache[tuple[int, datetime, int], list["Binding"]] = LRUCache(8)
+
+
+class Binding(NamedTuple):
+    cycle: int
+    at_us: int
+    pod: str
+    node: str
+    observation: Observation
+
+
+class Gap(NamedTuple):
+    """`relisted` is the resource that was listed again, or "" if every change was seen, but late."""
+
+    seq: int
+    since_us: int
+    until_us: int
+    relisted: str
+
+
+def list_bindings(cluster: Cluster) -> list[Binding]:
+    """Return the latest bindings under the current profile, newest first. The list is shared: read only."""
+
+    def read() -> list[Binding]:
+        changed = store.newest_of_kind(cluster.pk, "ProfileChanged", 0, cluster.seq)
+        rows = Event.objects.filter(cluster=cluster, kind="CycleFinished", outcome="bound", seq__lte=cluster.seq)
+        rows = rows.filter(seq__gt=changed[0].seq if changed else 0).order_by("-seq")[:WINDOW]
+        return [
+            Binding(one["number"], at_us, one["pod"], one["decision"]["node"], msgspec.convert(seen, Observation))
+            for at_us, one in rows.values_list("at_us", "payload")
+            if (seen := one.get("observation"))
+        ]
+
+    return _bindings.of((cluster.pk, cluster.created, cluster.seq), read)
+
+
+def get_agreement(cluster: Cluster) -> Agreement:
+    return summarize_agreement(one.observation for one in list_bindings(cluster))
+
+
+def list_gaps(cluster: Cluster, limit: int) -> list[Gap]:
+    rows = store.newest_of_kind(cluster.pk, "GapObserved", 0, cluster.seq, limit)
+    return [Gap(row.seq, row.payload["since_us"], row.at_us, row.payload.get("relisted", "")) for row in rows]
+
+
+def count_pending_pods(cluster: Cluster) -> Counter[str]:
+    """Count the pods without a node by the cause that the real scheduler reported. There are few distinct causes."""
+    pods = Pod.objects.filter(cluster=cluster, node_name="", status__in=("Pending", "SchedulingGated")).order_by()
+    causes: Counter[str] = Counter()
+    for queue, message, number in pods.values_list("queue", "message").annotate(rows=Count("pk")):
+        causes[_name_cause(queue, message)] += number
+    return causes
+
+
+def _name_cause(queue: str, message: str) -> str:
+    if queue != UNSCHEDULABLE:
+        return {"": "other_scheduler", GATED: "gated", ERROR_BACKOFF: "scheduler_error"}.get(queue, "not_attempted")
+    refusals = sort_rejections(read_refusals(message))
+    if not refusals:
+        return "other"
+    reason = refusals[0].decode_reason()
+    return f"insufficient_{reason.resource}" if reason.resource else reason.code.name.lower()

@@ -1,0 +1,15 @@
+"""Names for new clusters."""
+
+import re
+from pathlib import PurePath
+
+from scheduler.models import Cluster
+
+
+def free_name(file_name: str) -> str:
+    """A name for a cluster out of the name of a file or a context, with a number where it is taken."""
+    stem = PurePath(file_name).name.split(".")[0].lower()
+    base = re.sub(r"[^a-z0-9]+", "-", stem).strip("-")[:55].strip("-") or "cluster"
+    taken = set(Cluster.objects.filter(name__startswith=base).values_list("name", flat=True))
+    numbered = (f"{base}-{number}" for number in range(2, len(taken) + 3))
+    return base if base not in taken else next(name for name in numbered if name not in taken)
