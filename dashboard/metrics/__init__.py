@@ -13,7 +13,6 @@ from dashboard.metrics.counters import counters, histograms
 from dashboard.metrics.families import Numbers, family_of
 from dashboard.metrics.gauges import gauges
 from dashboard.metrics.mirrors import collect_mirrors
-from scheduler.engine.state.tally import TallyData
 from scheduler.models import Cluster
 from scheduler.services.counters import read_counters
 from scheduler.services.restrictions import Reader, get_visible_clusters
