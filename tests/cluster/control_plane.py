@@ -92,13 +92,18 @@ class ControlPlane(ExitStack):
         )
         self.wait_until(lambda: self.request("GET", "/readyz") and self.request("GET", "/api/v1/namespaces/default"))
 
-    def start_scheduler(self, config=None, verbosity=0):
+    def restart_api_server(self):
+        self._spawn("kube-apiserver", *self.processes["kube-apiserver"].args[1:])
+        self.wait_until(lambda: self.request("GET", "/readyz"))
+
+    def start_scheduler(self, config=None, verbosity=0, rate_limited=False):
         """`config`: fields of a KubeSchedulerConfiguration. Verbosity 10 logs every score."""
+        limits = {} if rate_limited else {"qps": 5000, "burst": 5000}
         config = {
             "apiVersion": "kubescheduler.config.k8s.io/v1",
             "kind": "KubeSchedulerConfiguration",
             **(config or {}),
-            "clientConnection": {"kubeconfig": str(self.kubeconfig), "qps": 5000, "burst": 5000},
+            "clientConnection": {"kubeconfig": str(self.kubeconfig), **limits},
             "leaderElection": {"leaderElect": False},
         }
         (self.directory / "scheduler.json").write_text(json.dumps(config))

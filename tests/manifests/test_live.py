@@ -122,7 +122,7 @@ def test_the_wait_for_an_answer_can_be_cancelled(api):
 def test_the_documented_role_allows_just_what_is_listed(settings):
     role = yaml.safe_load((settings.BASE_DIR / "docs/import.md").read_text().split("```")[1].removeprefix("yaml"))
     assert role["rules"] == [
-        {"apiGroups": [group], "resources": list(names), "verbs": ["list"]} for group, names in RESOURCES.items()
+        {"apiGroups": [group], "resources": list(names), "verbs": ["get", "list", "watch"]} for group, names in RESOURCES.items()
     ]
 
 

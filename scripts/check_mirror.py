@@ -1,0 +1,167 @@
+"""Check `podium watch` against a real control plane.
+
+    python -m scripts.check_mirror BIN_DIR faults [--changes 5000]      the mirror equals a fresh list
+    python -m scripts.check_mirror BIN_DIR agreement [--nodes 60] [--pods 600] [--most-allocated]
+    python -m scripts.check_mirror BIN_DIR load [--nodes 1000] [--pods 10000]
+
+BIN_DIR holds etcd, kubectl and the Kubernetes servers. `load` lets the scheduler bind the pods at its default rate
+limit, then replaces each of them, and reports lag, memory and bytes stored. It needs Linux.
+"""
+
+import argparse
+import json
+import os
+import random
+import sys
+import tempfile
+import threading
+import time
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+
+from scripts.temporary import temporary_site
+from tests.cluster.control_plane import ControlPlane
+
+BACKLOG = 300  # pending pods, so that the scheduler never waits for the script
+MOST_ALLOCATED = {"name": "NodeResourcesFit", "args": {"scoringStrategy": {"type": "MostAllocated"}}}
+
+
+def check_faults(plane: ControlPlane, options: argparse.Namespace) -> bool:
+    from tests.cluster import mirror_check
+
+    plane.start_controllers()
+    plane.start_scheduler()
+    problems, figures = mirror_check.check_faults(plane, os.environ, options.changes, rounds=3, seed=options.seed)
+    print(*problems[:20], json.dumps({**figures, "problems": len(problems)}, indent=2), sep="\n")
+    return not problems
+
+
+def check_agreement(plane: ControlPlane, options: argparse.Namespace) -> bool:
+    from tests.cluster import mirror_check
+
+    plane.start_scheduler({"profiles": [{"pluginConfig": [MOST_ALLOCATED]}]} if options.most_allocated else None)
+    nodes, pods = options.nodes or 60, options.pods or 600
+    agreement, different = mirror_check.check_agreement(plane, os.environ, nodes, pods, seed=options.seed)
+    print(*different[:10], agreement, agreement.suggest_preset(), sep="\n")
+    return "preset MostAllocated" in agreement.suggest_preset() if options.most_allocated else agreement.rate == 1
+
+
+class Load:
+    """Times each binding twice: when an independent watch sees it, and when it can be read from the database."""
+
+    def __init__(self, plane: ControlPlane, cluster_id: int, pid: int) -> None:
+        self.plane, self.cluster_id, self.pid = plane, cluster_id, pid
+        self.bound: dict[str, float] = {}
+        self.stored: dict[str, float] = {}
+        self.changes = 0
+        self.stopping = threading.Event()
+
+    def watch_pods(self) -> None:
+        version = self.plane.request("GET", "/api/v1/pods?limit=1")["metadata"]["resourceVersion"]
+        headers = {"Authorization": f"Bearer {self.plane.token}"}
+        while not self.stopping.is_set():
+            path = f"/api/v1/pods?watch=true&timeoutSeconds=5&resourceVersion={version}"
+            for line in self.plane.http.request("GET", path, headers=headers, preload_content=False):
+                pod = json.loads(line)["object"]
+                version, self.changes = pod["metadata"]["resourceVersion"], self.changes + 1
+                if pod["spec"].get("nodeName"):
+                    self.bound.setdefault(pod["metadata"]["name"], time.time())
+
+    def poll_database(self) -> None:
+        from scheduler.models import Event
+
+        seq, events = 0, Event.objects.filter(cluster=self.cluster_id, kind="CycleFinished", outcome="bound")
+        while not self.stopping.wait(0.05):
+            rows, now = list(events.filter(seq__gt=seq).order_by("seq").values_list("seq", "object_key")), time.time()
+            self.stored.update({key.rpartition("/")[2]: now for _, key in rows})
+            seq = rows[-1][0] if rows else seq
+
+    def read_usage(self) -> tuple[int, float]:
+        """Return the watcher's resident MiB and CPU seconds."""
+        fields = Path(f"/proc/{self.pid}/stat").read_text().split()
+        return int(fields[23]) * os.sysconf("SC_PAGESIZE") >> 20, sum(map(int, fields[13:15])) / os.sysconf(
+            "SC_CLK_TCK"
+        )
+
+
+def measure_database() -> int:
+    from django.db import connection
+
+    with connection.cursor() as cursor:
+        cursor.execute("SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()")
+        return int(cursor.fetchone()[0])
+
+
+def check_load(plane: ControlPlane, options: argparse.Namespace) -> bool:
+    from scheduler.selectors.mirrors import get_agreement
+    from tests.cluster.mirror_check import NODES, PODS, Watch, build_node, build_pod, compare_with_list
+
+    rng, pods = random.Random(options.seed), options.pods or 10_000
+    for number in range(options.nodes or 1_000):
+        plane.request("POST", NODES, build_node(rng, f"node-{number}"))
+    plane.start_scheduler(rate_limited=True)
+    with Watch(plane, "load", os.environ) as watch:
+        load = Load(plane, watch.cluster.pk, watch.process.pid)
+        threads = [threading.Thread(target=target, daemon=True) for target in (load.watch_pods, load.poll_database)]
+        for thread in threads:
+            thread.start()
+        began, memory, sizes, cpu = time.time(), [], [], load.read_usage()[1]
+        for number in range(2 * pods):
+            while number - len(load.bound) > BACKLOG:
+                time.sleep(0.02)
+            plane.request("POST", PODS, build_pod(rng, f"pod-{number}"))
+            if number >= pods:
+                plane.request("DELETE", f"{PODS}/pod-{number - pods}", {"gracePeriodSeconds": 0})
+            if (number + 1) % (pods // 5) == 0:
+                memory.append(load.read_usage()[0])
+                sizes.append((measure_database(), load.changes))
+                print(
+                    f"{number + 1:,} pods created, {len(load.stored):,} bindings stored, {memory[-1]} MiB", flush=True
+                )
+        plane.wait_until(lambda: len(load.stored) == len(load.bound) == 2 * pods)
+        seconds, cpu = time.time() - began, load.read_usage()[1] - cpu
+        load.stopping.set()
+        for thread in threads:
+            thread.join()
+        watch.wait_until_current()
+        problems = list(compare_with_list(plane, watch.cluster))
+        agreement = get_agreement(watch.cluster)
+    lags = np.array([load.stored[name] - at for name, at in load.bound.items()])
+    figures: dict[str, Any] = {
+        "bindings a second": round(2 * pods / seconds, 1),
+        "lag in seconds": {f"p{share}": round(float(np.percentile(lags, share)), 2) for share in (50, 95, 100)},
+        "watcher's share of a core": round(cpu / seconds, 2),
+        "MiB while filling": memory[:5],
+        "MiB while replacing": memory[5:],
+        "bytes per change while replacing": round((sizes[-1][0] - sizes[4][0]) / (sizes[-1][1] - sizes[4][1])),
+        "agreement": repr(agreement),
+        "differences from a fresh list": len(problems),
+    }
+    print(json.dumps(figures, indent=2))
+    return not problems
+
+
+def main() -> int:
+    checks = {"faults": check_faults, "agreement": check_agreement, "load": check_load}
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("binaries", type=Path)
+    parser.add_argument("check", choices=checks)
+    parser.add_argument("--changes", type=int, default=5_000)
+    parser.add_argument("--nodes", type=int)
+    parser.add_argument("--pods", type=int)
+    parser.add_argument("--most-allocated", action="store_true", help="give the real scheduler another profile")
+    parser.add_argument("--seed", type=int, default=1)
+    options = parser.parse_args()
+    with (
+        temporary_site(),
+        tempfile.TemporaryDirectory() as directory,
+        ControlPlane(options.binaries.absolute(), Path(directory)) as plane,
+    ):
+        plane.start_api_server()
+        return 0 if checks[options.check](plane, options) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
