@@ -1,29 +1,21 @@
-"""A dump of a real control plane (a later Kubernetes): every pending pod is refused for the same reasons.
+"""A dump of a real 1.36 control plane: every Unschedulable pod gets the recorded message. Needs PODIUM_DATA_DIR."""
 
-Needs PODIUM_DATA_DIR. A condition is the word of the pod's last attempt, so pods that were bound later are left out.
-Not compared: taints, which v1.36 does not name any more, and what PreBind
-waited for. Of a gated pod only that it is gated.
-"""
-
+import gzip
 import json
 import os
-import re
+from dataclasses import replace
 from functools import cache
 from pathlib import Path
 
 import pytest
 
-from scheduler.engine.clock import from_rfc3339
 from scheduler.management.explaining import explain
 from scheduler.management.offline import Input, read
 
 REAL = Path(os.environ.get("PODIUM_DATA_DIR") or "/nonexistent") / "real-1.36"
 pytestmark = pytest.mark.skipif(not REAL.is_dir(), reason="PODIUM_DATA_DIR is not set")
 
-WITH_CLAIMS, GATED, IN_PRE_BIND, NOT_OURS = (
-    "ml/too-many-devices", "stuck/gated", "stuck/waiting-for-provisioner", "stuck/other-scheduler",
-)  # fmt: skip
-_AFTER_THE_REASONS = re.compile(r"\. (no new claims|still not schedulable|preemption:|not found)")
+GATED, IN_PRE_BIND, NOT_OURS = "stuck/gated", "stuck/waiting-for-provisioner", "stuck/other-scheduler"
 
 
 @cache
@@ -35,52 +27,42 @@ def truth() -> dict[str, dict]:
     return json.loads((REAL / "ground-truth.json").read_text())["pending"] if REAL.is_dir() else {}
 
 
+@cache
+def read_pod_watch() -> list[dict]:
+    with gzip.open(REAL / "session-pods-watch.json.gz") as lines:
+        return [json.loads(line) for line in lines]
+
+
 def explained(key: str):
-    """The attempt on the cluster of the pod's last word."""
-    events = [from_rfc3339(event["time"]) for event in truth()[key]["events"]]
-    last = max(events, default=None)
-    known = [one for one in dump().manifests if last is None or bound_us(one) <= last]
-    (one,) = explain(Input(known, dump().configuration, dump().profiles, []), key, sample=False)
+    """The attempt with the pods that existed when the scheduler wrote the pod's message."""
+    message, pods = (truth()[key].get("condition") or {}).get("message"), {}
+    for event in read_pod_watch():
+        pod = event["object"]
+        name = "{namespace}/{name}".format_map(pod["metadata"])
+        pods[name] = pod
+        if event["type"] == "DELETED":
+            del pods[name]
+        if name == key and any(one.get("message") == message for one in pod["status"].get("conditions", [])):
+            break
+    others = [one for one in dump().manifests if one["kind"] != "Pod"]
+    (one,) = explain(replace(dump(), manifests=[*others, *pods.values()]), key, sample=False)
     return one
 
 
-def bound_us(manifest: dict) -> int:
-    if manifest["kind"] != "Pod" or not manifest["spec"].get("nodeName"):
-        return 0
-    conditions = manifest["status"].get("conditions", [])
-    times = [one["lastTransitionTime"] for one in conditions if one["type"] == "PodScheduled"]
-    return max(map(from_rfc3339, times), default=0)
-
-
-def reasons(message: str) -> set[str]:
-    """Without the number of nodes, what follows the reasons, and the taints' names."""
-    told = _AFTER_THE_REASONS.split(message.partition(" available: ")[2])[0].rstrip(".")
-    parts = (re.sub(r"^\d+ ", "", part) for part in re.split(r", (?=\d+ )", told))
-    return {re.sub(r"untolerated taint \{.*\}", "untolerated taint(s)", part) for part in parts}
-
-
-COMPARED = [key for key in truth() if key not in (WITH_CLAIMS, GATED, IN_PRE_BIND, NOT_OURS)]
+COMPARED = [key for key in truth() if key not in (GATED, IN_PRE_BIND, NOT_OURS)]
 
 
 @pytest.mark.parametrize("key", COMPARED)
-def test_every_pending_pod_is_refused_for_the_recorded_reasons(key):
-    found = explained(key).cycle.decision
-    assert found.outcome == "unschedulable"
-    assert reasons(found.message) == reasons(truth()[key]["condition"]["message"]) != {""}
+def test_every_unschedulable_pod_gets_the_recorded_message(key):
+    assert explained(key).cycle.decision.message == truth()[key]["condition"]["message"]
 
 
-def test_all_but_four_are_compared():
-    assert len(COMPARED) == len(truth()) - 4 == 41
+def test_all_but_three_are_compared():
+    assert len(COMPARED) == 42
 
 
 def test_the_gated_pod_is_gated():
     assert explained(GATED).held.plugin == "SchedulingGates"
-
-
-def test_the_pod_with_resource_claims_gets_the_recorded_reasons():
-    assert reasons(explained(WITH_CLAIMS).cycle.decision.message) == reasons(
-        truth()[WITH_CLAIMS]["condition"]["message"]
-    )
 
 
 def test_the_pod_that_prebind_held_up_finds_its_node():
