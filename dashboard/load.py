@@ -13,9 +13,10 @@ from django.conf import settings
 from django.template.loader import render_to_string
 from django.urls import Resolver404, resolve
 
+from dashboard.api import is_api
 from dashboard.uploads import Application, Message, Receive, Send, reads_pages
 
-EXPENSIVE_ROUTES = frozenset({"pod-fixes", "node-drain"})
+EXPENSIVE_ROUTES = frozenset({"pod-fixes", "node-drain", "list-problems", "explain-pod", "list-cycle-nodes"})
 MAX_WAIT_SECONDS = 30
 RETRY_AFTER_SECONDS = 2
 REFUSAL_DELAY_SECONDS = 0.25  # slows down a client that ignores Retry-After
@@ -96,8 +97,8 @@ class LimitExpensiveRequests:
 
 async def _refuse(scope: Message, send: Send) -> None:
     headers = {"retry-after": str(RETRY_AFTER_SECONDS), "cache-control": "no-store"}
-    if reads_pages(scope):
-        text = render_to_string("429.html", {"sentence": BUSY})
+    if reads_pages(scope) and not is_api(scope["path"]):
+        text: str = render_to_string("429.html", {"sentence": BUSY})
         headers["content-type"] = "text/html; charset=utf-8"
     else:
         text = json.dumps({"ok": False, "error": BUSY})

@@ -30,6 +30,9 @@ class Client:
 
     def __init__(self, team: Team) -> None:
         self.url, self.session = team.url, team.log_in()
+        command = [sys.executable, ROOT / "manage.py", "token", "create", "admin", "--name", "check"]
+        token = subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
+        self.session.headers["Authorization"] = f"Bearer {token}"
         self.acknowledged: list[tuple[int, int | None]] = []
         self.created: list[str] = []
         self.uploads: list[str] = []
@@ -46,7 +49,7 @@ class Client:
 
     def step(self) -> bool:
         name = f"ack-{time.monotonic_ns()}"
-        if self.post(f"/api/v1/clusters/{CLUSTER}/objects", json={"objects": [kill_test.pod(name)]}):
+        if self.post(f"/api/v1/clusters/{CLUSTER}/objects", json=kill_test.pod(name)):
             self.created.append(name)
         if result := self.post(f"/c/{CLUSTER}/commands/", json={"command": "step"}):
             self.acknowledged.append((result["seq"], result["cycle"]))

@@ -158,4 +158,4 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
             return None
         cluster = Cluster.objects.filter(name=self.scope["url_route"]["kwargs"].get("cluster", "")).only("pk").first()
         may_be_anonymous = access.anonymous_may_read(host, client, headers, self.scope.get("http_version", "1.1"))
-        return cluster and Viewer(cluster.pk, self.scope["session"].session_key or "", may_be_anonymous)
+        return Viewer(cluster.pk, self.scope["session"].session_key or "", may_be_anonymous) if cluster else None
