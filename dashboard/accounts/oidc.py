@@ -60,7 +60,7 @@ def _report_failures() -> Iterator[None]:
     try:
         yield
     except Exception as error:
-        log.warning("OIDC login failed: %r", error)
+        log.warning("OIDC login failed with %s: %r", type(error).__name__, str(error))
         raise Refused(FAILED) from error
 
 
