@@ -20,7 +20,7 @@ from playwright.sync_api import expect, sync_playwright
 
 from scripts import kill_test
 from scripts.kill_test import CLUSTER, ROOT, wait_for
-from scripts.team import PARTS, SERVERS, Team, run_team
+from scripts.team import BASE_PATH, PARTS, SERVERS, Team, run_team
 
 IMPORTED_NODES = 5
 
@@ -92,8 +92,8 @@ def check_browser(team: Team) -> None:
             "api/v1/docs",
         ):
             page.goto(f"{team.url}/{path}")
-            links = page.locator("a[href^='/']").evaluate_all("links => links.map((one) => one.href)")
-            failures += [link for link in links if not link.startswith(f"{team.url}/")]
+            links = page.locator("a[href^='/']").evaluate_all("links => links.map((one) => one.getAttribute('href'))")
+            failures += [link for link in links if not link.startswith(f"{BASE_PATH}/")]
         assert not failures, failures
         print(f"browser: logged in, stepped and saw the heatmap; the step answered {step.value.status}")
 
