@@ -29,6 +29,14 @@ cluster = Cluster.objects.get(name="{CLUSTER}")
 events = cluster.events.order_by("seq").values_list("seq", "at_us", "kind", "payload")
 print(json.dumps([list(events), dict(cluster.pod_set.values_list("name", "node_name"))]))
 """
+WAIT_FOR_RUN = """
+import time
+from scheduler.models import Cluster
+for _ in range(600):
+    if Cluster.objects.get().cycle >= 100:
+        break
+    time.sleep(0.1)
+"""
 
 
 class Installation:
@@ -76,7 +84,7 @@ def write_cluster(file: Path, nodes: int, pods: int) -> None:
 def take_backups(original: Installation, directory: Path, count: int) -> list[Path]:
     files = [directory / f"backup{number}" for number in range(count)]
     with subprocess.Popen([*PODIUM, "run", CLUSTER, "--until", "idle"], env=original.environment) as run:
-        time.sleep(2)
+        original.run("shell", "--no-imports", "--command", WAIT_FOR_RUN)
         for file in files:
             started = time.monotonic()
             original.back_up(file)

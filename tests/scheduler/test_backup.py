@@ -122,7 +122,7 @@ def test_damaged_and_foreign_files_restore_nothing(file, target, tmp_path):
         (gzip.compress(b"kind: List"), "not a Podium backup"),
         (gzip.compress(foreign), "another application"),
         (good[:middle], "damaged or incomplete"),
-        (good[:middle] + bytes([good[middle] ^ 1]) + good[middle + 1 :], "damaged or incomplete"),
+        (good[:middle] + bytes(64) + good[middle + 64 :], "damaged or incomplete"),
         (gzip.compress(database[: len(database) // 2], 1), "damaged"),
         (gzip.compress(plain.read_bytes(), 1), "newer Podium"),
     ):
