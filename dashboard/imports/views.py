@@ -27,7 +27,7 @@ from scheduler.models import Cluster, Job
 from scheduler.services import import_jobs
 from scheduler.services.access import IMPORT, REPLACE
 from scheduler.services.mirrors import create_mirror
-from scheduler.services.restrictions import get_visible_clusters, get_visible_jobs
+from scheduler.services.restrictions import get_own_imports, get_visible_clusters
 
 ENDED = (Job.State.DONE, Job.State.FAILED, Job.State.CANCELLED)
 View = Callable[..., HttpResponseBase]
@@ -55,9 +55,7 @@ def own_job(view: View) -> View:
     @may_import
     @wraps(view)
     def with_job(request: HttpRequest, number: int) -> HttpResponseBase:
-        jobs = get_visible_jobs(request.user).filter(kind=import_jobs.KIND)
-        owned = jobs if request.user.is_superuser else jobs.filter(user__id=request.user.pk or 0)
-        return view(request, get_object_or_404(owned, pk=number))
+        return view(request, get_object_or_404(get_own_imports(request.user), pk=number))
 
     return with_job
 
@@ -82,7 +80,7 @@ def import_page(request: HttpRequest) -> HttpResponseBase:
         return _accepted(request, job)
     if request.method == "POST" and _is_scripted(request):
         return JsonResponse({"ok": False, "errors": form.errors.get_json_data()}, status=400)
-    recent = get_visible_jobs(request.user).filter(kind=import_jobs.KIND, user__id=request.user.pk or 0)[:5]
+    recent = get_own_imports(request.user).filter(user__id=request.user.pk or 0)[:5]
     page = show(
         request,
         "imports/page.html",

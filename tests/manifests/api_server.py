@@ -1,7 +1,8 @@
-"""A small API server on this machine, which lists page by page, and a kubeconfig for it."""
+"""A small API server on this machine, which lists page by page and serves watches, and a kubeconfig for it."""
 
 import json
 import threading
+from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, urlsplit
 
@@ -16,20 +17,43 @@ PODS = "/api/v1/pods"
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         address = urlsplit(self.path)
+        self.server.proxy_logins.add(self.headers["Proxy-Authorization"])
         self.server.asked.append(address.path)
         if self.server.hangs:
             self.server.ended.wait(5)
             return
-        status, body = self.answer(address.path, dict(parse_qsl(address.query)))
+        query = dict(parse_qsl(address.query))
+        status, body = self.answer(address.path, query)
         self.send_response(status)
+        if self.server.retry_after:
+            self.send_header("Retry-After", self.server.retry_after)
         self.send_header("Location", "/api/v1/secrets")
         self.end_headers()
-        self.wfile.write(json.dumps(body).encode())
+        with suppress(OSError):
+            if status == 200 and "watch" in query:
+                self.stream(address.path, int(query["resourceVersion"]))
+            else:
+                self.wfile.write(json.dumps(body).encode())
+
+    def stream(self, path, version):
+        server, generation = self.server, self.server.generation
+        if version < server.oldest:
+            self.wfile.write(json.dumps({"type": "ERROR", "object": {"kind": "Status", "code": 410}}).encode() + b"\n")
+            return
+        while generation == server.generation and not server.ended.is_set():
+            for number, where, line in list(server.changes):
+                if where == path and number > version:
+                    version = number
+                    self.wfile.write(line + b"\n")
+            server.ended.wait(0.05)
 
     def answer(self, path, query):
         first = int(query.get("continue", 0))
-        if self.headers["Authorization"] != f"Bearer {TOKEN}":
+        self.server.headers = self.headers
+        if self.headers["Authorization"] != f"Bearer {self.server.token}":
             return 401, {}
+        if once := self.server.once.get((path, first)):
+            return once.pop(0), {}
         if status := self.server.statuses.get((path, first)):
             return status, {"message": TOKEN}
         if "kruise" in path and not any(one.startswith(path) for one in self.server.lists):
@@ -37,27 +61,48 @@ class Handler(BaseHTTPRequestHandler):
         objects, end = self.server.lists.get(path, []), first + 2
         head = {"kind": f"{objects[0]['kind']}List", "apiVersion": objects[0]["apiVersion"]} if objects else {}
         items = [{key: value for key, value in one.items() if key not in head} for one in objects[first:end]]
-        return 200, {**head, "metadata": {"continue": str(end)} if end < len(objects) else {}, "items": items}
+        metadata = {"resourceVersion": str(self.server.version)} | (
+            {"continue": str(end)} if end < len(objects) else {}
+        )
+        return 200, {**head, "metadata": metadata, "items": items}
 
     def log_message(self, *args):
         pass
 
 
 class ApiServer(ThreadingHTTPServer):
-    """`lists`: objects by path. `statuses`: what is answered instead, by path and first index of the page."""
+    """`lists`: objects by path. `statuses`: what is answered instead, by path and first index of the page.
+
+    `once`: the same as lists that are used up.
+    """
+
+    request_queue_size = 128
 
     def __init__(self, kubeconfig):
         super().__init__(("127.0.0.1", 0), Handler)
         self.lists = {"/api/v1/nodes": [a_node("n1")], PODS: [a_pod(f"payroll-{n}", nodeName="n1") for n in range(5)]}
         self.asked, self.statuses, self.hangs, self.ended = [], {}, False, threading.Event()
-        self.kubeconfig = kubeconfig
+        self.kubeconfig, self.token, self.once, self.retry_after = kubeconfig, TOKEN, {}, ""
+        self.changes, self.version, self.oldest, self.generation = [], 1, 0, 0
+        self.proxy_logins = set()
         self.configure()
 
-    def configure(self, server="http://127.0.0.1:{port}", user=None):
+    def put(self, path, manifest, action="MODIFIED"):
+        """Add, replace or delete an object, and send that to the watches."""
+        others = [one for one in self.lists.get(path, []) if one["metadata"]["name"] != manifest["metadata"]["name"]]
+        self.lists[path] = others if action == "DELETED" else [*others, manifest]
+        self.version += 1
+        sent = {**manifest, "metadata": {**manifest["metadata"], "resourceVersion": str(self.version)}}
+        self.changes.append((self.version, path, json.dumps({"type": action, "object": sent}).encode()))
+
+    def end_watches(self):
+        self.generation += 1
+
+    def configure(self, server="http://127.0.0.1:{port}", user=None, **cluster):
         config = {
             "current-context": "prod",
             "contexts": [{"name": "prod", "context": {"cluster": "c", "user": "u"}}],
-            "clusters": [{"name": "c", "cluster": {"server": server.format(port=self.server_port)}}],
+            "clusters": [{"name": "c", "cluster": {"server": server.format(port=self.server_port), **cluster}}],
             "users": [{"name": "u", "user": user or {"token": TOKEN}}],
         }
         self.kubeconfig.write_text(json.dumps(config))

@@ -122,7 +122,8 @@ def test_the_wait_for_an_answer_can_be_cancelled(api):
 def test_the_documented_role_allows_just_what_is_listed(settings):
     role = yaml.safe_load((settings.BASE_DIR / "docs/import.md").read_text().split("```")[1].removeprefix("yaml"))
     assert role["rules"] == [
-        {"apiGroups": [group], "resources": list(names), "verbs": ["get", "list", "watch"]} for group, names in RESOURCES.items()
+        {"apiGroups": [group], "resources": list(names), "verbs": ["get", "list", "watch"]}
+        for group, names in RESOURCES.items()
     ]
 
 
@@ -138,3 +139,22 @@ def test_the_command_wants_one_source(arguments, capsys):
     with pytest.raises(SystemExit):
         call_command("import_cluster", "mine", *arguments)
     assert "either files" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("statuses", [[429] * 10, [500, 504, 503], [410], [410, 410]])
+def test_a_list_outlasts_what_kubectl_outlasts_and_no_page_is_read_twice(api, statuses):
+    api.once[PODS, 2], api.retry_after = list(statuses), "0"
+    report = read(api)
+    assert (report.of("Pod").found, report.total.taken, api.once[PODS, 2]) == (5, 6, [])
+
+
+def test_retries_end(api):
+    api.statuses[PODS, 0], api.retry_after = 429, "0"
+    assert "too busy" in refusal(api)
+    assert api.asked.count(PODS) == 11
+
+
+def test_a_broken_optional_group_is_a_warning(api):
+    api.lists["/apis/apps.kruise.io/v1beta1/clonesets"] = []
+    api.statuses["/apis/apps.kruise.io/v1beta1/clonesets", 0] = 500
+    assert [one.objects for one in read(api).warnings] == [("clonesets.apps.kruise.io",)]

@@ -1,0 +1,34 @@
+"""A page of a mirror that is left open."""
+
+# ruff: noqa: F811
+import re
+
+from playwright.sync_api import expect
+
+from scheduler.services.mirrors import create_mirror
+from tests.browser.conftest import elsewhere
+from tests.manifests.api_server import PODS, api  # noqa: F401
+from tests.scheduler.builders import a_pod
+from tests.scheduler.mirror.feed import NO_CPU, failing
+from tests.scheduler.mirror.running import watching
+
+
+def test_a_new_pending_pod_and_its_cause_appear_without_a_reload(visit, writer, api):
+    mirror, visitor = elsewhere(create_mirror, "prod", "prod"), visit().log_in()
+    with watching(api, mirror):
+        board, problems = visitor.open("/c/prod/"), visitor.context.new_page()
+        problems.goto(f"{visitor.site.url}/c/prod/problems/")
+        for page in (board, problems):
+            expect(page.locator("#mirror-status")).to_contain_text("Live mirror")
+            page.evaluate("window.notReloaded = true")
+        api.put(PODS, a_pod("huge", cpu="99"), "ADDED")
+        api.put(PODS, failing(a_pod("huge", cpu="99"), NO_CPU.replace("3", "1")))
+        expect(board.locator('.pod-card[data-key="default/huge"]')).to_contain_text("Insufficient cpu")
+        expect(board.get_by_role("heading", name="Queues (inferred)")).to_be_visible()
+        expect(problems.get_by_role("row", name="default/huge")).to_contain_text("Insufficient cpu")
+    for page in (board, problems):
+        expect(page.locator("#mirror-status")).to_contain_text("Stale mirror")
+        assert page.evaluate("window.notReloaded")
+    problems.close()
+    board.locator(".topbar").get_by_role("button", name="Advance to the next timer").click()
+    expect(board).to_have_url(re.compile(r"/c/prod-at-\d+/$"))

@@ -1,0 +1,128 @@
+"""The watcher against a small API server. tests/cluster has the same faults against a real one."""
+
+# ruff: noqa: F811
+import threading
+from argparse import ArgumentTypeError
+from datetime import timedelta
+
+import pytest
+from django.db import OperationalError
+
+from scheduler import services, store
+from scheduler.management import managed_mirrors
+from scheduler.management.commands.watch import parse_retention
+from scheduler.mirror import writer
+from scheduler.models import Cluster, Event, Pod
+from scheduler.models.mirror import Mirror
+from scheduler.services.mirrors import create_mirror, set_retention
+from tests.manifests.api_server import PODS, api  # noqa: F401
+from tests.scheduler.builders import a_cluster, a_pod
+from tests.scheduler.commands import run
+from tests.scheduler.mirror.running import wait_until, watching
+from tests.scheduler.other_process import database_url
+
+
+NAMESPACES = "/api/v1/namespaces"
+
+
+@pytest.fixture
+def mirror(api, transactional_db):
+    api.lists[NAMESPACES] = [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "kube-system", "uid": "1"}}]
+    return create_mirror("prod", "prod")
+
+
+def add_pod(api, name):
+    api.put(PODS, a_pod(name), "ADDED")
+    wait_until(Pod.objects.filter(name=name).exists)
+
+
+def list_gaps():
+    return [one.get("relisted") for one in Event.objects.filter(kind="GapObserved").values_list("payload", flat=True)]
+
+
+def test_it_resumes_without_a_list_and_lists_again_only_after_a_410(api, mirror, monkeypatch):
+    with watching(api, mirror) as lines:
+        wait_until(lambda: "In sync." in lines)
+        assert store.born_seq(mirror.pk) == Cluster.objects.get().seq
+        api.once[PODS, 0], api.retry_after = [429, 500], "0"
+        api.end_watches()
+        add_pod(api, "after-429")
+    assert Mirror.objects.get().is_stale
+    failures, write = [OperationalError("disk full")], writer.write_observed
+
+    def fail_once(*arguments):
+        if failures:
+            raise failures.pop()
+        return write(*arguments)
+
+    monkeypatch.setattr(writer, "write_observed", fail_once)
+    with watching(api, mirror) as lines:
+        add_pod(api, "after-restart")
+        assert list_gaps() == []
+        assert "disk full" in lines[0]
+        api.lists[PODS], api.version, api.oldest = api.lists[PODS][1:], 50, 50
+        api.end_watches()
+        wait_until(lambda: Pod.objects.count() == 6 and len(list_gaps()) == 2)
+        assert sorted(list_gaps()) == ["nodes", "pods"]
+        assert Event.objects.filter(kind="ObjectAdded", object_key__startswith="Pod/").count() == 7
+        set_retention(mirror.pk, timedelta(seconds=1))
+        wait_until(lambda: store.pruned_seq(mirror.pk))
+        services.cluster_delete(mirror.pk)
+        wait_until(lambda: "The mirror was deleted." in lines)
+    assert not [path for path in api.asked if "secret" in path or "configmap" in path]
+
+
+def test_forbidden_resources_are_named_and_a_second_watcher_takes_over(api, mirror):
+    api.statuses["/apis/batch/v1/jobs", 0] = 403
+    with watching(api, mirror) as first:
+        wait_until(lambda: "In sync." in first)
+        assert "jobs.batch" in Mirror.objects.get().warnings[0]
+        with watching(api, mirror):
+            wait_until(lambda: "Standing by" in first[-1])
+            add_pod(api, "second")
+        add_pod(api, "first-again")
+        api.statuses[PODS, 0] = 403
+        api.end_watches()
+        wait_until(lambda: "cannot watch pods" in Mirror.objects.get().error)
+
+
+def test_a_mirror_is_not_continued_from_another_cluster(api, mirror, capsys):
+    Mirror.objects.update(source_uid="2")
+    ran = run(capsys, "watch", "prod", "--kubeconfig", api.kubeconfig)
+    assert (ran.status, "another cluster" in ran.err, Pod.objects.count()) == (1, True, 0)
+
+
+@pytest.mark.parametrize(
+    ("name", "words"), [("taken", "not a mirror"), ("Bad", "lower-case"), ("new", "cannot list pods")]
+)
+def test_a_watch_that_cannot_start_creates_nothing(api, db, capsys, name, words):
+    Cluster.objects.filter(pk=a_cluster().pk).update(name="taken")
+    api.statuses[PODS, 0] = 403
+    ran = run(capsys, "watch", name, "--kubeconfig", api.kubeconfig)
+    assert (ran.status, words in ran.err, Cluster.objects.count()) == (1, True, 1)
+
+
+def test_the_runner_watches_mirrors_of_the_import_page(api, transactional_db, monkeypatch):
+    monkeypatch.setenv("DATABASE_URL", database_url())
+    monkeypatch.setenv("PODIUM_KUBECONFIG", str(api.kubeconfig))
+    create_mirror("prod", "prod", managed=True)
+    stop = threading.Event()
+    thread = threading.Thread(target=managed_mirrors.supervise_mirrors, args=[stop, print])
+    thread.start()
+    try:
+        wait_until(lambda: not Mirror.objects.get().is_stale)
+    finally:
+        stop.set()
+        thread.join()
+    assert (Pod.objects.count(), Mirror.objects.get().holder) == (5, "")
+
+
+@pytest.mark.parametrize(
+    ("text", "hours"), [("7d", 168), ("1d12h", 36), ("30m", 0.5), ("7", None), ("0d", None), ("9999d", None)]
+)
+def test_retention_is_a_duration(text, hours):
+    if hours is None:
+        with pytest.raises(ArgumentTypeError):
+            parse_retention(text)
+    else:
+        assert parse_retention(text) == timedelta(hours=hours)
