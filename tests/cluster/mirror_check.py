@@ -216,7 +216,9 @@ def check_faults(plane, environment, changes, *, rounds=1, seed=1):
             elif fault == "kill -9":
                 watch.kill()
             elif fault == "410":
-                proxy.is_throttling, proxy.expiring = True, {path for _, path in list(proxy.requests)}
+                # Events have no watch cache, and etcd would replay all of them instead.
+                proxy.expiring = {path for _, path in list(proxy.requests)} - {"/api/v1/events"}
+                proxy.is_throttling = True
             elif fault == "API server restart":
                 plane.restart_api_server()
             proxy.end_streams()
