@@ -68,6 +68,7 @@ class Volume(Value, frozen=True):
     vsphere_volume: dict[str, Any] | None = None
     empty_dir: Any = None
     image: Any = None
+    host_path: Any = None
 
 
 class PodResourceClaim(Value, frozen=True):

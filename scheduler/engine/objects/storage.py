@@ -103,6 +103,7 @@ class CSINode(KubernetesObject, frozen=True):
 
 class CSIDriverSpec(Value, frozen=True):
     storage_capacity: bool | None = None
+    attach_required: Any = None
 
 
 class CSIDriver(KubernetesObject, frozen=True):

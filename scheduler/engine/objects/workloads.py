@@ -49,6 +49,11 @@ class WorkloadSpec(Value, frozen=True):
     suspend: bool | None = None
     reserve_ordinals: Any = None
     scale_strategy: Any = None
+    backoff_limit: Any = None
+    backoff_limit_per_index: Any = None
+    pod_failure_policy: Any = None
+    pod_replacement_policy: Any = None
+    service_name: Any = None
 
 
 class Workload(KubernetesObject, frozen=True):

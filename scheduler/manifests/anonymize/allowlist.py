@@ -32,7 +32,8 @@ PARTS = DISKS | _words("""
     allocatable allowedTopologies matchLabelExpressions nodeTopology template strategy updateStrategy rollingUpdate
     ordinals scaleStrategy statefulSetTemplate advancedStatefulSetTemplate cloneSetTemplate deploymentTemplate topology
     subsets subsetStatuses nodeSelectorTerm patch scheduleStrategy adaptive manualUpdate
-    jobTemplate scopeSelector image restartPolicyRules exitCodes state waiting
+    jobTemplate scopeSelector image restartPolicyRules exitCodes state waiting hostPath podFailurePolicy rules
+    onPodConditions
 """)
 """Objects, or lists of them, that are looked into."""
 
@@ -47,7 +48,7 @@ PLAIN = _words("""
     terminationGracePeriodSeconds rescheduleCriticalSeconds unschedulableDuration reserveUnschedulablePods $patch
     unhealthyPodEvictionPolicy currentHealthy desiredHealthy expectedPods desiredNumberScheduled currentNumberScheduled
     updatedNumberScheduled numberReady numberAvailable currentReplicas activeDeadlineSeconds hostUsers schedule
-    scopes scopeName action declaredFeatures
+    scopes scopeName action declaredFeatures backoffLimit backoffLimitPerIndex podReplacementPolicy attachRequired
 """)
 """Numbers, times and Kubernetes' own words."""
 

@@ -24,8 +24,8 @@ from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.work import Work
 from scheduler.engine.versions import DEFAULT_VERSION, get_behavior
 
-CHECKPOINT_FORMAT = 5
-"""Format 4 has the same layout but fewer fields of objects, so the store replays the log instead of using it."""
+CHECKPOINT_FORMAT = 6
+"""Formats 4 and 5 have the same layout but fewer fields of objects, so the store replays the log instead."""
 
 
 class QueuedData(msgspec.Struct, array_like=True):
@@ -133,7 +133,7 @@ def take(state: Simulation) -> Checkpoint:
 
 def restore(data: Checkpoint) -> Simulation:
     """The inverse of `take`. Raises ValueError for another format."""
-    if data.format not in (4, CHECKPOINT_FORMAT):
+    if data.format not in (4, 5, CHECKPOINT_FORMAT):
         raise ValueError(f"checkpoint format {data.format} is not {CHECKPOINT_FORMAT}")
     state = Simulation()
     state.seq, state.clock.now_us, state.recorded_us = data.seq, data.now_us, data.recorded_us
