@@ -28,9 +28,10 @@ class Quota:
         self.reported = read_quantities(read_field(quota.status, dict, {}).get("used"))
         self.used: ResourceList = {}
 
-    def charge(self, consumer: Consumer) -> None:
+    def charge(self, consumer: Consumer, *, is_stuck: bool = False) -> None:
+        """A pod that is stuck terminating counts only as an object."""
         if self._covers(consumer):
-            self.used = add_requests(self.used, self._measure(consumer))
+            self.used = add_requests(self.used, {"count/pods": 1} if is_stuck else self._measure(consumer))
 
     def find_unseen_usage(self) -> ResourceList:
         """Return what the status reports beyond what was charged: objects that are missing from the input."""

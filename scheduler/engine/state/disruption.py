@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterable
-from functools import cache
+from functools import cache, partial
 from typing import cast
 
 from msgspec import to_builtins
@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from scheduler.engine.errors import Invalid
 from scheduler.engine.labels import NOTHING, Selector, label_selector
+from scheduler.engine.labels.index import find_candidates
 from scheduler.engine.objects import ObjectKey, Pod, PodDisruptionBudget, PodDisruptionBudgetStatus, Workload
 from scheduler.engine.objects.base import namespace_of, read_field
 from scheduler.engine.state.objects import patch
@@ -41,17 +42,44 @@ def is_ready(state: SimulationState, pod: Pod) -> bool:
     return not (pod.status and pod.status.phase == "Pending") and state.work.readying.moment_of(pod.key) is None
 
 
-def get_current_status(state: SimulationState, budget: PodDisruptionBudget) -> PodDisruptionBudgetStatus:
+class PodIndex:
+    """Finds the pods of many budgets with one pass per namespace and label. Pods must not change meanwhile."""
+
+    def __init__(self, state: SimulationState) -> None:
+        self._list_pods = cache(lambda namespace: cast(list[Pod], state.list_namespace("Pod", namespace)))
+        self._by_label: dict[tuple[str, str], dict[str, list[Pod]]] = {}
+
+    def select(self, budget: PodDisruptionBudget) -> list[Pod]:
+        namespace, selector = namespace_of(budget), compile_selector(budget)
+        found = find_candidates(selector, partial(self._group, namespace))
+        return [pod for pod in (self._list_pods(namespace) if found is None else found) if selector.matches(pod.labels)]
+
+    def _group(self, namespace: str, key: str) -> dict[str, list[Pod]]:
+        if (namespace, key) not in self._by_label:
+            groups = self._by_label[namespace, key] = {}
+            for pod in self._list_pods(namespace):
+                if (value := pod.labels.get(key)) is not None:
+                    groups.setdefault(value, []).append(pod)
+        return self._by_label[namespace, key]
+
+
+def get_current_status(
+    state: SimulationState, budget: PodDisruptionBudget, pods: PodIndex | None = None
+) -> PodDisruptionBudgetStatus:
     """Return the supplied status, unless controllers run or Podium has written it (see `write_status`)."""
-    if budget.status is not None and budget.status.disrupted_pods != {} and not state.settings.controllers:
+    if budget.status is not None and has_supplied_status(budget) and not state.settings.controllers:
         return budget.status
-    return _compute_status(state, budget, cast(list[Pod], state.list_namespace("Pod", namespace_of(budget))))
+    return compute_status(state, budget, pods or PodIndex(state))
+
+
+def has_supplied_status(budget: PodDisruptionBudget) -> bool:
+    return budget.status is not None and budget.status.disrupted_pods != {}
 
 
 def sync_budgets(state: SimulationState, budgets: Iterable[PodDisruptionBudget]) -> None:
-    list_pods = cache(lambda namespace: cast(list[Pod], state.list_namespace("Pod", namespace)))
+    pods = PodIndex(state)
     for budget in budgets:
-        write_status(state, budget, _compute_status(state, budget, list_pods(namespace_of(budget))))
+        write_status(state, budget, compute_status(state, budget, pods))
 
 
 def write_status(state: SimulationState, budget: PodDisruptionBudget, status: PodDisruptionBudgetStatus) -> None:
@@ -62,9 +90,8 @@ def write_status(state: SimulationState, budget: PodDisruptionBudget, status: Po
         patch(state, KIND, budget, {"status": to_builtins(status) | fields})
 
 
-def _compute_status(state: SimulationState, budget: PodDisruptionBudget, pods: list[Pod]) -> PodDisruptionBudgetStatus:
-    old, spec, selector = budget.status or PodDisruptionBudgetStatus(), budget.spec, compile_selector(budget)
-    pods = [pod for pod in pods if selector.matches(pod.labels)]
+def compute_status(state: SimulationState, budget: PodDisruptionBudget, index: PodIndex) -> PodDisruptionBudgetStatus:
+    old, spec, pods = budget.status or PodDisruptionBudgetStatus(), budget.spec, index.select(budget)
     if isinstance(spec.max_unavailable, int | str):
         expected = _count_expected(state, pods, old)
         desired = max(expected - amount(spec.max_unavailable, expected, up=True), 0)

@@ -10,10 +10,18 @@ from typing import Literal
 
 from msgspec.structs import replace
 
-from scheduler.engine.objects import Pod, PodDisruptionBudgetStatus
+from scheduler.engine.labels.index import SelectorIndex
+from scheduler.engine.objects import Pod, PodDisruptionBudget, PodDisruptionBudgetStatus
 from scheduler.engine.objects.base import namespace_of, read_field
 from scheduler.engine.objects.pods import MIRROR
-from scheduler.engine.state.disruption import compile_selector, get_current_status, is_ready, list_budgets, write_status
+from scheduler.engine.state.disruption import (
+    PodIndex,
+    compile_selector,
+    get_current_status,
+    is_ready,
+    list_budgets,
+    write_status,
+)
 from scheduler.engine.state.objects import has_active_controller
 from scheduler.engine.state.state import SimulationState
 
@@ -88,24 +96,37 @@ class EvictionApi:
     def __init__(self, state: SimulationState) -> None:
         self._state = state
         self._budgets = [(budget, compile_selector(budget)) for budget in list_budgets(state)]
+        self._pods, self._index = PodIndex(state), SelectorIndex[int]()
+        for index, (_, selector) in enumerate(self._budgets):
+            self._index.add(selector, index)
         self.statuses: dict[int, PodDisruptionBudgetStatus] = {}
+
+    def find_budgets(self, pod: Pod) -> dict[int, PodDisruptionBudget]:
+        """Return the budgets that cover the pod, by their key in `statuses`."""
+        found = ((index, *self._budgets[index]) for index in self._index.find(pod.labels.items()))
+        return {
+            index: budget
+            for index, budget, selector in found
+            if namespace_of(budget) == namespace_of(pod) and selector.matches(pod.labels)
+        }
+
+    def get_status(self, index: int) -> PodDisruptionBudgetStatus:
+        if index not in self.statuses:
+            self.statuses[index] = get_current_status(self._state, self._budgets[index][0], self._pods)
+        return self.statuses[index]
 
     def evict(self, pod: Pod) -> str:
         """Return why the eviction is refused, or "" after counting it against the pod's budget."""
         if pod.is_finished or pod.is_terminating or (pod.status and pod.status.phase == "Pending"):
             return ""
-        covering = {
-            index: budget
-            for index, (budget, selector) in enumerate(self._budgets)
-            if namespace_of(budget) == namespace_of(pod) and selector.matches(pod.labels)
-        }
+        covering = self.find_budgets(pod)
         if not covering:
             return ""
         if len(covering) > 1:
             names = ", ".join(budget.name for budget in covering.values())
             return f"covered by more than one PodDisruptionBudget ({names}), which eviction does not support"
         ((index, budget),) = covering.items()
-        status = self.statuses[index] = self.statuses.get(index) or get_current_status(self._state, budget)
+        status = self.get_status(index)
         if not is_ready(self._state, pod):
             is_healthy = read_field(status.current_healthy, int, 0) >= read_field(status.desired_healthy, int, 0) > 0
             if is_healthy or budget.spec.unhealthy_pod_eviction_policy == "AlwaysAllow":

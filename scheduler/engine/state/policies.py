@@ -5,6 +5,7 @@ from typing import cast
 
 from scheduler.engine.admission.limit_ranges import check_limit_range, get_resources
 from scheduler.engine.admission.quota import Consumer, Quota
+from scheduler.engine.clock import SECOND_US, from_rfc3339
 from scheduler.engine.errors import aggregate
 from scheduler.engine.objects import LimitRange, ObjectKey, Pod
 from scheduler.engine.objects.admitting import ResourceQuota
@@ -14,6 +15,7 @@ from scheduler.engine.values.quantity import canonical, parse
 from scheduler.engine.values.requests import add_requests
 
 CONSUMERS = ("Pod", "PersistentVolumeClaim")
+GRACE_US = 30 * SECOND_US  # the default terminationGracePeriodSeconds
 
 
 class Policies:
@@ -59,8 +61,13 @@ class Policies:
         for kind in CONSUMERS if quotas else ():
             for one in self._state.list_namespace(kind, namespace):
                 for quota in quotas if get_key(kind, one) not in self._ignored else ():
-                    quota.charge(cast(Consumer, one))
+                    quota.charge(cast(Consumer, one), is_stuck=self._is_stuck(cast(Consumer, one)))
         return quotas
+
+    def _is_stuck(self, one: Consumer) -> bool:
+        """Whether a pod is still terminating after its grace period, as those on an unreachable node are."""
+        deleted = one.metadata.deletion_timestamp
+        return isinstance(one, Pod) and deleted is not None and from_rfc3339(deleted) + GRACE_US < self._state.now_us
 
 
 def find_forbidden(state: SimulationState, unapplied: Iterable[ObjectKey]) -> dict[ObjectKey, str]:
