@@ -9,6 +9,7 @@ from dashboard.cycles import urls as cycles
 from dashboard.imports import urls as imports
 from dashboard.learn import urls as learn
 from dashboard.metrics import urls as metrics
+from dashboard.mirror import urls as mirror
 from dashboard.nodes import urls as nodes
 from dashboard.patterns import urls as patterns
 from dashboard.pods import urls as pods
@@ -22,6 +23,7 @@ cluster_patterns = [
     *clusters.cluster_patterns,
     *cycles.cluster_patterns,
     *learn.cluster_patterns,
+    *mirror.cluster_patterns,
     *nodes.cluster_patterns,
     *pods.cluster_patterns,
     *problems.cluster_patterns,
