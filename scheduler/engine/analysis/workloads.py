@@ -94,7 +94,7 @@ def summarize_workloads(state: SimulationState) -> dict[ObjectKey, WorkloadSumma
         summary.ready = sum(is_ready(state, pod) for pod in summary.pods)
         tops = {key: one for key, one in summary.members.items() if controller_of(one) not in summary.members}
         summary.desired = (
-            sum(_count_desired(state, key[0], one) for key, one in tops.items()) if tops else len(summary.pods)
+            sum(count_desired(state, key[0], one) for key, one in tops.items()) if tops else len(summary.pods)
         )
     return summaries
 
@@ -110,11 +110,11 @@ def summarize_workload(state: SimulationState, key: ObjectKey) -> WorkloadSummar
             summary.members[member] = found
             keys.extend(owners.of(member))
     summary.ready = sum(is_ready(state, pod) for pod in summary.pods)
-    summary.desired = _count_desired(state, key[0], summary.members[key]) if summary.members else 0
+    summary.desired = count_desired(state, key[0], summary.members[key]) if summary.members else 0
     return summary
 
 
-def _count_desired(state: SimulationState, kind: str, workload: KubernetesObject) -> int:
+def count_desired(state: SimulationState, kind: str, workload: KubernetesObject) -> int:
     spec, status = read_field(spec_of(workload), dict[str, Any], {}), status_of(workload)
     if kind == "CronJob" or (isinstance(workload, Workload) and workload.is_finished):
         return 0

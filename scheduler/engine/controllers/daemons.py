@@ -24,7 +24,7 @@ def reconcile_daemon_set(state: SimulationState, key: ObjectKey, workload: Workl
     """One pass. Returns how long to wait before the next, µs, 0 if no time is known. Raises PassFailed."""
     template = workload.spec.template or {}
     updated = revisions.updated_revision(state, key, workload, template)
-    eligible = _eligible(state, key, template)
+    eligible = list_eligible_nodes(state, key, template)
     pods = owned_pods(state, key)
     used = {updated, *pods.revisions}
     others = (state.cluster.get("Node", "", name) for name in {pod.meant_for for pod in pods}.difference(eligible))
@@ -41,10 +41,9 @@ def reconcile_daemon_set(state: SimulationState, key: ObjectKey, workload: Workl
     return waits
 
 
-def _eligible(state: SimulationState, key: ObjectKey, template: dict[str, Any]) -> list[str]:
+def list_eligible_nodes(state: SimulationState, key: ObjectKey, template: dict[str, Any]) -> list[str]:
     """Looked up anew where the template or any node has changed."""
-    assert state.owners is not None
-    kept = state.owners.eligible
+    kept = {} if state.owners is None else state.owners.eligible
     if key not in kept or kept[key][0] != template:
         kept[key] = template, eligible_nodes(template, [cast(Node, one) for one in state.objects("Node")])
     return kept[key][1]

@@ -12,6 +12,7 @@ import msgspec
 from scheduler.engine.admission.admission import LOOKED_UP, Context, admit
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import AddObject
+from scheduler.engine.controllers.injection import get_injected, inject
 from scheduler.engine.controllers.volumes import CLAIM, sync_claim
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import EventRecorded
@@ -165,7 +166,8 @@ def build_pod(state: SimulationState, owner: ObjectKey, template: Map, name: str
     kind, namespace, _ = owner
     controller = state.cluster.get(*owner)
     assert controller is not None
-    metadata = template.get("metadata") or {}
+    metadata, spec = template.get("metadata") or {}, copy.deepcopy(template.get("spec") or {})
+    inject(spec, get_injected(state, owner))
     return {
         "apiVersion": "v1",
         "kind": "Pod",
@@ -177,7 +179,7 @@ def build_pod(state: SimulationState, owner: ObjectKey, template: Map, name: str
             "ownerReferences": [owner_reference(kind, controller)],
             "uid": f"uid-{namespace}-{name}-{state.seq + 1}",
         },
-        "spec": copy.deepcopy(template.get("spec") or {}),
+        "spec": spec,
         "status": {"phase": "Pending"},
     }
 

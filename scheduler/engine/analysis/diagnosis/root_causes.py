@@ -48,13 +48,13 @@ class RootCause:
 
 def trace_unschedulable(state: SimulationState, cycle: Cycle, terminating: list[Pod]) -> Iterator[RootCause]:
     pod = cycle.pod.pod
-    if blockers := _find_blockers(state, pod, terminating):
+    if blockers := find_blockers(state, pod, terminating):
         yield RootCause(
             f"Terminating pods still occupy the nodes that it needs: {list_names(one.key for one in blockers)}.",
             "Wait for them to terminate. If they are stuck, check their finalizers and their node.",
         )
     else:
-        yield from _trace_rollout(state, pod)
+        yield from trace_rollout(state, pod)
     for capacity in list_capacities(cycle) if len(cycle.snapshot) else ():
         if is_extended_resource(capacity.resource) and not capacity.allocatable.any():
             yield RootCause(
@@ -66,7 +66,7 @@ def trace_unschedulable(state: SimulationState, cycle: Cycle, terminating: list[
         yield from _trace_taints(pod, compress(cycle.snapshot.columns.nodes, ~union_rows(others, len(cycle.snapshot))))
 
 
-def _find_blockers(state: SimulationState, pod: Pod, suspects: list[Pod]) -> list[Pod]:
+def find_blockers(state: SimulationState, pod: Pod, suspects: list[Pod]) -> list[Pod]:
     """Return the suspects that keep the pod out, or [] if it is unschedulable even without all of them."""
     if not suspects:
         return []
@@ -78,7 +78,7 @@ def _find_blockers(state: SimulationState, pod: Pod, suspects: list[Pod]) -> lis
     return ([one for one in suspects if one.node_name in nodes] or suspects) if nodes else []
 
 
-def _trace_rollout(state: SimulationState, pod: Pod) -> Iterator[RootCause]:
+def trace_rollout(state: SimulationState, pod: Pod) -> Iterator[RootCause]:
     key = find_top_owner(state, get_key("Pod", pod))
     deployment = state.cluster.get(*key)
     if not isinstance(deployment, Deployment) or (deployment.spec.strategy or {}).get("type") == "Recreate":
@@ -89,7 +89,7 @@ def _trace_rollout(state: SimulationState, pod: Pod) -> Iterator[RootCause]:
         if is_ready(state, one) and find_top_owner(state, get_key("Pod", one)) == key
     ]
     old = [one for one in placed if controller_of(one) != controller_of(pod)]
-    if not (blockers := _find_blockers(state, pod, old)):
+    if not (blockers := find_blockers(state, pod, old)):
         return
     replicas = 1 if deployment.spec.replicas is None else deployment.spec.replicas
     unavailable = limits(deployment.spec.strategy or {}, replicas).unavailable

@@ -1,6 +1,6 @@
 """Applies a plan to a simulation, for a trial or for a branch."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any, cast
 
 import msgspec
@@ -52,6 +52,19 @@ def get_daemon_node(pod: Pod) -> str:
     """Return the node that a DaemonSet's pod belongs to, or "" for any other pod."""
     is_daemon = (owner := controller_of(pod)) and owner[0] == "DaemonSet"
     return pod.node_name or node_of(to_builtins(pod.spec)) if is_daemon else ""
+
+
+def copy_resource_slices(state: Simulation, original: str, node: str) -> Iterator[Manifest]:
+    """The drivers on a new node publish the same devices as on the original. Add each before taking the next."""
+    for one in list(state.objects("ResourceSlice")):
+        if isinstance(one, ResourceSlice) and one.parsed and one.parsed.node_name == original:
+            fields = {"nodeName": node, "pool": {"name": f"{node}/{one.parsed.pool.name}"}}
+            yield {
+                "apiVersion": one.api_version,
+                "kind": "ResourceSlice",
+                "metadata": {"name": drawn_name(state, f"{node}-", "ResourceSlice", "")},
+                "spec": merge_patch(one.spec, fields),
+            }
 
 
 def apply_plan(state: Simulation, key: str, plan: Plan, handle: Callable[[Command], object]) -> None:
@@ -113,7 +126,8 @@ class _Execution:
         if not clones:
             return
         for clone in clones:
-            self._copy_devices(clone)
+            for manifest in copy_resource_slices(state, clone.key[2], clone.name):
+                self.handle(AddObject("ResourceSlice", manifest))
             for pod in [info.pod for info in state.cluster.pods_on(clone.key[2]) if not info.pod.is_terminating]:
                 if MIRROR in pod.annotations or (get_daemon_node(pod) and not find_workload(state, pod)):
                     name = Put(("metadata", "name"), f"{pod.name[:180]}-{clone.name}")
@@ -123,19 +137,6 @@ class _Execution:
         for pod in [one.pod for one in state.queue.active if get_daemon_node(one.pod) in names]:
             if message := self._bind(pod):
                 raise Refused(f"DaemonSet pod `{pod.key}` does not fit on the new node ({message})")
-
-    def _copy_devices(self, clone: Clone) -> None:
-        """The drivers on a new node publish the same devices as on the original."""
-        for one in list(self.state.objects("ResourceSlice")):
-            if isinstance(one, ResourceSlice) and one.parsed and one.parsed.node_name == clone.key[2]:
-                fields = {"nodeName": clone.name, "pool": {"name": f"{clone.name}/{one.parsed.pool.name}"}}
-                manifest = {
-                    "apiVersion": one.api_version,
-                    "kind": "ResourceSlice",
-                    "metadata": {"name": drawn_name(self.state, f"{clone.name}-", "ResourceSlice", "")},
-                    "spec": merge_patch(one.spec, fields),
-                }
-                self.handle(AddObject("ResourceSlice", manifest))
 
     def _delete(self, key: ObjectKey) -> None:
         found = self.state.cluster.get(*key)

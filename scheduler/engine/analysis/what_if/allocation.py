@@ -1,0 +1,68 @@
+"""Requested and allocatable resources by zone and by node pool, before and after a change."""
+
+from collections import defaultdict
+from collections.abc import Collection
+
+import numpy as np
+
+from scheduler.engine.analysis.what_if.replicas import list_nodes
+from scheduler.engine.analysis.what_if.result import Allocation, Usage
+from scheduler.engine.objects import Node
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.values.requests import CPU, MEMORY, PODS, is_extended_resource
+from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
+
+POOL_LABELS = (
+    "karpenter.sh/nodepool",
+    "cloud.google.com/gke-nodepool",
+    "eks.amazonaws.com/nodegroup",
+    "kubernetes.azure.com/agentpool",
+    "agentpool",
+    "nodepool",
+    "pool",
+    "node.kubernetes.io/instance-type",
+)
+
+
+def get_zone(node: Node) -> str:
+    return node.labels.get(ZONE) or node.labels.get(OLD_ZONE) or ""
+
+
+def find_group_labels(state: SimulationState) -> list[str]:
+    """Return the zone label and the pool label that the nodes use."""
+    used = {key for node in list_nodes(state) for key in node.labels}
+    pools = (*POOL_LABELS[:-1], *sorted(key for key in used if key.endswith("pool")), POOL_LABELS[-1])
+    found = (next((key for key in keys if key in used), "") for keys in ((ZONE, OLD_ZONE), pools))
+    return [key for key in found if key] or [ZONE]
+
+
+def compare_allocation(
+    before: SimulationState, after: SimulationState, group_by: str = "", lost: Collection[str] = ()
+) -> list[Allocation]:
+    """`lost`: nodes that still exist afterwards, but whose capacity is gone."""
+    rows = []
+    for label in [group_by] if group_by else find_group_labels(before):
+        old, new = measure_usage(before, label), measure_usage(after, label, lost)
+        rows += [
+            Allocation(label, value, old.get(value, Usage()), new.get(value, Usage()))
+            for value in sorted(old.keys() | new.keys())
+        ]
+    return rows
+
+
+def measure_usage(state: SimulationState, label: str, excluded: Collection[str] = ()) -> dict[str, Usage]:
+    columns, groups = state.cluster.glance().columns, defaultdict[str, list[int]](list)
+    for row, node in enumerate(columns.nodes):
+        if node.name not in excluded:
+            groups[node.labels.get(label, "")].append(row)
+    resources = [CPU, MEMORY, PODS, *sorted(filter(is_extended_resource, columns.resources()))]
+    return {
+        value: Usage(
+            len(rows),
+            *(
+                {name: int(np.sum(columns[side, name][rows], dtype=object)) for name in resources}
+                for side in ("requested", "allocatable")
+            ),
+        )
+        for value, rows in groups.items()
+    }

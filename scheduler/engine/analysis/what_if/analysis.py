@@ -1,0 +1,221 @@
+"""Splits a question into independent tasks, runs them, and combines their results.
+
+`Analysis(simulation, question).answer()` does it all in one process. Workers call `plan`, `run` and `combine` apart.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Sequence
+
+import msgspec
+
+from scheduler.engine.analysis.what_if import apply, drain, outage, profile, scale_down, scale_up
+from scheduler.engine.analysis.what_if.assessment import Outcome, list_existing_problems
+from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.nodes import get_node, select_nodes
+from scheduler.engine.analysis.what_if.question import Question
+from scheduler.engine.analysis.what_if.replicas import list_nodes
+from scheduler.engine.analysis.what_if.result import (
+    STATUSES,
+    VERDICTS,
+    Domain,
+    Result,
+    WorkloadResult,
+    sort_workloads,
+)
+from scheduler.engine.analysis.what_if.run import Progress
+from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import count, list_some
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.values.requests import CPU
+
+SEEDS, LARGE_SEEDS = 5, 3
+_ALWAYS_ASSUMED = (
+    "New pods become ready, and no pod finishes meanwhile. Admission webhooks and policies accept them, and volumes "
+    "that wait for their first consumer are provisioned."
+)
+
+
+class Task(msgspec.Struct, frozen=True):
+    """`target`: the domain of an outage, or the nodes that a scale-up copies."""
+
+    target: tuple[str, ...] = ()
+    seed: int = 0
+
+
+class Analysis:
+    """`simulation` is not changed, and must not change while this is in use."""
+
+    def __init__(self, simulation: Simulation, question: Question, progress: Progress | None = None) -> None:
+        self.simulation, self.question, self.progress = simulation, question, progress
+        self._baselines: dict[int, Baseline] = {}
+
+    def answer(self) -> Result:
+        """Raises Invalid."""
+        tasks, results, progress = self.plan(), [], self.progress
+        for number, task in enumerate(tasks):  # grows meanwhile
+            if progress is not None:
+                self.progress = lambda stage, *_: progress(f"{stage}, task", number, len(tasks))  # noqa: B023
+            outcome = self.run(task)
+            results.append((task, outcome.result))
+            tasks += self.list_repeats(task, outcome)
+        self.progress = progress
+        return self.combine(results)[0]
+
+    def plan(self) -> list[Task]:
+        """Return the first tasks, without simulating anything. Raises Invalid if the question fits no node."""
+        question, state = self.question, self.simulation
+        question.validate()
+        nodes = list_nodes(state)
+        if not nodes:
+            raise Invalid("the cluster has no nodes")
+        if question.group_by and not any(question.group_by in node.labels for node in nodes):
+            raise Invalid(f'no node has the label "{question.group_by[:200]}"', "group_by")
+        match question.kind:
+            case "outage":
+                return [Task((name,)) for name in outage.list_domains(state, question)]
+            case "scale-up":
+                for name in question.like:
+                    get_node(state, name, "like")
+                return [Task(like) for like in scale_up.list_candidates(question)]
+            case "drain" | "scale-down":
+                select_nodes(state, question)
+            case "profile":
+                profile.check_target(state, question)
+        return [Task()]
+
+    def run(self, task: Task) -> Outcome:
+        question, baseline = self.question, self._get_baseline(task.seed)
+        match question.kind:
+            case "apply":
+                return apply.simulate_apply(baseline, question, task.seed)
+            case "outage":
+                names = outage.list_domains(baseline.state, question)[task.target[0]]
+                return outage.simulate_outage(baseline, question, names, task.seed)
+            case "drain":
+                return drain.simulate_drain(baseline, question, task.seed)
+            case "scale-up":
+                return scale_up.simulate_scale_up(baseline, question, task.target, self._count_seeds())
+            case "scale-down":
+                seeds = question.seeds or (1 if baseline.is_large else SEEDS)
+                return scale_down.simulate_scale_down(baseline, question, seeds)
+        return profile.compare_profiles(baseline, question, task.seed)
+
+    def list_repeats(self, task: Task, outcome: Outcome) -> list[Task]:
+        """Return the same task with further seeds, if they may change the verdict. Searches try theirs themselves."""
+        if task.seed or self.question.kind in ("scale-up", "scale-down") or not (outcome.repeat or self.question.seeds):
+            return []
+        return [Task(task.target, seed) for seed in range(1, self._count_seeds())]
+
+    def combine(self, results: Iterable[tuple[Task, Result]]) -> tuple[Result, dict[str, Task]]:
+        """Return the answer, and the task behind each domain or candidate; that of the whole answer is under ""."""
+        by_target: dict[tuple[str, ...], list[tuple[Task, Result]]] = {}
+        for task, result in results:
+            by_target.setdefault(task.target, []).append((task, result))
+        parts = [_merge_seeds(sorted(found, key=lambda one: one[0].seed)) for found in by_target.values()]
+        if self.question.kind == "scale-up":
+            task, result = _choose_candidate(parts)
+        elif self.question.each:
+            task, result = self._merge_domains(parts)
+        else:
+            task, result = parts[0]
+        self._complete(result, self._get_baseline(task.seed))
+        return result, {",".join(one.target): one for one, _ in parts} | {"": task}
+
+    def _count_seeds(self) -> int:
+        return self.question.seeds or (LARGE_SEEDS if self._get_baseline(0).is_large else SEEDS)
+
+    def _get_baseline(self, seed: int) -> Baseline:
+        """A baseline that had to place pods depends on ties too, so each seed gets its own."""
+        if seed and (self._get_baseline(0).is_large or not self._get_baseline(0).run.bound):
+            seed = 0
+        if seed not in self._baselines:
+            steps = self.question.max_steps
+            self._baselines[seed] = Baseline(self.simulation, seed=seed, max_steps=steps, progress=self.progress)
+        self._baselines[seed].progress = self.progress
+        return self._baselines[seed]
+
+    def _merge_domains(self, parts: Sequence[tuple[Task, Result]]) -> tuple[Task, Result]:
+        """Each workload gets its worst outcome. The other details are those of the worst domain."""
+        task, worst = min(parts, key=lambda part: (VERDICTS.index(part[1].verdict), -_count_lost_pods(part[1])))
+        label, result = self.question.each, msgspec.structs.replace(worst, unknowns=[], blockers=[])
+        result.domains = [
+            Domain(one.target[0], len(part.nodes_affected), part.verdict, part.summary, _list_affected(part))
+            for one, part in parts
+        ]
+        workloads: dict[tuple[str, str, str], WorkloadResult] = {}
+        for domain, (_, part) in zip(result.domains, parts, strict=True):
+            result.unknowns += part.unknowns
+            result.blockers += part.blockers
+            for one in domain.workloads:
+                if one.key not in workloads or _rank(one) < _rank(workloads[one.key]):
+                    workloads[one.key] = msgspec.structs.replace(one, cause=f"Without {domain.name}: {one.cause}")
+        result.workloads, result.unknowns = list(workloads.values()), list(dict.fromkeys(result.unknowns))
+        result.depends_on_ties = any(part.depends_on_ties for _, part in parts)
+        result.assumptions = list(dict.fromkeys(text for _, part in parts for text in part.assumptions))
+        if others := [node.name for node in list_nodes(self.simulation) if label not in node.labels]:
+            result.assumptions.append(f"Nodes without the label {label} are never lost: {list_some(others)}.")
+        names = [one.name for one in result.domains if one.verdict == result.verdict]
+        share = f"{len(names):,} of {count(len(parts), 'domain')} ({list_some(names)})"
+        result.summary = {
+            "ok": f"The loss of any one {label} is survived ({count(len(parts), 'domain')}).",
+            "fails": f"The loss of {share} is not survived.",
+            "unknown": f"For {share}, something that matters is not simulated.",
+        }[result.verdict]
+        return task, result
+
+    def _complete(self, result: Result, baseline: Baseline) -> None:
+        listed = {one.key for one in result.workloads}
+        rest = (
+            WorkloadResult(*key, one.ready, one.ready, one.desired)
+            for key, one in baseline.replicas.items()
+            if key not in listed
+        )
+        result.question, result.workloads = self.question.title, sort_workloads([*result.workloads, *rest])
+        result.unknowns = [*self.question.unsimulated, *result.unknowns]
+        if self.question.unsimulated and result.verdict == "ok":
+            result.verdict, result.summary = (
+                "unknown",
+                f"Part of the input is not simulated. Without it: {result.summary}",
+            )
+        result.existing_problems = list_existing_problems(baseline)
+        version = self.simulation.settings.describe_version()
+        result.assumptions = list(dict.fromkeys([version, *result.assumptions, *baseline.assumptions, _ALWAYS_ASSUMED]))
+
+
+def _merge_seeds(runs: Sequence[tuple[Task, Result]]) -> tuple[Task, Result]:
+    """The worst seed decides: the real scheduler may break its ties the same way."""
+    task, result = min(runs, key=lambda run: VERDICTS.index(run[1].verdict))
+    result = msgspec.structs.replace(result, assumptions=list(result.assumptions))
+    result.seeds = result.seeds or [one.verdict for _, one in runs]
+    if len(verdicts := Counter(result.seeds)) > 1:
+        result.depends_on_ties = True
+        result.summary += (
+            f" It depends on ties or ordering: {verdicts[result.verdict]} of {len(result.seeds)} seeds end this way."
+        )
+    return task, result
+
+
+def _choose_candidate(parts: Sequence[tuple[Task, Result]]) -> tuple[Task, Result]:
+    """Prefer the one that places most pods, then the fewest nodes, then the least CPU. Mixes come last among equals."""
+
+    def rank(part: tuple[Task, Result]) -> tuple[int, ...]:
+        (one,) = part[1].candidates
+        return -VERDICTS.index(one.verdict), one.unplaced, one.nodes_added, one.allocatable[CPU], len(one.like)
+
+    ranked = sorted(parts, key=rank)
+    candidates = [part.candidates[0] for _, part in ranked]
+    useful = [one for one in candidates if len(one.like) == 1 or sum(map(bool, one.like.values())) > 1]
+    task, result = next(part for part in ranked if part[1].candidates[0] in useful)
+    return task, msgspec.structs.replace(result, candidates=useful)
+
+
+def _list_affected(result: Result) -> list[WorkloadResult]:
+    return [one for one in result.workloads if one.status != "unaffected"]
+
+
+def _count_lost_pods(result: Result) -> int:
+    return sum(one.before - one.after for one in _list_affected(result))
+
+
+def _rank(workload: WorkloadResult) -> tuple[int, int, int]:
+    return STATUSES.index(workload.status), workload.after, -(workload.recovery_seconds or 0)

@@ -1,0 +1,93 @@
+"""Will this release fit? Applies it, plays out the rollouts, and counts the further replicas that would fit."""
+
+from collections import Counter
+
+from scheduler.engine.analysis.capacity import count_schedulable_replicas
+from scheduler.engine.analysis.what_if.assessment import Assessment, Outcome, summarize_damage
+from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.question import Question
+from scheduler.engine.analysis.what_if.release import apply_release, check_rollouts, explain_self_blocking
+from scheduler.engine.analysis.what_if.replicas import build_sample_pod
+from scheduler.engine.analysis.what_if.result import Result, WorkloadResult
+from scheduler.engine.analysis.workloads import summarize_workload
+from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import count
+from scheduler.engine.objects import ObjectKey, Pod, Workload
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.policies import Policies
+
+_SCALABLE = ("UnitedDeployment", "Deployment", "ReplicaSet", "StatefulSet", "AdvancedStatefulSet", "CloneSet")
+MAX_COUNTED_WORKLOADS = 50
+
+
+def simulate_apply(baseline: Baseline, question: Question, seed: int) -> Outcome:
+    assert question.release is not None
+    run = baseline.start_run("Rolling out", seed)
+    assessment = Assessment(baseline, run, question.group_by)
+    apply_release(assessment, question.release)
+    run.change("pause")
+    run.settle()
+    check_rollouts(assessment, question.release)
+    outcome = assessment.finish()
+    result = outcome.result
+    explain_self_blocking(assessment, result)
+    released = {
+        (one["kind"], one["metadata"].get("namespace"), one["metadata"]["name"]) for one in question.release.objects
+    }
+    scalable = [
+        one
+        for one in result.workloads
+        if one.kind in _SCALABLE and (one.kind.removeprefix("Advanced"), *one.key[1:]) in released
+    ]
+    for one in scalable[:MAX_COUNTED_WORKLOADS]:
+        if one.status in ("down", "degraded"):
+            one.more_replicas = 0
+        elif one.status != "unknown":
+            _count_more_replicas(run.after, one)
+    result.summary = _summarize(result)
+    return outcome
+
+
+def _count_more_replicas(state: Simulation, result: WorkloadResult) -> None:
+    """Each workload is counted by itself. Subsets that may use the same node do not both get its room."""
+    by_node, pods = Counter[str](), []
+    for key in _list_pod_makers(state, result.key):
+        if (pod := build_sample_pod(state, key)) is None:
+            return
+        try:
+            capacity = count_schedulable_replicas(state, pod)
+        except Invalid:
+            return
+        by_node |= capacity.replicas
+        pods.append(pod)
+        result.more_replicas_limit = (
+            "search" if capacity.method == "at least" else result.more_replicas_limit or "nodes"
+        )
+    result.more_replicas = by_node.total()
+    if pods and (allowed := _count_admitted(state, pods[0], by_node.total())) < by_node.total():
+        result.more_replicas, result.more_replicas_limit = allowed, "quota"
+
+
+def _list_pod_makers(state: Simulation, key: ObjectKey) -> list[ObjectKey]:
+    """A Deployment's pods come from its newest ReplicaSet, whose hash label spread constraints may match on."""
+    members = {key: one for key, one in summarize_workload(state, key).members.items() if isinstance(one, Workload)}
+    makers = [
+        key for key, one in members.items() if key[0] != "Deployment" and (key[0] != "ReplicaSet" or one.spec.replicas)
+    ]
+    return makers or list(members)[:1]
+
+
+def _count_admitted(state: Simulation, pod: Pod, limit: int) -> int:
+    if not state.list_namespace("ResourceQuota", pod.namespace):
+        return limit
+    policies = Policies(state)
+    return next((number for number in range(limit) if policies.admit(pod)), limit)
+
+
+def _summarize(result: Result) -> str:
+    if result.verdict != "ok":
+        return f"The release {'does not' if result.verdict == 'fails' else 'may not'} fit: {summarize_damage(result)}."
+    statuses = Counter(one.status for one in result.workloads)
+    parts = [f"{count(statuses[one], 'workload')} {one}" for one in ("created", "updated") if statuses[one]]
+    parts += [f"{count(len(result.preempted), 'pod')} preempted and replaced"] if result.preempted else []
+    return f"The release fits: {', '.join(parts) or 'it changes no pods'}."

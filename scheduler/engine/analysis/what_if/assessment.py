@@ -1,0 +1,330 @@
+"""Compares the end of a run with its baseline, workload by workload, and reaches the verdict."""
+
+from collections import defaultdict
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, field
+from typing import cast
+
+from msgspec.structs import replace
+
+from scheduler.engine.analysis.what_if import unknowns
+from scheduler.engine.analysis.what_if.allocation import compare_allocation
+from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.replicas import (
+    Replicas,
+    WorkloadFinder,
+    count_replicas,
+    is_active,
+    is_down,
+    is_node_bound,
+    list_nodes,
+)
+from scheduler.engine.analysis.what_if.result import (
+    Finding,
+    Move,
+    Result,
+    Status,
+    Verdict,
+    WorkloadResult,
+    format_key,
+    sort_workloads,
+)
+from scheduler.engine.analysis.what_if.run import Run, Step
+from scheduler.engine.analysis.workloads import explain_missing_pods, summarize_workload
+from scheduler.engine.formatting import capitalize, count, list_some
+from scheduler.engine.objects import Node, ObjectKey, Pod
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.objects import is_ours
+from scheduler.engine.state.owners import MANAGED, is_orphan
+from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
+
+FAILING: tuple[Status, ...] = ("down", "degraded")
+MAX_DOUBTED = 50
+"""Of the workloads with a Pending pod, so many are checked for causes that are not simulated."""
+_CHEAP_PODS = 300
+
+
+@dataclass
+class Outcome:
+    """One run's result. `repeat`: whether another seed may reach another verdict."""
+
+    result: Result
+    steps: list[Step] = field(default_factory=list)
+    repeat: bool = False
+
+
+class Assessment:
+    """Analyses set the attributes that apply to them, then call `finish`.
+
+    `lost`: nodes whose pods stopped. `excused`: pods that need no replacement. `required`: workloads that must run
+    completely, whatever they did before, each with its status if it does. `causes`: reasons that the analysis knows.
+    `failures`: workloads that fail although their counts are right.
+    """
+
+    def __init__(self, baseline: Baseline, run: Run, group_by: str = "") -> None:
+        self.baseline, self.run, self.group_by = baseline, run, group_by
+        self.finder = WorkloadFinder(run.after, run.before)
+        self.lost: Collection[str] = ()
+        self.cordoned: Collection[str] = ()
+        self.excused: Collection[str] = ()
+        self.required: dict[ObjectKey, Status] = {}
+        self.causes: dict[ObjectKey, str] = {}
+        self.failures: dict[ObjectKey, str] = {}
+        self.blockers: list[Finding] = []
+        self.unknowns: list[str] = []
+        self.assumptions: list[str] = []
+        self.counts: dict[ObjectKey, Replicas] = {}
+        self._doubted = 0
+        self._rejected: dict[str, str] = {}
+
+    def finish(self) -> Outcome:
+        run, state = self.run, self.run.after
+        snapshot = state.cluster.glance()  # held, so that all checks share it
+        self._rejected = self._find_rejected_pods()
+        disrupted, placed = self._group(run.disrupted.values()), self._group(run.list_placed())
+        self._count_changed_workloads(disrupted)
+        workloads, moves = [], []
+        for key, after in self.counts.items():
+            before = self.baseline.replicas.get(key, Replicas())
+            workloads.append(self._judge(key, before, after, disrupted.get(key, []), placed.get(key, [])))
+            moves += self._match_replacements(after, disrupted.get(key, []))
+        self.unknowns += unknowns.doubt_storage_capacity(run)
+        if run.is_exhausted:
+            self.unknowns.insert(0, f"The run did not end within {count(run.max_steps, 'step')} (--max-steps).")
+        result = Result(
+            self._decide(workloads),
+            workloads=sort_workloads(workloads),
+            assumptions=self.assumptions,
+            unknowns=list(dict.fromkeys([*self.baseline.unknowns, *self.unknowns])),
+            blockers=self.blockers,
+            moves=[one for one in moves if not one.by],
+            preempted=[one for one in moves if one.by],
+            allocation=compare_allocation(run.before, state, self.group_by, {*self.lost, *self.cordoned}),
+        )
+        repeat = self._may_depend_on_ties(result, placed)
+        del snapshot
+        return Outcome(result, run.steps, repeat)
+
+    def _decide(self, workloads: list[WorkloadResult]) -> Verdict:
+        if self.blockers or any(one.status in FAILING for one in workloads):
+            return "fails"
+        return "unknown" if self.unknowns or self.baseline.unknowns else "ok"
+
+    def _group(self, pods: Iterable[Pod]) -> dict[ObjectKey, list[Pod]]:
+        groups = defaultdict(list)
+        for pod in pods:
+            groups[self.finder.find_for_pod(pod)].append(pod)
+        return groups
+
+    def _count_changed_workloads(self, disrupted: Collection[ObjectKey]) -> None:
+        """Count the workloads that the run touched. The others are as in the baseline."""
+        state, before = self.run.after, self.baseline.replicas
+        keys: dict[ObjectKey, set[str]] = {key: set() for key in (*self.required, *disrupted)}
+        for key in sorted(state.changes.objects):
+            if key[0] in MANAGED:
+                keys.setdefault(self.finder.find_top(key), set())
+            elif key[0] == "Pod" and (pod := state.cluster.get(*key) or self.run.before.cluster.get(*key)):
+                keys.setdefault(self.finder.find_for_pod(cast(Pod, pod)), set()).add(cast(Pod, pod).key)
+        for key, names in keys.items():
+            old = before.get(key)
+            names.update(pod.key for pod in (old.pods if old else ()))
+            pods = [pod for name in sorted(names) if (pod := state.pod(name)) and is_active(pod)]
+            found = count_replicas(state, key, pods, before=old, lost=self.lost, rejected=self._rejected)
+            if old or found.pods or found.desired or key in self.required:
+                self.counts[key] = found
+
+    def _find_rejected_pods(self) -> dict[str, str]:
+        """Find new pods that have a node but would not start. With spec.nodeName, only the kubelet checks them."""
+        run, found = self.run, {}
+        down = {node.name for node in list_nodes(run.after) if is_down(node)}
+        for pod in run.list_placed():
+            if pod.node_name in down:
+                found[pod.key] = f"{pod.key} is assigned to {pod.node_name}, which is not ready."
+            elif pod.key in run.after.pods and pod.key not in run.bound:
+                if pod.node_name in self.cordoned and not is_node_bound(pod):
+                    found[pod.key] = f"Its spec.nodeName puts {pod.key} back on {pod.node_name}."
+                elif reason := _check_kubelet_admission(run.after, pod):
+                    found[pod.key] = f"spec.nodeName bypasses the scheduler, and {pod.node_name} {reason}."
+        return found
+
+    def _judge(
+        self, key: ObjectKey, before: Replicas, after: Replicas, disrupted: list[Pod], placed: list[Pod]
+    ) -> WorkloadResult:
+        state = self.run.after
+        result = WorkloadResult(*key, before.ready, after.ready, after.desired)
+        moved = [pod for pod in disrupted if not (is_node_bound(pod) and pod.key not in self.run.victims)]
+        excused = sum(pod.key in self.excused for pod in moved)
+        never_terminate = any(pod.node_name in self.lost for pod in moved)
+        failure, doubt = unknowns.check_job(state, key, len(moved) - excused, never_terminate=never_terminate)
+        if failure:
+            result.after = 0
+        failure = failure or self.failures.get(key, "")
+        if failure or self._is_worse(key, before, after, excused):
+            result.status, result.cause = "degraded" if result.after else "down", failure
+            if not failure:
+                doubt = self._explain_failure(result, after, moved)
+            if self.run.is_exhausted or (doubt and not failure):
+                result.status = "unknown"
+                result.cause = doubt or "The run ended before its pods were all placed."
+                self.unknowns += [f"{format_key(key)}: {doubt}"] if doubt else []
+            return result
+        doubts = [doubt, *(unknowns.doubt_controller(state, pod) for pod in moved[:1] if not excused)]
+        if placed or key in self.required:
+            doubts += [self.baseline.doubts.get(key, "")]
+            samples = placed if self.run.shared_claims else placed[-1:]
+            doubts += [text for pod in samples for text in unknowns.doubt_placement(self.run, pod)]
+        if doubt := next(filter(None, doubts), ""):
+            result.status, result.cause = "unknown", doubt
+            self.unknowns.append(f"{format_key(key)}: {doubt}")
+        elif excused and after.scheduled < before.scheduled:
+            result.status, result.cause = "removed", "The autoscalers' rules let its pods go without a replacement."
+        elif key in self.required:
+            result.status = self.required[key]
+        elif moved or (after.scheduled > before.scheduled and not after.is_node_bound):
+            result.status = "recovers"
+            result.cause = self._describe_recovery(before, after, moved)
+        return result
+
+    def _is_worse(self, key: ObjectKey, before: Replicas, after: Replicas, excused: int) -> bool:
+        if key in self.required:
+            return bool(after.pending or after.lacking) or after.scheduled < after.desired or self._has_rejected(after)
+        if after.is_node_bound:
+            return not after.lacking <= before.lacking
+        return after.scheduled + excused < min(before.scheduled, after.desired) or after.ready + excused < min(
+            before.ready, after.desired
+        )
+
+    def _has_rejected(self, replicas: Replicas) -> bool:
+        return any(pod.key in self._rejected for pod in replicas.pods)
+
+    def _explain_failure(self, result: WorkloadResult, after: Replicas, moved: list[Pod]) -> str:
+        """Set the cause, and return why the failure may not be real, if it may not."""
+        state, key = self.run.after, result.key
+        rejected = next((self._rejected[pod.key] for pod in after.pods if pod.key in self._rejected), "")
+        if known := self.causes.get(key) or rejected:
+            result.cause = known
+            return ""
+        if key[0] == "Pod" and not after.pods and moved and is_orphan(moved[0]):
+            preemptor = self.run.victims.get(moved[0].key)
+            result.cause = f"{f'Preempted by {preemptor}' if preemptor else 'Evicted'}, and no controller recreates it."
+            return ""
+        result.cause = describe_shortfall(state, key, after)
+        if not after.pending:
+            return unknowns.doubt_creation_failure(state, result.cause) or self._doubt_ignored(key)
+        self._doubted += 1
+        pod = _choose_pending(state, after)
+        if self._doubted > MAX_DOUBTED and is_ours(state, pod):
+            return ""
+        return unknowns.doubt_pending_pod(self.baseline, state, pod)
+
+    def _doubt_ignored(self, key: ObjectKey) -> str:
+        if key not in self.run.after.ignored_workloads:
+            return ""
+        return self.baseline.doubts.get(key) or "It has no pod template in the input."
+
+    def _describe_recovery(self, before: Replicas, after: Replicas, moved: list[Pod]) -> str:
+        if not moved:
+            return f"{count(after.scheduled - before.scheduled, 'Pending pod')} scheduled."
+        preemptors = [by for pod in moved if (by := self.run.victims.get(pod.key))]
+        if preemptors:
+            return f"{count(len(preemptors), 'pod')} preempted by {list_some(preemptors)} and replaced."
+        return f"{count(len(moved), 'pod')} replaced."
+
+    def _match_replacements(self, after: Replicas, disrupted: list[Pod]) -> list[Move]:
+        """Pair each pod that ran in the baseline with the one of the same name, or else with the next new one."""
+        run = self.run
+        old = [pod for pod in disrupted if pod.key in run.before.pods and run.before.pods[pod.key].node_name]
+        new = {pod.key: pod.node_name for pod in after.pods if pod.key in run.bound and pod.key not in self._rejected}
+        same = {pod.key: new.pop(pod.key) for pod in old if pod.key in new}
+        others = iter(new.values())
+        return [
+            Move(pod.key, run.before.pods[pod.key].node_name, same.get(pod.key) or next(others, ""), by)
+            for pod in old
+            if (by := run.victims.get(pod.key, "")) or not is_node_bound(pod)
+        ]
+
+    def _may_depend_on_ties(self, result: Result, placed: dict[ObjectKey, list[Pod]]) -> bool:
+        """Small runs are always repeated. A large one is if it is close: it barely failed, or used up the room."""
+        run, baseline = self.run, self.baseline
+        if run.is_exhausted:
+            return False
+        if not baseline.is_large and len(run.decisions) <= _CHEAP_PODS:
+            return bool(run.decisions or baseline.run.bound)
+        if result.verdict == "fails":
+            pending = sum(len(self.counts[one.key].pending) for one in result.workloads if one.status in FAILING)
+            return not result.blockers and 0 < pending <= len(run.bound) // 100
+        samples = [pods[-1] for pods in placed.values() if not is_node_bound(pods[-1])]
+        return bool(run.victims) or not all(_has_room(run.after, pod) for pod in samples)
+
+
+def _has_room(state: Simulation, pod: Pod) -> bool:
+    """Whether some node that the pod may use has the resources for another pod of its size."""
+    spec = replace(pod.spec, node_name=None, topology_spread_constraints=None, volumes=None, resource_claims=None)
+    if spec.affinity:
+        spec = replace(spec, affinity=replace(spec.affinity, pod_affinity=None, pod_anti_affinity=None))
+    copy = Pod(replace(pod.metadata, labels=None), spec)
+    return bool(len(state.new_cycle(copy).run_filters().feasible))
+
+
+def _check_kubelet_admission(state: Simulation, pod: Pod) -> str:
+    node = state.cluster.get("Node", "", pod.node_name)
+    if not isinstance(node, Node):
+        return "does not exist"
+    without = state.cluster.fork()
+    without.delete(*get_key("Pod", pod))
+    snapshot = without.snapshot()
+    cycle = state.new_cycle(pod, snapshot=snapshot, all_nodes=True).run_filters()
+    if cycle.error or not cycle.pre_filter_status.is_success:
+        return ""
+    checked = ("NodeResourcesFit", "NodeAffinity", "NodePorts")
+    failures = [one.message for one in cycle.trace.all_failures(snapshot.row_of[node.name]) if one.plugin in checked]
+    if first_untolerated(node.taints, pod.spec.tolerations or (), (NO_EXECUTE,)):
+        failures.append("untolerated NoExecute taint")
+    return f"would reject the pod ({', '.join(failures)})" if failures else ""
+
+
+def _choose_pending(state: Simulation, replicas: Replicas) -> Pod:
+    """Return the pod that was tried last, because its message is up to date."""
+    return max(replicas.pending, key=lambda pod: one.entry.timestamp_us if (one := state.queued(pod.key)) else 0)
+
+
+def describe_shortfall(state: Simulation, key: ObjectKey, replicas: Replicas) -> str:
+    """Say why a workload has fewer ready pods than it wants."""
+    if pending := replicas.pending:
+        pod = _choose_pending(state, replicas)
+        message = state.last_message(pod.key).partition(" preemption: ")[0].partition(" no new claims")[0]
+        if not is_ours(state, pod):
+            message = f"waiting for scheduler {pod.spec.scheduler_name}."
+        return f"{count(len(pending), 'pod')} Pending: {message or 'SchedulingGated.'}"
+    if key[0] in MANAGED and state.cluster.get(*key) and state.owners is not None:
+        summary = summarize_workload(state, key)
+        summary.desired = replicas.desired
+        if reason := explain_missing_pods(state, summary):
+            return f"{capitalize(reason.rpartition('is forbidden: ')[2])}."
+    if unready := [pod.key for pod in replicas.pods if not is_ready(state, pod)]:
+        return f"Not ready: {list_some(unready)}."
+    return f"{count(max(replicas.desired - replicas.scheduled, 0), 'pod')} not created."
+
+
+def list_existing_problems(baseline: Baseline) -> list[Finding]:
+    return [
+        Finding(*key, describe_shortfall(baseline.state, key, one))
+        for key, one in sorted(baseline.replicas.items())
+        if one.ready < one.desired or one.pending
+    ]
+
+
+def summarize_damage(result: Result) -> str:
+    """Say in one clause why the verdict is not `ok`."""
+    parts = [
+        f"{count(number, 'workload')} {status}"
+        for status in FAILING
+        if (number := sum(one.status == status for one in result.workloads))
+    ]
+    if result.blockers:
+        first = result.blockers[0]
+        more = f" and {len(result.blockers) - 1:,} more" if len(result.blockers) > 1 else ""
+        parts.insert(0, f"blocked by {first.title}{more}")
+    return ", ".join(parts) or "something that matters is not simulated"

@@ -1,0 +1,224 @@
+"""The state that a change is compared with: the cluster with controllers on, after it has settled by itself."""
+
+from collections import defaultdict
+from functools import cached_property
+from typing import Any
+
+import msgspec
+
+from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
+from scheduler.engine.analysis.diagnosis.reported import ReportIndex
+from scheduler.engine.analysis.what_if.replicas import (
+    WorkloadFinder,
+    build_sample_pod,
+    count_all_replicas,
+    is_active,
+)
+from scheduler.engine.analysis.what_if.result import format_key
+from scheduler.engine.analysis.what_if.run import Progress, Run
+from scheduler.engine.analysis.workloads import WorkloadSummary
+from scheduler.engine.commands import CancelScenario
+from scheduler.engine.controllers import injection
+from scheduler.engine.controllers.fire import become_ready
+from scheduler.engine.controllers.look import REVISION_HASH
+from scheduler.engine.controllers.writing import counted, status_of
+from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described
+from scheduler.engine.formatting import count, list_some
+from scheduler.engine.labels import label_selector
+from scheduler.engine.objects import ObjectKey, Pod, Workload
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state import disruption
+from scheduler.engine.state.owners import MANAGED, controller_of, is_orphan
+from scheduler.engine.state.policies import Policies
+
+LARGE_PODS = 2_000
+"""Above this, work is batched: cycles take no virtual time, and nodes are drained or evicted in groups."""
+BASE_STEPS, STEPS_PER_POD = 50_000, 20
+
+
+class Baseline:
+    """`state` is settled and must not be changed. `source` is the caller's simulation, which is left as it is.
+
+    `unknowns` apply to every result. `doubts` apply if a workload needs new pods, `budget_doubts` if a budget is asked.
+    """
+
+    def __init__(
+        self,
+        source: Simulation,
+        *,
+        seed: int = 0,
+        max_steps: int = 0,
+        progress: Progress | None = None,
+        keep_events: bool = False,
+    ) -> None:
+        self.source, self.progress = source, progress
+        self.max_steps = max_steps or BASE_STEPS + STEPS_PER_POD * len(source.pods)
+        self.assumptions: list[str] = []
+        self.unknowns: list[str] = []
+        self.doubts: dict[ObjectKey, str] = {}
+        self.disputed: set[ObjectKey] = set()
+        self.injected: set[ObjectKey] = set()
+        self.budget_doubts = _check_budget_statuses(source)
+        stage = "Settling the cluster"
+        self.run = run = Run(
+            source, max_steps=self.max_steps, seed=seed, progress=progress, stage=stage, keep_events=keep_events
+        )
+        self.state = run.after
+        self._finder = WorkloadFinder(self.state)
+        self._prepare()
+        run.settle()
+        self.replicas = count_all_replicas(self.state)
+        self._review()
+
+    def start_run(self, stage: str, seed: int = 0) -> Run:
+        return Run(self.state, max_steps=self.max_steps, seed=seed, progress=self.progress, stage=stage)
+
+    @cached_property
+    def is_large(self) -> bool:
+        return len(self.state.pods) > LARGE_PODS
+
+    @cached_property
+    def terminating(self) -> list[Pod]:
+        return [pod for pod in self.state.pods.values() if pod.is_terminating and pod.node_name and not pod.is_finished]
+
+    def _prepare(self) -> None:
+        state, run = self.state, self.run
+        if len(state.agenda):
+            run.apply([CancelScenario()])
+            self.assumptions.append("The cluster's scenario and unfinished drains are not played.")
+        samples: dict[ObjectKey, Pod] = {}
+        for pod in filter(is_active, list(state.pods.values())):
+            if owner := controller_of(pod):
+                samples[owner] = pod if pod.node_name else samples.get(owner, pod)
+                if disruption.is_ready(state, pod) and not _has_ready_condition(pod):
+                    become_ready(state, pod)  # controllers would take it for unavailable, and replace it at once
+        self._restore_priority_classes()
+        self._learn_injections(samples)
+        state.ignored_workloads = frozenset(self._find_uncontrollable(samples))
+        if not state.settings.controllers and not state.unseen_quota_usage:
+            Policies(state).keep_reported_usage()
+        settings = msgspec.to_builtins(self.source.settings) | {"controllers": True}
+        if len(state.pods) + sum(_get_replicas(one) for one in state.objects("Deployment")) / 2 > LARGE_PODS:
+            settings["cycle_us"] = 0
+        run.change("configure", body={"configuration": state.configuration, "settings": settings})
+
+    def _restore_priority_classes(self) -> None:
+        """Without its class, the replacement of a running pod would be refused."""
+        classes = {pod.spec.priority_class_name: pod for pod in self.state.pods.values()}
+        for name, pod in classes.items():
+            if name and name not in SYSTEM_PRIORITIES and self.state.cluster.get("PriorityClass", "", name) is None:
+                manifest: dict[str, Any] = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass"}
+                manifest |= {"metadata": {"name": name}, "value": pod.priority}
+                policy = pod.spec.preemption_policy
+                self.run.add("PriorityClass", manifest | ({"preemptionPolicy": policy} if policy else {}))
+                self.assumptions.append(f"PriorityClass {name} is not in the input. Its pods' priority is used.")
+
+    def _learn_injections(self, samples: dict[ObjectKey, Pod]) -> None:
+        """Compare one pod of each controller with its template, so that new pods get the same sidecars."""
+        state = self.state
+        for owner, pod in samples.items():
+            workload = state.cluster.get(*owner)
+            if not isinstance(workload, Workload) or not _is_current(owner, workload, pod):
+                continue
+            if (expected := build_sample_pod(state, owner)) is None:
+                continue
+            top = self._finder.find_top(owner)
+            found = injection.find_injected(pod, expected)
+            if owner[0] == "DaemonSet":
+                found.pop("affinity", None)
+            if found and not injection.get_injected(state, owner):
+                parent = controller_of(workload)
+                holder = parent if parent and parent[0] == "Deployment" and state.cluster.get(*parent) else owner
+                text = msgspec.json.encode(found).decode()
+                self.run.change("patch", holder, {"metadata": {"annotations": {injection.ANNOTATION: text}}})
+                self.injected.add(top)
+                expected = build_sample_pod(state, owner)
+            if expected is None or injection.requests_more(pod, expected):
+                self.doubts[top] = "Its pods request more than its template does, so new pods may be larger."
+
+    def _find_uncontrollable(self, samples: dict[ObjectKey, Pod]) -> set[ObjectKey]:
+        """Return the workloads without a template, and those that would double pods which lack an owner reference."""
+        state, found = self.state, set[ObjectKey]()
+        orphans: defaultdict[str, list[Pod]] = defaultdict(list)
+        for pod in filter(is_orphan, state.pods.values()):
+            orphans[pod.namespace or "default"].append(pod)
+        with_pods = {self._finder.find_top(owner) for owner in samples}
+        for kind in MANAGED:
+            for one in state.objects(kind):
+                key = get_key(kind, one)
+                if isinstance(one, Workload) and not one.spec.template:
+                    found.add(key)
+                elif isinstance(one, Workload) and is_orphan(one) and key not in with_pods:
+                    selector = label_selector(one.spec.selector)
+                    if any(is_active(pod) and selector.matches(pod.labels) for pod in orphans[key[1]]):
+                        found.add(key)
+                        self.doubts[key] = "Pods without an owner reference match its selector."
+        return found
+
+    def _review(self) -> None:
+        source, state, run = self.source, self.state, self.run
+        if run.is_exhausted:
+            self.unknowns.append(f"The cluster did not settle within {count(self.max_steps, 'step')} (--max-steps).")
+        if has_described(source.objects("Node")) or has_described(source.pods.values()):
+            self.unknowns.append(f"{DESCRIBE_OMITS}. Use kubectl get -o json.")
+        reports = ReportIndex(source)
+        for key in run.bound:
+            pod = source.pod(key)
+            if pod and not pod.nominated_node_name and reports.find_scheduling_failure(pod):
+                top = self._finder.find_for_pod(pod)
+                self.disputed.add(top)
+                self.doubts[top] = f"The cluster reports {key} as unschedulable, but Podium finds a node for it."
+        for owner in {controller_of(pod) for key in run.created if (pod := state.pod(key))}:
+            workload = source.cluster.get(*owner) if owner else None
+            if owner and isinstance(workload, Workload) and (message := _find_refusal(reports, owner, workload)):
+                self.doubts[self._finder.find_top(owner)] = (
+                    f"The cluster refuses its pods, but Podium does not: {message}"
+                )
+        if run.bound:
+            self.assumptions.append(
+                f"{count(len(run.bound), 'pod')} that the input lacks or has as Pending would be scheduled anyway. "
+                "The result is compared with the cluster after that."
+            )
+        if not state.pods:
+            self.assumptions.append("The input has no pods.")
+        if self.injected:
+            names = list_some(sorted(map(format_key, self.injected)))
+            self.assumptions.append(f"New pods get the sidecars and other additions that running pods have: {names}.")
+
+
+def _get_replicas(workload: object) -> int:
+    return (workload.spec.replicas or 0) if isinstance(workload, Workload) else 0
+
+
+def _has_ready_condition(pod: Pod) -> bool:
+    return any(one.type == "Ready" for one in (pod.status and pod.status.conditions) or ())
+
+
+def _is_current(key: ObjectKey, workload: Workload, pod: Pod) -> bool:
+    """Whether the pod was made from the workload's present template. A ReplicaSet's template does not change."""
+    status = status_of(workload)
+    if key[0] == "DaemonSet":
+        return counted(status, "updatedNumberScheduled") >= counted(status, "desiredNumberScheduled")
+    revision = str(status.get("updateRevision") or "")
+    return not revision or revision.endswith(pod.labels.get(REVISION_HASH, revision))
+
+
+def _find_refusal(reports: ReportIndex, key: ObjectKey, workload: Workload) -> str:
+    failures = reports.list_creation_failures(WorkloadSummary(key, {key: workload}))
+    return failures[0].message if failures else ""
+
+
+def _check_budget_statuses(source: Simulation) -> dict[ObjectKey, str]:
+    """Find the budgets that allow no disruption in the cluster, although their pods in the input would."""
+    pods = disruption.PodIndex(source)
+    return {
+        get_key(disruption.KIND, budget): (
+            f"The cluster reports that PodDisruptionBudget {budget.namespace}/{budget.name} allows no disruptions, "
+            "but its pods in the input would allow some."
+        )
+        for budget in disruption.list_budgets(source)
+        if budget.status is not None
+        and disruption.has_supplied_status(budget)
+        and budget.status.disruptions_allowed <= 0 < disruption.compute_status(source, budget, pods).disruptions_allowed
+    }

@@ -1,0 +1,177 @@
+"""Can we drain or upgrade these nodes? Acts as `kubectl drain --ignore-daemonsets`; with surge, replaces them in turn.
+
+Source: kubectl v0.34.1 pkg/drain and pkg/cmd/drain.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+
+from scheduler.engine.analysis.diagnosis.reported import list_waiting_containers
+from scheduler.engine.analysis.what_if.assessment import Assessment, Outcome, describe_shortfall, summarize_damage
+from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.nodes import add_copies, get_node, select_nodes, set_cordon
+from scheduler.engine.analysis.what_if.question import Question
+from scheduler.engine.analysis.what_if.replicas import count_replicas, is_active, is_node_bound
+from scheduler.engine.analysis.what_if.result import Finding
+from scheduler.engine.analysis.what_if.run import Run
+from scheduler.engine.analysis.what_if.unknowns import doubt_pending_pod
+from scheduler.engine.clock import SECOND_US, from_rfc3339
+from scheduler.engine.formatting import count, list_some
+from scheduler.engine.objects import Node, Pod
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.state import disruption
+from scheduler.engine.state.evictions import EvictionApi
+from scheduler.engine.state.owners import is_orphan
+from scheduler.engine.state.state import SimulationState
+
+STUCK_US = 600 * SECOND_US
+MAX_SEPARATE_NODES = 20
+
+
+def simulate_drain(baseline: Baseline, question: Question, seed: int) -> Outcome:
+    names = select_nodes(baseline.state, question)
+    run = baseline.start_run(f"Draining {count(len(names), 'node')}", seed)
+    assessment = Assessment(baseline, run, question.group_by)
+    assessment.blockers = [one for name in names for one in _find_refusals(baseline.state, name, question)]
+    refused = {one.node for one in assessment.blockers}
+    added, removed = [], []
+    if question.surge:
+        allowed = [name for name in names if name not in refused]
+        for start in range(0, len(allowed), question.surge):
+            batch = allowed[start : start + question.surge]
+            added += add_copies(run, batch)
+            cordon_nodes(run, batch)
+            if not evict_pods(assessment, batch):
+                assessment.cordoned = batch
+                break
+            delete_nodes(run, batch)
+            removed += batch
+        assessment.assumptions.append("Each new node is a copy of the one that it replaces, and always starts.")
+    else:
+        cordon_nodes(run, names)
+        assessment.cordoned = frozenset(names)
+        for wave in split_into_waves([name for name in names if name not in refused]):
+            evict_pods(assessment, wave)
+    run.settle()
+    if lost := [pod.key for pod in run.disrupted.values() if _list_empty_dirs(pod) and not is_node_bound(pod)]:
+        assessment.assumptions.append(f"The emptyDir data of these pods is deleted: {list_some(lost)}.")
+    outcome = assessment.finish()
+    result = outcome.result
+    result.nodes_affected, result.nodes_added, result.nodes_removed = names, len(added), removed
+    what = f"{count(len(names), 'node')} can{'' if result.verdict == 'ok' else 'not'} be"
+    what += " replaced" if question.surge else " drained"
+    result.summary = {
+        "ok": f"{what}: {count(len(result.moves), 'pod')} moved.",
+        "fails": f"{what}{'' if result.blockers else ' safely'}: {summarize_damage(result)}.",
+        "unknown": f"Draining {count(len(names), 'node')}: {summarize_damage(result)}.",
+    }[result.verdict]
+    return outcome
+
+
+def split_into_waves(names: Sequence[str]) -> Iterator[Sequence[str]]:
+    """kubectl takes one node at a time. Of many, take half of the rest at once: room gets scarce only at the end."""
+    while names:
+        size = len(names) // 2 if len(names) > MAX_SEPARATE_NODES else 1
+        yield names[:size]
+        names = names[size:]
+
+
+def cordon_nodes(run: Run, names: Iterable[str]) -> None:
+    for name in names:
+        set_cordon(run, name, True)
+    run.change("pause")
+
+
+def delete_nodes(run: Run, names: Iterable[str]) -> None:
+    for name in names:
+        run.change("delete", ("Node", "", name))
+    run.settle()
+
+
+def evict_pods(assessment: Assessment, names: Sequence[str]) -> bool:
+    """Evict the nodes' pods, retrying those that a budget refuses. Return False after adding the blockers."""
+    run, state = assessment.run, assessment.run.after
+    found = [one.pod for name in names for one in state.cluster.pods_on(name) if not is_node_bound(one.pod)]
+    waiting: list[Pod] = run.order(found, lambda pod: [pod])
+    while waiting and not run.is_exhausted:
+        api = EvictionApi(state)
+        waiting = [pod for old in waiting if (pod := state.pod(old.key)) and pod.uid == old.uid]
+        refusals = [api.evict(pod) for pod in waiting]
+        if waiting and all(refusals):
+            assessment.blockers += _explain_deadlock(assessment, api, waiting, refusals)
+            return False
+        for pod, refusal in zip(waiting, refusals, strict=True):
+            if not refusal:
+                assessment.unknowns += _doubt_eviction(assessment.baseline, api, pod)
+                run.evict(pod)
+        waiting = [pod for pod, refusal in zip(waiting, refusals, strict=True) if refusal]
+        run.settle()
+    return not run.is_exhausted
+
+
+def _find_refusals(state: SimulationState, name: str, question: Question) -> Iterator[Finding]:
+    """Yield the pods for which kubectl refuses a node before it evicts anything, or for which it waits for ever."""
+    unreachable = is_unreachable(get_node(state, name))
+    for pod in (one.pod for one in state.cluster.pods_on(name) if not is_node_bound(one.pod)):
+        causes = []
+        if is_orphan(pod) and not question.force:
+            causes.append("It is unmanaged: no controller would recreate it (--force deletes it).")
+        if (volumes := _list_empty_dirs(pod)) and not question.delete_emptydir_data:
+            causes.append(f"It has local data in emptyDir {list_some(volumes)} (--delete-emptydir-data deletes it).")
+        if unreachable:
+            causes.append("Its node is unreachable, so its deletion is never confirmed.")
+        elif (deleted := pod.metadata.deletion_timestamp) and from_rfc3339(deleted) + STUCK_US < state.now_us:
+            causes.append(f"It has been terminating since {deleted}, and the drain waits for it.")
+        if causes:
+            yield Finding(*get_key("Pod", pod), " ".join(causes), name)
+
+
+def is_unreachable(node: Node) -> bool:
+    conditions = (node.status and node.status.conditions) or ()
+    return any(one.type == "Ready" and one.status == "Unknown" for one in conditions)
+
+
+def _list_empty_dirs(pod: Pod) -> list[str]:
+    return [one.name for one in pod.spec.volumes or () if one.empty_dir is not None]
+
+
+def _doubt_eviction(baseline: Baseline, api: EvictionApi, pod: Pod) -> Iterator[str]:
+    for budget in api.find_budgets(pod).values():
+        if doubt := baseline.budget_doubts.get(get_key(disruption.KIND, budget)):
+            yield doubt
+        if (reports := list_waiting_containers(pod)) and reports[0].reason.endswith("BackOff"):
+            yield (
+                f"{pod.key} is in {reports[0].reason}. If its replacement is too, PodDisruptionBudget {budget.name} "
+                "allows fewer evictions than simulated."
+            )
+
+
+def _explain_deadlock(
+    assessment: Assessment, api: EvictionApi, pods: list[Pod], refusals: list[str]
+) -> Iterator[Finding]:
+    """Name each budget once, with the reason why it will not recover. One that may recover is only a doubt."""
+    state, seen = assessment.run.after, set[int]()
+    index = disruption.PodIndex(state)
+    for pod, refusal in zip(pods, refusals, strict=True):
+        budgets = api.find_budgets(pod)
+        if len(budgets) > 1:
+            yield Finding(*get_key("Pod", pod), f"It is {refusal}.", pod.node_name)
+            continue
+        ((number, budget),) = budgets.items()
+        if number in seen:
+            continue
+        seen.add(number)
+        status, covered = api.get_status(number), list(filter(is_active, index.select(budget)))
+        cause = (
+            f"It refuses the eviction of {pod.key}: {status.current_healthy or 0} healthy, and "
+            f"{status.desired_healthy or 0} must stay."
+        )
+        if not status.expected_pods:
+            cause = f"It refuses the eviction of {pod.key}: it cannot count the expected pods, so it allows nothing."
+        elif unready := [one for one in covered if not disruption.is_ready(state, one)]:
+            key = assessment.finder.find_for_pod(unready[0])
+            replicas = count_replicas(state, key, unready)
+            cause += f" {describe_shortfall(state, key, replicas)}"
+            if replicas.pending and (doubt := doubt_pending_pod(assessment.baseline, state, replicas.pending[0])):
+                assessment.unknowns.append(f"PodDisruptionBudget {budget.name} waits for {unready[0].key}. {doubt}")
+                continue
+        yield Finding(*get_key(disruption.KIND, budget), cause, pod.node_name)

@@ -1,0 +1,246 @@
+"""Do we survive an outage? The nodes stay in the cluster as unreachable, and the node controller evicts their pods.
+
+Source: v1.34.1 pkg/controller/{nodelifecycle,tainteviction} and kube-controller-manager's default flags.
+"""
+
+from collections import defaultdict
+from dataclasses import dataclass, field
+from typing import Any
+
+import msgspec
+
+from scheduler.engine.analysis.what_if.allocation import get_zone
+from scheduler.engine.analysis.what_if.assessment import Assessment, Outcome, summarize_damage
+from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.nodes import get_node, is_control_plane, select_nodes
+from scheduler.engine.analysis.what_if.question import Question
+from scheduler.engine.analysis.what_if.replicas import get_controller, is_active, is_down, is_node_bound, list_nodes
+from scheduler.engine.analysis.what_if.result import Finding, Result
+from scheduler.engine.analysis.what_if.run import Run, needs_copy
+from scheduler.engine.clock import SECOND_US, to_rfc3339
+from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import age, count, list_some
+from scheduler.engine.objects import Node, Pod, Taint
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.state.owners import is_orphan
+from scheduler.engine.state.policies import GRACE_US
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.values.taints import NO_EXECUTE, NO_SCHEDULE, tolerates
+from scheduler.engine.volumes.zones import OLD_REGION, REGION
+
+UNREACHABLE = "node.kubernetes.io/unreachable"
+DETECTION_SECONDS = 50  # --node-monitor-grace-period
+DEFAULT_TOLERATION_SECONDS = 300  # added by admission to pods that state none
+NODE_SECONDS, SLOW_NODE_SECONDS = 10, 100  # --node-eviction-rate and --secondary-node-eviction-rate, inverted
+UNHEALTHY_SHARE, LARGE_ZONE_NODES = 0.55, 50  # --unhealthy-zone-threshold, --large-cluster-size-threshold
+MAX_WAIT_SECONDS = 30 * 86_400
+MAX_SEPARATE_NODES = 20
+_EXCLUDED = "node.kubernetes.io/exclude-disruption"
+_NOT_READY = {"conditions": [{"type": "PodScheduled", "status": "True"}, {"type": "Ready", "status": "False"}]}
+
+
+@dataclass
+class _Timetable:
+    """Seconds after the nodes are marked unreachable. `stuck`: why a pod is never evicted."""
+
+    taints: dict[str, int] = field(default_factory=dict)
+    evictions: dict[str, int] = field(default_factory=dict)
+    stuck: dict[str, str] = field(default_factory=dict)
+
+
+def list_domains(state: SimulationState, question: Question) -> dict[str, list[str]]:
+    """Return the nodes of each outage. Raises Invalid."""
+    if not question.each:
+        return {"": select_nodes(state, question)}
+    domains = defaultdict(list)
+    for node in sorted(list_nodes(state), key=lambda node: node.name):
+        if question.each in node.labels:
+            domains[node.labels[question.each]].append(node.name)
+    if not domains:
+        raise Invalid(f'no node has the label "{question.each[:200]}"', "each")
+    return dict(sorted(domains.items()))
+
+
+def simulate_outage(baseline: Baseline, question: Question, names: list[str], seed: int) -> Outcome:
+    run = baseline.start_run(f"Losing {count(len(names), 'node')}", seed)
+    start_us = run.after.now_us
+    pods = {name: [one.pod for one in run.after.cluster.pods_on(name) if is_active(one.pod)] for name in names}
+    timetable = _plan_evictions(run.after, {name: pods[name] for name in run.order(names, pods.__getitem__)})
+    run.disrupted.update({pod.key: pod for name in names for pod in pods[name]})
+    _play(run, names, timetable, together=len(names) > MAX_SEPARATE_NODES)
+    assessment = Assessment(baseline, run, question.group_by)
+    assessment.lost = frozenset(names)
+    _explain_unreplaced(assessment, timetable)
+    _check_control_plane(assessment, names)
+    assessment.assumptions.append(
+        "Lost nodes stay in the cluster, tainted unreachable. Nobody deletes them, marks them out of service or adds "
+        f"nodes. kube-controller-manager runs with its default flags, and notices the loss after {DETECTION_SECONDS} s."
+    )
+    outcome = assessment.finish()
+    outcome.result.nodes_affected = names
+    _time_recoveries(assessment, outcome.result, timetable, start_us)
+    outcome.result.summary = _summarize(outcome.result)
+    return outcome
+
+
+def _plan_evictions(state: SimulationState, pods: dict[str, list[Pod]]) -> _Timetable:
+    """Each zone taints its nodes at its own rate. A pod goes when its toleration of that taint ends."""
+    timetable, zones = _Timetable(), defaultdict[tuple[str, str], list[bool]](list)
+    for node in list_nodes(state):
+        if _EXCLUDED not in node.labels:
+            zones[_get_zone_key(node)].append(node.name in pods or is_down(node))
+    turns = defaultdict[tuple[str, str], int](int)
+    for name, on_node in pods.items():
+        zone = _get_zone_key(get_node(state, name))
+        interval, why_not = _get_interval(zones, zone)
+        if not why_not:
+            timetable.taints[name] = turns[zone] * interval
+            turns[zone] += 1
+        for pod in (one for one in on_node if not is_node_bound(one)):
+            seconds = _get_toleration_seconds(pod)
+            if why_not:
+                timetable.stuck[pod.key] = why_not
+            elif seconds is None or seconds > MAX_WAIT_SECONDS:
+                timetable.stuck[pod.key] = f"Its pods tolerate {UNREACHABLE} indefinitely, so they are not evicted."
+            else:
+                timetable.evictions[pod.key] = timetable.taints[name] + max(seconds, 0)
+    return timetable
+
+
+def _get_zone_key(node: Node) -> tuple[str, str]:
+    return node.labels.get(REGION) or node.labels.get(OLD_REGION) or "", get_zone(node)
+
+
+def _get_interval(zones: dict[tuple[str, str], list[bool]], zone: tuple[str, str]) -> tuple[int, str]:
+    """Return the seconds between two nodes of a zone, and why the zone evicts nothing, if it does not."""
+    if all(all(down) for down in zones.values()):
+        return 0, "No node is ready, so the node controller evicts nothing."
+    down, size = sum(zones.get(zone, ())), len(zones.get(zone, ()))
+    if down == size or down <= 2 or down / size < UNHEALTHY_SHARE:
+        return NODE_SECONDS, ""
+    if size > LARGE_ZONE_NODES:
+        return SLOW_NODE_SECONDS, ""
+    return 0, (
+        f"{down} of the {size} nodes in {f'zone {zone[1]}' if zone[1] else 'the cluster'} are down. From 55% of "
+        f"at most {LARGE_ZONE_NODES} nodes, the node controller stops evicting, so its pods are not replaced."
+    )
+
+
+def _get_toleration_seconds(pod: Pod) -> int | None:
+    """Return None if the pod stays for ever."""
+    tolerations = pod.spec.tolerations or ()
+    for one in tolerations:
+        if tolerates(one, Taint(UNREACHABLE, effect=NO_EXECUTE)):
+            return one.toleration_seconds
+    is_stated = any(
+        (one.key or UNREACHABLE) == UNREACHABLE and (one.effect or NO_EXECUTE) == NO_EXECUTE for one in tolerations
+    )
+    return 0 if is_stated else DEFAULT_TOLERATION_SECONDS
+
+
+def _play(run: Run, names: list[str], timetable: _Timetable, *, together: bool) -> None:
+    """With `together`, all nodes are tainted at once, which needs far fewer reconciles."""
+    start_us, pods = run.after.now_us, dict(run.disrupted)
+    taints = {name: 0 if together else seconds for name, seconds in timetable.taints.items()}
+    moments: defaultdict[int, tuple[list[str], list[Pod]]] = defaultdict(lambda: ([], []))
+    for name in names:
+        _taint(run, name, [NO_SCHEDULE, NO_EXECUTE] if taints.get(name) == 0 else [NO_SCHEDULE])
+        if taints.get(name):
+            moments[taints[name]][0].append(name)
+    for key, pod in pods.items():
+        if key in timetable.evictions:
+            seconds = timetable.evictions[key] - timetable.taints[pod.node_name] + taints[pod.node_name]
+            moments[seconds][1].append(pod)
+        if not together or key not in timetable.evictions:
+            run.change("patch", get_key("Pod", pod), {"status": _NOT_READY})
+    run.change("pause")
+    for seconds, (tainted, evicted) in sorted(moments.items()):
+        run.wait_until(start_us + seconds * SECOND_US)
+        for name in tainted:
+            _taint(run, name, [NO_SCHEDULE, NO_EXECUTE])
+        fields: dict[str, Any] = {"metadata": {"deletionTimestamp": to_rfc3339(run.after.now_us)}, "status": _NOT_READY}
+        for pod in evicted:
+            if (current := run.after.pod(pod.key)) and current.uid == pod.uid:
+                run.change("patch", get_key("Pod", pod), fields)  # no kubelet confirms it, so the pod stays
+                if needs_copy(run.after, pod) and not _is_stateful(pod):
+                    run.replace_pod(pod, f"{pod.name[:240]}-replacement")
+    run.settle()
+    if len(run.after.work.failures):  # a quota stops counting a terminating pod after its grace period
+        run.wait_until(run.after.now_us + 2 * GRACE_US)
+        run.settle()
+
+
+def _taint(run: Run, name: str, effects: list[str]) -> None:
+    node = get_node(run.after, name)
+    taints = [msgspec.to_builtins(one) for one in node.taints if one.key != UNREACHABLE]
+    taints += [{"key": UNREACHABLE, "effect": effect} for effect in effects]
+    unknown = {"type": "Ready", "status": "Unknown", "reason": "NodeStatusUnknown"}
+    run.change("patch", ("Node", "", name), {"spec": {"taints": taints}, "status": {"conditions": [unknown]}})
+
+
+def _is_stateful(pod: Pod) -> bool:
+    return (owner := get_controller(pod)) is not None and owner.kind == "StatefulSet"
+
+
+def _explain_unreplaced(assessment: Assessment, timetable: _Timetable) -> None:
+    for pod in assessment.run.disrupted.values():
+        if pod.node_name not in assessment.lost or is_node_bound(pod):
+            continue
+        if _is_stateful(pod):
+            cause = (
+                f"{pod.name} is on a lost node, and a StatefulSet does not replace a pod until it is confirmed gone."
+            )
+        elif is_orphan(pod):
+            cause = "It is on a lost node, and no controller recreates it."
+        else:
+            cause = timetable.stuck.get(pod.key, "")
+        if cause:
+            assessment.causes.setdefault(assessment.finder.find_for_pod(pod), cause)
+
+
+def _check_control_plane(assessment: Assessment, names: list[str]) -> None:
+    """Nothing is rescheduled without an etcd quorum and an API server."""
+    state, lost = assessment.run.before, set(names)
+    system = [pod for pod in state.list_namespace("Pod", "kube-system") if isinstance(pod, Pod) and pod.node_name]
+    has_pods = False
+    for component in ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"):
+        pods = [pod for pod in system if pod.labels.get("component") == component and is_active(pod)]
+        gone = [pod for pod in pods if pod.node_name in lost]
+        has_pods = has_pods or bool(pods)
+        if gone and len(pods) - len(gone) <= (len(pods) // 2 if component == "etcd" else 0):
+            cause = f"The control plane stops without {len(gone)} of its {count(len(pods), f'{component} pod')}."
+            assessment.blockers.append(Finding(*get_key("Pod", gone[0]), cause, gone[0].node_name))
+            return
+    masters = {node.name for node in list_nodes(state) if is_control_plane(node)}
+    if not has_pods and masters & lost and len(masters - lost) <= len(masters) // 2:
+        assessment.unknowns.append(
+            f"The outage takes {len(masters & lost)} of {count(len(masters), 'control plane node')} "
+            f"({list_some(sorted(masters & lost))}). If the control plane stops, no pod is replaced."
+        )
+
+
+def _time_recoveries(assessment: Assessment, result: Result, timetable: _Timetable, start_us: int) -> None:
+    run, evicted = assessment.run, defaultdict[tuple[str, str, str], list[int]](list)
+    for key, seconds in timetable.evictions.items():
+        evicted[assessment.finder.find_for_pod(run.disrupted[key])].append(seconds)
+    for one in result.workloads:
+        if one.status == "recovers" and one.key in evicted:
+            bound = (run.bound_us.get(pod.key, start_us) for pod in assessment.counts[one.key].pods)
+            seconds = max(*evicted[one.key], (max(bound, default=start_us) - start_us) // SECOND_US)
+            one.recovery_seconds = DETECTION_SECONDS + seconds
+            gap = " No replica runs until the first is." if len(evicted[one.key]) >= one.before else ""
+            one.cause = (
+                f"{count(len(evicted[one.key]), 'pod')} replaced within {age(one.recovery_seconds * SECOND_US)}.{gap}"
+            )
+
+
+def _summarize(result: Result) -> str:
+    nodes = count(len(result.nodes_affected), "node")
+    if result.verdict != "ok":
+        return f"Losing {nodes}: {summarize_damage(result)}."
+    times = [one.recovery_seconds for one in result.workloads if one.recovery_seconds is not None]
+    if not times:
+        return f"Losing {nodes} affects no workload."
+    return (
+        f"Losing {nodes} is survived: {count(len(times), 'workload')} recovered within {age(max(times) * SECOND_US)}."
+    )

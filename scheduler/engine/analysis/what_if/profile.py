@@ -1,0 +1,196 @@
+"""What would another profile or version change? Both sides schedule the same pods onto the emptied nodes."""
+
+from collections import Counter, defaultdict
+
+import msgspec
+import numpy as np
+
+from scheduler.engine.analysis.what_if import unknowns
+from scheduler.engine.analysis.what_if.allocation import compare_allocation, get_zone
+from scheduler.engine.analysis.what_if.assessment import Outcome, describe_shortfall, summarize_damage
+from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.question import Question
+from scheduler.engine.analysis.what_if.replicas import WorkloadFinder, count_all_replicas, is_active, is_node_bound
+from scheduler.engine.analysis.what_if.result import (
+    Difference,
+    Result,
+    Side,
+    WorkloadResult,
+    format_key,
+    sort_workloads,
+)
+from scheduler.engine.analysis.what_if.run import Run
+from scheduler.engine.cycle.decision import Decision
+from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import count
+from scheduler.engine.framework.profile import Profile
+from scheduler.engine.objects import Pod
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.settings import Settings, set_version
+from scheduler.engine.simulation.simulation import Simulation, check_configuration
+from scheduler.engine.state.objects import is_ours
+from scheduler.engine.values.requests import CPU, MEMORY
+from scheduler.engine.versions import describe_unsupported
+
+
+def check_target(state: Simulation, question: Question) -> None:
+    """Raise Invalid if the target version does not accept the configuration."""
+    configuration = state.configuration if question.configuration is None else question.configuration
+    try:
+        check_configuration(configuration, msgspec.to_builtins(set_version(state.settings, question.to_version)))
+    except Invalid as error:
+        raise Invalid(str(error), "to") from None
+
+
+def compare_profiles(baseline: Baseline, question: Question, seed: int) -> Outcome:
+    state = baseline.state
+    pods = [pod for pod in state.pods.values() if is_active(pod) and not is_node_bound(pod) and is_ours(state, pod)]
+    pods.sort(key=lambda pod: pod.metadata.creation_timestamp or "")
+    current = _start_side(baseline, pods, state.configuration, state.settings, seed, "Scheduling as now")
+    current.settle()
+    configuration = state.configuration if question.configuration is None else question.configuration
+    settings = set_version(state.settings, question.to_version)
+    proposed = _start_side(baseline, pods, configuration, settings, seed, "Scheduling as proposed")
+    causes: dict[str, tuple[str, str]] = {}
+
+    def decide(cycle: Cycle) -> Decision:
+        decision, old = cycle.run(), current.after.pod(cycle.pod.key)
+        if old is not None and decision.node != old.node_name:
+            causes[old.key] = _find_deciding_plugin(cycle, current.after.get_profile(old), old.node_name)
+        return decision
+
+    proposed.decide = decide
+    proposed.settle()
+    result = _compare_workloads(baseline, current, proposed)
+    result.unknowns += filter(None, [question.to_version and describe_unsupported(question.to_version)])
+    if result.verdict == "ok" and result.unknowns:
+        result.verdict = "unknown"
+    result.differences = [
+        Difference(pod.key, before, after, *causes.get(pod.key, ("", "Preempted, or left to another scheduler.")))
+        for pod in pods
+        if (before := _get_node(current, pod)) != (after := _get_node(proposed, pod))
+    ]
+    result.differences.sort(key=lambda one: not one.plugin)
+    result.sides = [measure_side("current", current.after), measure_side("proposed", proposed.after)]
+    result.allocation = compare_allocation(current.after, proposed.after, question.group_by)
+    result.assumptions.append(
+        f"Both sides schedule {count(len(pods), 'pod')} from scratch, by priority and then by age, so neither is the "
+        "present placement. DaemonSet pods, static pods and bound volumes stay where they are."
+    )
+    result.summary = _summarize(result, len(pods))
+    is_close = result.verdict == "fails" or any(side.pending for side in result.sides)
+    return Outcome(result, proposed.steps, bool(pods) and (is_close or not baseline.is_large))
+
+
+def _start_side(
+    baseline: Baseline, pods: list[Pod], configuration: dict[str, object], settings: Settings, seed: int, stage: str
+) -> Run:
+    """Controllers are off, because both sides must have the very same pods."""
+    run = baseline.start_run(stage, seed)
+    plain = msgspec.to_builtins(settings) | {"controllers": False}
+    run.change("configure", body={"configuration": configuration, "settings": plain})
+    for pod in pods:
+        run.change("recreate", get_key("Pod", pod))
+    run.change("pause")
+    return run
+
+
+def _get_node(run: Run, pod: Pod) -> str:
+    return found.node_name if (found := run.after.pod(pod.key)) else ""
+
+
+def _find_deciding_plugin(cycle: Cycle, old_profile: Profile, old_node: str) -> tuple[str, str]:
+    """Run the same attempt with the old profile: if that agrees, only the pods placed earlier made the difference."""
+    assert cycle.decision is not None
+    old = cycle.with_profile(old_profile)
+    rival, node = old.run().node, cycle.decision.node
+    if rival == node:
+        return "", "Follows from the pods that were placed differently before it."
+    if not node:
+        return next(iter(cycle.decision.unschedulable_plugins), ""), cycle.decision.message.partition(" preemption: ")[
+            0
+        ]
+    for attempt, name, text in ((cycle, rival, "Now rejects"), (old, node, "No longer rejects")):
+        if name and (failures := attempt.trace.all_failures(attempt.snapshot.row_of[name])):
+            return failures[0].plugin, f"{text} {name}."
+    new_lead, old_lead = (_measure_lead(one, node, rival) for one in (cycle, old))
+    if not new_lead or not old_lead:
+        return "", "Another sample of nodes was scored."
+    gains = {name: new_lead.get(name, 0) - old_lead.get(name, 0) for name in {**new_lead, **old_lead}}
+    plugin = max(gains, key=lambda name: abs(gains[name]) if max(gains.values()) <= 0 else gains[name])
+    if not gains[plugin]:
+        return "", "A tie between equal nodes."
+    return plugin, f"Scores {node} {new_lead.get(plugin, 0):+} against {rival}; it was {old_lead.get(plugin, 0):+}."
+
+
+def _measure_lead(cycle: Cycle, node: str, rival: str) -> dict[str, int]:
+    """Return each plugin's weighted score of `node` minus that of `rival`, or {} if one of them was not scored."""
+    scores, rows = cycle.scores, cycle.snapshot.row_of
+    places = [np.flatnonzero(cycle.feasible == rows.get(name, -1)) for name in (node, rival)]
+    if scores is None or not all(map(len, places)):
+        return {}
+    return {
+        name: int(scores.weighted(name)[places[0][0]] - scores.weighted(name)[places[1][0]])
+        for name in scores.normalized
+    }
+
+
+def _compare_workloads(baseline: Baseline, current: Run, proposed: Run) -> Result:
+    before, after = count_all_replicas(current.after), count_all_replicas(proposed.after)
+    result = Result("ok", unknowns=list(baseline.unknowns))
+    is_exhausted = current.is_exhausted or proposed.is_exhausted
+    if is_exhausted:
+        result.unknowns.append(f"A side did not end within {count(baseline.max_steps, 'step')} (--max-steps).")
+    for key, settled in baseline.replicas.items():
+        old, new = (side[key].scheduled if key in side else 0 for side in (before, after))
+        one = WorkloadResult(*key, old, new, settled.desired)
+        pods = after[key].pods if key in after else []
+        doubts = [
+            text for pod in pods[:1] if pod.key in proposed.bound for text in unknowns.doubt_placement(proposed, pod)
+        ]
+        if new < min(old, settled.desired) and not is_exhausted:
+            one.status = "degraded" if new else "down"
+            one.cause = describe_shortfall(proposed.after, key, after[key]) if key in after else "Preempted."
+            result.verdict = "fails"
+        elif new < min(settled.scheduled, settled.desired):
+            doubts.append("It runs now, but neither side places all of its pods from scratch.")
+        if doubts and one.status == "unaffected":
+            one.status, one.cause = "unknown", doubts[0]
+            result.unknowns.append(f"{format_key(key)}: {doubts[0]}")
+        elif new > old:
+            one.status, one.cause = "recovers", f"{count(new - old, 'more pod')} scheduled."
+        result.workloads.append(one)
+    result.workloads = sort_workloads(result.workloads)
+    return result
+
+
+def measure_side(name: str, state: Simulation) -> Side:
+    columns, finder = state.cluster.glance().columns, WorkloadFinder(state)
+    used, zones = np.zeros(len(columns.nodes), np.bool_), Counter[str]()
+    spread: defaultdict[tuple[str, str, str], Counter[str]] = defaultdict(Counter)
+    for row, node in enumerate(columns.nodes):
+        zone = get_zone(node)
+        zones[zone] += 0
+        for pod in (one.pod for one in state.cluster.pods_on(node.name) if not is_node_bound(one.pod)):
+            used[row] = True
+            zones[zone] += 1
+            spread[finder.find_for_pod(pod)][zone] += 1
+    fragmentation = {}
+    for resource in (CPU, MEMORY):
+        free = np.maximum(columns["allocatable", resource] - columns["requested", resource], 0).astype(float)
+        fragmentation[resource] = round(float(100 * free[used].sum() / free.sum()), 1) if free.sum() else 0.0
+    pending = sum(is_active(pod) and not pod.node_name for pod in state.pods.values())
+    single = sum(len(one) == 1 and one.total() > 1 for one in spread.values()) if len(zones) > 1 else 0
+    return Side(name, int(used.sum()), pending, fragmentation, dict(sorted(zones.items())), single)
+
+
+def _summarize(result: Result, pods: int) -> str:
+    current, proposed = result.sides
+    damage = "" if result.verdict == "ok" else f": {summarize_damage(result)}"
+    if not result.differences:
+        return f"No pod would be placed differently{damage}."
+    return (
+        f"{len(result.differences):,} of {count(pods, 'pod')} would be placed differently, on "
+        f"{count(proposed.nodes_used, 'node')} instead of {current.nodes_used:,}{damage}."
+    )

@@ -1,0 +1,176 @@
+"""The one shape of every what-if result. It is printed as JSON as it is; docs/what-if.md describes the keys."""
+
+from collections.abc import Iterable
+from typing import Literal
+
+from msgspec import Struct
+
+from scheduler.engine.objects import ObjectKey
+
+Verdict = Literal["ok", "fails", "unknown"]
+Status = Literal["down", "degraded", "unknown", "recovers", "updated", "created", "removed", "unaffected"]
+VERDICTS: tuple[Verdict, ...] = ("fails", "unknown", "ok")
+STATUSES: tuple[Status, ...] = (
+    "down",
+    "degraded",
+    "unknown",
+    "recovers",
+    "updated",
+    "created",
+    "removed",
+    "unaffected",
+)
+"""Both from the worst to the best."""
+
+
+class Subject(Struct):
+    kind: str
+    namespace: str
+    name: str
+
+    @property
+    def key(self) -> ObjectKey:
+        return self.kind, self.namespace, self.name
+
+    @property
+    def title(self) -> str:
+        return format_key(self.key)
+
+
+class WorkloadResult(Subject):
+    """`before` and `after` count ready pods. `more_replicas` is a lower bound if `more_replicas_limit` is "search"."""
+
+    before: int
+    after: int
+    desired: int
+    status: Status = "unaffected"
+    cause: str = ""
+    recovery_seconds: int | None = None
+    more_replicas: int | None = None
+    more_replicas_limit: str = ""
+
+
+class Finding(Subject):
+    """An object and what is wrong with it. `node` is where a blocking pod runs."""
+
+    cause: str
+    node: str = ""
+
+
+class Move(Struct):
+    """`to` is "" if no replacement runs. `by` is the preemptor of a victim."""
+
+    pod: str
+    node: str
+    to: str
+    by: str = ""
+
+
+class Usage(Struct):
+    """Of the nodes that take pods. Amounts are millicores, bytes or units."""
+
+    nodes: int = 0
+    requested: dict[str, int] = {}
+    allocatable: dict[str, int] = {}
+
+    def get_percent(self, resource: str) -> float | None:
+        total = self.allocatable.get(resource)
+        return round(100 * self.requested.get(resource, 0) / total, 1) if total else None
+
+
+class Allocation(Struct):
+    """The nodes that have `value` for `label`; "" stands for those without it."""
+
+    label: str
+    value: str
+    before: Usage
+    after: Usage
+
+
+class Domain(Struct):
+    """One outage of `--each`. `workloads` omits those that are unaffected."""
+
+    name: str
+    nodes: int
+    verdict: Verdict
+    summary: str
+    workloads: list[WorkloadResult]
+
+
+class Attempt(Struct):
+    """A number of added nodes that was tried, and how many pods were left without a node."""
+
+    nodes: int
+    unplaced: int
+
+
+class Candidate(Struct):
+    """One way to scale up. `like` has the number of copies of each node; `overhead` is that of all copies."""
+
+    like: dict[str, int]
+    nodes_added: int
+    verdict: Verdict
+    zones: dict[str, int]
+    allocatable: dict[str, int]
+    overhead: dict[str, int]
+    attempts: list[Attempt]
+    unplaceable: list[Finding]
+    unplaced: int
+
+
+class Side(Struct):
+    """The placement under one profile. `fragmentation` is the percentage of free capacity on nodes that are in use."""
+
+    name: str
+    nodes_used: int
+    pending: int
+    fragmentation: dict[str, float]
+    pods_by_zone: dict[str, int]
+    single_zone_workloads: int
+
+
+class Difference(Struct):
+    """A pod that the two sides place differently. `plugin` is "" if no plugin decided."""
+
+    pod: str
+    before: str
+    after: str
+    plugin: str
+    cause: str
+
+
+class Result(Struct):
+    verdict: Verdict
+    summary: str = ""
+    question: str = ""
+    workloads: list[WorkloadResult] = []
+    nodes_added: int = 0
+    nodes_removed: list[str] = []
+    assumptions: list[str] = []
+    unknowns: list[str] = []
+    blockers: list[Finding] = []
+    existing_problems: list[Finding] = []
+    seeds: list[Verdict] = []
+    depends_on_ties: bool = False
+    nodes_affected: list[str] = []
+    moves: list[Move] = []
+    preempted: list[Move] = []
+    allocation: list[Allocation] = []
+    domains: list[Domain] = []
+    candidates: list[Candidate] = []
+    nodes_kept: list[Finding] = []
+    lower_bound: int | None = None
+    sides: list[Side] = []
+    differences: list[Difference] = []
+
+
+def format_key(key: ObjectKey) -> str:
+    return f"{key[0]} {'/'.join(filter(None, key[1:]))}"
+
+
+def find_worst(verdicts: Iterable[Verdict]) -> Verdict:
+    return min(verdicts, key=VERDICTS.index, default="ok")
+
+
+def sort_workloads(workloads: Iterable[WorkloadResult]) -> list[WorkloadResult]:
+    return sorted(workloads, key=lambda one: (STATUSES.index(one.status), one.namespace, one.name, one.kind))

@@ -1,0 +1,307 @@
+"""A dry run that plays a change to its end, and records the steps so that a branch can repeat them."""
+
+from collections import defaultdict
+from collections.abc import Callable, Iterable
+from typing import Any, Literal, TypeAlias
+
+import msgspec
+
+from scheduler.engine.admission.admission import assign_identity
+from scheduler.engine.analysis.dry_run import DryRun
+from scheduler.engine.analysis.expansion import ROLLOUT_US
+from scheduler.engine.analysis.what_if.replicas import build_sample_pod, is_node_bound
+from scheduler.engine.clock import SECOND_US, to_rfc3339
+from scheduler.engine.commands import (
+    ActivatePods,
+    ChangeProfile,
+    DeleteNodes,
+    DeleteObject,
+    InitializeObjects,
+    UpdateObject,
+)
+from scheduler.engine.controllers.fire import become_ready
+from scheduler.engine.controllers.unapplied import build_add_commands
+from scheduler.engine.controllers.volumes import CLAIM
+from scheduler.engine.events import CycleFinished, Event, ObjectAdded, ObjectDeleted
+from scheduler.engine.objects import ObjectKey, Pod, key_of, merge_patch
+from scheduler.engine.objects.base import get_key, namespace_of
+from scheduler.engine.objects.patch import reset_pod
+from scheduler.engine.queue.entry import UNSCHEDULABLE
+from scheduler.engine.simulation.driver import Budget, Decide, Driver, Wait
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state import objects
+from scheduler.engine.state.owners import controller_of, is_orphan
+from scheduler.engine.state.parts import Departures
+from scheduler.engine.state.work import Due
+from scheduler.engine.values.draw import draw
+from scheduler.engine.values.requests import CPU, MEMORY, pod_requests
+from scheduler.engine.volumes.claims import claims_named
+
+Progress: TypeAlias = Callable[[str, int, int], None]
+"""Called with the stage, the work done and the total (0 if unknown). It may raise to cancel."""
+Action = Literal["add", "update", "patch", "delete", "recreate", "initialize", "configure", "settle", "pause"]
+
+SMALLEST_FIRST, LARGEST_FIRST = 1, 2
+"""The seeds that order controllers by the size of their pods. Higher ones shuffle them."""
+_REPORT_EVERY = 200
+_NO_KEY = ("", "", "")
+
+
+class Step(msgspec.Struct, frozen=True, array_like=True):
+    """One change at a virtual time. A branch stops at the first `pause`, and gets the rest as a scenario."""
+
+    at_us: int
+    action: Action
+    key: ObjectKey = _NO_KEY
+    body: dict[str, Any] = {}
+
+
+class _NoDepartures(Departures):
+    """Capacity that a finishing pod would free is not counted on."""
+
+    def add(self, key: str, at_us: int) -> None:
+        pass
+
+
+class Run(DryRun):
+    """`disrupted`: pods that were evicted, preempted or lost, as they were. `victims`: the preemptor of each.
+
+    `bound_us`: when each pod got its node. `shared_claims`: by pod and claim, a pod on another node that used
+    the claim when the first was bound. `events` is filled only with `keep_events`.
+    """
+
+    def __init__(
+        self,
+        simulation: Simulation,
+        *,
+        max_steps: int,
+        seed: int = 0,
+        progress: Progress | None = None,
+        stage: str = "",
+        keep_events: bool = False,
+    ) -> None:
+        super().__init__(simulation)
+        self.seed, self.stage, self._progress = seed, stage, progress
+        self.max_steps, self._steps_taken = max_steps, 0
+        self.steps: list[Step] = []
+        self.events: list[Event] = []
+        self.disrupted: dict[str, Pod] = {}
+        self.victims: dict[str, str] = {}
+        self.bound_us: dict[str, int] = {}
+        self.shared_claims: dict[tuple[str, str], str] = {}
+        self.decide: Decide | None = None
+        self._keeps_events = keep_events
+        self._latest: dict[str, Pod] = {}
+        self._gone: list[tuple[Pod, str]] = []
+        self._pinned: list[str] = []
+        self._claim_users: defaultdict[str, set[str]] | None = None
+        self.after.seed += seed
+        self.after.departures = _NoDepartures()
+
+    # --- changes ------------------------------------------------------------------------------------------------------
+
+    def change(self, action: Action, key: ObjectKey = _NO_KEY, body: dict[str, Any] | None = None) -> None:
+        """Record and carry out a step. Raises Refused or Invalid."""
+        state, kind, body = self.after, key[0], body or {}
+        self.steps.append(Step(state.now_us, action, key, body))
+        match action:
+            case "add":
+                self.apply(build_add_commands(kind, body))
+            case "update":
+                self.apply([UpdateObject(kind, body)])
+            case "patch" if kind == "Node":
+                self.apply([UpdateObject(kind, merge_patch(state.get_manifest(key), body))])
+            case "patch":
+                old = state.cluster.get(*key)
+                assert old is not None
+                objects.patch(state, kind, old, body)
+            case "delete":
+                self.apply([DeleteNodes((key[2],)) if kind == "Node" else DeleteObject(*key, **body)])
+            case "recreate":
+                old_manifest = state.get_manifest(key)
+                manifest = reset_pod(old_manifest)
+                manifest["metadata"] = old_manifest["metadata"]
+                self.apply([DeleteObject(*key, cause="rescheduled"), *build_add_commands(kind, manifest)])
+            case "initialize":
+                self.apply([InitializeObjects(tuple(map(tuple, body["keys"])))])
+            case "configure":
+                self.apply([ChangeProfile(body["configuration"], body["settings"])])
+
+    def add(self, kind: str, manifest: dict[str, Any]) -> None:
+        self.change("add", key_of(kind, manifest), assign_identity(kind, manifest, to_rfc3339(self.after.now_us)))
+
+    def replace_pod(self, pod: Pod, name: str) -> None:
+        """Create a copy of a pod in place of a controller that is not simulated."""
+        manifest = reset_pod({"apiVersion": "v1", "kind": "Pod", **msgspec.to_builtins(pod)})
+        manifest["metadata"] |= {"name": name, "uid": f"{pod.uid}-{self.after.seq}"}
+        self.add("Pod", manifest)
+        if any(is_ephemeral for _, is_ephemeral in claims_named(pod)):
+            self.apply([InitializeObjects((key_of("Pod", manifest),))])
+
+    def flush(self) -> None:
+        """Record the events of patches, which the simulation hands over with those of its next command."""
+        self.apply([ActivatePods(())])
+
+    # --- running ------------------------------------------------------------------------------------------------------
+
+    def wait_until(self, at_us: int) -> None:
+        """Schedule and reconcile until this virtual time."""
+        self._order_controllers()
+        self._drive(lambda state: min(state.next_timer_us or at_us, at_us) if state.now_us < at_us else None)
+
+    def settle(self) -> None:
+        """Run until nothing changes any more, or until the budget is spent."""
+        self.steps.append(Step(self.after.now_us, "settle"))
+        self._order_controllers()
+        patience_us, retried = self.after.now_us + ROLLOUT_US, None
+        while not self.is_exhausted:
+            self._drive(lambda state: state.next_timer_us if _is_busy(state, patience_us) else None)
+            if retried == self._count_changes():
+                break
+            retried = self._count_changes()
+            self._retry_controllers()
+            self._retry_unschedulable()
+        self.flush()
+
+    def _count_changes(self) -> tuple[int, int, int]:
+        return len(self.created), len(self.deleted), len(self.bound)
+
+    def _drive(self, wait: Wait) -> None:
+        if self.is_exhausted:
+            return
+        self._react()
+        self.after.settings = msgspec.structs.replace(self.after.settings, leftover_flush_us=0)  # `settle` retries
+        driver = Driver(self.after, wait=wait, decide=self.decide)
+        for events in driver.iterate_steps(budget=Budget(steps=self.max_steps - self._steps_taken)):
+            self._record(events)
+            self._react()
+            if self._progress and self._steps_taken % _REPORT_EVERY == 0:
+                self._progress(self.stage, len(self.bound), 0)
+            self._steps_taken += 1
+        self.outcome = driver.outcome
+
+    def _retry_controllers(self) -> None:
+        """Wait for one more attempt of each controller that failed: a quota may have been freed since."""
+        work = self.after.work
+        if moments := [at for key in work.failures if (at := work.reconciles.moment_of(key)) is not None]:
+            self.wait_until(max(moments))
+
+    def _retry_unschedulable(self) -> None:
+        """Stand in for the queue's periodic flush. A controller's pods are alike, so one of them is tried."""
+        waiting = {controller_of(one.pod) or one.key: one.key for one in self.after.queue.lane(UNSCHEDULABLE)}
+        self.apply([ActivatePods(tuple(waiting.values()))])
+
+    def _order_controllers(self) -> None:
+        """Real controllers work concurrently, so each seed lets another one create its pods first."""
+        if not self.seed:
+            return
+        state, due = self.after, self.after.work.reconciles.dump()
+        state.work.reconciles = Due()
+        state.work.reconciles.load(
+            self.order(due, lambda one: [pod] if (pod := build_sample_pod(state, one[0])) else [])
+        )
+
+    def order(self, items: Iterable[Any], get_pods: Callable[[Any], Iterable[Pod]]) -> list[Any]:
+        """Return the items in the order of this run's seed."""
+        found = list(items)
+        if self.seed in (SMALLEST_FIRST, LARGEST_FIRST):
+            found.sort(key=lambda one: max(map(_measure, get_pods(one)), default=0), reverse=self.seed == LARGEST_FIRST)
+        elif self.seed:
+            ranks = [draw(self.seed, self.after.seq, number, 2**32) for number in range(len(found))]
+            found = [found[number] for number in sorted(range(len(found)), key=ranks.__getitem__)]
+        return found
+
+    # --- what other components would do -------------------------------------------------------------------------------
+
+    def _react(self) -> None:
+        state = self.after
+        while self._pinned:
+            if pod := state.pod(self._pinned.pop()):
+                become_ready(state, pod)
+        while self._gone:
+            pod, cause = self._gone.pop(0)
+            for name, is_ephemeral in claims_named(pod) if cause != "rescheduled" else ():
+                if is_ephemeral and state.cluster.get(CLAIM, namespace_of(pod), name):
+                    self.apply([DeleteObject(CLAIM, namespace_of(pod), name, "owner deleted", f"Pod/{pod.name}")])
+            is_replaced = cause == "preempted" or (cause == "evicted" and not is_node_bound(pod))
+            if is_replaced and needs_copy(state, pod) and not pod.is_terminating and pod.key not in state.pods:
+                self.replace_pod(pod, pod.name)
+
+    def _record(self, events: Iterable[Event]) -> None:
+        events = list(events)
+        if not events:
+            return
+        if self._keeps_events:
+            self.events += events
+        for event in events:
+            match payload := event.happening:
+                case CycleFinished() if payload.decision["outcome"] == "bound":
+                    self._note_bound(payload.pod, event.at_us)
+                case ObjectAdded(object_kind="Pod") if payload.manifest["spec"].get("nodeName"):
+                    key = "/".join(key_of("Pod", payload.manifest)[1:])
+                    self._pinned.append(key)
+                    self._note_bound(key, event.at_us)
+                case ObjectDeleted(object_kind="Pod"):
+                    key = f"{payload.namespace}/{payload.name}"
+                    if pod := self._latest.get(key) or self.before.pod(key):
+                        self._gone.append((pod, payload.cause))
+                        if payload.cause in ("evicted", "preempted") and not pod.is_terminating:
+                            self.disrupted.setdefault(key, pod)
+                        if payload.cause == "preempted":
+                            self.victims[key] = payload.by
+        super()._record(events)
+
+    def _note_bound(self, key: str, at_us: int) -> None:
+        if (pod := self.after.pod(key)) is None:
+            return
+        self._latest[key], self.bound_us[key] = pod, at_us
+        for name, _ in claims_named(pod, ephemeral=False) if pod.spec.volumes else ():
+            users = self._list_claim_users()[f"{namespace_of(pod)}/{name}"]
+            for other in filter(None, map(self.after.pod, sorted(users))):
+                if other.node_name not in ("", pod.node_name) and not other.is_finished:
+                    self.shared_claims[key, name] = other.key
+            users.add(key)
+
+    def _list_claim_users(self) -> defaultdict[str, set[str]]:
+        if self._claim_users is None:
+            self._claim_users = defaultdict(set)
+            for pod in self.before.pods.values():
+                for name, _ in claims_named(pod, ephemeral=False) if pod.spec.volumes else ():
+                    self._claim_users[f"{namespace_of(pod)}/{name}"].add(pod.key)
+        return self._claim_users
+
+    def list_placed(self) -> list[Pod]:
+        """Return each pod that got a node during the run, as it was then, even if it has been deleted since."""
+        return list(self._latest.values())
+
+    def evict(self, pod: Pod) -> None:
+        self.change("delete", get_key("Pod", pod), {"cause": "evicted", "by": pod.node_name})
+
+
+def needs_copy(state: Simulation, pod: Pod) -> bool:
+    """Whether the pod has a controller, but none that the simulation runs."""
+    return not is_orphan(pod) and not objects.has_active_controller(state, pod)
+
+
+def _is_busy(state: Simulation, patience_us: int) -> bool:
+    """Failing controllers and adaptive UnitedDeployments set timers for ever, so they are not always waited for."""
+    work, soon_us = state.work, state.now_us + SECOND_US
+    if len(work.readying) or state.has_pods_in_backoff:
+        return True
+    for key in work.reconciles:
+        due_us = work.reconciles.moment_of(key) or 0
+        if key in work.failures:
+            is_awaited = due_us <= soon_us
+        else:
+            is_awaited = (
+                key[0] != "UnitedDeployment" or due_us <= soon_us or (due_us <= patience_us and len(state.queue) > 0)
+            )
+        if is_awaited:
+            return True
+    return False
+
+
+def _measure(pod: Pod) -> float:
+    """A core weighs as much as 4 GiB, as on general-purpose nodes."""
+    requests = pod_requests(pod)
+    return requests.get(CPU, 0) / 1000 + requests.get(MEMORY, 0) / 2**32

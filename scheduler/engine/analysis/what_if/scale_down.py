@@ -1,0 +1,275 @@
+"""Which nodes can go? Plans by the autoscalers' rules, then replays the plan as a drain.
+
+Source: cluster-autoscaler's FAQ; Karpenter pkg/utils/pod.
+"""
+
+from collections import Counter
+from collections.abc import Iterator
+from itertools import accumulate
+
+from msgspec.structs import replace
+
+from scheduler.engine.analysis.what_if import drain
+from scheduler.engine.analysis.what_if.assessment import FAILING, Assessment, Outcome, summarize_damage
+from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.nodes import get_node, is_control_plane, select_nodes
+from scheduler.engine.analysis.what_if.question import Question
+from scheduler.engine.analysis.what_if.replicas import (
+    WorkloadFinder,
+    get_controller,
+    is_active,
+    is_node_bound,
+    list_nodes,
+)
+from scheduler.engine.analysis.what_if.result import Finding, Result
+from scheduler.engine.analysis.what_if.run import needs_copy
+from scheduler.engine.analysis.what_if.unknowns import check_job
+from scheduler.engine.clock import duration_us, from_rfc3339
+from scheduler.engine.cluster.state import ClusterState
+from scheduler.engine.formatting import count
+from scheduler.engine.objects import Node, Pod
+from scheduler.engine.objects.base import get_key, read_field
+from scheduler.engine.state import disruption
+from scheduler.engine.state.evictions import EvictionApi
+from scheduler.engine.state.objects import is_ours
+from scheduler.engine.state.owners import controller_of, is_orphan
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.values.requests import CPU, MEMORY, PODS, node_allocatable
+
+AUTOSCALER = "cluster-autoscaler.kubernetes.io/"
+SAFE_TO_EVICT, DO_NOT_DISRUPT = f"{AUTOSCALER}safe-to-evict", "karpenter.sh/do-not-disrupt"
+EXPENDABLE_BELOW = -10
+
+
+def simulate_scale_down(baseline: Baseline, question: Question, seeds: int) -> Outcome:
+    """The plan shrinks until it holds with each of `seeds` seeds."""
+    state, api = baseline.state, EvictionApi(baseline.state)
+    selected = set(select_nodes(state, question))
+    kept = {
+        node.name: cause
+        for node in list_nodes(state)
+        if (cause := _find_blocker(baseline, api, node) if node.name in selected else "It is not selected.")
+    }
+    lower_bound = compute_lower_bound(state)
+    candidates = sorted(selected - kept.keys(), key=lambda name: (_measure_load(state, get_node(state, name)), name))
+    plan = _Planner(baseline, kept).plan(candidates, len(list_nodes(state)) - lower_bound)
+    outcome, seed = None, 0
+    while outcome is None or seed < (seeds if plan else 1):
+        found, culprits = _replay(baseline, question, plan, seed)
+        if culprits:
+            kept |= culprits
+            plan, outcome, seed = [name for name in plan if name not in culprits], None, 0
+        else:
+            outcome, seed = outcome or found, seed + 1
+    result = outcome.result
+    result.nodes_removed = result.nodes_affected = plan
+    result.nodes_kept = [Finding("Node", "", name, cause) for name, cause in sorted(kept.items())]
+    result.lower_bound, result.seeds, outcome.repeat = lower_bound, [result.verdict] * seed, False
+    result.summary = _summarize(result)
+    result.assumptions.append(
+        "Pods move by the rules of cluster-autoscaler and Karpenter. Utilization thresholds and the minimum sizes of "
+        "node groups are ignored, and no room is left for rollouts or outages."
+    )
+    return outcome
+
+
+def compute_lower_bound(state: SimulationState) -> int:
+    """Return the fewest nodes whose capacity beyond their own DaemonSet pods covers all other pods' requests."""
+    needed, spare = Counter[str](), []
+    for node in list_nodes(state):
+        free = Counter(node_allocatable(node))
+        for info in state.cluster.pods_on(node.name):
+            amounts = {**dict(info.requested), PODS: 1}
+            if is_node_bound(info.pod):
+                free.subtract(amounts)
+            elif _needs_room(info.pod):
+                needed.update(amounts)
+        spare.append(free)
+    bounds = []
+    for name, amount in (+needed).items():
+        totals = accumulate(sorted((one[name] for one in spare), reverse=True))
+        bounds.append(next((number for number, total in enumerate(totals, 1) if total >= amount), len(spare)))
+    return max(bounds, default=0)
+
+
+def _needs_room(pod: Pod) -> bool:
+    is_disposable = is_orphan(pod) and pod.annotations.get(SAFE_TO_EVICT) == "true"
+    return is_active(pod) and not is_node_bound(pod) and pod.priority >= EXPENDABLE_BELOW and not is_disposable
+
+
+def _measure_load(state: SimulationState, node: Node) -> tuple[bool, float]:
+    """Cordoned nodes go first, then the least requested."""
+    requested, allocatable = Counter[str](), node_allocatable(node)
+    for info in state.cluster.pods_on(node.name):
+        requested.update(dict(info.requested) if _needs_room(info.pod) else {})
+    return not node.spec.unschedulable, max(requested[name] / (allocatable.get(name) or 1) for name in (CPU, MEMORY))
+
+
+# --- the autoscalers' rules -------------------------------------------------------------------------------------------
+
+
+def _find_blocker(baseline: Baseline, api: EvictionApi, node: Node) -> str:
+    if is_control_plane(node):
+        return "It is a control plane node."
+    for annotation in (f"{AUTOSCALER}scale-down-disabled", DO_NOT_DISRUPT):
+        if node.annotations.get(annotation) == "true":
+            return f"It is annotated {annotation}."
+    for pod in (one.pod for one in baseline.state.cluster.pods_on(node.name) if is_active(one.pod)):
+        if cause := next(_list_reasons_to_stay(baseline, api, node, pod), ""):
+            return f"Pod {pod.key} {cause}."
+    return ""
+
+
+def _list_reasons_to_stay(baseline: Baseline, api: EvictionApi, node: Node, pod: Pod) -> Iterator[str]:
+    state, safe = baseline.state, pod.annotations.get(SAFE_TO_EVICT)
+    if _is_protected(state, pod):
+        yield f"is annotated {DO_NOT_DISRUPT}"
+    if is_node_bound(pod):
+        return
+    if safe == "false":
+        yield f"is annotated {SAFE_TO_EVICT}=false"
+    if drain.is_unreachable(node):
+        yield "cannot be evicted, because the node is unreachable"
+    budgets = api.find_budgets(pod)
+    if len(budgets) > 1:
+        yield "is covered by more than one PodDisruptionBudget"
+    for number, budget in budgets.items():
+        if (
+            api.get_status(number).disruptions_allowed <= 0
+            or get_key(disruption.KIND, budget) in baseline.budget_doubts
+        ):
+            yield f"is covered by PodDisruptionBudget {budget.name}, which allows no disruptions"
+    if pod.priority < EXPENDABLE_BELOW:
+        return
+    if safe != "true":
+        if is_orphan(pod):
+            yield "has no controller"
+        if pod.namespace == "kube-system" and not budgets:
+            yield "is in kube-system and has no PodDisruptionBudget"
+        yield from _list_local_volumes(pod)
+        if (owner := get_controller(pod)) and needs_copy(state, pod):
+            yield f"belongs to {owner.kind} {owner.name}, which is not simulated or not in the input"
+    if not is_ours(state, pod) and _needs_room(pod):
+        yield f"uses the scheduler {pod.spec.scheduler_name}, which is not simulated"
+    if owner_key := controller_of(pod):
+        for text in filter(None, check_job(state, owner_key, 1, never_terminate=False)):
+            yield f"belongs to a Job. {text.removesuffix('.')}"
+
+
+def _is_protected(state: SimulationState, pod: Pod) -> bool:
+    """Karpenter takes "true", or a duration from the pod's start."""
+    value = pod.annotations.get(DO_NOT_DISRUPT, "")
+    if not value or (duration := duration_us(value)) is None:
+        return value == "true"
+    started = pod.status and pod.status.start_time
+    return not started or from_rfc3339(started) + duration > state.now_us
+
+
+def _list_local_volumes(pod: Pod) -> Iterator[str]:
+    exempt = {name.strip() for name in pod.annotations.get(f"{SAFE_TO_EVICT}-local-volumes", "").split(",")}
+    for volume in (one for one in pod.spec.volumes or () if one.name not in exempt):
+        if volume.host_path is not None:
+            yield f"has local storage (hostPath {volume.name})"
+        elif volume.empty_dir is not None and read_field(volume.empty_dir, dict, {}).get("medium") != "Memory":
+            yield f"has local storage (emptyDir {volume.name})"
+
+
+# --- planning and replaying -------------------------------------------------------------------------------------------
+
+
+class _Planner:
+    """Moves pods with single scheduling attempts, without controllers or a queue, which is cheap enough to search."""
+
+    def __init__(self, baseline: Baseline, kept: dict[str, str]) -> None:
+        self._baseline, self._kept = baseline, kept
+        self._cluster = baseline.state.cluster
+        self._cycles = self._start_index = 0
+
+    def plan(self, candidates: list[str], room: int) -> list[str]:
+        """Return the nodes that can go, and note the blocker of every other. At most `room` can go."""
+        plan, size, done = list[str](), room // 2 if self._baseline.is_large else 1, 0
+        while done < len(candidates):
+            if progress := self._baseline.progress:
+                progress("Planning", done, len(candidates))
+            group = candidates[done : done + max(size, 1)]
+            stuck = self._remove(group)
+            if not stuck:
+                plan += group
+                done, size = done + len(group), min(size, (room - len(plan)) // 2)
+            elif len(group) == 1 or (stuck[0] == group[0]):
+                self._kept[stuck[0]] = stuck[1]
+                done, size = done + 1, size // 2
+            else:
+                size = max(group.index(stuck[0]), 1) if group.index(stuck[0]) < size else size // 2
+        return plan
+
+    def _remove(self, names: list[str]) -> tuple[str, str] | None:
+        """Remove the nodes, or change nothing and return the first that has a pod without a place, and why."""
+        cluster = self._cluster.fork()
+        leaving = [one.pod for name in names for one in cluster.pods_on(name)]
+        for pod in leaving:
+            cluster.delete(*get_key("Pod", pod))
+        for name in names:
+            cluster.delete("Node", "", name)
+        for pod in filter(_needs_room, leaving):
+            if message := self._place(cluster, pod):
+                return pod.node_name, f"Pod {pod.key} would not fit elsewhere: {message}"
+        self._cluster = cluster
+        return None
+
+    def _place(self, cluster: ClusterState, pod: Pod) -> str:
+        self._cycles += 1
+        pending = replace(pod, spec=replace(pod.spec, node_name=None, preemption_policy="Never"))
+        decision = self._baseline.state.new_cycle(
+            pending, snapshot=cluster.snapshot(), number=self._cycles, start_index=self._start_index
+        ).run()
+        if not decision.node:
+            return decision.message.partition(" preemption: ")[0].partition(" no new claims")[0]
+        self._start_index = decision.next_start_index
+        cluster.add_pod(replace(pod, spec=replace(pod.spec, node_name=decision.node)))
+        return ""
+
+
+def _replay(baseline: Baseline, question: Question, plan: list[str], seed: int) -> tuple[Outcome, dict[str, str]]:
+    """Drain and delete the nodes. Also return those that must stay after all, with the reason."""
+    run = baseline.start_run(f"Replaying the removal of {count(len(plan), 'node')}", seed)
+    assessment = Assessment(baseline, run, question.group_by)
+    pods = [one.pod for name in plan for one in run.before.cluster.pods_on(name)]
+    assessment.excused = {pod.key for pod in pods if not _needs_room(pod) and not is_node_bound(pod)}
+    assessment.excused |= {key for key, pod in run.before.pods.items() if pod.priority < EXPENDABLE_BELOW}
+    drain.cordon_nodes(run, plan)
+    for wave in [plan] if seed else drain.split_into_waves(plan):
+        if not drain.evict_pods(assessment, wave):
+            break
+        if not baseline.is_large:
+            drain.delete_nodes(run, wave)
+    if not assessment.blockers:
+        drain.delete_nodes(run, [name for name in plan if run.after.cluster.get("Node", "", name)])
+    outcome = assessment.finish()
+    return outcome, _find_culprits(baseline, outcome.result, plan) if outcome.result.verdict == "fails" else {}
+
+
+def _find_culprits(baseline: Baseline, result: Result, plan: list[str]) -> dict[str, str]:
+    """Blame the last nodes that held pods of a workload that failed, as many as the missing pods would fill."""
+    if blockers := [one for one in result.blockers if one.node in plan]:
+        return {blockers[-1].node: f"In the replay, {blockers[-1].title} blocks the drain. {blockers[-1].cause}"}
+    state, finder = baseline.state, WorkloadFinder(baseline.state)
+    failed = {one.key: one for one in result.workloads if one.status in FAILING}
+    missing = sum(max(one.before - one.after, 1) for one in failed.values()) if baseline.is_large else 1
+    culprits = {}
+    for name in reversed(plan):
+        found = [failed[key] for one in state.cluster.pods_on(name) if (key := finder.find_for_pod(one.pod)) in failed]
+        if found and missing > 0:
+            culprits[name] = f"Without it, the replay leaves {found[0].title} {found[0].status}. {found[0].cause}"
+            missing -= len(found)
+    return culprits or dict.fromkeys(plan[-1:], f"Without it, the replay fails: {summarize_damage(result)}.")
+
+
+def _summarize(result: Result) -> str:
+    removed, total = len(result.nodes_removed), len(result.nodes_removed) + len(result.nodes_kept)
+    bound = f"By resources alone, at least {result.lower_bound:,} must stay."
+    if result.verdict != "ok":
+        return f"Removing {removed:,} of {count(total, 'node')}: {summarize_damage(result)}. {bound}"
+    if not removed:
+        return f"No node can go. {bound}"
+    return f"{removed:,} of {count(total, 'node')} can go, which moves {count(len(result.moves), 'pod')}. {bound}"

@@ -1,0 +1,184 @@
+"""How many nodes must we add? Searches for a number that places every pending pod, where one fewer does not."""
+
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import dataclass
+from itertools import zip_longest
+
+from scheduler.engine.analysis.what_if.allocation import get_zone
+from scheduler.engine.analysis.what_if.assessment import FAILING, Assessment, Outcome, summarize_damage
+from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.nodes import add_copies, get_node
+from scheduler.engine.analysis.what_if.question import Question
+from scheduler.engine.analysis.what_if.release import apply_release, check_rollouts
+from scheduler.engine.analysis.what_if.replicas import is_node_bound
+from scheduler.engine.analysis.what_if.result import Attempt, Candidate, Finding, Result, format_key
+from scheduler.engine.formatting import count, listed
+from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable
+
+MAX_NODES = 1_000
+"""Of each type, as in cluster-autoscaler."""
+Copies = tuple[int, ...]
+
+
+@dataclass
+class _Trial:
+    """`unplaced` leaves out DaemonSet pods, of which each further node only brings more."""
+
+    outcome: Outcome
+    unplaced: int
+    idle_types: set[str]
+    overhead: Counter[str]
+
+
+def list_candidates(question: Question) -> list[tuple[str, ...]]:
+    """Each node by itself, then all together: pods may need different zones or types."""
+    like = tuple(dict.fromkeys(question.like))
+    return [*((name,) for name in like), *([like] if len(like) > 1 else [])]
+
+
+def simulate_scale_up(baseline: Baseline, question: Question, like: tuple[str, ...], seeds: int) -> Outcome:
+    search = _Search(baseline, question, like, seeds)
+    copies, is_capped = search.find_enough()
+    target = search.count_unplaced(copies)
+    while (fewer := search.minimize(copies, target)) != copies:
+        copies = fewer
+    return search.report(copies, is_capped)
+
+
+class _Search:
+    def __init__(self, baseline: Baseline, question: Question, like: tuple[str, ...], seeds: int) -> None:
+        self._baseline, self._question, self._like, self._seeds = baseline, question, like, seeds
+        self._trials: dict[tuple[Copies, int], _Trial] = {}
+
+    def find_enough(self) -> tuple[Copies, bool]:
+        """Double the copies until all pods are placed or each type has an idle one. Also say if the cap was hit."""
+        number = 0
+        while True:
+            copies = (number,) * len(self._like)
+            trial = self._get_worst(copies, 0)
+            if not trial.unplaced or (trial.idle_types == set(self._like) and number >= self._count_min_domains()):
+                return copies, False
+            if number >= MAX_NODES:
+                return copies, True
+            number = min(number * 2 or 1, MAX_NODES)
+
+    def _count_min_domains(self) -> int:
+        """A spread constraint with minDomains can be satisfied by nodes that stay idle until there are enough."""
+        specs = [pod.spec for one in self._baseline.replicas.values() for pod in one.pending[:1]]
+        return max(
+            (one.min_domains or 0 for spec in specs for one in spec.topology_spread_constraints or ()), default=0
+        )
+
+    def count_unplaced(self, copies: Copies) -> int:
+        return self._get_worst(copies).unplaced
+
+    def minimize(self, copies: Copies, target: int) -> Copies:
+        """Lower each type's number in turn, the last first, as far as no more than `target` pods stay unplaced."""
+        for place in reversed(range(len(copies))):
+            before, after = copies[:place], copies[place + 1 :]
+            number = _bisect(
+                copies[place],
+                lambda n: self._get_worst((*before, n, *after), target).unplaced <= target,  # noqa: B023
+            )
+            copies = (*before, number, *after)
+        return copies
+
+    def _get_worst(self, copies: Copies, tolerated: int | None = None) -> _Trial:
+        """Return the worst seed's trial. One that leaves more than `tolerated` pods unplaced ends the repeats."""
+        trials = [self._try(copies, 0)]
+        for seed in range(1, self._seeds if trials[0].outcome.repeat or self._question.seeds else 1):
+            if tolerated is not None and trials[-1].unplaced > tolerated:
+                break
+            trials.append(self._try(copies, seed))
+        return max(trials, key=lambda one: (one.unplaced, one.outcome.result.verdict != "ok"))
+
+    def _try(self, copies: Copies, seed: int) -> _Trial:
+        if (copies, seed) not in self._trials:
+            self._trials[copies, seed] = self._run(copies, seed)
+        return self._trials[copies, seed]
+
+    def _run(self, copies: Copies, seed: int) -> _Trial:
+        baseline, release = self._baseline, self._question.release
+        run = baseline.start_run(f"Trying {count(sum(copies), 'more node')}", seed)
+        assessment = Assessment(baseline, run, self._question.group_by)
+        turns = zip_longest(*([name] * number for name, number in zip(self._like, copies, strict=True)))
+        originals = [name for turn in turns for name in turn if name]
+        names = add_copies(run, originals)
+        assessment.required = {key: "recovers" for key, one in baseline.replicas.items() if one.pending}
+        if release is not None:
+            apply_release(assessment, release)
+        run.change("pause")
+        run.settle()
+        if release is not None:
+            check_rollouts(assessment, release)
+        assessment.unknowns += [f"{format_key(key)}: {baseline.doubts[key]}" for key in sorted(baseline.disputed)]
+        outcome = assessment.finish()
+        short = (assessment.counts[one.key] for one in outcome.result.workloads if one.status in (*FAILING, "unknown"))
+        unplaced = sum(max(len(one.pending), one.desired - one.scheduled) for one in short if not one.is_node_bound)
+        overhead, idle = Counter[str](), set[str]()
+        for name, original in zip(names, originals, strict=True):
+            pods = run.after.cluster.pods_on(name)
+            for one in (one for one in pods if is_node_bound(one.pod)):
+                overhead.update(dict(one.requested))
+            idle.update([original] if all(is_node_bound(one.pod) for one in pods) else [])
+        return _Trial(outcome, unplaced, set(self._like) if run.is_exhausted else idle, overhead)
+
+    def report(self, copies: Copies, is_capped: bool) -> Outcome:
+        trial, total = self._get_worst(copies), sum(copies)
+        result, like = trial.outcome.result, dict(zip(self._like, copies, strict=True))
+        if is_capped:
+            result.verdict = "unknown"
+            result.unknowns.append(f"The search stops at {MAX_NODES:,} nodes of each type, and more might help.")
+        zones, allocatable = Counter[str](), Counter[str]()
+        for name, number in like.items():
+            node = get_node(self._baseline.state, name)
+            zones[get_zone(node)] += number
+            allocatable.update({one: node_allocatable(node).get(one, 0) * number for one in (CPU, MEMORY)})
+        worst: dict[Copies, int] = {}
+        for (tried, _), one in self._trials.items():
+            worst[tried] = max(worst.get(tried, 0), one.unplaced)
+        best: dict[int, int] = {}
+        for tried, unplaced in worst.items():
+            best[sum(tried)] = min(best.get(sum(tried), unplaced), unplaced)
+        unplaceable = [Finding(*one.key, one.cause) for one in result.workloads if one.status in FAILING]
+        attempts = [Attempt(*one) for one in sorted(best.items())]
+        result.nodes_added = total
+        result.candidates = [
+            Candidate(
+                like, total, result.verdict, +zones, allocatable, +trial.overhead, attempts, unplaceable, trial.unplaced
+            )
+        ]
+        result.seeds = [one.outcome.result.verdict for (tried, _), one in self._trials.items() if tried == copies]
+        fewer = [one for (tried, _), one in self._trials.items() if sum(tried) == total - 1]
+        if any(one.unplaced <= trial.unplaced for one in fewer):
+            result.depends_on_ties = True
+            result.assumptions.append(f"With some tie-breaks {count(total - 1, 'node')} would do, but not with all.")
+        result.assumptions.append(
+            "New nodes are healthy, empty copies in the zone of their original. They all start at once, and run their "
+            "DaemonSet pods before any other."
+        )
+        result.summary = _summarize(result, like, best.get(total - 1, 0))
+        trial.outcome.repeat = False
+        return trial.outcome
+
+
+def _bisect(high: int, suffices: Callable[[int], bool]) -> int:
+    """`high` suffices. Return a number that does while the one below it does not."""
+    low = -1
+    while high - low > 1:
+        middle = (low + high) // 2
+        low, high = (low, middle) if suffices(middle) else (middle, high)
+    return high
+
+
+def _summarize(result: Result, like: dict[str, int], unplaced_with_fewer: int) -> str:
+    added = listed([f"{count(number, 'node')} like {name}" for name, number in like.items() if number])
+    if result.verdict == "ok" and not added:
+        return "No node is needed: every pod has a place."
+    if result.verdict == "ok":
+        return f"Add {added}. With one fewer, {count(unplaced_with_fewer, 'pod')} would not be placed."
+    if result.verdict == "unknown":
+        return f"{f'Adding {added}' if added else 'Without new nodes'}: {summarize_damage(result)}."
+    helped = f"Adding {added} helps, but no" if added else "No"
+    return f"{helped} number of nodes like {listed(list(like), 'or')} is enough: {summarize_damage(result)}."

@@ -1,0 +1,151 @@
+"""Finds what a run did not simulate although it matters. Each finding turns `ok` into `unknown`."""
+
+from collections import Counter
+from collections.abc import Iterator
+from typing import Any, cast
+
+from scheduler.engine.analysis.diagnosis.root_causes import find_absent_kinds, find_blockers
+from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.replicas import get_controller
+from scheduler.engine.analysis.what_if.run import Run, needs_copy
+from scheduler.engine.explain.unknown import is_unsupported
+from scheduler.engine.formatting import list_some, listed
+from scheduler.engine.objects import (
+    CSIDriver,
+    ObjectKey,
+    PersistentVolume,
+    PersistentVolumeClaim,
+    Pod,
+    Workload,
+    kind_of,
+)
+from scheduler.engine.objects.base import namespace_of, read_field
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import is_ours
+from scheduler.engine.state.owners import MANAGED, controller_of
+from scheduler.engine.values.requests import pod_requests
+from scheduler.engine.volumes.claims import claims_named
+
+_ATTACHED_IN_TREE = (
+    "gce_persistent_disk",
+    "aws_elastic_block_store",
+    "azure_disk",
+    "cinder",
+    "portworx_volume",
+    "vsphere_volume",
+)
+
+
+def doubt_pending_pod(baseline: Baseline, state: Simulation, pod: Pod) -> str:
+    """Return why a pod that stays Pending here may well run in the cluster, or "" if nothing suggests that."""
+    message = state.last_message(pod.key)
+    if not is_ours(state, pod):
+        return f"Its scheduler, {pod.spec.scheduler_name}, is not simulated."
+    if gates := pod.spec.scheduling_gates:
+        return f"It waits for the removal of the scheduling gate {list_some(one.name for one in gates)}."
+    if is_unsupported(message):
+        return message.partition("available: ")[2] or message
+    if kinds := [kind for kind in find_absent_kinds(state, pod) if kind not in ("Node", "CSINode")]:
+        return f"The input has no {listed(kinds, 'or')} objects, and its pods need them."
+    for name, _ in claims_named(pod, ephemeral=False):
+        users = (one for one in baseline.source.list_namespace("Pod", namespace_of(pod)) if cast(Pod, one).node_name)
+        if state.cluster.get("PersistentVolumeClaim", namespace_of(pod), name) is None and any(
+            (name, False) in claims_named(cast(Pod, one)) for one in users
+        ):
+            return f"Its claim {name} is in use, but not in the input."
+    terminating = [one for one in baseline.terminating if one.key in state.pods]
+    if blockers := find_blockers(state, pod, terminating):
+        return f"It fits once these terminating pods are gone: {list_some(one.key for one in blockers)}."
+    return ""
+
+
+def doubt_creation_failure(state: Simulation, cause: str) -> str:
+    if "no PriorityClass with name" in cause and not any(state.objects("PriorityClass")):
+        return "The input has no PriorityClass objects, and its pods name one."
+    return ""
+
+
+def doubt_controller(state: Simulation, pod: Pod) -> str:
+    """Return why it is unknown whether this evicted pod is replaced, or "" if its controller is simulated."""
+    owner = get_controller(pod)
+    if owner is None or not needs_copy(state, pod):
+        return ""
+    if kind_of(owner.api_version, owner.kind) not in MANAGED:
+        return f"The {owner.kind} controller is not simulated. Copies of its pods were scheduled instead."
+    lack = "has no pod template in" if state.cluster.get(*(controller_of(pod) or ("", "", ""))) else "is not in"
+    return f"{owner.kind} {owner.name} {lack} the input. Copies of its pods were scheduled instead."
+
+
+def doubt_placement(run: Run, pod: Pod) -> Iterator[str]:
+    """Yield the reasons why a pod that got a node here may not run in the cluster."""
+    state, namespace = run.after, namespace_of(pod)
+    for extender in state.profiles.effective.get("extenders", ()):
+        managed = {one.get("name") for one in extender.get("managedResources") or ()}
+        if not managed or not managed.isdisjoint(pod_requests(pod)):
+            yield "A scheduler extender may reject the chosen nodes, and extenders are not simulated."
+    owner = state.cluster.get(*key) if (key := controller_of(pod)) else None
+    spec = read_field((owner.spec.template or {}).get("spec"), dict, {}) if isinstance(owner, Workload) else {}
+    runtime = spec.get("runtimeClassName")
+    if isinstance(runtime, str) and not pod.spec.overhead and not state.cluster.get("RuntimeClass", "", runtime):
+        yield f"RuntimeClass {runtime} is not in the input. It may add overhead and restrict the nodes."
+    if state.list_namespace("WorkloadSpread", namespace):
+        yield "A WorkloadSpread in its namespace may change its pods, and is not simulated."
+    for name, _ in claims_named(pod, ephemeral=False) if run.shared_claims else ():
+        if (other := run.shared_claims.get((pod.key, name))) and _attaches_to_one_node(state, namespace, name):
+            yield (
+                f"Its ReadWriteOnce claim {name} is still attached to the node of {other}. The new pod is scheduled, "
+                "but cannot start until that pod is gone (Multi-Attach error)."
+            )
+
+
+def _attaches_to_one_node(state: Simulation, namespace: str, name: str) -> bool:
+    claim = state.cluster.get("PersistentVolumeClaim", namespace, name)
+    if not isinstance(claim, PersistentVolumeClaim):
+        return False
+    volume = state.cluster.get("PersistentVolume", "", claim.spec.volume_name or "")
+    if not isinstance(volume, PersistentVolume):
+        return False
+    if {"ReadWriteMany", "ReadOnlyMany"}.intersection(volume.spec.access_modes or ()):
+        return False
+    if volume.spec.csi is None:
+        return any(getattr(volume.spec, source) for source in _ATTACHED_IN_TREE)
+    driver = state.cluster.get("CSIDriver", "", str(volume.spec.csi.get("driver")))
+    return not isinstance(driver, CSIDriver) or driver.spec.attach_required is not False
+
+
+def doubt_storage_capacity(run: Run) -> Iterator[str]:
+    """Each claim is checked against CSIStorageCapacity by itself, so several may together exceed it."""
+    new = (
+        key[2] for key in run.after.changes.objects if key[0] == "PersistentVolume" and not run.before.cluster.get(*key)
+    )
+    volumes = (run.after.cluster.get("PersistentVolume", "", name) for name in new)
+    drivers = Counter(str((one.spec.csi or {}).get("driver")) for one in volumes if isinstance(one, PersistentVolume))
+    for name, number in sorted(drivers.items()):
+        driver = run.after.cluster.get("CSIDriver", "", name)
+        if number > 1 and isinstance(driver, CSIDriver) and driver.spec.storage_capacity:
+            yield f"{name} must provision {number} volumes. Each fits its capacity, but their sum is not checked."
+
+
+def check_job(state: Simulation, key: ObjectKey, lost_pods: int, *, never_terminate: bool) -> tuple[str, str]:
+    """Return why a Job does not survive losing these pods, and why that is unknown; both are "" if it does."""
+    job = state.cluster.get(*key)
+    if key[0] != "Job" or not isinstance(job, Workload) or not lost_pods:
+        return "", ""
+    spec = job.spec
+    if never_terminate and (spec.pod_failure_policy or spec.pod_replacement_policy == "Failed"):
+        return "The Job replaces a pod only once it has failed, which a pod on an unreachable node never does.", ""
+    for rule in read_field(read_field(spec.pod_failure_policy, dict, {}).get("rules"), list[dict[str, Any]], []):
+        conditions = read_field(rule.get("onPodConditions"), list[dict[str, Any]], [])
+        is_disruption = any(one.get("type") == "DisruptionTarget" for one in conditions)
+        if is_disruption and rule.get("action") == "Ignore":
+            return "", ""
+        if is_disruption and rule.get("action") == "FailJob":
+            return "Its podFailurePolicy fails the Job when a pod is disrupted.", ""
+        if rule.get("action") in ("FailJob", "FailIndex"):
+            return "", "Its podFailurePolicy may fail the Job when a pod is killed."
+    if spec.backoff_limit_per_index is not None:
+        return "", "An evicted pod counts against backoffLimitPerIndex, which is not simulated."
+    limit, failed = read_field(spec.backoff_limit, int, 6), read_field((job.status or {}).get("failed"), int, 0)
+    if failed + lost_pods > limit:
+        return f"Evicted pods count as failures, so the Job exceeds its backoffLimit of {limit} and fails.", ""
+    return "", ""

@@ -1,0 +1,79 @@
+"""Repeats what admission webhooks did to a workload's pods, such as adding a sidecar, for the pods that follow."""
+
+from typing import Any
+
+import msgspec
+
+from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, PodSpec
+from scheduler.engine.objects.base import read_field
+from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.values.requests import pod_requests
+
+ANNOTATION = "podium.dev/injected"
+"""On a workload: the JSON of the partial pod spec that `find_injected` returned."""
+
+_CONTAINERS = ("containers", "initContainers")
+_WHOLE_FIELDS = ("affinity", "topologySpreadConstraints", "overhead")
+Map = dict[str, Any]
+
+
+def find_injected(pod: Pod, expected: Pod) -> Map:
+    """Return what `pod` has beyond `expected`, the admitted pod of its template, as far as scheduling sees it."""
+    actual, stated = msgspec.to_builtins(pod.spec), msgspec.to_builtins(expected.spec)
+    injected = {field: actual[field] for field in _WHOLE_FIELDS if actual.get(field) and not stated.get(field)}
+    if selector := dict(actual.get("nodeSelector", {}).items() - stated.get("nodeSelector", {}).items()):
+        injected["nodeSelector"] = selector
+    if pod.spec.scheduler_name != expected.spec.scheduler_name:
+        injected["schedulerName"] = pod.spec.scheduler_name
+    own = stated.get("tolerations", [])
+    tolerations = actual.get("tolerations", ())
+    if added := [
+        one for one in tolerations if one not in own and not one.get("key", "").startswith("node.kubernetes.io/")
+    ]:
+        injected["tolerations"] = added
+    if requests_more(pod, expected):
+        for field in _CONTAINERS:
+            known = {one.get("name"): one for one in stated.get(field, ())}
+            found = {one.get("name"): one for one in actual.get(field, ())}
+            if known.keys() <= found.keys():
+                injected[field] = [one for name, one in found.items() if one != known.get(name)]
+    return {field: value for field, value in injected.items() if value}
+
+
+def requests_more(pod: Pod, other: Pod) -> bool:
+    theirs = pod_requests(other)
+    return any(amount > theirs.get(name, 0) for name, amount in pod_requests(pod).items())
+
+
+def get_injected(state: SimulationState, owner: ObjectKey) -> Map:
+    """Return the annotation of this workload, or of the nearest one above it."""
+    found: KubernetesObject | None = state.cluster.get(*owner)
+    for _ in range(3):  # ReplicaSet, Deployment, UnitedDeployment
+        if found is None:
+            break
+        if text := found.annotations.get(ANNOTATION):
+            try:
+                msgspec.json.decode(text, type=PodSpec)
+            except msgspec.DecodeError:
+                break
+            return read_field(msgspec.json.decode(text), Map, {})
+        found = state.cluster.get(*parent) if (parent := controller_of(found)) else None
+    return {}
+
+
+def inject(spec: Map, injected: Map) -> None:
+    """Add the fields to a pod spec in place. A container of the same name gets the injected resources."""
+    for field, value in injected.items():
+        if field in _CONTAINERS:
+            containers = {one.get("name"): one for one in spec.get(field) or ()}
+            for one in value or ():
+                own = containers.get(one.get("name"))
+                containers[one.get("name")] = one if own is None else {**own, "resources": one.get("resources") or {}}
+            spec[field] = list(containers.values())
+        elif field == "nodeSelector":
+            spec[field] = {**(value or {}), **(spec.get(field) or {})}
+        elif field == "tolerations":
+            spec[field] = [*(spec.get(field) or ()), *(value or ())]
+        elif field == "schedulerName" or not spec.get(field):
+            spec[field] = value

@@ -1,0 +1,140 @@
+"""Reads the manifests of a release, such as the output of `helm template`, for a what-if question."""
+
+from collections.abc import Collection, Iterable
+from typing import Any
+
+import msgspec
+
+from scheduler.engine.analysis.what_if.question import Release
+from scheduler.engine.errors import Invalid
+from scheduler.engine.labels import label_selector
+from scheduler.engine.objects import CLUSTER_SCOPED, LabelSelector, ObjectKey
+from scheduler.engine.objects.base import read_field
+from scheduler.engine.objects.patch import strip_identity
+from scheduler.manifests import kinds
+from scheduler.manifests.check import complaints, told
+from scheduler.manifests.faults import Fault, FileError
+from scheduler.manifests.items import Item
+from scheduler.manifests.limits import DEFAULT
+from scheduler.manifests.reading import Entry, Manifest, Reader, about
+from scheduler.manifests.sources import Source
+from scheduler.manifests.unfold import Action
+
+MAX_OBJECTS, MAX_REPLICAS = 5_000, 20_000
+_SELECTING = ("Deployment", "ReplicaSet", "StatefulSet", "AdvancedStatefulSet", "DaemonSet", "CloneSet")
+_SCALING_FIELDS = ("scaleTargetRef", "minReplicas", "maxReplicas", "minReplicaCount", "maxReplicaCount")
+
+
+class InvalidRelease(Invalid):
+    """`lines` has each error as `error: FILE:LINE: …`."""
+
+    def __init__(self, faults: Iterable[object]) -> None:
+        self.lines = [str(one) for one in faults]
+        super().__init__("\n".join(line.removeprefix("error: ") for line in self.lines), "manifest")
+
+
+def read_release(sources: list[Source], namespace: str = "default") -> Release:
+    """`namespace` is for the objects that name none. Raises InvalidRelease."""
+    if faults := complaints("Namespace", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}):
+        raise Invalid(faults[0].message, "namespace")
+    reader = _ReleaseReader(namespace)
+    try:
+        reader.read(sources)
+    except FileError as error:
+        raise InvalidRelease([error]) from None
+    reader.check()
+    if reader.report.faults:
+        raise InvalidRelease(reader.report.faults)
+    objects = [_strip_server_fields(one.manifest) for one in reader.entries.values() if one.kind != "Event"]
+    name, replicas = ", ".join(reader.report.files[:3]), sum(map(_count_replicas, [*objects, *reader.others]))
+    if not objects and not reader.others:
+        raise InvalidRelease([Fault(name, 0, "no Kubernetes objects found")])
+    if len(objects) + len(reader.others) > MAX_OBJECTS or replicas > MAX_REPLICAS:
+        limits = f"expected at most {MAX_OBJECTS:,} objects with {MAX_REPLICAS:,} replicas in a release"
+        raise InvalidRelease([Fault(name, 0, limits)])
+    return Release(objects, reader.others, reader.defaulted, reader.unknown_fields[:20])
+
+
+class _ReleaseReader(Reader):
+    """Stricter than an import, because nothing here has passed an API server. It also notes the kinds that it skips."""
+
+    def __init__(self, namespace: str) -> None:
+        super().__init__(DEFAULT)
+        self._namespace = namespace
+        self.others: list[Manifest] = []
+        self.defaulted: list[str] = []
+        self.unknown_fields: list[str] = []
+
+    def _object(self, action: Action, item: Item) -> None:
+        value = item.value if isinstance(item.value, dict) else {}
+        kind, version = (read_field(value.get(field), str, "") for field in ("kind", "apiVersion"))
+        metadata = value["metadata"] if isinstance(value.get("metadata"), dict) else {}
+        if metadata and kind and kind not in CLUSTER_SCOPED and not metadata.get("namespace"):
+            metadata["namespace"] = self._namespace
+            self.defaulted.append(f"{kind}/{metadata.get('name')}")
+        if kind and kind != "Event" and kinds.why_ignored(version, kind):
+            if kind in kinds.API_VERSIONS and "." not in version.partition("/")[0]:
+                self._fault(
+                    item, f"{kind} is not served as {version}, expected {kinds.API_VERSIONS[kind]}", "apiVersion", kind
+                )
+            spec = read_field(value.get("spec"), dict[str, Any], {})
+            names = {field: str(metadata.get(field, ""))[:253] for field in ("name", "namespace")}
+            scaling = {field: spec[field] for field in _SCALING_FIELDS if field in spec}
+            self.others.append({"apiVersion": version, "kind": kind, "metadata": names, "spec": scaling})
+        super()._object(action, item)
+
+    def _judge(self, key: ObjectKey, entry: Entry, classes: Collection[str]) -> None:
+        """A PriorityClass may be in the cluster instead, so admission checks it later."""
+        for field in entry.unknown:
+            if field.meant:
+                self._fault(entry, str(field), field.path, about(key))
+            else:
+                self.unknown_fields.append(
+                    f"{about(key)}: {field}. kubectl may reject it, or it may affect scheduling."
+                )
+        for complaint in () if entry.is_wrong else _check_template(entry.kind, entry.manifest):
+            self._fault(entry, told(complaint), complaint.path, about(key))
+        super()._judge(key, entry, {*classes, entry.needs_class})
+
+
+def _check_template(kind: str, manifest: Manifest) -> list[Invalid]:
+    """An import accepts a workload without a valid pod template; the API server does not."""
+    path, spec = "spec", read_field(manifest.get("spec"), dict[str, Any], {})
+    if kind == "CronJob":
+        path, spec = (
+            "spec.jobTemplate.spec",
+            read_field(read_field(spec.get("jobTemplate"), dict, {}).get("spec"), dict, {}),
+        )
+    elif kind not in (*_SELECTING, "Job"):
+        return []
+    template = read_field(spec.get("template"), dict[str, Any], {})
+    metadata = read_field(template.get("metadata"), dict[str, Any], {})
+    pod: Manifest = {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {**metadata, "name": "pod"},
+        "spec": template.get("spec") or {},
+    }
+    faults = [one.under(f"{path}.template") for one in complaints("Pod", pod)]
+    if not faults and not pod["spec"].get("containers"):
+        faults.append(Invalid("Required value", f"{path}.template.spec.containers"))
+    if kind in _SELECTING and not faults:
+        selector = label_selector(msgspec.convert(spec.get("selector") or {}, LabelSelector))
+        if selector.is_empty:
+            faults.append(Invalid("Required value", "spec.selector"))
+        elif not selector.matches(metadata.get("labels") or {}):
+            faults.append(Invalid("`selector` does not match template `labels`", "spec.template.metadata.labels"))
+    return faults
+
+
+def _strip_server_fields(manifest: Manifest) -> Manifest:
+    """The manifest may be an edited copy of `kubectl get`. Only a node's capacity is read from its status."""
+    kept = {field: value for field, value in manifest.items() if field != "status" or manifest["kind"] == "Node"}
+    return kept | {"metadata": strip_identity(manifest["metadata"])}
+
+
+def _count_replicas(manifest: Manifest) -> int:
+    spec = read_field(manifest.get("spec"), dict[str, Any], {})
+    return max(
+        read_field(spec.get(field), int, 0) for field in ("replicas", "parallelism", "minReplicas", "minReplicaCount")
+    )

@@ -1,0 +1,37 @@
+"""Asks a what-if question about manifests."""
+
+import json
+
+from scheduler.engine.analysis.expansion import initialize_unapplied, list_unapplied
+from scheduler.engine.analysis.what_if.analysis import Analysis
+from scheduler.engine.analysis.what_if.question import Question
+from scheduler.engine.simulation.batch import load_simulation
+from scheduler.manifests.release import read_release
+from scheduler.manifests.sources import Source
+
+
+def load(objects, configuration=None):
+    simulation = load_simulation(json.loads(json.dumps(objects)), configuration or {})
+    initialize_unapplied(simulation, list_unapplied(objects))
+    return simulation
+
+
+def ask(objects, kind, manifest=None, config=None, **fields):
+    """Tries one seed, unless `seeds` says otherwise. Also checks that the source is not changed."""
+    if manifest is not None:
+        text = json.dumps({"apiVersion": "v1", "kind": "List", "items": manifest})
+        fields["release"] = read_release([Source("release.json", content=text.encode())])
+    simulation = load(objects, config)
+    before = simulation.seq, dict(simulation.pods), list(simulation.objects("Node"))
+    result = Analysis(simulation, Question(kind, **{"seeds": 1, **fields})).answer()
+    assert (simulation.seq, dict(simulation.pods), list(simulation.objects("Node"))) == before
+    return result
+
+
+def find(result, name):
+    return next(one for one in result.workloads if one.name == name)
+
+
+def judged(result, name):
+    one = find(result, name)
+    return result.verdict, one.status, one.before, one.after

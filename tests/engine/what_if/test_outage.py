@@ -1,0 +1,184 @@
+import pytest
+
+from scheduler.engine.errors import Invalid
+from tests.engine.what_if.asking import ask, find, judged
+from tests.engine.what_if.manifests import (
+    ZONE,
+    apart,
+    deployment,
+    mounting,
+    node,
+    pod,
+    priority_class,
+    quota,
+    running,
+    spread,
+    tolerating,
+    volume_and_claim,
+    workload,
+    zoned_nodes,
+)
+
+LOSE_A = {"selector": f"{ZONE}=a"}
+
+
+def web(**spec):
+    return running(deployment("web", 3, **spec), "a1", "b1", "c1")
+
+
+def test_a_deployment_recovers_after_detection_and_its_toleration():
+    result = ask([*zoned_nodes(), *web(**tolerating(60))], "outage", **LOSE_A)
+    assert judged(result, "web") == ("ok", "recovers", 3, 3)
+    assert find(result, "web").recovery_seconds == 50 + 60
+    assert [(one.node, one.to in ("b1", "c1")) for one in result.moves] == [("a1", True)]
+    assert (result.nodes_added, result.nodes_removed) == (0, [])
+
+
+@pytest.mark.parametrize(
+    ("spec", "verdict"),
+    [
+        ({}, "ok"),
+        (tolerating(), "fails"),
+        ({"tolerations": [{"operator": "Exists"}]}, "fails"),
+        (spread("web"), "fails"),
+        (spread("web", nodeTaintsPolicy="Honor"), "ok"),
+        (spread("web", nodeTaintsPolicy="Honor", minDomains=3), "fails"),
+        (apart("web"), "fails"),
+        ({"cpu": "3"}, "fails"),
+        ({"schedulerName": "volcano"}, "unknown"),
+    ],
+)
+def test_lost_nodes_stay_and_count_for_spread(spec, verdict):
+    assert ask([*zoned_nodes(), *web(**spec)], "outage", **LOSE_A).verdict == verdict
+
+
+def test_a_statefulset_pod_is_not_replaced_and_a_daemonset_pod_does_not_matter():
+    agent = running(workload("DaemonSet", "agent"), "a1", "b1", "c1")
+    assert judged(ask([*zoned_nodes(), *agent], "outage", **LOSE_A), "agent") == ("ok", "unaffected", 3, 2)
+    result = ask([*zoned_nodes(), *agent, *running(workload("StatefulSet", "db", 2), "a1", "b1")], "outage", **LOSE_A)
+    assert judged(result, "db") == ("fails", "degraded", 2, 1)
+    assert "StatefulSet does not replace" in find(result, "db").cause
+
+
+@pytest.mark.parametrize(
+    ("zones", "source", "expected"),
+    [
+        ("a", None, ("fails", "down", 1, 0)),
+        ("ab", None, ("ok", "recovers", 1, 1)),
+        ("ab", {"csi": {"driver": "disk.example.com", "volumeHandle": "1"}}, ("unknown", "unknown", 1, 1)),
+    ],
+)
+def test_a_volume_decides_where_a_pod_can_recover(zones, source, expected):
+    objects = [*zoned_nodes(), *volume_and_claim("data", zones, source)]
+    objects += running(deployment("web", 1, **mounting("data")), "a1")
+    assert judged(ask(objects, "outage", **LOSE_A), "web") == expected
+
+
+@pytest.mark.parametrize(
+    ("size", "lost", "verdict"), [(5, 2, "ok"), (5, 3, "fails"), (6, 3, "ok"), (5, 5, "ok"), (51, 29, "ok")]
+)
+def test_the_node_controller_stops_evicting_in_a_small_unhealthy_zone(size, lost, verdict):
+    nodes = [node(f"a{number}", "a") for number in range(size)]
+    names = tuple(f"a{number}" for number in range(lost))
+    result = ask([*nodes, node("b", "b"), *running(deployment("web", 1), names[-1])], "outage", nodes=names)
+    assert result.verdict == verdict
+    if verdict == "ok":
+        assert find(result, "web").recovery_seconds == 350 + (lost - 1) * (100 if size > 50 else 10)
+
+
+def test_nothing_is_evicted_when_every_node_is_lost():
+    result = ask([*zoned_nodes(), *web()], "outage", selector=ZONE)
+    assert judged(result, "web") == ("fails", "down", 3, 0)
+
+
+@pytest.mark.parametrize(
+    ("owner", "cpu", "verdict"),
+    [
+        (None, "1", "fails"),
+        (("apps/v1", "ReplicaSet", "absent"), "1", "unknown"),
+        (("apps/v1", "ReplicaSet", "absent"), "5", "fails"),
+        (("apps/v1", "StatefulSet", "absent"), "1", "fails"),
+        (("apps/v1", "DaemonSet", "absent"), "1", "ok"),
+        (("example.com/v1", "Database", "main"), "1", "unknown"),
+    ],
+)
+def test_a_pod_whose_controller_is_not_simulated_is_never_said_to_recover(owner, cpu, verdict):
+    objects = [node("a1", "a", 8), node("b1", "b"), pod("one", "a1", cpu, owner)]
+    assert ask(objects, "outage", **LOSE_A).verdict == verdict
+    assert ask(objects, "outage", selector=f"{ZONE}=b").verdict == "ok"
+
+
+def test_a_replacement_gets_the_sidecar_that_a_webhook_injected():
+    objects = running(deployment("web", 1), "a1")
+    sidecar = {"name": "proxy", "image": "proxy", "resources": {"requests": {"cpu": "2"}}}
+    objects[-1]["spec"]["containers"] = [*objects[-1]["spec"]["containers"], sidecar]
+    assert ask([node("a1", "a"), node("b1", "b", 2), *objects], "outage", **LOSE_A).verdict == "fails"
+    assert ask([node("a1", "a"), node("b1", "b", 3), *objects], "outage", **LOSE_A).verdict == "ok"
+
+
+@pytest.mark.parametrize(("hard", "verdict"), [({"pods": "3"}, "ok"), ({"count/pods": "3"}, "fails")])
+def test_a_quota_counts_a_stuck_pod_only_as_an_object(hard, verdict):
+    assert ask([*zoned_nodes(), *web(), quota(hard)], "outage", **LOSE_A).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("fields", "verdict"), [({}, "ok"), ({"backoffLimit": 0}, "fails"), ({"podReplacementPolicy": "Failed"}, "fails")]
+)
+def test_a_job_may_not_survive_the_loss_of_its_pod(fields, verdict):
+    job = running(workload("Job", "batch", fields=fields), "a1")
+    assert ask([*zoned_nodes(), *job], "outage", **LOSE_A).verdict == verdict
+
+
+def test_a_victim_of_a_replacement_counts():
+    objects = [node("a1", "a"), node("b1", "b"), priority_class("high", 100), *running(deployment("low", 1, "3"), "b1")]
+    result = ask([*objects, *running(deployment("web", 1, "3", priorityClassName="high"), "a1")], "outage", **LOSE_A)
+    assert judged(result, "low") == ("fails", "down", 1, 0)
+    assert [one.pod for one in result.preempted] == ["default/low-0"]
+
+
+def test_losing_the_control_plane_is_not_ok():
+    master = node("a1", "a", labels={"node-role.kubernetes.io/control-plane": ""})
+    assert ask([master, node("b1", "b")], "outage", **LOSE_A).verdict == "unknown"
+    etcd = pod("etcd", "a1", labels={"component": "etcd"}, annotations={"kubernetes.io/config.mirror": "1"})
+    etcd["metadata"]["namespace"] = "kube-system"
+    assert ask([master, node("b1", "b"), etcd], "outage", **LOSE_A).verdict == "fails"
+
+
+def test_each_domain_is_lost_in_turn_and_earlier_problems_are_apart():
+    objects = [*zoned_nodes(), *web(), pod("bare", "b1"), pod("huge", cpu="99")]
+    result = ask(objects, "outage", each=ZONE)
+    assert [(one.name, one.verdict) for one in result.domains] == [("a", "ok"), ("b", "fails"), ("c", "ok")]
+    assert judged(result, "bare") == ("fails", "down", 1, 0)
+    assert [one.name for one in result.existing_problems] == ["huge"]
+
+
+def test_a_verdict_that_depends_on_ordering_fails_and_says_so():
+    nodes = [node("a1", "a"), node("b1", "b", 3), node("c1", "c", 1)]
+    objects = [*nodes, *running(deployment("large", 1, "3"), "a1"), *running(deployment("small", 1, "900m"), "a1")]
+    assert ask(objects, "outage", **LOSE_A).verdict == "ok"
+    result = ask(objects, "outage", seeds=0, **LOSE_A)
+    assert (result.verdict, result.depends_on_ties, set(result.seeds)) == ("fails", True, {"ok", "fails"})
+
+
+def test_a_spent_budget_is_unknown():
+    result = ask([*zoned_nodes(), *web()], "outage", max_steps=2, **LOSE_A)
+    assert result.verdict == "unknown"
+    assert "--max-steps" in result.unknowns[0]
+
+
+def test_an_extender_makes_a_recovery_unknown():
+    config = {
+        "apiVersion": "kubescheduler.config.k8s.io/v1",
+        "kind": "KubeSchedulerConfiguration",
+        "extenders": [{"urlPrefix": "http://extender.example", "filterVerb": "filter"}],
+    }
+    assert ask([*zoned_nodes(), *web()], "outage", config=config, **LOSE_A).verdict == "unknown"
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [{"selector": "pool=none"}, {"selector": "a=b=c"}, {"selector": " "}, {"each": "rack"}, {"nodes": ("x",)}, {}],
+)
+def test_a_question_about_no_node_is_an_error(fields):
+    with pytest.raises(Invalid):
+        ask(zoned_nodes(), "outage", **fields)

@@ -1,0 +1,133 @@
+import pytest
+
+from scheduler.engine.errors import Invalid
+from tests.engine.what_if.asking import ask, judged
+from tests.engine.what_if.manifests import (
+    HOSTNAME,
+    apart,
+    budget,
+    deployment,
+    node,
+    pod,
+    running,
+    spread,
+    workload,
+    zoned_nodes,
+)
+
+AUTOSCALER = "cluster-autoscaler.kubernetes.io/"
+
+
+@pytest.mark.parametrize(
+    "agent", [[workload("DaemonSet", "agent")], [pod("agent", "n1", owner=("apps/v1", "DaemonSet", "agent"))]]
+)
+def test_scale_up_leaves_room_for_daemonsets_and_shows_that_one_fewer_fails(agent):
+    result = ask([node("n1"), *agent], "scale-up", [deployment("web", 12)], like=("n1",))
+    (candidate,) = result.candidates
+    assert (result.verdict, result.nodes_added, candidate.overhead["cpu"]) == ("ok", 3, 3000)
+    assert {(2, 3), (3, 0)} <= {(one.nodes, one.unplaced) for one in candidate.attempts}
+
+
+def test_scale_up_adds_nothing_when_everything_fits():
+    result = ask([node("n1"), deployment("web", 2)], "scale-up", like=("n1",))
+    assert (result.verdict, result.nodes_added) == ("ok", 0)
+
+
+def test_scale_up_must_place_pods_that_were_pending_before_and_names_those_that_no_number_helps():
+    result = ask([node("n1"), deployment("web", 6), pod("huge", cpu="9")], "scale-up", like=("n1",))
+    assert (result.verdict, result.nodes_added) == ("fails", 1)
+    assert [one.name for one in result.candidates[0].unplaceable] == ["huge"]
+
+
+def test_scale_up_compares_node_types():
+    result = ask([node("small"), node("large", cpu=16), deployment("web", 36)], "scale-up", like=("small", "large"))
+    assert [(one.like, one.verdict) for one in result.candidates[:1]] == [({"large": 1}, "ok")]
+    assert {"small": 4} in [one.like for one in result.candidates]
+
+
+def test_scale_up_mixes_zones_for_a_spread_workload():
+    objects = [*zoned_nodes(cpu="1"), deployment("web", 9, **spread("web"))]
+    assert ask(objects, "scale-up", like=("a1",)).verdict == "fails"
+    result = ask(objects, "scale-up", like=("a1", "b1", "c1"))
+    assert (result.verdict, result.candidates[0].zones) == ("ok", {"a": 2, "b": 2, "c": 2})
+
+
+def test_a_copy_of_a_cordoned_node_takes_pods_but_keeps_its_own_taints():
+    pending = deployment("web", 4, **apart("web"))
+    assert ask([node("n1", unschedulable=True), pending], "scale-up", like=("n1",)).nodes_added == 4
+    tainted = node("n1", taints=[{"key": "gpu", "effect": "NoSchedule"}])
+    assert ask([tainted, pending], "scale-up", like=("n1",)).verdict == "fails"
+
+
+def test_scale_up_does_not_overrule_the_clusters_report():
+    condition = {
+        "type": "PodScheduled",
+        "status": "False",
+        "reason": "Unschedulable",
+        "message": "0/1 nodes are available: x.",
+    }
+    reported = pod("one") | {"status": {"phase": "Pending", "conditions": [condition]}}
+    assert ask([node("n1"), reported], "scale-up", like=("n1",)).verdict == "unknown"
+    assert ask([node("n1"), pod("one", schedulerName="volcano")], "scale-up", like=("n1",)).verdict == "unknown"
+
+
+def test_an_unknown_node_cannot_be_copied():
+    with pytest.raises(Invalid, match='node "n2" not found'):
+        ask([node("n1")], "scale-up", like=("n1", "n2"))
+
+
+def test_scale_down_packs_pods_and_gives_each_remaining_node_a_blocker():
+    names = [f"n{number}" for number in range(6)]
+    objects = [*map(node, names), workload("DaemonSet", "agent"), *running(deployment("web", 6), *names)]
+    result = ask([*objects, budget("web", maxUnavailable=1)], "scale-down", seeds=0)
+    assert (*judged(result, "web"), len(result.nodes_removed), result.lower_bound) == ("ok", "recovers", 6, 6, 4, 2)
+    assert {one.name for one in result.nodes_kept} == set(names) - set(result.nodes_removed)
+    assert all("Insufficient cpu" in one.cause for one in result.nodes_kept)
+
+
+def one_pod(annotations=None, **spec):
+    return running(deployment("web", 1, annotations=annotations, **spec), "n1")
+
+
+def volume(**source):
+    return {"volumes": [{"name": "local", **source}]}
+
+
+def in_kube_system(objects):
+    return [one | {"metadata": one["metadata"] | {"namespace": "kube-system"}} for one in objects]
+
+
+@pytest.mark.parametrize(
+    ("objects", "blocker"),
+    [
+        (one_pod(), ""),
+        ([pod("bare", "n1")], "no controller"),
+        ([pod("bare", "n1", annotations={f"{AUTOSCALER}safe-to-evict": "true"})], ""),
+        ([pod("spare", "n1", "4", priority=-11)], ""),
+        (one_pod({f"{AUTOSCALER}safe-to-evict": "false"}), "safe-to-evict"),
+        (one_pod({"karpenter.sh/do-not-disrupt": "true"}), "do-not-disrupt"),
+        (one_pod(**volume(emptyDir={})), "emptyDir"),
+        (one_pod(**volume(emptyDir={"medium": "Memory"})), ""),
+        (one_pod(**volume(hostPath={"path": "/data"})), "hostPath"),
+        (one_pod({f"{AUTOSCALER}safe-to-evict-local-volumes": "a, local"}, **volume(emptyDir={})), ""),
+        (in_kube_system(one_pod()), "kube-system"),
+        (in_kube_system([*one_pod(), budget("web", maxUnavailable=1)]), ""),
+        ([*one_pod(), budget("web", minAvailable=1)], "allows no disruptions"),
+        (one_pod(nodeSelector={HOSTNAME: "n1"}), "would not fit"),
+        (one_pod(schedulerName="volcano"), "volcano"),
+        ([pod("one", "n1", owner=("example.com/v1", "Database", "main"))], "not simulated"),
+    ],
+)
+def test_the_autoscalers_rules_decide_which_pods_can_move(objects, blocker):
+    result = ask([node("n1"), node("n2"), pod("anchor", "n2"), *objects], "scale-down")
+    assert (result.verdict, result.nodes_removed) == ("ok", [] if blocker else ["n1"])
+    assert blocker in result.nodes_kept[0].cause
+
+
+def test_the_replay_corrects_a_plan_that_the_real_scheduling_does_not_follow():
+    objects = [node("n1", cpu=16), node("n2"), node("n3", cpu=2), pod("x", "n2"), pod("y", "n3")]
+    objects += [*running(deployment("large", 1, "3"), "n1"), *running(deployment("small", 1, "900m"), "n1")]
+    assert ask(objects, "scale-down").nodes_removed == ["n1"]
+    result = ask(objects, "scale-down", seeds=0)
+    assert (result.verdict, result.nodes_removed) == ("ok", [])
+    assert "the replay leaves Deployment default/large down" in result.nodes_kept[0].cause
