@@ -23,7 +23,7 @@ def format_details(diagnosis: Diagnosis, *, simulated: bool = True) -> list[str]
     return [strip_controls(f"{label}: {text}") for label, text in diagnosis.list_details(simulated=simulated)]
 
 
-def _escape_markdown(text: str) -> str:
+def escape_markdown(text: str) -> str:
     return _MARKDOWN.sub(r"\\\g<0>", strip_controls(text))
 
 
@@ -74,12 +74,12 @@ class ProblemReport:
     def format_markdown(self) -> str:
         rows, lines = self._build_rows(), [f"# {summarize_problems(self.problems)}", ""]
         table = [HEAD, ["---"] * len(HEAD), *(row[0] for row in rows)] if rows else []
-        lines += [f"| {' | '.join(map(_escape_markdown, cells))} |" for cells in table]
+        lines += [f"| {' | '.join(map(escape_markdown, cells))} |" for cells in table]
         for cells, details, commands in rows:
-            lines += ["", f"## {_escape_markdown(cells[0])}", ""]
-            lines += [f"- **{label}:** {_escape_markdown(text)}" for label, text in details]
+            lines += ["", f"## {escape_markdown(cells[0])}", ""]
+            lines += [f"- **{label}:** {escape_markdown(text)}" for label, text in details]
             lines += section("Commands:\n", (f"    {line}" for one in commands for line in one.splitlines()))
-        return "\n".join([*lines, *section("## Notes\n", (f"- {_escape_markdown(note)}" for note in self.notes))])
+        return "\n".join([*lines, *section("## Notes\n", (f"- {escape_markdown(note)}" for note in self.notes))])
 
     def format_html(self) -> str:
         from django.template.loader import render_to_string  # slow to import

@@ -1,1 +1,70 @@
 """What-if analyses that run in the background."""
+
+from django.conf import settings
+from django.db import models
+
+from scheduler.models.cluster import Cluster
+from scheduler.models.fields import OrderedJSONField
+
+
+class WhatIfState(models.TextChoices):
+    WAITING = "waiting"
+    RUNNING = "running"
+    DONE = "done"
+    FAILED = "failed"
+    CANCELLED = "cancelled"
+
+
+UNFINISHED = (WhatIfState.WAITING, WhatIfState.RUNNING)
+
+
+class WhatIfJob(models.Model):
+    """A question about a cluster as it was at event `seq`. `question` may hold sensitive values; `result` does not."""
+
+    cluster = models.ForeignKey(Cluster, on_delete=models.CASCADE, related_name="what_if_jobs")
+    seq = models.BigIntegerField()
+    user = models.ForeignKey(settings.AUTH_USER_MODEL, null=True, on_delete=models.SET_NULL, related_name="+")
+    title = models.CharField(max_length=200)
+    question = OrderedJSONField()
+    state = models.CharField(max_length=10, choices=WhatIfState.choices, default=WhatIfState.WAITING, db_index=True)
+    verdict = models.CharField(max_length=10, blank=True)
+    result = OrderedJSONField(null=True)
+    error = models.TextField(blank=True)
+    created = models.DateTimeField(auto_now_add=True)
+    updated = models.DateTimeField(auto_now=True)
+
+    class Meta:
+        ordering = ["-pk"]
+        default_permissions = ()
+
+    def __str__(self) -> str:
+        return self.title
+
+    @property
+    def is_finished(self) -> bool:
+        return self.state not in UNFINISHED
+
+
+class WhatIfTask(models.Model):
+    """One domain, candidate or seed of a job. `heard` is when it was last sent, or when its worker last reported.
+
+    Once the job is done, only the tasks that a branch can be opened from remain; `is_main` marks that of the verdict.
+    """
+
+    job = models.ForeignKey(WhatIfJob, on_delete=models.CASCADE, related_name="tasks")
+    target = OrderedJSONField()
+    seed = models.PositiveSmallIntegerField(default=0)
+    state = models.CharField(max_length=10, choices=WhatIfState.choices, default=WhatIfState.WAITING)
+    attempt = models.PositiveSmallIntegerField(default=0)
+    heard = models.DateTimeField()
+    stage = models.CharField(max_length=100, blank=True)
+    result = OrderedJSONField(null=True)
+    steps = OrderedJSONField(null=True)
+    is_main = models.BooleanField(default=False)
+
+    class Meta:
+        ordering = ["pk"]
+        default_permissions = ()
+
+    def __str__(self) -> str:
+        return f"Task {self.pk} of what-if job {self.job_id}"

@@ -2,13 +2,16 @@
 
 import os
 import warnings
+from argparse import SUPPRESS
 from typing import Any
 
 from celery.exceptions import CPendingDeprecationWarning
 from celery.platforms import SecurityWarning
+from celery.signals import worker_ready
 from django.core.management.base import BaseCommand, CommandParser
 
 from config.celery import app
+from scheduler.management.what_if_workers import WhatIfWorkers, prepare_process
 
 
 class Command(BaseCommand):
@@ -18,6 +21,9 @@ class Command(BaseCommand):
     def add_arguments(self, parser: CommandParser) -> None:
         parser.add_argument("--concurrency", type=int, default=2, help="number of worker processes (default 2)")
         parser.add_argument("--name", default="w", help="worker name shown with its tasks (default w)")
+        text = "most processes for what-if analyses, which start when needed (default 1; 0 serves none)"
+        parser.add_argument("--what-if-concurrency", type=int, default=1, metavar="N", help=text)
+        parser.add_argument("--serve-what-if", action="store_true", help=SUPPRESS)
 
     def handle(self, *, concurrency: int, name: str, **options: Any) -> None:
         # A job that outlives its connection may finish: a second delivery finds it done.
@@ -26,15 +32,21 @@ class Command(BaseCommand):
         warnings.simplefilter("ignore", SecurityWarning)
         # Django's checks would import every page of the dashboard; `up` and the tests have run them.
         os.environ.setdefault("CELERY_SKIP_CHECKS", "true")
-        app.worker_main(
-            [
-                "--quiet",
-                "worker",
-                f"--concurrency={concurrency}",
-                f"--hostname={name}@%h",
-                "--loglevel=WARNING",
-                "--without-gossip",
-                "--without-mingle",
-                "--without-heartbeat",
-            ]
-        )
+        pool = prepare_process() if options["serve_what_if"] else [f"--concurrency={concurrency}"]
+        what_if = WhatIfWorkers(name, 0 if options["serve_what_if"] else max(options["what_if_concurrency"], 0))
+        worker_ready.connect(what_if.start)
+        try:
+            app.worker_main(
+                [
+                    "--quiet",
+                    "worker",
+                    *pool,
+                    f"--hostname={name}@%h",
+                    "--loglevel=WARNING",
+                    "--without-gossip",
+                    "--without-mingle",
+                    "--without-heartbeat",
+                ]
+            )
+        finally:
+            what_if.stop()

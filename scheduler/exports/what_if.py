@@ -1,0 +1,142 @@
+"""Turns a what-if result into the tables that the terminal, Markdown, the HTML report and the page all show."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from scheduler.engine.analysis.what_if.result import Allocation, Candidate, Move, Result, WorkloadResult
+from scheduler.engine.formatting import count, format_amount
+from scheduler.engine.values.requests import CPU, MEMORY
+
+
+@dataclass
+class Table:
+    """Without `head` it is a list, with one cell in each row. `numbers`: the columns to align right."""
+
+    title: str
+    head: tuple[str, ...]
+    rows: list[list[str]]
+    numbers: tuple[int, ...] = ()
+    omitted: int = 0
+
+    @property
+    def status(self) -> int | None:
+        """The column that holds a verdict or a workload's status."""
+        return next((column for column, name in enumerate(self.head) if name in ("Status", "Verdict")), None)
+
+
+def build_tables(result: Result, max_rows: int) -> list[Table]:
+    """Return the tables that have rows, the most important first."""
+    tables = [one for one in _list_tables(result) if one.rows]
+    for table in tables:
+        if table.head:
+            table.rows, table.omitted = table.rows[:max_rows], len(table.rows[max_rows:])
+    return tables
+
+
+def list_facts(result: Result) -> list[str]:
+    unaffected = sum(one.status == "unaffected" for one in result.workloads)
+    facts = [f"{unaffected:,} of {count(len(result.workloads), 'workload')} unaffected"]
+    facts += [f"{count(result.nodes_added, 'node')} added"] if result.nodes_added else []
+    facts += [f"{count(len(result.nodes_removed), 'node')} removed"] if result.nodes_removed else []
+    if len(result.seeds) > 1 and not result.domains:
+        facts.append(f"{len(result.seeds)} seeds tried")
+    return facts + ["depends on ties or ordering"] * result.depends_on_ties
+
+
+def _list_tables(result: Result) -> Iterator[Table]:
+    yield Table("Blockers", ("Object", "Node", "Cause"), [[one.title, one.node, one.cause] for one in result.blockers])
+    yield Table("Unknown", (), [[text] for text in result.unknowns[:50]], omitted=len(result.unknowns[50:]))
+    domains = [[one.name, f"{one.nodes:,}", one.verdict, one.summary] for one in result.domains]
+    yield Table(
+        "Domains", ("Domain", "Nodes", "Verdict", "Outcome"), sorted(domains, key=lambda row: row[2] == "ok"), (1,)
+    )
+    yield _build_workloads(result.workloads)
+    head = ("Like", "Nodes", "Verdict", "Zones", "Added capacity", "DaemonSet overhead", "Pods unplaced with N nodes")
+    yield Table("Node types", head, [_describe_candidate(one) for one in result.candidates], (1,))
+    unplaceable = [[one.title, one.cause] for best in result.candidates[:1] for one in best.unplaceable]
+    yield Table("No number of these nodes helps", ("Workload", "Cause"), unplaceable)
+    yield Table("Nodes removed", ("Node",), [[name] for name in result.nodes_removed])
+    yield Table("Nodes that stay", ("Node", "Blocker"), [[one.name, one.cause] for one in result.nodes_kept])
+    victims = [[one.pod, one.node, one.by, _format_destination(one)] for one in result.preempted]
+    yield Table("Preempted pods", ("Pod", "Node", "Preempted by", "Replacement"), victims)
+    yield from _list_comparisons(result)
+    if not result.domains:
+        moves = [
+            [one.pod, one.node, _format_destination(one)] for one in sorted(result.moves, key=lambda one: bool(one.to))
+        ]
+        yield Table("Destinations", ("Pod", "From", "Replacement"), moves)
+    allocation = [_describe_allocation(one) for one in result.allocation]
+    yield Table("Requested, before → after", ("Label", "Value", "Nodes", "CPU", "Memory"), allocation, (2, 3, 4))
+    existing = [[one.title, one.cause] for one in result.existing_problems]
+    yield Table("Problems that existed before", ("Workload", "Cause"), existing)
+    yield Table("Assumptions", (), [[text] for text in result.assumptions])
+
+
+def _build_workloads(workloads: list[WorkloadResult]) -> Table:
+    shown = [one for one in workloads if one.status != "unaffected" or one.more_replicas is not None]
+    head = ["Workload", "Status", "Before", "After", "Desired", "Cause"]
+    rows = [
+        [one.title, one.status, f"{one.before:,}", f"{one.after:,}", f"{one.desired:,}", one.cause] for one in shown
+    ]
+    if any(one.more_replicas is not None for one in shown):
+        head.insert(5, "Room for")
+        for row, one in zip(rows, shown, strict=True):
+            limit = {"search": " or more", "quota": " more (quota)"}.get(one.more_replicas_limit, " more")
+            row.insert(5, "" if one.more_replicas is None else f"{one.more_replicas:,}{limit}")
+    return Table("Workloads", tuple(head), rows, (2, 3, 4))
+
+
+def _list_comparisons(result: Result) -> Iterator[Table]:
+    sides = result.sides
+    if sides:
+        rows = [
+            ["Nodes used", *(f"{one.nodes_used:,}" for one in sides)],
+            ["Pending pods", *(f"{one.pending:,}" for one in sides)],
+            ["Free CPU on used nodes (fragmentation)", *(f"{one.fragmentation[CPU]:g}%" for one in sides)],
+            ["Free memory on used nodes (fragmentation)", *(f"{one.fragmentation[MEMORY]:g}%" for one in sides)],
+            ["Replicated workloads in a single zone", *(f"{one.single_zone_workloads:,}" for one in sides)],
+        ]
+        for zone in sorted({zone for one in sides for zone in one.pods_by_zone if zone}):
+            rows.append([f"Pods in {zone}", *(f"{one.pods_by_zone.get(zone, 0):,}" for one in sides)])
+        yield Table("Placement", ("Measure", *(one.name.capitalize() for one in sides)), rows, (1, 2))
+    width = 5 if any(one.cause for one in result.differences) else 3
+    rows = [
+        [one.pod, one.before or "Pending", one.after or "Pending", one.plugin, one.cause][:width]
+        for one in result.differences
+    ]
+    yield Table("Pods that differ", ("Pod", "Before", "After", "Deciding plugin", "Cause")[:width], rows)
+
+
+def _describe_candidate(one: Candidate) -> list[str]:
+    near = [attempt for attempt in one.attempts if attempt.nodes in (0, one.nodes_added - 1, one.nodes_added)]
+    return [
+        ", ".join(f"{number} of {name}" if len(one.like) > 1 else name for name, number in one.like.items()),
+        f"{one.nodes_added:,}",
+        one.verdict,
+        ", ".join(f"{zone}: {number}" for zone, number in one.zones.items() if zone),
+        _format_resources(one.allocatable),
+        _format_resources(one.overhead),
+        ", ".join(f"{attempt.unplaced:,} with {attempt.nodes:,}" for attempt in near),
+    ]
+
+
+def _format_resources(amounts: dict[str, int]) -> str:
+    return (
+        ", ".join(f"{format_amount(name, amounts[name])} {name}" for name in (CPU, MEMORY) if amounts.get(name))
+        or "none"
+    )
+
+
+def _format_destination(move: Move) -> str:
+    return f"on {move.to}" if move.to else "none"
+
+
+def _describe_allocation(row: Allocation) -> list[str]:
+    sides = row.before, row.after
+    percentages = [[side.get_percent(name) for side in sides] for name in (CPU, MEMORY)]
+    return [
+        row.label,
+        row.value or "(none)",
+        " → ".join(f"{side.nodes:,}" for side in sides),
+        *(" → ".join("-" if one is None else f"{one:.0f}%" for one in pair) for pair in percentages),
+    ]

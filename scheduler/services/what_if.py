@@ -1,0 +1,184 @@
+"""What-if jobs: validate a question; start, read and cancel its job; open its result as a branch.
+
+A job only reads its cluster, so it also works on a mirror. `what_if_tasks` runs the tasks.
+"""
+
+import re
+from typing import Any
+
+import msgspec
+from django.db import transaction
+from django.db.models import QuerySet
+
+from scheduler import store
+from scheduler.engine.analysis.what_if.analysis import Analysis
+from scheduler.engine.analysis.what_if.branch import start_branch
+from scheduler.engine.analysis.what_if.question import Kind, Question
+from scheduler.engine.analysis.what_if.run import Step
+from scheduler.engine.config.adapt import adapt_configuration
+from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.objects.base import read_field
+from scheduler.manifests.configuration import configuration_document, find_configurations
+from scheduler.manifests.faults import FileError
+from scheduler.manifests.limits import MIB
+from scheduler.manifests.release import read_release
+from scheduler.manifests.sensitive import mask_values
+from scheduler.manifests.sources import Source
+from scheduler.models import Cluster
+from scheduler.models.what_if import UNFINISHED, WhatIfJob, WhatIfState
+from scheduler.services import what_if_tasks
+from scheduler.services.branch import cluster_branch
+from scheduler.services.clusters import cluster_delete
+from scheduler.services.commit import write
+
+MAX_TEXT_BYTES = 2 * MIB
+MAX_UNFINISHED_JOBS = 10
+
+
+class _Fields(msgspec.Struct, forbid_unknown_fields=True):
+    kind: Kind
+    manifest: str = ""
+    namespace: str = ""
+    selector: str = ""
+    nodes: tuple[str, ...] = ()
+    each: str = ""
+    surge: int = 0
+    force: bool = False
+    delete_emptydir_data: bool = False
+    like: tuple[str, ...] = ()
+    to: str = ""
+    to_version: str = ""
+    seeds: int = 0
+    max_steps: int = 0
+    group_by: str = ""
+
+
+def parse_question(data: dict[str, Any]) -> Question:
+    """Read a question whose keys are the options of `podium what-if`, plus `kind`; `manifest` and `to` are text.
+
+    Raises Invalid, with the key as its path.
+    """
+    try:
+        fields = msgspec.structs.asdict(msgspec.json.decode(msgspec.json.encode(data), type=_Fields))
+    except (msgspec.ValidationError, TypeError, UnicodeEncodeError) as error:
+        message, _, path = str(error).partition(" - at `$.")
+        raise Invalid(message, path.rstrip("`")) from None
+    if names := [name for name, value in fields.items() if "\\u0000" in msgspec.json.encode(value).decode()]:
+        raise Invalid("must not contain null characters", names[0])
+    manifest, namespace, configuration = (fields.pop(name) for name in ("manifest", "namespace", "to"))
+    for name, text in (("manifest", manifest), ("to", configuration)):
+        if len(text.encode()) > MAX_TEXT_BYTES:
+            raise Invalid(
+                f"must be no more than {MAX_TEXT_BYTES // MIB} MiB. For larger files, use the command line", name
+            )
+    if manifest.strip():
+        fields["release"] = read_release([Source("manifest", content=manifest.encode())], namespace or "default")
+    if configuration.strip():
+        fields["configuration"], fields["unsimulated"] = _read_configuration(configuration)
+    question = Question(**fields)
+    question.validate()
+    return question
+
+
+def _read_configuration(text: str) -> tuple[dict[str, Any], tuple[str, ...]]:
+    try:
+        document = configuration_document("configuration", text)
+        document, warnings = adapt_configuration(next(iter(find_configurations(document)), document))
+    except (Invalid, FileError) as error:
+        raise Invalid(str(error), "to") from None
+    if not isinstance(document, dict) or not document:
+        raise Invalid("expected a KubeSchedulerConfiguration", "to")
+    for extender in read_field(document.get("extenders"), list[Any], []):  # never called, and may hold credentials
+        if isinstance(extender, dict):
+            extender.pop("tlsConfig", None)
+            extender["urlPrefix"] = re.sub(r"//[^/]*@", "//", str(extender.get("urlPrefix", "")))
+    return document, tuple(one for one in warnings if "not simulated" in one)
+
+
+def start_job(cluster: Cluster, question: Question, user: Any = None, seq: int | None = None) -> WhatIfJob:
+    """Ask about the cluster as it was at `seq` (None is now). The tasks are sent after the commit.
+
+    Raises Invalid if the question does not fit the cluster, and Refused if too many of its jobs are unfinished.
+    """
+    seq = store.identity_of(cluster.pk)[1] if seq is None else seq
+    if list_jobs(cluster).filter(state__in=UNFINISHED).count() >= MAX_UNFINISHED_JOBS:
+        raise Refused(f"{MAX_UNFINISHED_JOBS} analyses of this cluster are unfinished. Wait for one, or cancel it.")
+    try:
+        with store.reading(cluster.pk, seq) as simulation:
+            tasks = Analysis(simulation, question).plan()
+    except LookupError as error:
+        raise Invalid(str(error), "seq") from None
+    with transaction.atomic():
+        job = WhatIfJob.objects.create(
+            cluster_id=cluster.pk,
+            seq=seq,
+            user=user if user is not None and user.is_authenticated else None,
+            title=question.title[:200],
+            question=msgspec.to_builtins(question),
+        )
+        what_if_tasks.add_tasks(job.pk, tasks)
+    return job
+
+
+def list_jobs(cluster: Cluster) -> QuerySet[WhatIfJob]:
+    """Newest first. Questions and results are loaded only when they are read."""
+    return WhatIfJob.objects.filter(cluster_id=cluster.pk).select_related("user", "cluster").defer("question", "result")
+
+
+def get_job(cluster: Cluster, job_id: int) -> WhatIfJob:
+    """Raises WhatIfJob.DoesNotExist. Also restarts the job's lost tasks, so poll with this."""
+    job = list_jobs(cluster).get(pk=job_id)
+    if not job.is_finished and what_if_tasks.restart_lost_tasks(job.pk):
+        job = list_jobs(cluster).get(pk=job_id)
+    return job
+
+
+def cancel_job(job: WhatIfJob) -> None:
+    """The job ends at once, and its running tasks within seconds. A finished job stays as it is."""
+    what_if_tasks.end_job(job.pk, WhatIfState.CANCELLED)
+    job.refresh_from_db(fields=["state", "updated"])
+
+
+def get_progress(job: WhatIfJob) -> dict[str, Any]:
+    """Count the tasks. The total grows when a result calls for further seeds."""
+    tasks = list(job.tasks.values_list("state", "stage"))
+    stage = next(
+        (stage or "Starting" for state, stage in tasks if state == WhatIfState.RUNNING), "Waiting for a worker"
+    )
+    done = sum(state == WhatIfState.DONE for state, _ in tasks)
+    return {"done": done, "total": len(tasks), "stage": "" if job.is_finished else stage}
+
+
+def describe_job(job: WhatIfJob, *, reveal: bool = False) -> dict[str, Any]:
+    """Return the job as JSON data. `result` is what `podium what-if -o json` prints, or None until it is done."""
+    return {
+        "id": job.pk,
+        "cluster": job.cluster.name,
+        "seq": job.seq,
+        "state": job.state,
+        "created": job.created.isoformat(),
+        "user": job.user.get_username() if job.user else "",
+        "question": job.question if reveal else mask_values(job.question),
+        "progress": get_progress(job),
+        "error": job.error,
+        "result": job.result,
+    }
+
+
+def open_branch(job: WhatIfJob, target: str = "", actor: str = "") -> Cluster:
+    """Return a paused branch with the change made and nothing scheduled. `target` names a domain. Raises Refused."""
+    tasks = job.tasks.filter(target=[target]) if target else job.tasks.filter(is_main=True)
+    task = tasks.first() if job.state == WhatIfState.DONE else None
+    if task is None:
+        raise Refused(f'This result has no domain "{target[:100]}".' if target else "This analysis has no result.")
+    steps = msgspec.convert(task.steps, list[Step])
+    title = f"{job.title} ({target})" if target else job.title
+    branch = cluster_branch(job.cluster_id, job.seq, actor=actor)
+    try:
+        write(branch.pk, lambda state: start_branch(state, steps, "what-if"), actor=actor)
+    except Exception:
+        cluster_delete(branch.pk)
+        raise
+    branch.description, branch.applied_fix = f"{branch.description}: {title}"[:200], f"What-if: {title}"[:120]
+    Cluster.objects.filter(pk=branch.pk).update(description=branch.description, applied_fix=branch.applied_fix)
+    return branch

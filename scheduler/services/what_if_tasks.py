@@ -1,0 +1,223 @@
+"""Runs the tasks of what-if jobs, on a queue and in processes of their own, so that they never delay a step.
+
+The database decides: a task is claimed by one UPDATE, and a late or repeated delivery finds nothing to do. Its worker
+reports every second, and a task that has been silent for `SILENT_SECONDS` is sent again.
+"""
+
+import logging
+import threading
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager, suppress
+from datetime import datetime, timedelta
+from functools import partial
+
+import msgspec
+from celery import current_app
+from django.db import DatabaseError, connections, transaction
+from django.db.models import F, QuerySet
+from django.utils import timezone
+
+from scheduler import store
+from scheduler.engine.analysis.what_if.analysis import Analysis, Task
+from scheduler.engine.analysis.what_if.question import Question
+from scheduler.engine.analysis.what_if.result import Result
+from scheduler.engine.analysis.what_if.run import Progress
+from scheduler.engine.errors import PodiumError
+from scheduler.engine.formatting import count
+from scheduler.execution.jobs import Unsendable
+from scheduler.execution.presence import alive
+from scheduler.execution.redis import Unavailable, client
+from scheduler.models.what_if import UNFINISHED, WhatIfJob, WhatIfState, WhatIfTask
+
+log = logging.getLogger(__name__)
+
+TASK, QUEUE, ROLE = "podium.what_if", "podium-what-if", "what-if"
+REPORT_SECONDS, SILENT_SECONDS = 1.0, 15.0
+MAX_ATTEMPTS = 3
+WAITING, RUNNING, DONE = WhatIfState.WAITING, WhatIfState.RUNNING, WhatIfState.DONE
+
+_turn = threading.Lock()
+_latest: dict[tuple[int, datetime], Analysis] = {}
+"""The analysis of the job that this process worked on last: its further tasks share the settled baseline."""
+_local_jobs: set[int] = set()
+
+
+class _StoppedError(Exception):
+    """The job has ended, or another worker has taken the task."""
+
+
+# --- sending ----------------------------------------------------------------------------------------------------------
+
+
+def add_tasks(job_id: int, tasks: Iterable[Task]) -> None:
+    rows = [WhatIfTask(job_id=job_id, target=one.target, seed=one.seed, heard=timezone.now()) for one in tasks]
+    if created := WhatIfTask.objects.bulk_create(rows, batch_size=500):
+        transaction.on_commit(partial(send_tasks, job_id, [one.pk for one in created]))
+
+
+def send_tasks(job_id: int, task_ids: list[int]) -> None:
+    """Send them to the workers or, if there are none, to a thread of this process."""
+    if alive(ROLE):
+        with suppress(*Unsendable), current_app.producer_or_acquire() as producer:
+            for task_id in task_ids:
+                current_app.send_task(TASK, args=[task_id], queue=QUEUE, producer=producer, retry=False)
+            return
+    if job_id not in _local_jobs:
+        _local_jobs.add(job_id)
+        threading.Thread(target=_run_in_thread, args=[job_id], daemon=True, name=f"what-if-{job_id}").start()
+
+
+def _run_in_thread(job_id: int) -> None:
+    try:
+        with _turn:
+            run_waiting_tasks(job_id)
+    finally:
+        _local_jobs.discard(job_id)
+        connections.close_all()
+
+
+def run_waiting_tasks(job_id: int) -> None:
+    waiting = WhatIfTask.objects.filter(job_id=job_id, state=WAITING, job__state__in=UNFINISHED)
+    while (task_id := waiting.values_list("pk", flat=True).first()) is not None:
+        run_task(task_id)
+
+
+def count_queued() -> int:
+    try:
+        return int(client().llen(QUEUE))
+    except Unavailable:
+        return 0
+
+
+def restart_lost_tasks(job_id: int) -> bool:
+    """Send the tasks again whose worker or whose message is gone. Return whether there were any."""
+    now = timezone.now()
+    silent = WhatIfTask.objects.filter(job_id=job_id, heard__lt=now - timedelta(seconds=SILENT_SECONDS))
+    if silent.filter(state=RUNNING, attempt__gte=MAX_ATTEMPTS).exists():
+        error = f"The worker was lost {MAX_ATTEMPTS} times, possibly because it ran out of memory."
+        return end_job(job_id, WhatIfState.FAILED, error)
+    is_queued = alive(ROLE) and count_queued()
+    lost = list(silent.filter(state__in=[RUNNING] if is_queued else UNFINISHED).values_list("pk", flat=True)[:500])
+    if lost and silent.filter(pk__in=lost, state__in=UNFINISHED).update(state=WAITING, stage="", heard=now):
+        transaction.on_commit(partial(send_tasks, job_id, lost))
+    return bool(lost)
+
+
+def restart_all_lost_tasks() -> None:
+    for job_id in WhatIfJob.objects.filter(state__in=UNFINISHED).values_list("pk", flat=True):
+        restart_lost_tasks(job_id)
+
+
+def end_job(job_id: int, state: WhatIfState, error: str = "") -> bool:
+    """End a job without a result, unless it has ended already."""
+    with transaction.atomic():
+        if not _get_unfinished(job_id).update(state=state, error=error, updated=timezone.now()):
+            return False
+        tasks = WhatIfTask.objects.filter(job_id=job_id)
+        tasks.filter(state__in=UNFINISHED).update(state=WhatIfState.CANCELLED)
+        tasks.update(result=None, steps=None)
+    return True
+
+
+def _get_unfinished(job_id: int) -> QuerySet[WhatIfJob]:
+    return WhatIfJob.objects.filter(pk=job_id, state__in=UNFINISHED)
+
+
+# --- running ----------------------------------------------------------------------------------------------------------
+
+
+def run_task(task_id: int) -> None:
+    """Run a task, unless another worker has or had it. The last one of a job also combines the results."""
+    waiting = WhatIfTask.objects.filter(pk=task_id, state=WAITING)
+    if not waiting.update(state=RUNNING, attempt=F("attempt") + 1, heard=timezone.now()):
+        return
+    row = WhatIfTask.objects.select_related("job").filter(pk=task_id).first()
+    if row is None:
+        return
+    ours = WhatIfTask.objects.filter(pk=task_id, state=RUNNING, attempt=row.attempt)
+    _get_unfinished(row.job_id).update(state=RUNNING)
+    try:
+        with _report_progress(ours) as progress:
+            analysis, task = _get_analysis(row.job), Task(tuple(row.target), row.seed)
+            analysis.progress = progress
+            outcome = analysis.run(task)
+            fields = {"result": msgspec.to_builtins(outcome.result), "steps": msgspec.to_builtins(outcome.steps)}
+            repeats = analysis.list_repeats(task, outcome)
+            with transaction.atomic():
+                # Writing the job's row first makes its tasks finish one at a time.
+                if not _get_unfinished(row.job_id).update(updated=timezone.now()) or not ours.update(**fields):
+                    return
+                is_last = not repeats and not _list_others(row).exists()
+                if not is_last:
+                    ours.update(state=DONE)
+                    add_tasks(row.job_id, repeats)
+            if is_last:  # it stays running until then, so that it is retried if this worker dies
+                _complete_job(row.job, analysis)
+    except _StoppedError:
+        _latest.clear()
+    except PodiumError as error:
+        end_job(row.job_id, WhatIfState.FAILED, str(error))
+    except DatabaseError:
+        log.exception("what-if task %s could not use the database, and will be retried", task_id)
+    except Exception:
+        log.exception("what-if task %s", task_id)
+        end_job(row.job_id, WhatIfState.FAILED, "The analysis failed with an internal error. See the server log.")
+
+
+def _list_others(row: WhatIfTask) -> QuerySet[WhatIfTask]:
+    return WhatIfTask.objects.filter(job_id=row.job_id, state__in=UNFINISHED).exclude(pk=row.pk)
+
+
+def _get_analysis(job: WhatIfJob) -> Analysis:
+    key = job.pk, job.created
+    if key not in _latest:
+        _latest.clear()
+        _latest[key] = Analysis(store.borrow(job.cluster_id, job.seq)[1], msgspec.convert(job.question, Question))
+    return _latest[key]
+
+
+def _complete_job(job: WhatIfJob, analysis: Analysis) -> None:
+    rows = {Task(tuple(one.target), one.seed): one for one in job.tasks.defer("steps")}
+    result, sources = analysis.combine((task, msgspec.convert(one.result, Result)) for task, one in rows.items())
+    fields = {
+        "state": DONE,
+        "verdict": result.verdict,
+        "result": msgspec.to_builtins(result),
+        "updated": timezone.now(),
+    }
+    unused = [one.pk for task, one in rows.items() if task != sources[",".join(task.target)]]
+    with transaction.atomic():
+        if _get_unfinished(job.pk).update(**fields):
+            for start in range(0, len(unused), 500):
+                job.tasks.filter(pk__in=unused[start : start + 500]).delete()
+            job.tasks.update(state=DONE, result=None)
+            job.tasks.filter(pk=rows[sources[""]].pk).update(is_main=True)
+    _latest.clear()
+
+
+@contextmanager
+def _report_progress(ours: QuerySet[WhatIfTask]) -> Iterator[Progress]:
+    """Yield a progress function, which raises once the task is no longer ours. A thread writes what it was told."""
+    ended, stopped, latest = threading.Event(), threading.Event(), [""]
+
+    def report() -> None:
+        while not ended.wait(REPORT_SECONDS):
+            try:
+                if not ours.update(heard=timezone.now(), stage=latest[0][:100]):
+                    stopped.set()
+            except DatabaseError as error:
+                log.info("Cannot report the progress of a what-if task: %s", error)
+            finally:
+                connections.close_all()
+
+    def progress(stage: str, done: int, total: int) -> None:
+        if stopped.is_set():
+            raise _StoppedError
+        latest[0] = f"{stage}: {done:,} of {total:,}" if total else f"{stage}: {count(done, 'pod')} scheduled"
+
+    thread = threading.Thread(target=report, daemon=True, name="what-if-progress")
+    thread.start()
+    try:
+        yield progress
+    finally:
+        ended.set()
