@@ -36,13 +36,7 @@ class ProblemReport:
     fixes: dict[Problem, dict[str, Any] | None] = field(default_factory=dict)
 
     def as_json(self) -> dict[str, Any]:
-        problems = [
-            dict(zip(("kind", "namespace", "name"), one.workload, strict=True))
-            | {"ready": one.ready, "desired": one.desired, "affected": one.affected, "pods": one.pods}
-            | one.diagnosis.as_json()
-            | ({"fix": self.fixes[one]} if one in self.fixes else {})
-            for one in self.problems
-        ]
+        problems = [one.as_json() | ({"fix": self.fixes[one]} if one in self.fixes else {}) for one in self.problems]
         return {"summary": summarize_problems(self.problems), "problems": problems, "notes": self.notes}
 
     def _build_rows(self) -> list[tuple[list[str], list[tuple[str, str]], list[str]]]:
