@@ -16,7 +16,9 @@ from django.urls import Resolver404, resolve
 from dashboard.api import is_api
 from dashboard.uploads import Application, Message, Receive, Send, reads_pages
 
-EXPENSIVE_ROUTES = frozenset({"pod-fixes", "node-drain", "list-problems", "explain-pod", "list-cycle-nodes"})
+EXPENSIVE_ROUTES = frozenset(
+    {"pod-fixes", "node-drain", "what-if-compare", "list-problems", "explain-pod", "list-cycle-nodes"}
+)
 MAX_WAIT_SECONDS = 30
 RETRY_AFTER_SECONDS = 2
 REFUSAL_DELAY_SECONDS = 0.25  # slows down a client that ignores Retry-After

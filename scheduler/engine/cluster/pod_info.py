@@ -212,7 +212,8 @@ class PodInfo:
         self.placed = Placed(pod) if _may_be_resized(pod) else self.shape.placed
         self.priority = spec.priority or 0
         self.has_volumes = any(
-            one != Volume(one.name, empty_dir=one.empty_dir, image=one.image) for one in spec.volumes or ()
+            one != Volume(one.name, empty_dir=one.empty_dir, image=one.image, host_path=one.host_path)
+            for one in spec.volumes or ()
         )
         self.kind = _kind(self.namespace, tuple(sorted(pod.labels.items())), self.shape, pod.is_terminating)
 
