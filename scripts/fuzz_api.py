@@ -9,6 +9,7 @@ leaves all parameters to schemathesis and adds its stateful tests. The exit code
 """
 
 import argparse
+import re
 import socket
 import subprocess
 import sys
@@ -44,7 +45,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="podium-fuzz-") as name:
         directory, port = Path(name), find_free_port()
         site = Installation(directory / "fuzz", options.postgres)
-        site.environment |= {"HOST": "127.0.0.1", "PORT": str(port), "LOG_LEVEL": "ERROR"}
+        site.environment |= {"HOST": "127.0.0.1", "PORT": str(port)}
         site.run("demo")
         site.run("step", "demo", "-n", 3)
         site.run("createsuperuser", "--no-input", "--username", "fuzz", "--email", "fuzz@example.com")
@@ -56,7 +57,8 @@ def main() -> int:
         ]
         aimed = ["--phases=examples,coverage,fuzzing", "--exclude-operation-id-regex=^delete_"]
         failed = 0
-        with subprocess.Popen([*PODIUM, "web"], env=site.environment) as server:
+        log = directory / "web.log"
+        with log.open("w") as file, subprocess.Popen([*PODIUM, "web"], env=site.environment, stderr=file) as server:
             try:
                 for configuration, more in ((AIMED, aimed), ("", [])):
                     (directory / "schemathesis.toml").write_text(configuration)
@@ -64,7 +66,11 @@ def main() -> int:
                     failed |= subprocess.run([program, *command, *more], cwd=directory, check=False).returncode
             finally:
                 server.terminate()
-    return int(bool(failed))
+        errors = [
+            record for record in re.split(r"^(?=\d{4}-)", log.read_text(), flags=re.M) if " ERROR " in record[:40]
+        ]
+        print(*errors, f"{len(errors)} errors in the server log.", sep="\n")
+    return int(bool(failed or errors))
 
 
 if __name__ == "__main__":

@@ -7,7 +7,7 @@ from ninja import Field, Query, Router, Schema
 
 from dashboard.api.v1.auth import get_cluster
 from dashboard.api.v1.errors import describe_responses
-from dashboard.api.v1.parameters import TEXT_PATTERN, At, ClusterName, Number, Page, Paging, paginate
+from dashboard.api.v1.parameters import At, ClusterName, Number, Page, Paging, paginate
 from dashboard.common.tables import scored_total
 from dashboard.cycles.presenters.loading import attempt_of
 from dashboard.cycles.presenters.node_results import list_node_results
@@ -23,7 +23,9 @@ router = Router(tags=["Cycles"])
 
 class CycleQuery(Paging):
     outcome: Literal["bound", "unschedulable", "error"] | None = None
-    pod: str | None = Field(None, pattern=TEXT_PATTERN, max_length=320, description="Only this NAMESPACE/NAME.")
+    pod: str | None = Field(
+        None, pattern=r"^[-a-z0-9]+/[-.a-z0-9]+$", max_length=320, description="Only this NAMESPACE/NAME."
+    )
 
 
 class Decision(Schema):

@@ -5,6 +5,7 @@ from typing import Any, Literal
 
 from django.core.exceptions import PermissionDenied, RequestDataTooBig
 from django.http import Http404, HttpRequest, JsonResponse
+from django.http.multipartparser import MultiPartParserError
 from ninja import Field, Schema
 from ninja.errors import AuthenticationError, HttpError, ValidationError
 
@@ -72,6 +73,8 @@ def handle_exception(request: HttpRequest, error: Any) -> JsonResponse:
             return build_error(409, str(error))
         case _ if isinstance(error, RequestDataTooBig) or isinstance(error.__cause__, RequestDataTooBig):
             return build_error(413, STATUSES[413])
+        case MultiPartParserError():
+            return build_error(400, f"The request body is not valid multipart/form-data: {error}.")
         case HttpError() if error.__cause__:
             return build_error(error.status_code, f"The request body is not valid JSON: {error.__cause__}.")
         case HttpError():

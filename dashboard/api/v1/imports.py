@@ -87,6 +87,8 @@ def list_imports(request: HttpRequest, paging: Query[Paging]) -> Any:
 def start_import(request: HttpRequest, options: Form[ImportOptions], file: File[UploadedFile]) -> Any:
     """Upload a file in any format that the import page accepts. Poll the job until it has ended."""
     require_permissions(request, IMPORT, *([REPLACE] if options.replace else []))
+    for field in request.POST.keys() - ImportOptions.model_fields.keys():  # a misspelled `redact` must not be ignored
+        raise Invalid("is not an option of imports", field)
     check_cluster_name(request.user, options.name)
     checked(Cluster(name=options.name), options.replace)
     data = {**options.model_dump(), "pods": "reschedule" if options.reschedule else "keep"}

@@ -19,15 +19,22 @@ from dashboard.api.v1 import analysis, clusters, cycles, imports, objects, runs
 from dashboard.api.v1.auth import TokenAuth
 from dashboard.api.v1.errors import STATUSES, build_error, handle_exception
 from dashboard.api.v1.reference import render_reference
+from scheduler.engine.errors import Invalid
 
 NAMESPACE = "api-v1"
 
 
 class StrictParser(Parser):
-    """Unlike `json`, msgspec refuses NaN and unpaired surrogates, which cannot be stored."""
-
     def parse_body(self, request: HttpRequest) -> Any:
+        """Unlike `json`, msgspec refuses NaN and unpaired surrogates, which cannot be stored."""
         return msgspec.json.decode(request.body)
+
+    def parse_querydict(self, data: Any, list_fields: list[str], request: HttpRequest) -> dict[str, Any]:
+        """No parameter is a list, and taking the last of several values would hide a mistake."""
+        for name, values in data.lists():
+            if len(values) > 1:
+                raise Invalid("must be given only once", name)
+        return super().parse_querydict(data, list_fields, request)
 
 
 class Api(NinjaAPI):

@@ -57,6 +57,8 @@ def test_pages_cover_a_list_exactly_once(api, cluster):
         ("put", "/clusters", "", 405, "only accepts"),
         ("get", "/clusters/other", "", 404, "Cluster other not found."),
         ("get", "/clusters?limit=501", "", 400, "limit: Input should be less than or equal to 500."),
+        ("get", "/clusters?limit=1&limit=2", "", 400, "limit: must be given only once."),
+        ("get", "/clusters/demo/cycles?pod=web", "", 400, "pod: "),
         ("get", "/clusters/demo/problems?at=999", "", 404, "Event 999 not found"),
         ("get", f"{OBJECTS}/pods", "", 404, "such as Pod"),
         ("get", "/clusters/demo/pods/default/gone/explanation", "", 404, "Pod default/gone not found"),
@@ -205,6 +207,11 @@ def test_an_import_that_stores_nothing_has_failed(api):
     assert api.get("/clusters/new").json()["nodes"] == 1
     assert "already exists" in read_error(api.post("/imports", {"name": "new", "file": a_file()}), 409)
     assert read_error(ApiClient(create_user("other", "operator")).get(f"/imports/{job['id']}"), 404)
+
+
+def test_an_unknown_import_option_is_refused(api):
+    for option in ("anonymize", "context"):
+        assert option in read_error(api.post("/imports", {"name": "new", "file": a_file(), option: "true"}), 400)
 
 
 def test_a_cancelled_import_stores_nothing(api):

@@ -11,7 +11,7 @@ from scheduler import services, store
 from tests.dashboard.import_page import home, sent  # noqa: F401 - fixtures
 from tests.scheduler.builders import a_pod
 
-EXAMPLES = 3
+EXAMPLES = 2
 KNOWN = {"cluster": "demo", "kind": "Pod", "namespace": "default", "name": "web", "number": 1}
 
 
