@@ -108,6 +108,9 @@ def _queued(simulation: Simulation, name: str, queued: QueuedPod, last: Last | N
     sign = "cross" if queued.place == UNSCHEDULABLE else "wait"
     if last is not None and last.record.decision is not None and last.record.outcome != "bound":
         return PodStatus(_again(simulation, name, queued, lane, last), sign, facts)
+    if entry.attempts and last is None:
+        message = simulation.last_message(queued.key)
+        return PodStatus(f"{name} is Pending. Its last attempt is older than the kept history. {message}", sign, facts)
     return PodStatus(
         f"{name} waits in {WORDS[lane]} for its first attempt: {_turn(simulation, queued)}.", "wait", facts
     )
@@ -124,8 +127,8 @@ def _held_by(queued: QueuedPod) -> str:
 
 def _facts(queued: QueuedPod, last: Last | None, now_us: int) -> list[str]:
     priority = queued.pod.priority
-    tried = _tried(last, now_us) if last is not None else "no attempts yet"
-    return [*([f"priority {priority:,}"] if priority else []), tried]
+    tried = _tried(last, now_us) if last is not None else "" if queued.entry.attempts else "no attempts yet"
+    return [*([f"priority {priority:,}"] if priority else []), *filter(None, [tried])]
 
 
 def _turn(simulation: Simulation, queued: QueuedPod) -> str:

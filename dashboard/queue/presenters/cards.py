@@ -6,15 +6,18 @@ from itertools import chain, islice
 from typing import NamedTuple, cast
 
 from dashboard.queue.schemas import Card, Lane, LaneName
+from scheduler.engine.analysis.diagnosis.reported import read_refusals
 from scheduler.engine.events import Entry
 from scheduler.engine.explain.causes import meaning_for, named, unasked
+from scheduler.engine.explain.pending.text import sort_rejections
+from scheduler.engine.framework.reasons import decode_fit_error
 from scheduler.engine.hints.table import events_of
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, IN_FLIGHT, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import flushed_us
 from scheduler.models.mirror import Mirror
-from scheduler.selectors.rejections import get_last_rejections, get_latest_events
+from scheduler.selectors.rejections import Rejection, get_last_rejections, get_latest_events
 from scheduler.store import Logged
 
 LANE_LIMIT = 100
@@ -69,7 +72,13 @@ def _lane(simulation: Simulation, name: LaneName, shown: list[QueuedPod], moves:
 def _say_reasons(made: list[Lane], cluster_id: int, simulation: Simulation) -> None:
     """The decisive plugin first, its reason in words, and an event that it hears of: what a card has room for."""
     refused = {one["key"]: one for one in chain.from_iterable(lane["cards"] for lane in made) if one.get("plugins")}
-    for key, found in get_last_rejections(cluster_id, refused, simulation.seq).items():
+    rejections = get_last_rejections(cluster_id, refused, simulation.seq)
+    for key in refused.keys() - rejections.keys():
+        if message := simulation.last_message(key):  # its last cycle was pruned
+            rejections[key] = Rejection(
+                sort_rejections(read_refusals(message)), decode_fit_error(message).node_count or 0
+            )
+    for key, found in rejections.items():
         refused[key]["plugins"] = found.ordered(refused[key]["plugins"])
         if (pod := simulation.pod(key)) and (words := found.words(pod)):
             refused[key]["reason"] = words
