@@ -125,18 +125,34 @@ def check_redis_is_verified(team: Team) -> None:
     print("redis: Celery refuses a certificate that it does not trust")
 
 
-def check_workers(team: Team) -> None:
-    from scheduler.execution.presence import alive
+def check_workers(team: Team, client: Client) -> None:
+    """Workers score steps, and an import survives the loss of the worker that runs it."""
+    from scheduler.execution.report import report_of
+    from scheduler.models import Cluster, Job
 
-    wait_for("the workers start", lambda: bool(alive("worker")))
+    demo = Cluster.objects.get(name="demo")
+    reports = [report_of(demo.pk, client.post("/c/demo/commands/", json={"command": "step"})["cycle"]) for _ in "abc"]
+    assert any(task["kind"] == "map" and task["worker"] != "core" for one in reports if one for task in one["tasks"])
     logs = {name: team.read_log(name) for name in PARTS}
     assert not [name for name, text in logs.items() if "Traceback" in text or "SealError" in text], logs
+    client.upload("interrupted", make_dump(4000))
+    job = Job.objects.filter(cluster_name="interrupted")
+    wait_for("the import starts", job.filter(state="running").exists)
+    for name in ("worker-1", "worker-2"):
+        team.kill(name)
+    team.start("worker-1", "worker-2")
+    assert not find_lost_uploads(client)
+    print(f"workers: scored steps, and finished an interrupted import at attempt {job.get().attempt}")
+
+
+def make_dump(pods: int) -> bytes:
+    return subprocess.check_output([sys.executable, ROOT / "scripts/make_big_dump.py", str(IMPORTED_NODES), str(pods)])
 
 
 def kill_each(team: Team, client: Client, cluster_id: int) -> None:
     from django.db import connections
 
-    dump = subprocess.check_output([sys.executable, ROOT / "scripts/make_big_dump.py", str(IMPORTED_NODES), "200"])
+    dump = make_dump(200)
     for name in (*PARTS, *SERVERS):
         wait_for("a step is acknowledged", client.step, lambda: client.last_response)
         client.upload(f"before-{name}", dump)
@@ -180,7 +196,7 @@ def main() -> int:
         check_browser(team)
         check_connections(team, client)
         check_redis_is_verified(team)
-        check_workers(team)
+        check_workers(team, client)
         cluster_id = kill_test.make_cluster()
         run_start(cluster_id, speed=5)
         kill_each(team, client, cluster_id)
