@@ -92,8 +92,7 @@ def start_import(request: HttpRequest, options: Form[ImportOptions], file: File[
     check_cluster_name(request.user, options.name)
     checked(Cluster(name=options.name), options.replace)
     data = {**options.model_dump(), "pods": "reschedule" if options.reschedule else "keep"}
-    form = ImportForm(data, {"file": file}, may_replace=options.replace)
-    form.user = request.user
+    form = ImportForm(data, {"file": file}, may_replace=options.replace, user=request.user)
     if not form.is_valid():
         raise InvalidObject([Invalid(str(errors[0]), field) for field, errors in form.errors.items()])
     return Status(202, _describe_job(import_jobs.import_start(request.user, options.name, **form.arguments())))

@@ -1,13 +1,13 @@
 """Assembles the API, and answers unknown paths and methods in its error shape."""
 
 from collections.abc import Callable
-from functools import wraps
+from functools import cache, wraps
 from typing import Any
 
 import msgspec
 from django.contrib.auth.decorators import login_not_required
 from django.http import HttpRequest, HttpResponse, HttpResponseBase, JsonResponse
-from django.urls import URLPattern, path, re_path
+from django.urls import URLPattern, path, re_path, reverse
 from django.views.decorators.csrf import csrf_exempt
 from django.views.decorators.http import require_safe
 from django.views.generic import RedirectView
@@ -15,7 +15,7 @@ from ninja import NinjaAPI
 from ninja.operation import Operation
 from ninja.parser import Parser
 
-from dashboard.api.v1 import analysis, clusters, cycles, imports, objects, runs
+from dashboard.api.v1 import analysis, clusters, cycles, imports, objects, runs, what_if
 from dashboard.api.v1.auth import TokenAuth
 from dashboard.api.v1.errors import STATUSES, build_error, handle_exception
 from dashboard.api.v1.reference import render_reference
@@ -57,13 +57,18 @@ api = Api(
     parser=StrictParser(),
     openapi_url=None,
 )
-for module in (clusters, imports, objects, analysis, cycles, runs):
+for module in (clusters, imports, objects, analysis, cycles, runs, what_if):
     api.add_router("", module.router)
 
 
-def build_schema() -> dict[str, Any]:
-    """Return the OpenAPI document, with the meaning of each error status in place of its HTTP phrase."""
-    schema: dict[str, Any] = msgspec.json.decode(JsonResponse(api.get_openapi_schema()).content)
+def get_schema() -> dict[str, Any]:
+    """Return the OpenAPI document. It is cached, because it is slow to build and anybody can ask for it."""
+    return _build_schema(reverse(f"{NAMESPACE}:api-root"))
+
+
+@cache
+def _build_schema(root: str) -> dict[str, Any]:
+    schema: dict[str, Any] = msgspec.json.decode(JsonResponse(api.get_openapi_schema(path_prefix=root)).content)
     for operations in schema["paths"].values():
         for operation in operations.values():
             operation["summary"] = operation["summary"].capitalize().replace("what if", "what-if")
@@ -74,12 +79,12 @@ def build_schema() -> dict[str, Any]:
 
 @require_safe
 def serve_schema(request: HttpRequest) -> JsonResponse:
-    return JsonResponse(build_schema())
+    return JsonResponse(get_schema())
 
 
 @require_safe
 def serve_reference(request: HttpRequest) -> HttpResponse:
-    return render_reference(request, build_schema())
+    return render_reference(request, get_schema())
 
 
 def answer_not_found(request: HttpRequest) -> JsonResponse:

@@ -13,16 +13,18 @@ from django.db import connection, transaction
 from django.test import Client
 from django.urls import URLResolver, get_resolver, reverse
 
-from dashboard.api.v1.urls import build_schema
+from dashboard.api.v1.urls import get_schema
 from dashboard.learn.lesson import library, text_of
 from scheduler import services, store
 from scheduler.engine.settings import Settings
 from scheduler.models import Cluster, Job
 from scheduler.models.access import ApiToken
 from scheduler.models.mirror import Mirror
+from scheduler.services import what_if
 from scheduler.services.cases import case_create
 from scheduler.services.restrictions import restrict_cluster
 from scheduler.services.tokens import create_api_token
+from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.dashboard.roles import create_user
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.sensitive import build_objects
@@ -45,6 +47,7 @@ QUERIES = {
     "explain": {"node": "app"},
     "find": {"q": "s"},
 }
+FORMS = {"undo": {"range": "2-3"}, "node": {"deed": "cordon"}}
 BODIES = {
     "api-v1:create-cluster": {"name": "new"},
     "api-v1:update-cluster": {"description": "new"},
@@ -78,7 +81,7 @@ def list_methods(route):
 
 OPERATIONS = {
     operation["operationId"]: method.upper()
-    for operations in build_schema()["paths"].values()
+    for operations in get_schema()["paths"].values()
     for method, operation in operations.items()
 }
 ROUTES = list(list_routes(get_resolver().url_patterns))
@@ -92,7 +95,10 @@ def create_cluster(name, user):
     services.nodes_cordon(cluster.pk, [f"{name}-node"], actor="somebody")
     case = case_create(f"{name} case", "Where?", text_of(next(iter(library()))), user, source=cluster)
     job = Job.objects.create(kind="import", state="done", user=user, cluster_name=name, result={"cluster": name})
-    return {"cluster": name, "slug": case.slug, "job": job.pk}
+    question = what_if.parse_question({"kind": "outage", "nodes": [f"{name}-node"], "seeds": 1})
+    analysis = what_if.start_job(Cluster.objects.get(pk=cluster.pk), question, user)
+    run_waiting_tasks(analysis.pk)
+    return {"cluster": name, "slug": case.slug, "job": job.pk, "analysis": analysis.pk}
 
 
 def find_row(route, user, cluster):
@@ -110,6 +116,8 @@ def build_url(route, user, target):
     values["app_label"] = "scheduler"
     if "import" in route.name:
         values["number"] = target["job"]
+    if "what-if" in route.name:
+        values["number"] = target["analysis"]
     if route.name == "token-revoke":
         values["number"] = ApiToken.objects.get(user=user).pk
     if {"object_id", "id"} & set(route.parameters):
@@ -138,10 +146,10 @@ def request(client, route, method, url):
             response = client.get(url, QUERIES.get(route.name, {}))
         elif route.name == "api-v1:start-import":
             response = client.post(url, {"name": "new", "file": SimpleUploadedFile("new.yaml", b"{}")})
-        elif route.name.startswith("api-v1:"):
+        elif route.name in FORMS:
+            response = client.post(url, FORMS[route.name])
+        else:  # refusals in JSON are quicker to render
             response = client.generic(method, url, json.dumps(BODIES.get(route.name, {})), "application/json")
-        else:
-            response = client.post(url)
         text = response.getvalue().decode() + response.get("Location", "")
         transaction.set_rollback(True)
     client.cookies = SimpleCookie(cookies)

@@ -13,6 +13,7 @@ from scheduler.models import Cluster, Event, KubeObject, Pod
 from scheduler.models.mirror import Mirror
 from scheduler.services import import_jobs
 from scheduler.services.restrictions import restrict_cluster
+from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.dashboard.import_page import BAD, a_file, home, sent  # noqa: F401 - fixtures
 from tests.dashboard.roles import ApiClient, create_user
 from tests.scheduler.builders import a_cluster, a_pod
@@ -191,6 +192,33 @@ def test_a_mirror_is_read_only_but_can_be_branched(api, cluster):
         assert "mirror" in read_error(response, 409)
     branch = api.send("/clusters/demo/branches", {}).json()
     assert api.post(f"/clusters/{branch['name']}/step").status_code == 200
+
+
+def test_a_viewer_runs_a_what_if_job_on_a_mirror(cluster):
+    Mirror.objects.create(cluster=cluster)
+    viewer, url = ApiClient(create_user("vic", "viewer")), "/clusters/demo/what-if"
+    started = viewer.send(url, {"kind": "apply", "manifest": yaml.safe_dump(build_pod("big", cpu="64")), "seeds": 1})
+    assert (started.status_code, started.json()["result"]) == (202, None)
+    number = started.json()["id"]
+    run_waiting_tasks(number)
+    job = viewer.get(f"{url}/{number}")
+    assert (job.json()["state"], job.json()["result"]["verdict"]) == ("done", "fails")
+    assert CANARY not in started.text + job.text
+    assert CANARY in ApiClient(create_user("ada", "admin")).get(f"{url}/{number}").text
+    assert [(one["id"], one["user"]) for one in viewer.get(url).json()["items"]] == [(number, "vic")]
+    a_cluster(name="other")
+    assert read_error(viewer.get(f"/clusters/other/what-if/{number}"), 404)
+    assert viewer.send(url, {"kind": "outage", "nodes": ["gone"]}).json()["details"][0]["field"] == "nodes"
+    assert viewer.send(url, {"kind": "scale-down", "seq": 999}).json()["details"][0]["field"] == "seq"
+
+
+def test_a_what_if_job_is_cancelled_by_its_user_or_an_operator(api, cluster):
+    viewer = ApiClient(create_user("vic", "viewer"))
+    for canceller in (viewer, api):
+        number = viewer.send("/clusters/demo/what-if", {"kind": "scale-down"}).json()["id"]
+        url = f"/clusters/demo/what-if/{number}/cancel"
+        assert read_error(ApiClient(create_user(f"other-{number}")).post(url), 403)
+        assert canceller.post(url).json()["state"] == "cancelled"
 
 
 def run_import(api, file, **options):

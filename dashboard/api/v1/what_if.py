@@ -1,0 +1,107 @@
+"""What-if analyses, as background jobs. They only read the cluster, so every user who can see it may start one."""
+
+from datetime import datetime
+from typing import Any, Literal
+
+from django.http import Http404, HttpRequest
+from ninja import Field, Query, Router, Schema, Status
+
+from dashboard.api.v1.auth import get_cluster, require_permissions
+from dashboard.api.v1.errors import describe_responses
+from dashboard.api.v1.imports import Progress
+from dashboard.api.v1.parameters import MAX_INTEGER, ClusterName, Input, Number, Page, Paging, paginate
+from scheduler.engine.analysis.what_if.question import Kind
+from scheduler.models.what_if import WhatIfJob
+from scheduler.services import what_if
+from scheduler.services.access import WRITE, may_view_sensitive
+
+router = Router(tags=["What-if jobs"])
+
+
+class Question(Input):
+    kind: Kind
+    seq: int | None = Field(None, ge=1, le=MAX_INTEGER, description="The event to ask about. Default: the latest.")
+    manifest: str = Field("", description="For apply and scale-up: the release, as YAML or JSON text.")
+    namespace: str = Field("", description="For objects of `manifest` that name none.")
+    selector: str = Field("", description="For outage, drain and scale-down: a label selector for nodes.")
+    nodes: list[str] = Field([], description="For outage, drain and scale-down: node names.")
+    each: str = Field("", description="For outage: lose each value of this node label in turn.")
+    surge: int = Field(0, description="For drain: replace this many nodes at a time.")
+    force: bool = Field(False, description="Like `kubectl drain --force`.")
+    delete_emptydir_data: bool = Field(False, description="Like `kubectl drain --delete-emptydir-data`.")
+    like: list[str] = Field([], description="For scale-up: the nodes to copy.")
+    to: str = Field("", description="For profile: a KubeSchedulerConfiguration, as text.")
+    to_version: str = Field("", description="For profile: a Kubernetes version.")
+    seeds: int = Field(0, description="How many tie-breaking seeds to try; 0 chooses by the size of the cluster.")
+    max_steps: int = Field(0, description="The budget of each simulation; 0 chooses by the size of the cluster.")
+    group_by: str = Field("", description="A node label to group the capacity by.")
+
+
+class WhatIfSummary(Schema):
+    id: int
+    title: str
+    state: Literal["waiting", "running", "done", "failed", "cancelled"]
+    seq: int
+    created: datetime
+    user: str
+
+
+class WhatIfPage(Page):
+    items: list[WhatIfSummary]
+
+
+class WhatIf(WhatIfSummary):
+    question: dict[str, Any] = Field(description="As parsed. Sensitive values are masked unless the user may see them.")
+    progress: Progress
+    error: str = Field(description="Why the job failed; empty otherwise.")
+    result: dict[str, Any] | None = Field(description="What `podium what-if -o json` prints; null until it is done.")
+
+
+def _summarize_job(job: WhatIfJob) -> dict[str, Any]:
+    user = job.user.get_username() if job.user else ""
+    return {"id": job.pk, "title": job.title, "state": job.state, "seq": job.seq, "created": job.created, "user": user}
+
+
+def _describe_job(request: HttpRequest, job: WhatIfJob) -> dict[str, Any]:
+    described = what_if.describe_job(job, reveal=may_view_sensitive(request.user))
+    return {**described, "title": job.title, "state": str(job.state)}
+
+
+def _get_job(request: HttpRequest, cluster: str, number: int) -> WhatIfJob:
+    try:
+        return what_if.get_job(get_cluster(request, cluster), number)
+    except WhatIfJob.DoesNotExist:
+        raise Http404(f"What-if job {number} not found in cluster {cluster}.") from None
+
+
+@router.get("/clusters/{cluster}/what-if", response=describe_responses(200, WhatIfPage))
+def list_what_if_jobs(request: HttpRequest, cluster: ClusterName, paging: Query[Paging]) -> Any:
+    """The cluster's analyses, newest first, without their results."""
+    return paginate(what_if.list_jobs(get_cluster(request, cluster)), paging, lambda jobs: map(_summarize_job, jobs))
+
+
+@router.post("/clusters/{cluster}/what-if", response=describe_responses(202, WhatIf))
+def start_what_if(request: HttpRequest, cluster: ClusterName, body: Question) -> Any:
+    """Ask a question with the options of `podium what-if`. Poll the job until it has ended.
+
+    The cluster is not changed, so this also works on a mirror.
+    """
+    row = get_cluster(request, cluster)
+    question = what_if.parse_question(body.model_dump(exclude={"seq"}, exclude_unset=True))
+    return Status(202, _describe_job(request, what_if.start_job(row, question, request.user, body.seq)))
+
+
+@router.get("/clusters/{cluster}/what-if/{number}", response=describe_responses(200, WhatIf))
+def read_what_if(request: HttpRequest, cluster: ClusterName, number: Number) -> Any:
+    """The progress of an analysis, and its result once it is done."""
+    return _describe_job(request, _get_job(request, cluster, number))
+
+
+@router.post("/clusters/{cluster}/what-if/{number}/cancel", response=describe_responses(200, WhatIf))
+def cancel_what_if(request: HttpRequest, cluster: ClusterName, number: Number) -> Any:
+    """Stop an analysis. Stopping another user's needs the permission to change clusters."""
+    job = _get_job(request, cluster, number)
+    if job.user_id != request.user.pk:
+        require_permissions(request, WRITE)
+    what_if.cancel_job(job)
+    return _describe_job(request, job)
