@@ -47,7 +47,7 @@ QUERIES = {
     "explain": {"node": "app"},
     "find": {"q": "s"},
 }
-FORMS = {"undo": {"range": "2-3"}, "node": {"deed": "cordon"}}
+FORMS = {"undo": {"range": "2-3"}, "node": {"form": "cordon"}}
 BODIES = {
     "api-v1:create-cluster": {"name": "new"},
     "api-v1:update-cluster": {"description": "new"},
