@@ -17,6 +17,7 @@ from dashboard.problems import urls as problems
 from dashboard.profiles import urls as profiles
 from dashboard.queue import urls as queue
 from dashboard.uniteddeployments import urls as uniteddeployments
+from dashboard.what_if import urls as what_if
 
 cluster_patterns = [
     *board.cluster_patterns,
@@ -30,6 +31,7 @@ cluster_patterns = [
     *profiles.cluster_patterns,
     *queue.cluster_patterns,
     *uniteddeployments.cluster_patterns,
+    *what_if.cluster_patterns,
 ]
 
 urlpatterns = [

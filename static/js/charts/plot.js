@@ -92,6 +92,12 @@ export async function draw(host, figure) {
   return host.drawing;
 }
 
+// A figure that Plotly draws by itself, its texts included.
+export async function drawWhole(host, { data, layout }) {
+  const Plotly = await loadPlotly();
+  await Plotly.react(host, data, layout, { staticPlot: true });
+}
+
 // After the browser has loaded the page and shown what is there.
 async function shown() {
   if (document.readyState !== 'complete') await new Promise((done) => addEventListener('load', done, { once: true }));

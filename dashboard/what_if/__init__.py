@@ -1,0 +1,1 @@
+"""The What-if page, its results, and the comparison of two states."""

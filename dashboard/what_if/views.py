@@ -1,0 +1,169 @@
+"""Asking a what-if question, following its job, and comparing two states."""
+
+from typing import Any
+
+import msgspec
+from django.contrib import messages
+from django.core.exceptions import PermissionDenied
+from django.http import HttpRequest, HttpResponse, HttpResponseBase
+from django.shortcuts import redirect
+from django.urls import reverse
+from django.views.decorators.http import require_POST
+
+from dashboard.common.branches import announce_branch
+from dashboard.common.views import NotThere, cluster_or_404, cluster_view, json_response, past_view, show, whole_number
+from dashboard.what_if import forms, presenters
+from scheduler import store
+from scheduler.engine.analysis.what_if.comparison import compare_states
+from scheduler.engine.analysis.what_if.result import Result
+from scheduler.engine.errors import Invalid, PodiumError, Refused
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.manifests.export import yaml_text
+from scheduler.models import Cluster
+from scheduler.models.what_if import WhatIfJob
+from scheduler.services import what_if
+from scheduler.services.access import mask_for_user, may_create, may_write
+from scheduler.services.restrictions import get_visible_clusters
+
+RECENT_JOBS, SHOWN_OBJECTS = 20, 50
+_FIELD_LABELS = {"selector": "Nodes", "like": "Nodes to copy", "to": "Configuration", "to_version": "Version"}
+
+
+@past_view
+def show_questions(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    return _render_questions(request, cluster)
+
+
+def _render_questions(request: HttpRequest, cluster: Cluster, **context: Any) -> HttpResponse:
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        context |= presenters.suggest_answers(simulation)
+    parent = get_visible_clusters(request.user).filter(pk=cluster.parent_id or 0).first()
+    context |= {"jobs": what_if.list_jobs(cluster)[:RECENT_JOBS], "parent": parent}
+    return show(request, "what_if/questions.html", "what-if", cluster, **context)
+
+
+@require_POST
+def start_job(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    if not request.user.is_authenticated:
+        raise PermissionDenied("Log in to run an analysis.")
+    row, at = cluster_or_404(cluster), request.POST.get("at", "")
+    try:
+        seq = _read_seq(row, at)
+        with store.reading(row.pk, seq) as simulation:
+            configuration = simulation.configuration
+        fields = forms.read_fields(request.POST, request.FILES.get("file"), row, configuration)
+        job = what_if.start_job(row, what_if.parse_question(fields), request.user, seq)
+    except (Invalid, Refused, LookupError) as error:
+        kind = request.POST.get("kind", "").replace("-", "_")
+        response = _render_questions(request, row, given={kind: request.POST.dict() | {"error": _describe(error)}})
+        response.status_code = 400
+        return response
+    return redirect("what-if-job", row.name, job.pk)
+
+
+def _describe(error: Exception) -> str:
+    if not isinstance(error, Invalid) or not error.path:
+        return str(error)
+    return f"{_FIELD_LABELS.get(error.path, error.path.capitalize())}: {error.message}"
+
+
+def _read_seq(cluster: Cluster, text: str) -> int:
+    seq = whole_number(text.strip()) if text.strip() else cluster.seq
+    if not seq or seq > cluster.seq:
+        raise NotThere(f"Event {text[:20]} not found in `{cluster.name}`. The latest event is {cluster.seq}.")
+    return seq
+
+
+def _get_job(cluster: Cluster, number: int) -> WhatIfJob:
+    try:
+        return what_if.get_job(cluster, number)
+    except WhatIfJob.DoesNotExist:
+        questions = reverse("what-if", args=(cluster.name,)), "What-if"
+        raise NotThere(f"Analysis {number} not found in `{cluster.name}`.", questions) from None
+
+
+def _may_cancel(request: HttpRequest, job: WhatIfJob) -> bool:
+    return may_write(request.user) or (request.user.is_authenticated and job.user_id == request.user.pk)
+
+
+def _may_branch(request: HttpRequest) -> bool:
+    return may_write(request.user) and may_create(request.user)
+
+
+@cluster_view
+def show_job(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
+    job = _get_job(cluster, number)
+    context = presenters.present_result(msgspec.convert(job.result, Result)) if job.result else {}
+    objects = job.question.get("release", {}).get("objects", [])
+    return show(
+        request,
+        "what_if/job.html",
+        "what-if",
+        cluster,
+        job=job,
+        progress=what_if.get_progress(job),
+        manifest="---\n".join(map(yaml_text, mask_for_user(request.user, objects[:SHOWN_OBJECTS]))),
+        more_objects=len(objects[SHOWN_OBJECTS:]),
+        may_cancel=_may_cancel(request, job),
+        may_branch=_may_branch(request),
+        **context,
+    )
+
+
+@cluster_view
+def get_progress(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
+    job = _get_job(cluster, number)
+    return json_response({"finished": job.is_finished, **what_if.get_progress(job)})
+
+
+@cluster_view
+def get_result(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
+    if (result := _get_job(cluster, number).result) is None:
+        raise NotThere(f"Analysis {number} has no result.")
+    return json_response(result)
+
+
+@require_POST
+def cancel_job(request: HttpRequest, cluster: str, number: int) -> HttpResponseBase:
+    job = _get_job(cluster_or_404(cluster), number) if request.user.is_authenticated else None
+    if job is None or not _may_cancel(request, job):
+        raise PermissionDenied("Only the user who started an analysis, or one who may change clusters, can cancel it.")
+    what_if.cancel_job(job)
+    return redirect("what-if-job", cluster, number)
+
+
+@require_POST
+def open_branch(request: HttpRequest, cluster: str, number: int) -> HttpResponseBase:
+    if not _may_branch(request):
+        raise PermissionDenied("You do not have permission to create branches.")
+    job = _get_job(cluster_or_404(cluster), number)
+    try:
+        branch = what_if.open_branch(job, request.POST.get("domain", ""), request.user.get_username())
+    except PodiumError as error:
+        messages.error(request, str(error))
+        return redirect("what-if-job", cluster, number)
+    announce_branch(request, cluster, branch)
+    return redirect("board", branch.name)
+
+
+@cluster_view
+def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
+    """Compare `base` at `base_event` with this cluster at `event`. Redirects to the address that names both events."""
+    name = request.GET.get("base", "") or cluster.name
+    base = None if "\0" in name else get_visible_clusters(request.user).filter(name=name).first()
+    if base is None:
+        raise NotThere(f"Cluster `{name[:63]}` not found.")
+    given = request.GET.get("base_event", ""), request.GET.get("event", "")
+    base_seq, seq = _read_seq(base, given[0]), _read_seq(cluster, given[1])
+    if not all(given):
+        return redirect(f"{request.path}?base={base.name}&base_event={base_seq}&event={seq}")
+    result = compare_states(_load_state(base, base_seq), _load_state(cluster, seq))
+    context = presenters.present_result(result)
+    return show(request, "what_if/compare.html", "what-if", cluster, before=base, base_seq=base_seq, seq=seq, **context)
+
+
+def _load_state(cluster: Cluster, seq: int) -> Simulation:
+    try:
+        return store.state_at(cluster.pk, seq)
+    except (LookupError, Refused) as error:
+        raise NotThere(str(error)) from None

@@ -1,0 +1,189 @@
+"""The What-if pages, and the jobs behind them. Tasks run in the test's own thread."""
+
+import json
+from datetime import timedelta
+
+import pytest
+from django.core.files.uploadedfile import SimpleUploadedFile
+from django.utils import timezone
+
+from scheduler import services, store
+from scheduler.engine.analysis.what_if.analysis import Analysis
+from scheduler.engine.analysis.what_if.replicas import count_all_replicas
+from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.simulation.driver import Budget, Driver, wait_for_any_timer
+from scheduler.models import Cluster, Node
+from scheduler.models.mirror import Mirror
+from scheduler.models.what_if import WhatIfJob
+from scheduler.services import what_if, what_if_tasks
+from scheduler.services.restrictions import restrict_cluster
+from tests.dashboard.roles import create_user, log_in
+from tests.engine.what_if.manifests import ZONE, budget, deployment, pod, running, workload, zoned_nodes
+
+pytestmark = pytest.mark.django_db
+PAGE = "/c/shop/what-if/"
+
+
+@pytest.fixture
+def cluster():
+    nodes = zoned_nodes()
+    nodes[0]["status"]["nodeInfo"] = {"osImage": "kept"}
+    objects = [*nodes, *running(deployment("web", 3), "a1", "b1", "c1"), budget("web", maxUnavailable=1)]
+    return services.cluster_create("shop", [*objects, workload("DaemonSet", "agent", cpu="100m"), pod("bare", "b1")])
+
+
+@pytest.fixture
+def operator():
+    return log_in(create_user("olga", "operator"))
+
+
+def answer(client, **fields):
+    response = client.post(f"{PAGE}start/", fields)
+    assert response.status_code == 302, response.context["given"]
+    job = WhatIfJob.objects.first()
+    what_if_tasks.run_waiting_tasks(job.pk)
+    job.refresh_from_db()
+    assert job.state == "done", job.error
+    return job
+
+
+def start(cluster, **fields):
+    return what_if.start_job(cluster, what_if.parse_question({"kind": "outage", "each": ZONE, **fields}))
+
+
+def test_a_job_has_a_task_per_domain_and_seed_and_gives_the_commands_answer(cluster, operator):
+    job = start(cluster)
+    assert what_if.get_progress(job) == {"done": 0, "total": 3, "stage": "Waiting for a worker"}
+    what_if_tasks.run_task(job.tasks.first().pk)
+    assert operator.get(f"{PAGE}{job.pk}/progress.json").json() | {"stage": ""} == {
+        "finished": False, "done": 1, "total": 7, "stage": "",
+    }  # fmt: skip
+    what_if_tasks.run_waiting_tasks(job.pk)
+    direct = Analysis(store.state_at(cluster.pk), what_if.parse_question({"kind": "outage", "each": ZONE})).answer()
+    result = operator.get(f"{PAGE}{job.pk}/result.json").json()
+    assert (result["verdict"], result["summary"]) == ("fails", direct.summary)
+    page = operator.get(f"{PAGE}{job.pk}/")
+    assert page.context["charts"]["heatmap"]["rows"][0]["cells"][1] == {"status": "down", "text": "down 0/1"}
+    assert Cluster.objects.get(pk=cluster.pk).seq == cluster.seq
+
+
+@pytest.mark.parametrize(
+    ("fields", "nodes", "web"),
+    [
+        ({"kind": "outage", "selector": f"{ZONE}=a"}, 3, 3),
+        ({"kind": "drain", "selector": "a1, c1", "surge": "1"}, 3, 3),
+        ({"kind": "apply", "manifest": json.dumps(deployment("web", 5, image="app:2"))}, 3, 5),
+        ({"kind": "scale-up", "like": "a1", "manifest": json.dumps(deployment("web", 11))}, 4, 11),
+        ({"kind": "scale-down", "selector": "a1"}, 2, 3),
+        ({"kind": "profile", "strategy": "MostAllocated"}, 3, 3),
+    ],
+)
+def test_a_branch_starts_paused_and_plays_out_as_the_analysis_did(cluster, operator, fields, nodes, web):
+    job = answer(operator, **fields)
+    assert job.verdict == "ok"
+    response = operator.post(f"{PAGE}{job.pk}/branch/")
+    branch = Cluster.objects.get(parent=cluster)
+    assert (response.url, branch.wanted) == (f"/c/{branch.name}/", "paused")
+    assert Node.objects.get(cluster=branch, name="a1").manifest["status"]["nodeInfo"] == {"osImage": "kept"}
+
+    def run(state):
+        steps = Driver(state, wait=wait_for_any_timer).iterate_steps(budget=Budget(steps=300))
+        return [event for events in steps for event in events]
+
+    assert services.write(branch.pk, run).events
+    store.forget()
+    state = store.state_at(branch.pk)
+    state.validate()
+    found = count_all_replicas(state)["Deployment", "default", "web"]
+    assert (len(list(state.objects("Node"))), found.ready, len(found.pods)) == (nodes, web, web)
+    assert fields["kind"] not in ("outage", "drain", "scale-down") or all(one.node_name != "a1" for one in found.pods)
+    compared = operator.get(f"/c/{branch.name}/what-if/compare/", {"base": "shop"}, follow=True).context["result"]
+    assert (compared.verdict, compared.nodes_removed) == ("ok", job.result["nodes_removed"])
+
+
+def test_two_moments_are_compared_at_a_permanent_address(cluster, operator):
+    seq = services.object_delete(cluster.pk, "Pod", "default", "bare").last_seq
+    response = operator.get(f"{PAGE}compare/", {"base_event": cluster.seq}, follow=True)
+    assert response.redirect_chain[0][0].endswith(f"?base=shop&base_event={cluster.seq}&event={seq}")
+    assert (response.context["result"].verdict, "Its pods are gone." in response.text) == ("fails", True)
+    assert operator.get(f"{PAGE}compare/", {"base_event": seq + 1}).status_code == 404
+    services.cluster_create("hidden", zoned_nodes())
+    create_user("tim", "team")
+    restrict_cluster("hidden", ["team"])
+    assert operator.get(f"{PAGE}compare/", {"base": "hidden"}).status_code == 404
+
+
+@pytest.mark.parametrize(
+    ("fields", "message"),
+    [
+        ({"kind": "outage", "selector": "pool=<b>"}, "Nodes: "),
+        ({"kind": "drain", "selector": "a1 z9"}, "z9&quot; not found"),
+        ({"kind": "drain", "selector": "a1", "surge": "-1"}, "whole number"),
+        ({"kind": "apply", "manifest": "kind: [unclosed"}, "Manifest: "),
+        ({"kind": "apply"}, "manifest is required"),
+        ({"kind": "profile", "to": "kind: Other"}, "Configuration: "),
+    ],
+)
+def test_a_bad_question_is_refused_and_keeps_the_form(cluster, operator, fields, message):
+    response = operator.post(f"{PAGE}start/", fields)
+    assert (response.status_code, WhatIfJob.objects.count()) == (400, 0)
+    assert message in response.text
+    assert "pool=<b>" not in response.text
+    assert fields.get("manifest", "") in response.text
+
+
+@pytest.mark.parametrize(
+    "data", [{}, {"kind": "drain", "surge": "1"}, {"kind": "scale-down", "like": ["a1"]}, {"x": 1}]
+)
+def test_a_malformed_question_is_invalid(data):
+    with pytest.raises(Invalid):
+        what_if.parse_question(data)
+
+
+def test_a_viewer_can_ask_a_mirror_but_sees_no_sensitive_value(cluster):
+    Mirror.objects.create(cluster=cluster)
+    release, viewer = deployment("api", 1), log_in(create_user("vera", "viewer"))
+    release["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "TOKEN", "value": "canary"}]
+    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s"}, "stringData": {"a": "private"}}
+    job = answer(
+        viewer,
+        kind="apply",
+        file=SimpleUploadedFile("r.yaml", f"{json.dumps(release)}\n---\n{json.dumps(secret)}".encode()),
+    )
+    page = viewer.get(f"{PAGE}{job.pk}/").text
+    assert (job.verdict, "TOKEN" in page, "Open as branch" in page) == ("ok", True, False)
+    assert "canary" not in page + json.dumps(what_if.describe_job(job))
+    assert "private" not in json.dumps(job.question)
+    assert viewer.post(f"{PAGE}{job.pk}/branch/").status_code == 403
+    assert what_if.open_branch(job).parent == cluster
+
+
+def test_a_cancelled_job_runs_no_further_task(cluster, operator):
+    job = start(cluster)
+    first, second = job.tasks.values_list("pk", flat=True)[:2]
+    what_if_tasks.run_task(first)
+    assert log_in(create_user("vera", "viewer")).post(f"{PAGE}{job.pk}/cancel/").status_code == 403
+    assert "was cancelled" in operator.post(f"{PAGE}{job.pk}/cancel/", follow=True).text
+    what_if_tasks.run_task(second)
+    assert job.tasks.get(pk=second).attempt == 0
+    with pytest.raises(Refused, match="no result"):
+        what_if.open_branch(what_if.get_job(cluster, job.pk))
+
+
+@pytest.mark.parametrize(("attempt", "state"), [(1, "done"), (what_if_tasks.MAX_ATTEMPTS, "failed")])
+def test_the_task_of_a_lost_worker_is_retried_but_not_for_ever(cluster, monkeypatch, attempt, state):
+    monkeypatch.setattr(what_if_tasks, "alive", lambda role: False)
+    job = start(cluster, each="", nodes=["a1"], seeds=1)
+    job.tasks.update(state="running", attempt=attempt)
+    what_if_tasks.run_waiting_tasks(what_if.get_job(cluster, job.pk).pk)
+    assert not what_if.get_job(cluster, job.pk).is_finished
+    job.tasks.update(heard=timezone.now() - timedelta(minutes=1))
+    what_if_tasks.run_waiting_tasks(what_if.get_job(cluster, job.pk).pk)
+    assert what_if.get_job(cluster, job.pk).state == state
+
+
+def test_unfinished_jobs_are_limited(cluster):
+    for _ in range(what_if.MAX_UNFINISHED_JOBS):
+        start(cluster)
+    with pytest.raises(Refused, match="unfinished"):
+        start(cluster)
