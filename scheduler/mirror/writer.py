@@ -14,6 +14,7 @@ from scheduler.engine.clock import SECOND_US
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import Event, GapObserved, ProfileChanged
 from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.objects.kinds import identify
 from scheduler.engine.settings import set_version
 from scheduler.engine.simulation.simulation import Simulation, check_configuration
 from scheduler.manifests.live.lists import REQUIRED
@@ -91,10 +92,7 @@ class Writer:
     def _list_updates(self, kind: str, listing: Listing) -> Iterable[Update]:
         """Pending pods come last, oldest first, so that their failures are explained on the complete cluster."""
         with store.reading(self.cluster_id) as state:
-            gone = {
-                key_of(kind, {"metadata": {"name": one.name, "namespace": one.namespace}})
-                for one in state.objects(kind)
-            }
+            gone = {identify(kind, one) for one in state.objects(kind)}
         gone |= {key for key in self.skipped if key[0] == kind}
         pending: list[tuple[tuple[int, int], bytes]] = []
         for manifest in listing.manifests:

@@ -15,8 +15,8 @@ from scheduler.manifests.export import cluster_objects
 from scheduler.models import Cluster, Event, Node, Pod
 from scheduler.selectors.cache import LRUCache
 from scheduler.services.past import objects_at
-from scheduler.services.projection import Changes, prepare
-from scheduler.services.projection.rebuild import history
+from scheduler.services.projection import prepare
+from scheduler.services.projection.rebuild import read_changes
 
 KEPT = 4
 _kept: LRUCache[tuple[Any, ...], dict[type[Model], list[Any]]] = LRUCache(KEPT)
@@ -60,9 +60,8 @@ def _rows_at(cluster: Cluster) -> dict[type[Model], list[Any]]:
 
 
 def _made(cluster: Cluster) -> dict[type[Model], list[Any]]:
-    changes = Changes.of(history(cluster.pk, cluster.seq))
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        made = prepare(cluster.pk, simulation, changes, (), everything=True).inserted
+        made = prepare(cluster.pk, simulation, read_changes(cluster.pk, simulation), (), everything=True).inserted
     found: dict[type[Model], list[Any]] = {Node: [], Pod: []}
     for row in made:
         if type(row) in found:

@@ -1,5 +1,7 @@
 """A branch: a new cluster that shares another one's past up to an event, and goes its own way from there."""
 
+from itertools import chain
+
 from django.db import IntegrityError, connection, transaction
 
 from scheduler import store
@@ -10,8 +12,9 @@ from scheduler.services.clusters import checked
 from scheduler.services.news import publish
 from scheduler.services.past import settled_at
 from scheduler.services.projection import Changes, prepare
-from scheduler.services.projection.rebuild import history
+from scheduler.services.projection.rebuild import read_changes
 from scheduler.services.restrictions import inherit_restrictions
+from scheduler.services.retention import summarize_for_branch
 from scheduler.services.sql import columns_of
 
 NAME_LENGTH = 63
@@ -21,6 +24,7 @@ MOST_BRANCHES = 1000  # of one event
 def cluster_branch(cluster_id: int, seq: int | None = None, name: str = "", actor: str = "") -> Cluster:
     """A new, paused cluster with the whole log up to `seq` (None = now), cycles, moves and scenario included.
 
+    Of a mirror it takes only the recent history.
     Without a name it is called after its origin: `demo-at-120`. Raises `Refused`, `Invalid` (name),
     `Cluster.DoesNotExist`.
     """
@@ -35,15 +39,19 @@ def cluster_branch(cluster_id: int, seq: int | None = None, name: str = "", acto
     seq = simulation.seq
     branch.seq, branch.now_us, branch.start_us = seq, simulation.now_us, simulation.start_us
     branch.cycle, branch.speed, branch.tally = simulation.last_cycle, origin.speed, simulation.tally.dump()
-    changes, blob = Changes.of(history(cluster_id, seq)), codec.encode_checkpoint(simulation)
+    summary, blob = summarize_for_branch(cluster_id, seq), codec.encode_checkpoint(simulation)
+    if summary is None:
+        changes = read_changes(cluster_id, simulation)
+    else:
+        changes = Changes.of(chain(summary.entries, store.events_between(cluster_id, summary.seq, seq)))
     with transaction.atomic():
-        Cluster.objects.select_for_update().only("pk").get(
-            pk=cluster_id
-        )  # not deleted or pruned while its log is copied
-        store.check_kept(cluster_id, seq)
+        Cluster.objects.select_for_update().only("pk").get(pk=cluster_id)  # not deleted or pruned meanwhile
+        store.check_kept(cluster_id, summary.seq if summary else seq)
         _insert(branch)
         inherit_restrictions(branch, origin)
-        _copy_log(cluster_id, branch.pk, seq)
+        if summary is not None:
+            summary.save(branch.pk)
+        _copy_log(cluster_id, branch.pk, summary.seq if summary else 0, seq)
         prepare(branch.pk, simulation, changes, (), everything=True).write()
         store.checkpoint_save(branch.pk, seq, blob)
     transaction.on_commit(lambda: publish(branch.pk, seq))
@@ -71,7 +79,7 @@ def _insert(branch: Cluster) -> None:
         raise Refused(f'Cluster "{branch.name}" already exists.') from None
 
 
-def _copy_log(origin: int, branch: int, seq: int) -> None:
+def _copy_log(origin: int, branch: int, after: int, seq: int) -> None:
     """Inside the database: the log may be long. The first checkpoint says where the cluster's own life began."""
     for table, upper in ((Event, seq), (Checkpoint, _born(origin, seq))):
         columns = [column for _, column, _ in columns_of(table)]
@@ -80,8 +88,8 @@ def _copy_log(origin: int, branch: int, seq: int) -> None:
         with connection.cursor() as cursor:
             cursor.execute(
                 f"INSERT INTO {name} ({', '.join(columns)}) "
-                f"SELECT {chosen} FROM {name} WHERE cluster_id = %s AND seq <= %s ORDER BY seq",
-                [branch, origin, upper],
+                f"SELECT {chosen} FROM {name} WHERE cluster_id = %s AND seq > %s AND seq <= %s ORDER BY seq",
+                [branch, origin, after, upper],
             )
 
 

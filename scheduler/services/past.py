@@ -7,7 +7,8 @@ from scheduler import store
 from scheduler.engine.simulation.invariants import is_settled
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.export import TABLES
-from scheduler.services.projection.rebuild import whole
+from scheduler.services.projection import prepare
+from scheduler.services.projection.rebuild import read_changes
 
 
 def settled_at(cluster_id: int, seq: int) -> Simulation:
@@ -22,6 +23,6 @@ def settled_at(cluster_id: int, seq: int) -> Simulation:
 def objects_at(cluster_id: int, seq: int) -> Iterator[dict[str, Any]]:
     """The manifests of a cluster at an event of its log, in the order of `cluster_objects`."""
     with store.reading(cluster_id, seq) as simulation:
-        made = whole(cluster_id, simulation, seq).inserted
+        made = prepare(cluster_id, simulation, read_changes(cluster_id, simulation), (), everything=True).inserted
     for model in TABLES:
         yield from (row.manifest for row in made if isinstance(row, model))

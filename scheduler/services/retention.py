@@ -4,6 +4,7 @@ Later events keep their numbers, so permalinks stay valid. A branch has its own 
 """
 
 from collections.abc import Iterator
+from typing import NamedTuple
 
 import msgspec
 from django.db import transaction
@@ -20,34 +21,60 @@ from scheduler.models import Checkpoint, Cluster, Event, KubeObject, Node, Pod, 
 from scheduler.models.mirror import Mirror
 from scheduler.services import log
 from scheduler.services.projection import Changes
-from scheduler.services.projection.rebuild import history
+from scheduler.services.projection.rebuild import read_changes
 from scheduler.services.projection.tables import table_of
 from scheduler.services.sql import execute_many
+
+BRANCH_EVENTS = 20_000  # of a mirror's history, which can have millions
+
+
+class Summary(NamedTuple):
+    """The events that stand for a log up to `seq`, and the checkpoint of that state."""
+
+    seq: int
+    entries: list[events.Event]
+    checkpoint: bytes
+
+    def save(self, cluster_id: int) -> None:
+        log.append(cluster_id, self.entries)
+        store.checkpoint_save(cluster_id, self.seq, self.checkpoint)
 
 
 def prune_history(cluster_id: int, before_us: int) -> int:
     """Drop a mirror's history up to that time. Return the oldest event that is left, or 0 if nothing was dropped."""
-    if not Mirror.objects.filter(pk=cluster_id, synced__isnull=False).exists():
+    summary = _summarize_until(cluster_id, before_us)
+    if summary is None:
         return 0
-    # The events of one change share their time, so this never falls inside a cycle.
-    seq, born = store.find_seq_at(cluster_id, before_us), store.born_seq(cluster_id)
-    if seq == born:
-        return 0
-    _, simulation = store.borrow(cluster_id, seq)
-    entries = list(_summarize(simulation, Changes.of(history(cluster_id, seq))))
-    if len(entries) > seq:
-        return 0
-    summary = [events.Event(number, *entry) for number, entry in enumerate(entries, seq - len(entries) + 1)]
-    blob = codec.encode_checkpoint(simulation)
     with transaction.atomic():
         Cluster.objects.select_for_update().only("pk").get(pk=cluster_id)  # no branch copies the log meanwhile
-        store.check_kept(cluster_id, seq)
-        Event.objects.filter(cluster_id=cluster_id, seq__lte=seq).delete()
-        Checkpoint.objects.filter(cluster_id=cluster_id, seq__lte=seq).delete()
-        log.append(cluster_id, summary)
-        store.checkpoint_save(cluster_id, seq, blob)
-        _renumber_rows(cluster_id, Changes.of(summary), seq)
-    return seq
+        store.check_kept(cluster_id, summary.seq)
+        Event.objects.filter(cluster_id=cluster_id, seq__lte=summary.seq).delete()
+        Checkpoint.objects.filter(cluster_id=cluster_id, seq__lte=summary.seq).delete()
+        summary.save(cluster_id)
+        _renumber_rows(cluster_id, Changes.of(summary.entries), summary.seq)
+    return summary.seq
+
+
+def summarize_for_branch(cluster_id: int, seq: int) -> Summary | None:
+    """Summarize what a branch at `seq` does not copy. Return None if it copies the whole log."""
+    rows = Event.objects.filter(cluster_id=cluster_id, seq=seq - BRANCH_EVENTS)
+    at_us = rows.values_list("at_us", flat=True).first()
+    return None if at_us is None else _summarize_until(cluster_id, at_us - 1)
+
+
+def _summarize_until(cluster_id: int, at_us: int) -> Summary | None:
+    """Return None for a cluster that is not a mirror, and if there is nothing to shorten."""
+    if not Mirror.objects.filter(pk=cluster_id, synced__isnull=False).exists():
+        return None
+    seq = store.find_seq_at(cluster_id, at_us)  # the events of a change share their time, so no cycle is cut
+    if seq == store.born_seq(cluster_id):
+        return None
+    _, simulation = store.borrow(cluster_id, seq)
+    entries = list(_summarize(simulation, read_changes(cluster_id, simulation)))
+    if len(entries) > seq:
+        return None
+    numbered = [events.Event(number, *entry) for number, entry in enumerate(entries, seq - len(entries) + 1)]
+    return Summary(seq, numbered, codec.encode_checkpoint(simulation))
 
 
 def _summarize(state: Simulation, changes: Changes) -> Iterator[tuple[int, events.Happening]]:

@@ -74,8 +74,9 @@ def certificate(api, tmp_path):
     (tmp_path / "openssl.cnf").write_text("[req]\ndistinguished_name=dn\n[dn]\n")
     new = "openssl req -config openssl.cnf -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
     script = (
-        f"{new} -subj /CN=ca -addext basicConstraints=CA:TRUE -keyout ca.key -out account/ca.crt && {new} -subj /CN=api "
-        "-addext subjectAltName=IP:127.0.0.1 -CA account/ca.crt -CAkey ca.key -keyout tls.key -out tls.crt"
+        f"{new} -subj /CN=ca -addext basicConstraints=CA:TRUE -keyout ca.key -out account/ca.crt && "
+        f"{new} -subj /CN=api -addext subjectAltName=IP:127.0.0.1 "
+        "-CA account/ca.crt -CAkey ca.key -keyout tls.key -out tls.crt"
     )
     subprocess.run(["sh", "-c", script], cwd=tmp_path, check=True, capture_output=True)
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

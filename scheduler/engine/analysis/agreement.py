@@ -23,7 +23,7 @@ from scheduler.engine.versions import Behavior
 SAMPLING, CONCURRENT, PROFILE, GAP, OTHER_SCHEDULER = "sampling", "concurrent", "profile", "gap", "scheduler"
 REASONS = {
     SAMPLING: "above 100 nodes, kube-scheduler scores only a sample of the feasible nodes",
-    CONCURRENT: "other bindings or changes happened at the same time, and the scheduler may have seen another order",
+    CONCURRENT: "the scheduler may have seen concurrent bindings or changes in another order",
     PROFILE: "the scheduler may use a profile, plugin or extender that Podium was not given",
     GAP: "it was bound during a gap, so the state just before it is not known",
     OTHER_SCHEDULER: "Podium was given no profile for its schedulerName",

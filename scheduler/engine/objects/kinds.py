@@ -142,6 +142,11 @@ def key_of(kind: str, manifest: dict[str, Any]) -> ObjectKey:
     return kind, namespace, metadata.get("name") or ""
 
 
+def identify(kind: str, one: KubernetesObject) -> ObjectKey:
+    """The same for a typed object."""
+    return kind, "" if kind in CLUSTER_SCOPED else one.namespace or "default", one.name
+
+
 _NULL_IN_MAP = dict.fromkeys(("requests", "limits", "overhead", "capacity", "allocatable", "allocatedResources"), "0")
 _NULL_IN_MAP |= dict.fromkeys(("labels", "annotations", "matchLabels", "nodeSelector"), "")
 

@@ -8,16 +8,46 @@ from django.db import models, transaction
 
 from scheduler import store
 from scheduler.engine.events import Event
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.kinds import identify
+from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
+from scheduler.models import Event as EventRow
 from scheduler.services.projection.changes import Changes
 from scheduler.services.projection.prepare import prepare
-from scheduler.services.projection.tables import PROJECTED, Rows
+from scheduler.services.projection.tables import PROJECTED, Rows, chunks
+
+OF_THE_CONFIGURATION = ("ClusterCreated", "ProfileChanged")
+EVENTS_PER_OBJECT = 20  # in a longer log, most events are about objects that are gone
 
 
 def history(cluster_id: int, seq: int) -> Iterator[Event]:
     """The events that make up the state at `seq`, without what resets undid."""
     return store.events_in(cluster_id, store.lineage(cluster_id, seq))
+
+
+def read_object_events(
+    cluster_id: int, keys: set[ObjectKey], lineage: Sequence[store.Stretch], configured: bool
+) -> list[Event]:
+    """The events about these objects, and if `configured` those about the profiles, that count in `lineage`."""
+    rows = EventRow.objects.filter(cluster_id=cluster_id, seq__lte=lineage[-1].last)
+    found = [rows.filter(object_key__in=chunk) for chunk in chunks(sorted("/".join(key) for key in keys))]
+    if configured:
+        found.append(rows.filter(kind__in=OF_THE_CONFIGURATION))
+    columns = ("seq", "at_us", "version", "kind", "payload")
+    told = chain.from_iterable(rows.order_by().values_list(*columns) for rows in found)
+    counting = [row for row in told if any(part.after < row[0] <= part.last for part in lineage)]
+    return [codec.event_from_row(*row) for row in sorted(counting, key=lambda row: row[0])]
+
+
+def read_changes(cluster_id: int, simulation: Simulation) -> Changes:
+    """What the log has left of each object of a state. Of a long log, only the events of those objects are read."""
+    objects = simulation.cluster.objects
+    if simulation.seq - store.first_seq(cluster_id) < EVENTS_PER_OBJECT * sum(map(len, objects.values())):
+        return Changes.of(history(cluster_id, simulation.seq))
+    keys = {identify(kind, one) for kind in objects for one in objects[kind].values()}
+    return Changes.of(read_object_events(cluster_id, keys, store.lineage(cluster_id, simulation.seq), True))
 
 
 def whole(cluster_id: int, simulation: Simulation, seq: int, later: Sequence[Event] = ()) -> Rows:

@@ -6,17 +6,13 @@ from itertools import chain
 from scheduler import store
 from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.models import Event as EventRow
 from scheduler.models import Node
 from scheduler.services.projection.changes import Changes
 from scheduler.services.projection.prepare import prepare, usage_of
-from scheduler.services.projection.rebuild import whole
-from scheduler.services.projection.tables import SUM_COLUMNS, Rows, chunks
+from scheduler.services.projection.rebuild import read_object_events, whole
+from scheduler.services.projection.tables import SUM_COLUMNS, Rows
 from scheduler.store import Stretch
-
-OF_THE_CONFIGURATION = ("ClusterCreated", "ProfileChanged")
 
 
 def undone(cluster_id: int, simulation: Simulation, head: int, to_seq: int, later: Sequence[Event] = ()) -> Rows:
@@ -27,7 +23,7 @@ def undone(cluster_id: int, simulation: Simulation, head: int, to_seq: int, late
         return whole(cluster_id, simulation, to_seq, later)
     touched = Changes.of(chain(_events(cluster_id, apart), later))
     keys = _keys(touched)
-    past = _history(cluster_id, keys, after, touched.configuration is not None)
+    past = read_object_events(cluster_id, keys, after, touched.configuration is not None)
     changes = Changes.of(chain(past, later))
     for key in touched.pods:
         changes.pods.setdefault(key, {})
@@ -61,18 +57,6 @@ def _events(cluster_id: int, stretches: Iterable[Stretch]) -> Iterator[Event]:
 def _keys(touched: Changes) -> set[ObjectKey]:
     pods: set[ObjectKey] = {("Pod", *key) for key in chain(touched.pods, touched.patches)}
     return pods | touched.objects.keys() | touched.deleted | touched.merges.keys()
-
-
-def _history(cluster_id: int, keys: set[ObjectKey], lineage: Sequence[Stretch], configured: bool) -> list[Event]:
-    """The events about these objects, and if `configured` those about the profiles, that count in `lineage`."""
-    rows = EventRow.objects.filter(cluster_id=cluster_id, seq__lte=lineage[-1].last)
-    found = [rows.filter(object_key__in=chunk) for chunk in chunks(sorted("/".join(key) for key in keys))]
-    if configured:
-        found.append(rows.filter(kind__in=OF_THE_CONFIGURATION))
-    columns = ("seq", "at_us", "version", "kind", "payload")
-    told = chain.from_iterable(rows.order_by().values_list(*columns) for rows in found)
-    counting = [row for row in told if any(part.after < row[0] <= part.last for part in lineage)]
-    return [codec.event_from_row(*row) for row in sorted(counting, key=lambda row: row[0])]
 
 
 def _nodes_to_sum(cluster_id: int, simulation: Simulation) -> list[str]:

@@ -37,7 +37,7 @@ class QueueLanes extends HTMLElement {
       h(
         'header',
         { class: 'pane-head' },
-        h('h2', {}, document.documentElement.dataset.mirror ? 'Queues (inferred)' : 'Queues'),
+        h('h2', {}, 'Queues'),
         this.waiting,
         h('span', { class: 'push' }),
         h('div', { class: 'filter lane-filter' }, icon('search'), this.filter),
@@ -66,7 +66,7 @@ class QueueLanes extends HTMLElement {
     const storm = cluster.seq - this.seq > STORM;
     const before = storm ? null : measure(this.body, moved);
     this.seq = cluster.seq;
-    setText(this.waiting, `${count(lanes.reduce((sum, lane) => sum + lane.count, 0))} pending`);
+    setText(this.waiting, document.documentElement.dataset.mirror ? 'inferred' : `${count(lanes.reduce((sum, lane) => sum + lane.count, 0))} pending`);
     const context = {
       nowUs: cluster.now_us,
       picked: ui.picked,

@@ -1,6 +1,7 @@
 """What a mirror stores of the changes that it sees."""
 
 import random
+from importlib import import_module
 
 import pytest
 
@@ -14,6 +15,7 @@ from scheduler.models.mirror import Mirror
 from scheduler.selectors.mirrors import count_pending_pods, get_agreement, list_bindings, list_gaps
 from scheduler.services import mirrors
 from scheduler.services.commit import ReadOnly
+from scheduler.services.past import objects_at
 from scheduler.services.retention import prune_history
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.mirror.feed import NO_CPU, RESOURCES, Feed, bound, failing
@@ -149,7 +151,8 @@ def test_a_relist_stores_only_the_differences_after_a_gap(feed):
     before = feed.cluster.seq
     feed.relist("Pod", [with_uid("same", "1"), with_uid("replaced", "4"), bound(a_pod("late"), "small")])
     assert feed.list_kinds(before) == [
-        "GapObserved", "ObjectDeleted", "ObjectAdded", "CycleStarted", "CycleFinished", "ObjectPatched", "ObjectDeleted",
+        "GapObserved", "ObjectDeleted", "ObjectAdded",
+        "CycleStarted", "CycleFinished", "ObjectPatched", "ObjectDeleted",
     ]  # fmt: skip
     assert [gap.relisted for gap in list_gaps(feed.cluster, 9)] == ["pods"]
     assert (get_agreement(feed.cluster).compared, get_agreement(feed.cluster).skipped) == (0, 1)
@@ -264,3 +267,15 @@ def test_pruning_keeps_every_later_state_and_touches_no_other_cluster(feed, seed
         services.objects_apply(pk, [a_pod("new")])
         services.undo(pk)
         assert services.projection.differences(pk) == []
+
+
+def test_a_long_history_is_neither_copied_nor_read_whole(feed, monkeypatch):
+    change_randomly(feed, random.Random(1), {}, 15)
+    monkeypatch.setattr("scheduler.services.retention.BRANCH_EVENTS", 20)
+    monkeypatch.setattr(import_module("scheduler.services.projection.rebuild"), "EVENTS_PER_OBJECT", 0)
+    cluster, branch = feed.cluster, services.cluster_branch(feed.pk)
+    assert Event.objects.filter(cluster=branch).count() < 60 < cluster.seq
+    assert services.projection.differences(branch.pk) == []
+    assert describe(store.state_at(branch.pk)) == describe(store.state_at(feed.pk))
+    for objects in (cluster_objects(branch), objects_at(feed.pk, cluster.seq)):
+        assert sorted(map(str, objects)) == sorted(map(str, cluster_objects(cluster)))

@@ -21,7 +21,6 @@ from tests.scheduler.commands import run
 from tests.scheduler.mirror.running import wait_until, watching
 from tests.scheduler.other_process import database_url
 
-
 NAMESPACES = "/api/v1/namespaces"
 
 
