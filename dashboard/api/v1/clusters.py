@@ -81,6 +81,9 @@ class NewBranch(Input):
     seq: int | None = Field(None, ge=1, le=MAX_INTEGER, description="The event to branch at. Default: the latest.")
 
 
+DEFAULT_BRANCH = NewBranch.model_validate({})
+
+
 def describe_clusters(clusters: list[Cluster]) -> list[dict[str, Any]]:
     nodes, pods, queued = (
         dict(model.objects.filter(cluster__in=clusters).order_by().values_list("cluster").annotate(Count("pk")))
@@ -153,7 +156,7 @@ def delete_cluster(request: HttpRequest, cluster: ClusterName) -> Any:
 
 
 @router.post("/clusters/{cluster}/branches", response=describe_responses(201, ClusterStatus))
-def create_branch(request: HttpRequest, cluster: ClusterName, body: NewBranch) -> Any:
+def create_branch(request: HttpRequest, cluster: ClusterName, body: NewBranch = DEFAULT_BRANCH) -> Any:
     """Copy the cluster as it was at an event. The branch is paused and writable, and inherits restrictions."""
     row = get_cluster(request, cluster, WRITE, IMPORT)
     if body.name:

@@ -84,7 +84,7 @@ def handle_exception(request: HttpRequest, error: Any) -> JsonResponse:
 
 def _name_field(location: tuple[Any, ...]) -> str:
     """A location starts with its source, and for a JSON body continues with the name of the view's argument."""
-    return ".".join(map(str, location[2 if location[0] == "body" else 1 :]))
+    return ".".join(map(str, location[2 if location[0] == "body" else 1 :])) or str(location[0])
 
 
 def _build_invalid(details: list[tuple[str, str]]) -> JsonResponse:

@@ -44,7 +44,7 @@ class ImportJob(Schema):
     )
     cluster: str
     created: datetime
-    progress: Progress
+    progress: Progress | None = Field(description="Null once the import has ended.")
     error: str = Field(description="Why the import failed; empty otherwise.")
     report: dict[str, Any] | None = Field(description="What `podium import-cluster -o json` reports.")
 
@@ -57,12 +57,13 @@ def _describe_job(job: Job) -> dict[str, Any]:
     """The import page calls a job done once it has read the file; a script must not take that for success."""
     job = import_jobs.with_progress(job)
     stored_nothing = job.state == Job.State.DONE and not job.result.get("cluster")
+    is_active = job.state in (Job.State.WAITING, Job.State.RUNNING)
     return {
         "id": job.pk,
         "state": "failed" if stored_nothing else str(job.state),
         "cluster": job.cluster_name,
         "created": job.created,
-        "progress": {"stage": job.stage, "done": job.done, "total": job.total},
+        "progress": {"stage": job.stage, "done": job.done, "total": job.total} if is_active else None,
         "error": NOTHING_STORED if stored_nothing else job.result.get("error", ""),
         "report": job.result.get("report"),
     }

@@ -33,6 +33,9 @@ class RunOptions(Input):
     )
 
 
+DEFAULT_RUN = RunOptions.model_validate({})
+
+
 @router.post("/clusters/{cluster}/step", response=describe_responses(200, StepResult))
 def step_cluster(request: HttpRequest, cluster: ClusterName) -> Any:
     """Run one scheduling cycle, or finish the open one. Answers 409 if no pod is ready for scheduling."""
@@ -47,7 +50,7 @@ def step_cluster(request: HttpRequest, cluster: ClusterName) -> Any:
 
 
 @router.post("/clusters/{cluster}/run", response=describe_responses(202, ClusterStatus))
-def run_cluster(request: HttpRequest, cluster: ClusterName, body: RunOptions) -> Any:
+def run_cluster(request: HttpRequest, cluster: ClusterName, body: RunOptions = DEFAULT_RUN) -> Any:
     """Start a run in the background. Poll the cluster until `run.state` is `paused`; `run.reason` says why."""
     row = get_cluster(request, cluster, WRITE)
     check_writable(row.pk)

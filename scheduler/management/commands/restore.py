@@ -8,6 +8,7 @@ from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError
 
 from scheduler.management.backups import STREAM, format_heads, get_database_file, restore_backup
+from scheduler.management.errors import StartError
 from scheduler.management.preflight import lock_data_directory
 from scheduler.management.progress import told_on
 
@@ -22,10 +23,17 @@ class Command(BaseCommand):
     def handle(self, *args: Any, **options: Any) -> None:
         database = get_database_file("pg_restore")
         name = "Standard input" if options["file"] == STREAM else options["file"]
-        with _open_backup(options["file"]) as backup, lock_data_directory(settings.DATA_DIR):
+        with _open_backup(options["file"]) as backup, _lock_home():
             with told_on(self.stderr) as progress:
                 heads = restore_backup(backup, name, database, progress)
             self.stdout.write(f"Restored into {database}: {format_heads(heads)}")
+
+
+def _lock_home() -> IO[str]:
+    try:
+        return lock_data_directory(settings.DATA_DIR)
+    except StartError as error:
+        raise CommandError(str(error)) from None
 
 
 def _open_backup(name: str) -> IO[bytes]:

@@ -63,6 +63,7 @@ def test_pages_cover_a_list_exactly_once(api, cluster):
         ("get", "/clusters/demo/problems?at=999", "", 404, "Event 999 not found"),
         ("get", f"{OBJECTS}/pods", "", 404, "such as Pod"),
         ("get", "/clusters/demo/pods/default/gone/explanation", "", 404, "Pod default/gone not found"),
+        ("post", "/clusters", "", 400, "body: Field required."),
         ("post", "/clusters", "{", 400, "not valid JSON"),
         ("post", "/clusters", '{"name": "a", "description": "\\ud800"}', 400, "not valid JSON"),
         ("post", "/clusters", '{"name": "a", "description": "\\u0000"}', 400, "description: "),
@@ -172,7 +173,7 @@ def test_steps_become_cycles_whose_scores_add_up(api, cluster):
 
 def test_a_run_needs_a_runner_and_can_be_paused(api, cluster, monkeypatch):
     monkeypatch.setattr(execution, "alive", lambda role: False)
-    assert "No runner" in read_error(api.send("/clusters/demo/run", {}), 409)
+    assert "No runner" in read_error(api.send("/clusters/demo/run"), 409)
     monkeypatch.setattr(execution, "alive", lambda role: True)
     run = api.send("/clusters/demo/run", {"speed": 2, "until": "idle"}).json()["run"]
     assert run == {"state": "running", "speed": 2, "until": "idle", "reason": ""}
@@ -190,7 +191,7 @@ def test_a_mirror_is_read_only_but_can_be_branched(api, cluster):
         api.send("/clusters/demo/run", {}),
     ):
         assert "mirror" in read_error(response, 409)
-    branch = api.send("/clusters/demo/branches", {}).json()
+    branch = api.send("/clusters/demo/branches").json()
     assert api.post(f"/clusters/{branch['name']}/step").status_code == 200
 
 
