@@ -94,11 +94,24 @@ def owner_reference(kind: str, owner: KubernetesObject) -> Map:
 
 
 def make_pod(
-    state: SimulationState, policies: Policies, owner: ObjectKey, template: Map, name: str, labels: dict[str, str]
-) -> None:
-    """Create a pod for a workload. If the API server would refuse it, record FailedCreate and raise PassFailed."""
+    state: SimulationState,
+    policies: Policies,
+    owner: ObjectKey,
+    template: Map,
+    name: str,
+    labels: dict[str, str],
+    like: Map | None = None,
+) -> Map:
+    """Create a pod for a workload. If the API server would refuse it, record FailedCreate and raise PassFailed.
+
+    Returns the manifest. Pass it as `like` for further replicas in the same reconcile, which spares admitting each.
+    """
     try:
-        admitted = admit_pod(state, policies, build_pod(state, owner, template, name, labels))
+        if like is None or len(state.pods) >= MOST_PODS:
+            admitted = admit_pod(state, policies, build_pod(state, owner, template, name, labels))
+        else:
+            admitted = {**like, "metadata": {**like["metadata"], "name": name, "uid": _make_uid(state, owner[1], name)}}
+            _check_policies(state, policies, admitted)
     except Invalid as error:
         say(state, owner, "Warning", "FailedCreate", f"Error creating: {error}")
         raise PassFailed(str(error)) from error
@@ -106,6 +119,7 @@ def make_pod(
     add(state, AddObject("Pod", admitted))
     create_ephemeral_claims(state, policies, state.pods[f"{owner[1]}/{name}"])
     create_resource_claims(state, state.pods[f"{owner[1]}/{name}"])
+    return admitted
 
 
 def admit_pod(state: SimulationState, policies: Policies, manifest: Map) -> Map:
@@ -121,9 +135,18 @@ def admit_pod(state: SimulationState, policies: Policies, manifest: Map) -> Map:
         admitted = admit("Pod", manifest, context_of(state))
     except Invalid as error:
         raise Invalid(f"Pod {name!r} is invalid: {error}") from error
-    if forbidden := policies.admit(cast(Pod, decode("Pod", admitted))):
-        raise Invalid(forbidden)
+    _check_policies(state, policies, admitted)
     return admitted
+
+
+def _check_policies(state: SimulationState, policies: Policies, pod: Map) -> None:
+    has_policies = state.cluster.objects.get("ResourceQuota") or state.cluster.objects.get("LimitRange")
+    if has_policies and (forbidden := policies.admit(cast(Pod, decode("Pod", pod)))):
+        raise Invalid(forbidden)
+
+
+def _make_uid(state: SimulationState, namespace: str, name: str) -> str:
+    return f"uid-{namespace}-{name}-{state.seq + 1}"
 
 
 def admit_claim(state: SimulationState, policies: Policies, template: Map, **metadata: Any) -> Map | None:
@@ -177,7 +200,7 @@ def build_pod(state: SimulationState, owner: ObjectKey, template: Map, name: str
             "labels": {**(metadata.get("labels") or {}), **labels},
             **({"annotations": metadata["annotations"]} if metadata.get("annotations") else {}),
             "ownerReferences": [owner_reference(kind, controller)],
-            "uid": f"uid-{namespace}-{name}-{state.seq + 1}",
+            "uid": _make_uid(state, namespace, name),
         },
         "spec": spec,
         "status": {"phase": "Pending"},

@@ -33,7 +33,7 @@ def reconcile_replica_set(state: SimulationState, key: ObjectKey, workload: Work
         state.now_us,
         min_ready_seconds=spec.min_ready_seconds or 0,
     )
-    return carry_out(state, key, wanted, partial(_make, state, Policies(state), key, workload))
+    return carry_out(state, key, wanted, _build_maker(state, key, workload))
 
 
 def reconcile_job(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
@@ -42,7 +42,7 @@ def reconcile_job(state: SimulationState, key: ObjectKey, workload: Workload) ->
         return 0
     succeeded = counted(status_of(workload), "succeeded")
     wanted = job(spec_of(workload), owned_pods(state, key), succeeded, state.now_us)
-    return carry_out(state, key, wanted, partial(_make, state, Policies(state), key, workload))
+    return carry_out(state, key, wanted, _build_maker(state, key, workload))
 
 
 def reconcile_clone_set(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
@@ -75,10 +75,17 @@ def _replicas(workload: Workload) -> int:
     return 1 if workload.spec.replicas is None else workload.spec.replicas
 
 
-def _make(state: SimulationState, policies: Policies, key: ObjectKey, workload: Workload, new: NewPod) -> None:
-    name = drawn_name(state, f"{workload.name}-", "Pod", key[1])
+def _build_maker(state: SimulationState, key: ObjectKey, workload: Workload) -> Callable[[NewPod], None]:
+    """For the kinds whose pods differ only in their names."""
     labels = dict.fromkeys(JOB_NAME_LABELS, workload.name[:63].rstrip("-.")) if key[0] == "Job" else {}
-    make_pod(state, policies, key, workload.spec.template or {}, name, labels)
+    policies, last = Policies(state), None
+
+    def make(new: NewPod) -> None:
+        nonlocal last
+        name = drawn_name(state, f"{workload.name}-", "Pod", key[1])
+        last = make_pod(state, policies, key, workload.spec.template or {}, name, labels, last)
+
+    return make
 
 
 def _make_revised(state: SimulationState, policies: Policies, key: ObjectKey, workload: Workload, new: NewPod) -> None:

@@ -51,12 +51,27 @@ def node_changes(old: Node, new: Node) -> list[ClusterEvent]:
 
 def _scaled_down(old: Pod, new: Pod) -> bool:
     """Some request became smaller or went away."""
-    if old.spec is new.spec and old.status is new.status:
+    if old.spec is new.spec and _get_reported_resources(old) == _get_reported_resources(new):
         return False
     now = pod_request_list(new)
     return any(
         name not in now or quantity.milli_value(now[name]) < quantity.milli_value(amount)
         for name, amount in pod_request_list(old).items()
+    )
+
+
+def _get_reported_resources(pod: Pod) -> object:
+    """Return all that the status may say about a resize. Conditions matter only beside container statuses."""
+    status = pod.status
+    if status is None or not (status.container_statuses or status.init_container_statuses or status.resources):
+        return None
+    resizing = [one for one in status.conditions or () if one.type.startswith("PodResize")]
+    return (
+        status.container_statuses,
+        status.init_container_statuses,
+        status.resources,
+        status.allocated_resources,
+        resizing,
     )
 
 

@@ -6,14 +6,24 @@ from typing import Any
 
 import msgspec
 
-from scheduler.engine.objects.base import KubernetesObject
+from scheduler.engine.objects.base import KubernetesObject, ObjectMeta
 from scheduler.engine.objects.kinds import decode
+from scheduler.engine.objects.pods import Pod, PodStatus
 
+_POD_PARTS = {"metadata": ObjectMeta, "status": PodStatus}
 _IDENTITY_FIELDS = ("uid", "creationTimestamp", "resourceVersion", "deletionTimestamp", "generation", "managedFields")
 
 
 def patched(kind: str, value: KubernetesObject, patch: dict[str, Any]) -> KubernetesObject:
     """The typed object of the manifest of `value` with a patch applied."""
+    if isinstance(value, Pod) and patch.keys() <= _POD_PARTS.keys() and None not in patch.values():
+        parts = {
+            name: msgspec.convert(
+                merge_patch(msgspec.to_builtins(getattr(value, name)) or {}, fields), _POD_PARTS[name]
+            )
+            for name, fields in patch.items()
+        }
+        return msgspec.structs.replace(value, **parts)  # the spec stays the one that its replicas share
     return decode(kind, merge_patch(msgspec.to_builtins(value), patch))
 
 

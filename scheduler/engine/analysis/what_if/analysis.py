@@ -96,8 +96,7 @@ class Analysis:
             case "scale-up":
                 return scale_up.simulate_scale_up(baseline, question, task.target, self._count_seeds())
             case "scale-down":
-                seeds = question.seeds or (1 if baseline.is_large else SEEDS)
-                return scale_down.simulate_scale_down(baseline, question, seeds)
+                return scale_down.simulate_scale_down(baseline, question, self._count_seeds())
         return profile.compare_profiles(baseline, question, task.seed)
 
     def list_repeats(self, task: Task, outcome: Outcome) -> list[Task]:

@@ -59,6 +59,7 @@ class Baseline:
         self.doubts: dict[ObjectKey, str] = {}
         self.disputed: set[ObjectKey] = set()
         self.injected: set[ObjectKey] = set()
+        self._has_counts = False
         self.budget_doubts = _check_budget_statuses(source)
         stage = "Settling the cluster"
         self.run = run = Run(
@@ -81,6 +82,15 @@ class Baseline:
     @cached_property
     def terminating(self) -> list[Pod]:
         return [pod for pod in self.state.pods.values() if pod.is_terminating and pod.node_name and not pod.is_finished]
+
+    def count_selected_pods(self) -> None:
+        """Build the scheduler's per-selector counts once, so that runs which move most workloads inherit them."""
+        if self._has_counts or not self.is_large:
+            return
+        self._has_counts, snapshot = True, self.state.cluster.snapshot()
+        for one in self.replicas.values():
+            if len(one.pods) > 1 and not one.is_node_bound:
+                self.state.new_cycle(one.pods[0], snapshot=snapshot).run_filters().pre_score()
 
     def _prepare(self) -> None:
         state, run = self.state, self.run

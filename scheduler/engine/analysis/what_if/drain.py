@@ -67,12 +67,9 @@ def simulate_drain(baseline: Baseline, question: Question, seed: int) -> Outcome
     return outcome
 
 
-def split_into_waves(names: Sequence[str]) -> Iterator[Sequence[str]]:
-    """kubectl takes one node at a time. Of many, take half of the rest at once: room gets scarce only at the end."""
-    while names:
-        size = len(names) // 2 if len(names) > MAX_SEPARATE_NODES else 1
-        yield names[:size]
-        names = names[size:]
+def split_into_waves(names: Sequence[str]) -> list[Sequence[str]]:
+    """kubectl takes one node at a time. Many are taken at once, which changes only the order of the new pods."""
+    return [names] if len(names) > MAX_SEPARATE_NODES else [[name] for name in names]
 
 
 def cordon_nodes(run: Run, names: Iterable[str]) -> None:

@@ -62,6 +62,8 @@ def list_domains(state: SimulationState, question: Question) -> dict[str, list[s
 
 
 def simulate_outage(baseline: Baseline, question: Question, names: list[str], seed: int) -> Outcome:
+    if question.each:
+        baseline.count_selected_pods()
     run = baseline.start_run(f"Losing {count(len(names), 'node')}", seed)
     start_us = run.after.now_us
     pods = {name: [one.pod for one in run.after.cluster.pods_on(name) if is_active(one.pod)] for name in names}

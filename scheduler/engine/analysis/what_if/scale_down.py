@@ -7,11 +7,12 @@ from collections import Counter
 from collections.abc import Iterator
 from itertools import accumulate
 
+import numpy as np
 from msgspec.structs import replace
 
 from scheduler.engine.analysis.what_if import drain
 from scheduler.engine.analysis.what_if.assessment import FAILING, Assessment, Outcome, summarize_damage
-from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.baseline import LARGE_PODS, Baseline
 from scheduler.engine.analysis.what_if.nodes import get_node, is_control_plane, select_nodes
 from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.analysis.what_if.replicas import (
@@ -39,10 +40,12 @@ from scheduler.engine.values.requests import CPU, MEMORY, PODS, node_allocatable
 AUTOSCALER = "cluster-autoscaler.kubernetes.io/"
 SAFE_TO_EVICT, DO_NOT_DISRUPT = f"{AUTOSCALER}safe-to-evict", "karpenter.sh/do-not-disrupt"
 EXPENDABLE_BELOW = -10
+MARGIN = 0.02
 
 
 def simulate_scale_down(baseline: Baseline, question: Question, seeds: int) -> Outcome:
-    """The plan shrinks until it holds with each of `seeds` seeds."""
+    """The plan shrinks until it holds with each seed. One that moves very many pods keeps a margin instead."""
+    baseline.count_selected_pods()
     state, api = baseline.state, EvictionApi(baseline.state)
     selected = set(select_nodes(state, question))
     kept = {
@@ -53,6 +56,10 @@ def simulate_scale_down(baseline: Baseline, question: Question, seeds: int) -> O
     lower_bound = compute_lower_bound(state)
     candidates = sorted(selected - kept.keys(), key=lambda name: (_measure_load(state, get_node(state, name)), name))
     plan = _Planner(baseline, kept).plan(candidates, len(list_nodes(state)) - lower_bound)
+    if not question.seeds and sum(len(state.cluster.pods_on(name)) for name in plan) > LARGE_PODS:
+        seeds, margin = 1, plan[len(plan) - int(len(plan) * MARGIN) :] if len(plan) < len(candidates) else []
+        kept |= dict.fromkeys(margin, "It is kept as a margin, because so large a plan is replayed with one seed only.")
+        plan = plan[: len(plan) - len(margin)]
     outcome, seed = None, 0
     while outcome is None or seed < (seeds if plan else 1):
         found, culprits = _replay(baseline, question, plan, seed)
@@ -205,6 +212,8 @@ class _Planner:
 
     def _remove(self, names: list[str]) -> tuple[str, str] | None:
         """Remove the nodes, or change nothing and return the first that has a pod without a place, and why."""
+        if len(names) == 1 and self._baseline.is_large and (cause := self._check_resources(names[0])):
+            return names[0], cause
         cluster = self._cluster.fork()
         leaving = [one.pod for name in names for one in cluster.pods_on(name)]
         for pod in leaving:
@@ -216,6 +225,19 @@ class _Planner:
                 return pod.node_name, f"Pod {pod.key} would not fit elsewhere: {message}"
         self._cluster = cluster
         return None
+
+    def _check_resources(self, name: str) -> str:
+        """Rule a node out without any attempt if the others lack places for its pods of some size or larger."""
+        columns = self._cluster.snapshot().columns
+        pods = [one for one in self._cluster.pods_on(name) if _needs_room(one.pod)]
+        for resource in (CPU, MEMORY):
+            free = np.maximum(columns["allocatable", resource] - columns["requested", resource], 0)
+            free[columns.row_of[name]] = 0
+            sizes = sorted(((one.requests.get(resource, 0), one.key) for one in pods), reverse=True)
+            for number, (size, key) in enumerate(sizes, 1):
+                if size and (free // size).sum() < number:
+                    return f"Pod {key} would not fit elsewhere: Insufficient {resource} on the other nodes."
+        return ""
 
     def _place(self, cluster: ClusterState, pod: Pod) -> str:
         self._cycles += 1
