@@ -90,7 +90,8 @@ class Baseline:
         self._has_counts, snapshot = True, self.state.cluster.snapshot()
         for one in self.replicas.values():
             if len(one.pods) > 1 and not one.is_node_bound:
-                self.state.new_cycle(one.pods[0], snapshot=snapshot).run_filters().pre_score()
+                pod = Pod(one.pods[0].metadata, msgspec.structs.replace(one.pods[0].spec, node_name=None))
+                self.state.new_cycle(pod, snapshot=snapshot).run_filters().pre_score()
 
     def _prepare(self) -> None:
         state, run = self.state, self.run

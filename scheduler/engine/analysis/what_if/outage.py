@@ -65,6 +65,7 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     if question.each:
         baseline.count_selected_pods()
     run = baseline.start_run(f"Losing {count(len(names), 'node')}", seed)
+    run.awaits_replicas = not baseline.is_large or any(baseline.state.objects("UnitedDeployment"))
     start_us = run.after.now_us
     pods = {name: [one.pod for one in run.after.cluster.pods_on(name) if is_active(one.pod)] for name in names}
     timetable = _plan_evictions(run.after, {name: pods[name] for name in run.order(names, pods.__getitem__)})

@@ -67,7 +67,8 @@ class Run(DryRun):
     """`disrupted`: pods that were evicted, preempted or lost, as they were. `victims`: the preemptor of each.
 
     `bound_us`: when each pod got its node. `shared_claims`: by pod and claim, a pod on another node that used
-    the claim when the first was bound. `events` is filled only with `keep_events`.
+    the claim when the first was bound. `events` is filled only with `keep_events`. Without
+    `awaits_replicas`, a ReplicaSet's pod counts as ready once it is bound, and its controllers are not told.
     """
 
     def __init__(
@@ -90,6 +91,7 @@ class Run(DryRun):
         self.bound_us: dict[str, int] = {}
         self.shared_claims: dict[tuple[str, str], str] = {}
         self.decide: Decide | None = None
+        self.awaits_replicas = True
         self._keeps_events = keep_events
         self._latest: dict[str, Pod] = {}
         self._gone: list[tuple[Pod, str]] = []
@@ -255,6 +257,8 @@ class Run(DryRun):
         if (pod := self.after.pod(key)) is None:
             return
         self._latest[key], self.bound_us[key] = pod, at_us
+        if not self.awaits_replicas and (owner := controller_of(pod)) and owner[0] == "ReplicaSet":
+            self.after.work.readying.remove(key)
         for name, _ in claims_named(pod, ephemeral=False) if pod.spec.volumes else ():
             users = self._list_claim_users()[f"{namespace_of(pod)}/{name}"]
             for other in filter(None, map(self.after.pod, sorted(users))):
