@@ -5,10 +5,11 @@ import os
 import threading
 import time
 
+from celery.signals import worker_ready
 from django.db import DatabaseError, connections
 
 from config.installation import build_command
-from scheduler.execution.presence import Presence
+from scheduler.execution import presence
 from scheduler.management.supervisor import Child, Supervisor
 from scheduler.services import what_if_tasks
 
@@ -36,7 +37,8 @@ class WhatIfWorkers:
             self._thread.join()
 
     def _tend(self) -> None:
-        supervisor, presence, swept = Supervisor(log.warning), Presence(what_if_tasks.ROLE).start(), time.monotonic()
+        supervisor, swept = Supervisor(log.warning), time.monotonic()
+        heartbeat = presence.Presence(what_if_tasks.ROLE).start()
         while not self._stopping.wait(POLL_SECONDS):
             started = len(supervisor.children)
             if started < self._limit and what_if_tasks.count_queued() > started:
@@ -46,8 +48,9 @@ class WhatIfWorkers:
             if time.monotonic() - swept > SWEEP_SECONDS:
                 swept = time.monotonic()
                 _sweep()
-        presence.stop()
-        supervisor.kill()  # an unfinished task is sent again
+        heartbeat.stop()
+        for process in filter(None, (child.process for child in supervisor.children)):
+            process.kill()  # a task may take minutes, and is sent again
         supervisor.stop()
 
 
@@ -63,4 +66,5 @@ def _sweep() -> None:
 def prepare_process() -> list[str]:
     """Make this process one that serves the what-if queue only, and return the options for Celery."""
     os.nice(NICENESS)
+    worker_ready.disconnect(presence._worker_arrives)  # steps must not count on this process
     return ["--pool=solo", f"--queues={what_if_tasks.QUEUE}"]

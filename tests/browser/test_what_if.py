@@ -45,7 +45,7 @@ def test_each_question_takes_at_most_four_actions(visit, writer):
 
     page.set_viewport_size({"width": 1440, "height": 900})
     click_and_load(page.get_by_role("button", name="Open as branch"))
-    expect(page.get_by_text("The branch is paused")).to_be_visible()
+    expect(page.get_by_role("main").get_by_text("The branch is paused")).to_be_visible()
     click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="What-if"))
     assert violations_in_both(page) == []
     click_and_load(page.get_by_role("button", name="Compare", exact=True))
