@@ -19,6 +19,10 @@ from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
 from scheduler.manifests.sensitive import MASK, mask_values
 from scheduler.models import Case, Event, Job, KubeObject, Node, Pod, UnitedDeployment
+from scheduler.models.mirror import Mirror
+from scheduler.models.what_if import WhatIfJob
+from scheduler.services import what_if
+from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.scheduler.admin_page import edited, errors, fields_of, opened, page, save
 from tests.scheduler.builders import a_cluster
 from tests.sensitive import CANARY, build_objects, build_pod
@@ -63,7 +67,7 @@ def case(cluster, editor):
 
 @pytest.fixture
 def history(cluster, case, monkeypatch):
-    """Copies the canaries into cycles, created workloads, revisions, an edit and a scenario."""
+    """Copies the canaries into cycles, created workloads, revisions, an edit, a scenario and a what-if job."""
     monkeypatch.setattr(fixes, "BUDGET_SECONDS", 60)
     services.cycle_step(cluster.pk)
     for _ in range(3):
@@ -73,6 +77,8 @@ def history(cluster, case, monkeypatch):
     steps = [{"at": "10m", "action": "add", "object": build_pod("later")}]
     services.scenario_load(cluster.pk, read_scenario("later", json.dumps(steps)))
     Job.objects.create(pk=1, kind="import", state="failed", user=case.user)
+    question = {"kind": "apply", "manifest": json.dumps(build_pod("release")), "seeds": 1}
+    run_waiting_tasks(what_if.start_job(cluster, what_if.parse_question(question)).pk)
     cluster.refresh_from_db()
 
 
@@ -105,11 +111,11 @@ def fetch_dashboard(client, case, **query):
         "cluster": "demo",
         "namespace": "default",
         "name": "app",
-        "number": 1,
         "lane": "active",
         "slug": case.slug,
     }
     for name, parameters in list_routes(urls.urlpatterns):
+        values["number"] = WhatIfJob.objects.get().pk if name.startswith("what-if") else 1
         url = reverse(name, kwargs={key: values.get(key, "unknown") for key in parameters})
         yield name, client.get(url, {"node": "app", "q": "app", "present": "", **query})
 
@@ -130,7 +136,12 @@ def test_no_dashboard_route_reveals_a_value(history, cluster, case, browser, edi
     for client, query in ((editor, {}), (browser, {"at": cluster.seq - 1, "replicas": 3, "version": "v1alpha1"})):
         responses = dict(fetch_dashboard(client, case, **query))
         assert [name for name, response in responses.items() if CANARY in read_body(response)] == []
-        assert [name for name, response in responses.items() if response.status_code == 404] == []
+        missing = [name for name, response in responses.items() if response.status_code == 404]
+        assert all(name.startswith("mirror") for name in missing), missing
+    Mirror.objects.create(cluster=cluster)
+    for name in missing:
+        response = editor.get(reverse(name, args=["demo"]))
+        assert (response.status_code, CANARY in read_body(response)) == (200, False)
     assert CANARY not in news_text(cluster.pk, 1, cluster.seq)
 
 
@@ -145,6 +156,7 @@ def test_the_permission_reveals_values_except_in_what_is_made_for_sharing(histor
         "node",
         "uniteddeployment",
         "uniteddeployment-yaml",
+        "what-if-job",
     }
 
 
