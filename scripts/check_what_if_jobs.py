@@ -58,7 +58,7 @@ def check_jobs(worker: int) -> None:
     os.kill(process, signal.SIGKILL)
     seconds = wait_until(lambda: what_if.list_jobs(large).get(pk=job.pk).is_finished)  # without restarting it from here
     job.refresh_from_db()
-    attempts = sorted(job.tasks.values_list("attempt", flat=True))
+    attempts = sorted(job.tasks.filter(seed=0).values_list("attempt", flat=True))
     assert (job.verdict, attempts) == ("ok", [1, 1, 2]), (job.state, job.error, attempts)
     print(f"The killed task was retried, and the job ended {seconds:.0f} s after the kill.")
 

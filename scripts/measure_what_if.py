@@ -45,6 +45,7 @@ def build_objects(nodes: int, pods: int, load: float) -> list[dict[str, Any]]:
 def schedule_once(objects: list[dict[str, Any]]) -> tuple[float, Simulation]:
     """Return the time of scheduling alone, and the cluster as it would be imported afterwards."""
     simulation = load_simulation(objects, {})
+    gc.freeze()  # as the command does after loading
     started = time.process_time()
     Driver(simulation).run_until()
     seconds = time.process_time() - started
@@ -65,6 +66,7 @@ def main() -> int:
     gc.set_threshold(GC_THRESHOLD)
     once, simulation = schedule_once(build_objects(options.nodes, options.pods, options.load))
     print(f"Scheduling {len(simulation.pods):,} pods on {options.nodes:,} nodes once: {once:.1f} s", flush=True)
+    gc.freeze()
     if options.profile:
         with cProfile.Profile() as profile:
             Analysis(simulation, TARGETS[options.profile][0]).answer()

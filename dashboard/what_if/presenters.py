@@ -63,7 +63,8 @@ def _build_heatmap(result: Result) -> dict[str, Any] | None:
     """The worst workloads and domains. A cell has the status and the ready pods afterwards."""
     if not result.domains:
         return None
-    workloads = result.workloads[:HEATMAP_WORKLOADS]
+    candidates = [one for one in result.workloads if one.status != "unaffected"] or result.workloads
+    workloads = candidates[:HEATMAP_WORKLOADS]
     worst = sorted(result.domains, key=lambda one: VERDICTS.index(one.verdict))[:HEATMAP_DOMAINS]
     domains = [one for one in result.domains if one in worst]
     affected = [{one.key: one for one in domain.workloads} for domain in domains]
@@ -79,7 +80,7 @@ def _build_heatmap(result: Result) -> dict[str, Any] | None:
         }
         for workload in workloads
     ]
-    is_partial = len(workloads) < len(result.workloads) or len(domains) < len(result.domains)
+    is_partial = len(workloads) < len(candidates) or len(domains) < len(result.domains)
     return (
         {"domains": [one.name or "(empty)" for one in domains], "rows": rows, "is_partial": is_partial}
         if rows

@@ -143,6 +143,10 @@ def open_branch(request: HttpRequest, cluster: str, number: int) -> HttpResponse
         messages.error(request, str(error))
         return redirect("what-if-job", cluster, number)
     announce_branch(request, cluster, branch)
+    if job.result["depends_on_ties"]:
+        messages.warning(
+            request, "This verdict depends on ties. The branch plays the first seed, which may end differently."
+        )
     return redirect("board", branch.name)
 
 

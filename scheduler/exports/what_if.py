@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from scheduler.engine.analysis.what_if.result import Allocation, Candidate, Move, Result, WorkloadResult
-from scheduler.engine.formatting import count, format_amount
+from scheduler.engine.formatting import count, format_amount, list_some
 from scheduler.engine.values.requests import CPU, MEMORY
 
 
@@ -55,7 +55,7 @@ def _list_tables(result: Result) -> Iterator[Table]:
     yield Table("Node types", head, [_describe_candidate(one) for one in result.candidates], (1,))
     unplaceable = [[one.title, one.cause] for best in result.candidates[:1] for one in best.unplaceable]
     yield Table("No number of these nodes helps", ("Workload", "Cause"), unplaceable)
-    yield Table("Nodes removed", ("Node",), [[name] for name in result.nodes_removed])
+    yield Table("Nodes removed", (), [[list_some(result.nodes_removed, 1_000)]] if result.nodes_removed else [])
     yield Table("Nodes that stay", ("Node", "Blocker"), [[one.name, one.cause] for one in result.nodes_kept])
     victims = [[one.pod, one.node, one.by, _format_destination(one)] for one in result.preempted]
     yield Table("Preempted pods", ("Pod", "Node", "Preempted by", "Replacement"), victims)

@@ -48,7 +48,7 @@ class WhatIfJob(models.Model):
 class WhatIfTask(models.Model):
     """One domain, candidate or seed of a job. `heard` is when it was last sent, or when its worker last reported.
 
-    Once the job is done, only the tasks that a branch can be opened from remain; `is_main` marks that of the verdict.
+    Branches are opened from the `steps` of the first seed. `is_main` marks the worst domain or the best candidate.
     """
 
     job = models.ForeignKey(WhatIfJob, on_delete=models.CASCADE, related_name="tasks")

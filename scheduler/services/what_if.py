@@ -167,7 +167,7 @@ def describe_job(job: WhatIfJob, *, reveal: bool = False) -> dict[str, Any]:
 
 def open_branch(job: WhatIfJob, target: str = "", actor: str = "") -> Cluster:
     """Return a paused branch with the change made and nothing scheduled. `target` names a domain. Raises Refused."""
-    tasks = job.tasks.filter(target=[target]) if target else job.tasks.filter(is_main=True)
+    tasks = job.tasks.filter(target=[target], seed=0) if target else job.tasks.filter(is_main=True)
     task = tasks.first() if job.state == WhatIfState.DONE else None
     if task is None:
         raise Refused(f'This result has no domain "{target[:100]}".' if target else "This analysis has no result.")

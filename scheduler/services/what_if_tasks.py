@@ -178,20 +178,18 @@ def _get_analysis(job: WhatIfJob) -> Analysis:
 
 def _complete_job(job: WhatIfJob, analysis: Analysis) -> None:
     rows = {Task(tuple(one.target), one.seed): one for one in job.tasks.defer("steps")}
-    result, sources = analysis.combine((task, msgspec.convert(one.result, Result)) for task, one in rows.items())
+    result, target = analysis.combine((task, msgspec.convert(one.result, Result)) for task, one in rows.items())
     fields = {
         "state": DONE,
         "verdict": result.verdict,
         "result": msgspec.to_builtins(result),
         "updated": timezone.now(),
     }
-    unused = [one.pk for task, one in rows.items() if task != sources[",".join(task.target)]]
     with transaction.atomic():
         if _get_unfinished(job.pk).update(**fields):
-            for start in range(0, len(unused), 500):
-                job.tasks.filter(pk__in=unused[start : start + 500]).delete()
             job.tasks.update(state=DONE, result=None)
-            job.tasks.filter(pk=rows[sources[""]].pk).update(is_main=True)
+            job.tasks.exclude(seed=0).update(steps=None)  # a branch has the seed of its cluster
+            job.tasks.filter(pk=rows[Task(target)].pk).update(is_main=True)
     _latest.clear()
 
 

@@ -115,6 +115,8 @@ def summarize_workload(state: SimulationState, key: ObjectKey) -> WorkloadSummar
 
 
 def count_desired(state: SimulationState, kind: str, workload: KubernetesObject) -> int:
+    if isinstance(workload, Workload) and kind not in ("Job", "DaemonSet") and workload.spec.replicas is not None:
+        return workload.spec.replicas
     spec, status = read_field(spec_of(workload), dict[str, Any], {}), status_of(workload)
     if kind == "CronJob" or (isinstance(workload, Workload) and workload.is_finished):
         return 0

@@ -41,6 +41,13 @@ def find_injected(pod: Pod, expected: Pod) -> Map:
     return {field: value for field, value in injected.items() if value}
 
 
+def select_sidecars(injected: Map, expected: Pod) -> Map:
+    """Return the part of `injected` that is containers which the template does not have."""
+    own = {one.name for one in (*(expected.spec.containers or ()), *(expected.spec.init_containers or ()))}
+    found = {field: [one for one in injected.get(field, ()) if one.get("name") not in own] for field in _CONTAINERS}
+    return {field: containers for field, containers in found.items() if containers}
+
+
 def requests_more(pod: Pod, other: Pod) -> bool:
     theirs = pod_requests(other)
     return any(amount > theirs.get(name, 0) for name, amount in pod_requests(pod).items())

@@ -62,6 +62,7 @@ class Owners:
         self._owned: dict[ObjectKey, dict[str, dict[ObjectKey, None]]] = {}
         self._orphans: dict[str, dict[ObjectKey, None]] = {kind: {} for kind in sorted(_ADOPTABLE)}
         self._crews: dict[ObjectKey, dict[str, OwnedPodCache]] = {}
+        self._inherited: dict[ObjectKey, dict[str, OwnedPodCache]] = {}  # the original's, copied on first use
         self._subsets: dict[ObjectKey, ExistingSubset] = {}
         self._makers: dict[ObjectKey, ObjectKey] = {}
         self.eligible: dict[ObjectKey, tuple[dict[str, Any], list[str]]] = {}
@@ -106,14 +107,16 @@ class Owners:
 
     def crew(self, owner: ObjectKey, label: str) -> OwnedPodCache:
         """The pods of `owner` as a look reads them by `label`."""
+        self._inherit(owner)
         crews = self._crews.setdefault(owner, {})
         if label not in crews:
             crews[label] = OwnedPodCache(owner, [name for _, _, name in self.of(owner, "Pod")])
         return crews[label]
 
     def copy(self) -> Owners:
-        """Another one with the same contents. What looks keep is not taken over: the first look makes it anew."""
+        """Another one with the same contents. This one must not change while the copy is in use."""
         made = Owners({})
+        made._inherited = {key: one for key, one in (self._inherited | self._crews).items() if key[0] == "ReplicaSet"}
         made._owned = {
             owner: {kind: dict(keys) for kind, keys in owned.items()} for owner, owned in self._owned.items()
         }
@@ -133,6 +136,7 @@ class Owners:
     def forget(self, owner: ObjectKey) -> None:
         """Its controller will not look again."""
         self._crews.pop(owner, None)
+        self._inherited.pop(owner, None)
         self._makers.pop(owner, None)
         self._subsets.pop(owner, None)
         self.eligible.pop(owner, None)
@@ -147,8 +151,13 @@ class Owners:
         for maker in makers:
             self._makers[maker] = workload
 
+    def _inherit(self, owner: ObjectKey) -> None:
+        if crews := self._inherited.pop(owner, None):
+            self._crews[owner] = {label: crew.copy(owner) for label, crew in list(crews.items())}
+
     def _note(self, owner: ObjectKey, kind: str, name: str, *, gone: bool = False) -> None:
         """Something of `owner` came, changed or went."""
+        self._inherit(owner)
         if (workload := self._makers.get(owner, owner if kind == "ReplicaSet" else None)) is not None:
             self._subsets.pop(workload, None)
         for crew in self._crews.get(owner, _NO_CREWS).values() if kind == "Pod" else ():
@@ -163,6 +172,13 @@ class OwnedPodCache:
         self._pods = _create_owned_pods(owner)
         self._changed = dict.fromkeys(pods)
         self._reading = Lock()  # a state that nobody changes may be looked at by several threads
+
+    def copy(self, owner: ObjectKey) -> OwnedPodCache:
+        with self._reading:
+            made = OwnedPodCache(owner, self._changed)
+            for pod in self._pods:
+                made._pods.put(pod)
+        return made
 
     def changed(self, pod: str) -> None:
         self._changed[pod] = None

@@ -1,5 +1,6 @@
 """`podium what-if`: try a release, an outage, a drain or a change of capacity, on files or on a cluster."""
 
+import gc
 import sys
 from argparse import SUPPRESS, ArgumentParser
 from pathlib import Path
@@ -95,11 +96,14 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
     def answer(self, given: Input, options: dict[str, Any]) -> None:
         question, simulation = _build_question(given, options), given.load_simulation()
         forbidden = {} if given.is_cluster else initialize_unapplied(simulation, given.list_unapplied())
+        gc.freeze()  # the cluster stays until the end, and the collector would scan it again and again
         try:
             with told_on(self.stderr) as progress:
                 result = Analysis(simulation, question, progress).answer()
         except Invalid as error:
             raise Unreadable([_format_error(error)]) from None
+        finally:
+            gc.unfreeze()
         result.existing_problems += [Finding(*key, error) for key, error in forbidden.items()]
         result.assumptions += [one for one in _list_warnings(given) if one not in question.unsimulated]
         self.verdict = result.verdict

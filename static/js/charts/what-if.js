@@ -105,7 +105,9 @@ export function buildBars({ groups, resources }, token, width) {
  * @param {number} available width
  */
 export function buildHeatmap({ domains, rows }, token, available) {
-  const layout = buildLayout(token, rows.map((row) => row.name), available < 600 ? 20 : 48);
+  const isNarrow = available < 600;
+  const names = rows.map(({ name }) => (isNarrow ? name.slice(name.indexOf(' ') + 1) : name)); // without the kind
+  const layout = buildLayout(token, names, isNarrow ? 20 : 48);
   const z = rows.map((row) => row.cells.map((cell) => Math.max(STATUSES.findIndex(([status]) => status === cell.status), 0)));
   const colorscale = STATUSES.flatMap(([, fill], at) => [at, at + 1].map((stop) => [stop / STATUSES.length, token(fill)]));
   const cells = { type: 'heatmap', z, zmin: -0.5, zmax: STATUSES.length - 0.5, colorscale, showscale: false, xgap: 2, ygap: 2 };

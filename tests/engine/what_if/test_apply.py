@@ -216,3 +216,14 @@ def broken(**fields):
 def test_an_invalid_manifest_is_an_error(release, message):
     with pytest.raises(Invalid, match=message):
         ask(zoned_nodes(), "apply", release)
+
+
+def test_new_and_updated_workloads_get_the_sidecar_that_running_pods_have():
+    objects = [node("n1"), *running(deployment("web", 1, fields=rolling(0, 1)), "n1")]
+    sidecar = {"name": "proxy", "image": "proxy", "resources": {"requests": {"cpu": "1"}}}
+    objects[-1]["spec"]["containers"] = [*objects[-1]["spec"]["containers"], sidecar]
+    releases = [("api", "1"), ("api", "2"), ("web", "3"), ("web", "4")]
+    verdicts = [
+        ask(objects, "apply", [deployment(name, 1, cpu, fields=rolling(0, 1))]).verdict for name, cpu in releases
+    ]
+    assert verdicts == ["ok", "fails", "ok", "fails"]

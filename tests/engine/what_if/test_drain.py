@@ -102,3 +102,8 @@ def test_surge_replaces_full_nodes_in_turn():
 
 def test_surge_does_not_help_a_pod_that_is_tied_to_its_node():
     assert drain(*running(deployment("web", 1, nodeSelector={HOSTNAME: "n1"}), "n1"), surge=1).verdict == "fails"
+
+
+def test_a_pod_that_tolerates_the_cordon_and_returns_is_not_drained():
+    web = deployment("web", 1, tolerations=[{"operator": "Exists"}], nodeSelector={HOSTNAME: "n1"})
+    assert "returns to the drained node" in find(drain(*running(web, "n1")), "web").cause

@@ -4,6 +4,7 @@ from scheduler.engine.errors import Invalid
 from tests.engine.what_if.asking import ask, judged
 from tests.engine.what_if.manifests import (
     HOSTNAME,
+    ZONE,
     apart,
     budget,
     deployment,
@@ -131,3 +132,19 @@ def test_the_replay_corrects_a_plan_that_the_real_scheduling_does_not_follow():
     result = ask(objects, "scale-down", seeds=0)
     assert (result.verdict, result.nodes_removed) == ("ok", [])
     assert "the replay leaves Deployment default/large down" in result.nodes_kept[0].cause
+
+
+def test_scale_down_stays_within_a_jobs_backoff_limit():
+    job = workload("Job", "batch", fields={"parallelism": 3, "backoffLimit": 1})
+    result = ask([*zoned_nodes(), *running(job, "a1", "b1", "c1")], "scale-down")
+    assert (result.verdict, len(result.nodes_removed)) == ("ok", 1)
+
+
+def test_a_large_cluster_gets_the_same_answers_in_batches(monkeypatch):
+    monkeypatch.setattr("scheduler.engine.analysis.what_if.baseline.LARGE_PODS", 10)
+    nodes = zoned_nodes(per_zone=22)
+    objects = [*nodes, budget("web", maxUnavailable="25%")]
+    objects += running(deployment("web", 66), *(one["metadata"]["name"] for one in nodes))
+    result = ask(objects, "scale-down")
+    assert (*judged(result, "web"), len(result.nodes_kept), result.lower_bound) == ("ok", "recovers", 66, 66, 17, 17)
+    assert judged(ask(objects, "outage", each=ZONE, seeds=0), "web") == ("ok", "recovers", 66, 66)

@@ -105,8 +105,8 @@ class Analysis:
             return []
         return [Task(task.target, seed) for seed in range(1, self._count_seeds())]
 
-    def combine(self, results: Iterable[tuple[Task, Result]]) -> tuple[Result, dict[str, Task]]:
-        """Return the answer, and the task behind each domain or candidate; that of the whole answer is under ""."""
+    def combine(self, results: Iterable[tuple[Task, Result]]) -> tuple[Result, tuple[str, ...]]:
+        """Return the answer, and the target whose details it has: the worst domain, or the best candidate."""
         by_target: dict[tuple[str, ...], list[tuple[Task, Result]]] = {}
         for task, result in results:
             by_target.setdefault(task.target, []).append((task, result))
@@ -118,7 +118,7 @@ class Analysis:
         else:
             task, result = parts[0]
         self._complete(result, self._get_baseline(task.seed))
-        return result, {",".join(one.target): one for one, _ in parts} | {"": task}
+        return result, task.target
 
     def _count_seeds(self) -> int:
         return self.question.seeds or (LARGE_SEEDS if self._get_baseline(0).is_large else SEEDS)

@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 from typing import cast
 
+from msgspec.json import encode
 from msgspec.structs import replace
 
 from scheduler.engine.analysis.what_if import unknowns
@@ -38,6 +39,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.objects import is_ours
 from scheduler.engine.state.owners import MANAGED, is_orphan
+from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 
 FAILING: tuple[Status, ...] = ("down", "degraded")
@@ -122,12 +124,12 @@ class Assessment:
         """Count the workloads that the run touched. The others are as in the baseline."""
         state, before = self.run.after, self.baseline.replicas
         keys: dict[ObjectKey, set[str]] = {key: set() for key in (*self.required, *disrupted)}
-        for key in sorted(state.changes.objects):
+        for key in state.changes.objects:
             if key[0] in MANAGED:
                 keys.setdefault(self.finder.find_top(key), set())
             elif key[0] == "Pod" and (pod := state.cluster.get(*key) or self.run.before.cluster.get(*key)):
                 keys.setdefault(self.finder.find_for_pod(cast(Pod, pod)), set()).add(cast(Pod, pod).key)
-        for key, names in keys.items():
+        for key, names in sorted(keys.items()):
             old = before.get(key)
             names.update(pod.key for pod in (old.pods if old else ()))
             pods = [pod for name in sorted(names) if (pod := state.pod(name)) and is_active(pod)]
@@ -142,11 +144,11 @@ class Assessment:
         for pod in run.list_placed():
             if pod.node_name in down:
                 found[pod.key] = f"{pod.key} is assigned to {pod.node_name}, which is not ready."
-            elif pod.key in run.after.pods and pod.key not in run.bound:
-                if pod.node_name in self.cordoned and not is_node_bound(pod):
-                    found[pod.key] = f"Its spec.nodeName puts {pod.key} back on {pod.node_name}."
-                elif reason := _check_kubelet_admission(run.after, pod):
-                    found[pod.key] = f"spec.nodeName bypasses the scheduler, and {pod.node_name} {reason}."
+            elif pod.node_name in self.cordoned and not is_node_bound(pod):
+                why = "tolerates the cordon" if pod.key in run.bound else "has spec.nodeName"
+                found[pod.key] = f"Its new pod {why}, and returns to the drained node {pod.node_name}."
+            elif pod.key not in run.bound and (reason := _check_kubelet_admission(run.after, pod)):
+                found[pod.key] = f"spec.nodeName bypasses the scheduler, and {pod.node_name} {reason}."
         return found
 
     def _judge(
@@ -246,17 +248,30 @@ class Assessment:
         ]
 
     def _may_depend_on_ties(self, result: Result, placed: dict[ObjectKey, list[Pod]]) -> bool:
-        """Small runs are always repeated. A large one is if it is close: it barely failed, or used up the room."""
+        """Small runs are repeated unless the failure has nothing to do with scheduling.
+
+        A large one is if it is close: it barely failed, or used up the room.
+        """
         run, baseline = self.run, self.baseline
-        if run.is_exhausted:
+        is_certain = any(
+            key in self.causes and all(pod.key not in baseline.run.bound for pod in baseline.replicas[key].pods)
+            for key in (one.key for one in result.workloads if one.status in FAILING)
+        )
+        if run.is_exhausted or is_certain:
             return False
         if not baseline.is_large and len(run.decisions) <= _CHEAP_PODS:
             return bool(run.decisions or baseline.run.bound)
         if result.verdict == "fails":
             pending = sum(len(self.counts[one.key].pending) for one in result.workloads if one.status in FAILING)
             return not result.blockers and 0 < pending <= len(run.bound) // 100
-        samples = [pods[-1] for pods in placed.values() if not is_node_bound(pods[-1])]
-        return bool(run.victims) or not all(_has_room(run.after, pod) for pod in samples)
+        samples = {_describe_needs(pods[-1]): pods[-1] for pods in placed.values() if not is_node_bound(pods[-1])}
+        return bool(run.victims) or not all(_has_room(run.after, pod) for pod in samples.values())
+
+
+def _describe_needs(pod: Pod) -> bytes:
+    spec = pod.spec
+    rules = spec.node_selector, spec.tolerations, spec.affinity and spec.affinity.node_affinity, spec.scheduler_name
+    return encode((dict(pod_requests(pod)), rules))
 
 
 def _has_room(state: Simulation, pod: Pod) -> bool:
@@ -269,6 +284,8 @@ def _has_room(state: Simulation, pod: Pod) -> bool:
 
 
 def _check_kubelet_admission(state: Simulation, pod: Pod) -> str:
+    if pod.key not in state.pods:
+        return ""
     node = state.cluster.get("Node", "", pod.node_name)
     if not isinstance(node, Node):
         return "does not exist"
@@ -309,10 +326,18 @@ def describe_shortfall(state: Simulation, key: ObjectKey, replicas: Replicas) ->
 
 
 def list_existing_problems(baseline: Baseline) -> list[Finding]:
-    return [
+    short = [
         Finding(*key, describe_shortfall(baseline.state, key, one))
         for key, one in sorted(baseline.replicas.items())
         if one.ready < one.desired or one.pending
+    ]
+    victims = (
+        (baseline.run.disrupted[key], by) for key, by in baseline.run.victims.items() if key in baseline.run.disrupted
+    )
+    return short + [
+        Finding(*get_key("Pod", pod), f"The Pending pod {by} is about to preempt it, and no controller recreates it.")
+        for pod, by in victims
+        if is_orphan(pod)
     ]
 
 

@@ -23,7 +23,7 @@ from scheduler.engine.controllers.fire import become_ready
 from scheduler.engine.controllers.look import REVISION_HASH
 from scheduler.engine.controllers.writing import counted, status_of
 from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described
-from scheduler.engine.formatting import count, list_some
+from scheduler.engine.formatting import count, list_some, listed
 from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import get_key
@@ -35,12 +35,14 @@ from scheduler.engine.state.policies import Policies
 LARGE_PODS = 2_000
 """Above this, work is batched: cycles take no virtual time, and nodes are drained or evicted in groups."""
 BASE_STEPS, STEPS_PER_POD = 50_000, 20
+_LIMITING_KINDS = ("PodDisruptionBudget", "ResourceQuota", "LimitRange", "CSINode")
 
 
 class Baseline:
     """`state` is settled and must not be changed. `source` is the caller's simulation, which is left as it is.
 
     `unknowns` apply to every result. `doubts` apply if a workload needs new pods, `budget_doubts` if a budget is asked.
+    `sidecars`: by namespace, the injection annotation for the containers that a webhook has added to pods there.
     """
 
     def __init__(
@@ -59,6 +61,7 @@ class Baseline:
         self.doubts: dict[ObjectKey, str] = {}
         self.disputed: set[ObjectKey] = set()
         self.injected: set[ObjectKey] = set()
+        self.sidecars: dict[str, str] = {}
         self._has_counts = False
         self.budget_doubts = _check_budget_statuses(source)
         stage = "Settling the cluster"
@@ -138,6 +141,8 @@ class Baseline:
             found = injection.find_injected(pod, expected)
             if owner[0] == "DaemonSet":
                 found.pop("affinity", None)
+            if sidecars := injection.select_sidecars(found, expected):
+                self.sidecars[owner[1]] = msgspec.json.encode(sidecars).decode()
             if found and not injection.get_injected(state, owner):
                 parent = controller_of(workload)
                 holder = parent if parent and parent[0] == "Deployment" and state.cluster.get(*parent) else owner
@@ -149,7 +154,7 @@ class Baseline:
                 self.doubts[top] = "Its pods request more than its template does, so new pods may be larger."
 
     def _find_uncontrollable(self, samples: dict[ObjectKey, Pod]) -> set[ObjectKey]:
-        """Return the workloads without a template, and those that would double pods which lack an owner reference."""
+        """Return the workloads without a template, and those that would not see their pods and so double them."""
         state, found = self.state, set[ObjectKey]()
         orphans: defaultdict[str, list[Pod]] = defaultdict(list)
         for pod in filter(is_orphan, state.pods.values()):
@@ -158,7 +163,7 @@ class Baseline:
         for kind in MANAGED:
             for one in state.objects(kind):
                 key = get_key(kind, one)
-                if isinstance(one, Workload) and not one.spec.template:
+                if isinstance(one, Workload) and (not one.spec.template or (kind == "Deployment" and key in samples)):
                     found.add(key)
                 elif isinstance(one, Workload) and is_orphan(one) and key not in with_pods:
                     selector = label_selector(one.spec.selector)
@@ -193,6 +198,8 @@ class Baseline:
             )
         if not state.pods:
             self.assumptions.append("The input has no pods.")
+        if absent := [kind for kind in _LIMITING_KINDS if not any(state.objects(kind))]:
+            self.assumptions.append(f"The input has no {listed(absent, 'or')} objects, so none limits the change.")
         if self.injected:
             names = list_some(sorted(map(format_key, self.injected)))
             self.assumptions.append(f"New pods get the sidecars and other additions that running pods have: {names}.")

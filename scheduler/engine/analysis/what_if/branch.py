@@ -35,7 +35,7 @@ def start_branch(state: Simulation, steps: Sequence[Step], name: str) -> list[Ev
         for step in first:
             if step.action == "settle":
                 run.settle()
-            elif step.action != "add" or run.after.cluster.get(*step.key) is None:
+            elif not step.key[0] or (step.action == "add") == (run.after.cluster.get(*step.key) is None):
                 run.change(step.action, step.key, step.body)
                 note(step)
     run.flush()

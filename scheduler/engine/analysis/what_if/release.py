@@ -16,6 +16,7 @@ from scheduler.engine.analysis.what_if.replicas import count_replicas
 from scheduler.engine.analysis.what_if.result import Finding, Result, format_key
 from scheduler.engine.analysis.what_if.unknowns import doubt_creation_failure
 from scheduler.engine.analysis.workloads import WorkloadSummary, explain_missing_pods, summarize_workload
+from scheduler.engine.controllers import injection
 from scheduler.engine.controllers.making import context_of
 from scheduler.engine.controllers.unapplied import needs_initializing
 from scheduler.engine.controllers.writing import counted, status_of
@@ -102,6 +103,14 @@ def _apply_object(assessment: Assessment, key: ObjectKey, manifest: Map, release
     run, state, kind = assessment.run, assessment.run.after, key[0]
     admitted, live = admit(kind, manifest, context_of(state)), state.cluster.get(*key)
     if live is None:
+        namespace = state.cluster.get("Namespace", "", key[1])
+        if namespace is not None and namespace.metadata.deletion_timestamp:
+            raise Invalid(f"namespace {key[1]} is being terminated")
+        if kind in MANAGED and (sidecars := assessment.baseline.sidecars.get(key[1])):
+            admitted["metadata"].setdefault("annotations", {})[injection.ANNOTATION] = sidecars
+            assessment.assumptions.append(
+                f"New workloads in {key[1]} get the sidecars that its running pods were given."
+            )
         if kind in CONSUMERS and (error := Policies(state).admit(cast(Consumer, decode(kind, admitted)))):
             raise Invalid(error)
         run.add(kind, _autoscale(assessment, key, admitted, release))
@@ -114,7 +123,9 @@ def _apply_object(assessment: Assessment, key: ObjectKey, manifest: Map, release
             assessment, key, old, _autoscale(assessment, key, merge.merge_workload(old, admitted), release)
         )
     elif kind in ("Pod", "PersistentVolumeClaim", "PersistentVolume", "Node", "ResourceClaim"):
-        _check_unchanged(assessment, key, old, msgspec.to_builtins(decode(kind, admitted)))
+        _check_unchanged(
+            assessment, key, old, msgspec.to_builtins(decode(kind, admitted if kind == "Pod" else manifest))
+        )
     elif kind == "PriorityClass" and old.get("value", 0) != admitted.get("value", 0):
         raise Invalid("may not be changed in an update", "value")
     else:

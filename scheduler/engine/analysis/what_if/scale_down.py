@@ -28,7 +28,7 @@ from scheduler.engine.analysis.what_if.unknowns import check_job
 from scheduler.engine.clock import duration_us, from_rfc3339
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.formatting import count
-from scheduler.engine.objects import Node, Pod
+from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.state import disruption
 from scheduler.engine.state.evictions import EvictionApi
@@ -190,6 +190,7 @@ class _Planner:
     def __init__(self, baseline: Baseline, kept: dict[str, str]) -> None:
         self._baseline, self._kept = baseline, kept
         self._cluster = baseline.state.cluster
+        self._evictions = Counter[ObjectKey]()
         self._cycles = self._start_index = 0
 
     def plan(self, candidates: list[str], room: int) -> list[str]:
@@ -203,19 +204,25 @@ class _Planner:
             if not stuck:
                 plan += group
                 done, size = done + len(group), min(size, (room - len(plan)) // 2)
-            elif len(group) == 1 or (stuck[0] == group[0]):
+            elif stuck[0] == group[0]:
                 self._kept[stuck[0]] = stuck[1]
                 done, size = done + 1, size // 2
             else:
-                size = max(group.index(stuck[0]), 1) if group.index(stuck[0]) < size else size // 2
+                size = group.index(stuck[0])
         return plan
 
     def _remove(self, names: list[str]) -> tuple[str, str] | None:
         """Remove the nodes, or change nothing and return the first that has a pod without a place, and why."""
         if len(names) == 1 and self._baseline.is_large and (cause := self._check_resources(names[0])):
             return names[0], cause
+        leaving, evictions = [one.pod for name in names for one in self._cluster.pods_on(name)], self._evictions.copy()
+        for pod in filter(_needs_room, leaving):
+            is_first_move = self._baseline.state.pods[pod.key].node_name == pod.node_name
+            if (owner := controller_of(pod)) and owner[0] == "Job" and is_first_move:
+                evictions[owner] += 1
+                if cause := check_job(self._baseline.state, owner, evictions[owner], never_terminate=False)[0]:
+                    return pod.node_name, f"Pod {pod.key} is one eviction too many. {cause}"
         cluster = self._cluster.fork()
-        leaving = [one.pod for name in names for one in cluster.pods_on(name)]
         for pod in leaving:
             cluster.delete(*get_key("Pod", pod))
         for name in names:
@@ -223,7 +230,7 @@ class _Planner:
         for pod in filter(_needs_room, leaving):
             if message := self._place(cluster, pod):
                 return pod.node_name, f"Pod {pod.key} would not fit elsewhere: {message}"
-        self._cluster = cluster
+        self._cluster, self._evictions = cluster, evictions
         return None
 
     def _check_resources(self, name: str) -> str:

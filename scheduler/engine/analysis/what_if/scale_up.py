@@ -57,18 +57,11 @@ class _Search:
         while True:
             copies = (number,) * len(self._like)
             trial = self._get_worst(copies, 0)
-            if not trial.unplaced or (trial.idle_types == set(self._like) and number >= self._count_min_domains()):
+            if not trial.unplaced or trial.idle_types == set(self._like):
                 return copies, False
             if number >= MAX_NODES:
                 return copies, True
             number = min(number * 2 or 1, MAX_NODES)
-
-    def _count_min_domains(self) -> int:
-        """A spread constraint with minDomains can be satisfied by nodes that stay idle until there are enough."""
-        specs = [pod.spec for one in self._baseline.replicas.values() for pod in one.pending[:1]]
-        return max(
-            (one.min_domains or 0 for spec in specs for one in spec.topology_spread_constraints or ()), default=0
-        )
 
     def count_unplaced(self, copies: Copies) -> int:
         return self._get_worst(copies).unplaced
@@ -114,8 +107,11 @@ class _Search:
             check_rollouts(assessment, release)
         assessment.unknowns += [f"{format_key(key)}: {baseline.doubts[key]}" for key in sorted(baseline.disputed)]
         outcome = assessment.finish()
-        short = (assessment.counts[one.key] for one in outcome.result.workloads if one.status in (*FAILING, "unknown"))
-        unplaced = sum(max(len(one.pending), one.desired - one.scheduled) for one in short if not one.is_node_bound)
+        unplaced = sum(
+            max(len(found.pending), found.desired - found.scheduled, one.status in FAILING)
+            for one in outcome.result.workloads
+            if one.status in (*FAILING, "unknown") and not (found := assessment.counts[one.key]).is_node_bound
+        )
         overhead, idle = Counter[str](), set[str]()
         for name, original in zip(names, originals, strict=True):
             pods = run.after.cluster.pods_on(name)

@@ -72,7 +72,7 @@ def doubt_controller(state: Simulation, pod: Pod) -> str:
         return ""
     if kind_of(owner.api_version, owner.kind) not in MANAGED:
         return f"The {owner.kind} controller is not simulated. Copies of its pods were scheduled instead."
-    lack = "has no pod template in" if state.cluster.get(*(controller_of(pod) or ("", "", ""))) else "is not in"
+    lack = "is incomplete in" if state.cluster.get(*(controller_of(pod) or ("", "", ""))) else "is not in"
     return f"{owner.kind} {owner.name} {lack} the input. Copies of its pods were scheduled instead."
 
 
