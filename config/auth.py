@@ -7,9 +7,6 @@ from django.core.exceptions import ImproperlyConfigured
 from config.env import env_int, env_list, env_str
 from config.hosts import is_loopback
 
-AUTH_APPS: list[str] = []
-AUTH_MIDDLEWARE: list[str] = []
-
 PODIUM_LOGIN_ATTEMPTS = env_int("PODIUM_LOGIN_ATTEMPTS", 10, 0, 1_000_000)  # that may fail in 5 minutes; 0: no limit
 
 

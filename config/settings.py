@@ -1,10 +1,9 @@
-"""One settings file for every place Podium runs; what differs comes from the environment (see README)."""
+"""One settings file for every place Podium runs; what differs comes from the environment (see docs/deployment.md)."""
 
 import secrets
 
 from config import installation
 from config.auth import *  # noqa: F403
-from config.auth import AUTH_APPS, AUTH_MIDDLEWARE
 from config.env import (
     broker_url,
     build_broker_tls,
@@ -70,7 +69,6 @@ INSTALLED_APPS = [
     "whitenoise.runserver_nostatic",
     "django.contrib.staticfiles",
     "channels",
-    *AUTH_APPS,
     "scheduler.apps.SchedulerConfig",
     "dashboard.apps.DashboardConfig",
 ]
@@ -85,7 +83,6 @@ MIDDLEWARE = [
     "django.contrib.auth.middleware.AuthenticationMiddleware",
     "django.contrib.messages.middleware.MessageMiddleware",
     "django.middleware.clickjacking.XFrameOptionsMiddleware",
-    *AUTH_MIDDLEWARE,
     "dashboard.access.AccessMiddleware",
     "dashboard.common.errors.RefusedMethods",
 ]

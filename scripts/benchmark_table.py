@@ -13,7 +13,6 @@ from pathlib import Path
 from typing import Any
 
 MANAGE = Path(__file__).resolve().parent.parent / "manage.py"
-REFERENCE_US = 30.7
 HEAD = [
     "workload",
     "nodes",
@@ -21,46 +20,27 @@ HEAD = [
     "bound",
     "scored",
     "pods/s",
-    "at 30.7 µs",
     "p50 µs",
     "p99 µs",
-    "yardstick µs",
     "MiB",
 ]
 Case = tuple[str, int, int, int, int]
 """Workload, nodes, waiting pods, bound pods, percentage of nodes to score."""
 
-REAL: list[Case] = [
-    (workload, nodes, pods, 0, percentage)
-    for workload in ("simple", "spread")
-    for nodes, pods, percentage in (
-        (100, 2000, 100),
-        (1000, 3000, 0),
-        (1000, 3000, 100),
-        (5000, 3000, 0),
-        (5000, 1000, 100),
-    )
-]
-GROWTH: list[Case] = [
-    (workload, nodes, 1000, 0, 100) for nodes in (20_000, 100_000) for workload in ("simple", "spread")
-]
+COMMON: list[Case] = [(workload, nodes, 1000, 0, 100) for workload in ("simple", "spread") for nodes in (100, 5000)]
+GROWTH: list[Case] = [(workload, 100_000, 1000, 0, 100) for workload in ("simple", "spread")]
 BOUND: list[Case] = [(workload, 5000, 1000, 150_000, 100) for workload in ("simple", "spread")]
-OTHERS: list[Case] = [
-    ("affinity", 1000, 2000, 0, 100),
-    ("affinity", 5000, 1000, 0, 100),
-    ("preempt", 100, 200, 0, 100),
-    ("preempt", 1000, 200, 0, 100),
-]
+OTHERS: list[Case] = [("affinity", 5000, 1000, 0, 100), ("preempt", 1000, 200, 0, 100)]
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--quick", action="store_true", help="only the sizes that kube-scheduler was measured with")
+    parser.add_argument("--quick", action="store_true", help="only clusters of up to 5,000 nodes")
     parser.add_argument("--repeat", type=int, default=3)
     options = parser.parse_args()
     print(_line(HEAD))
     print(_line(["---"] * len(HEAD)))
-    for case in REAL if options.quick else REAL + GROWTH + BOUND + OTHERS:
+    for case in COMMON if options.quick else COMMON + GROWTH + BOUND + OTHERS:
         print(_line(_cells(_best([_run(case) for _ in range(options.repeat)]))), flush=True)
 
 
@@ -73,21 +53,16 @@ def _run(case: Case) -> dict[str, Any]:
 
 
 def _best(runs: list[dict[str, Any]]) -> dict[str, Any]:
-    """The fastest run, with the best yardstick and the highest memory of all of them."""
+    """The fastest run, with the highest memory of all of them."""
     fastest = max(runs, key=lambda one: one["pods_per_second"])
-    memory, yardstick = max(one["peak_rss_mib"] for one in runs), min(one["yardstick_us"] for one in runs)
-    return {**fastest, "peak_rss_mib": memory, "yardstick_us": yardstick}
-
-
-def _scaled(figures: dict[str, Any]) -> float:
-    return float(figures["pods_per_second"] * figures["yardstick_us"] / REFERENCE_US)
+    return {**fastest, "peak_rss_mib": max(one["peak_rss_mib"] for one in runs)}
 
 
 def _cells(one: dict[str, Any]) -> list[str]:
     scored = "all" if one["percentage"] == 100 else "sample"
     inputs = [one["workload"], one["nodes"], one["pods"], one["bound"], scored]
-    figures = [round(one["pods_per_second"]), round(_scaled(one)), round(one["p50_us"]), round(one["p99_us"])]
-    return [str(cell) for cell in (*inputs, *figures, one["yardstick_us"], round(one["peak_rss_mib"]))]
+    figures = [round(one["pods_per_second"]), round(one["p50_us"]), round(one["p99_us"])]
+    return [str(cell) for cell in (*inputs, *figures, round(one["peak_rss_mib"]))]
 
 
 def _line(cells: list[str]) -> str:

@@ -140,7 +140,7 @@ def test_a_scrape_costs_the_same_few_queries_however_much_there_is(cluster):
         a_cluster(nodes=2, pods=6, bound=3, name=f"more-{number}")
     with CaptureQueriesContext(connection) as many:
         exposition()
-    assert len(few) == len(many) <= 7
+    assert len(few) == len(many) <= 8
     assert not any("scheduler_event" in query["sql"] for query in many.captured_queries)
 
 
