@@ -1,6 +1,6 @@
 """Measure what-if analyses against the time of scheduling all of the cluster's pods once.
 
-    python -m scripts.measure_what_if [--nodes 1000] [--pods 20000] [--load 0.5] [--profile QUESTION]
+    python -m scripts.measure_what_if [--nodes 1000] [--pods 20000] [--load 0.5] [--rounds 3] [--profile QUESTION]
 
 The cluster has three zones, and Deployments of 20 replicas in four sizes. Each is spread over zones as a preference,
 and every fourth has a disruption budget. Times are CPU seconds of this process. Exits with 1 if a target is missed.
@@ -10,6 +10,7 @@ import argparse
 import cProfile
 import gc
 import pstats
+import statistics
 import sys
 import time
 from typing import Any
@@ -56,11 +57,22 @@ def schedule_once(objects: list[dict[str, Any]]) -> tuple[float, Simulation]:
     return seconds, load_simulation(msgspec.json.decode(msgspec.json.encode(objects)), {})
 
 
+def measure(simulation: Simulation, name: str, once: float) -> float:
+    started = time.process_time()
+    result = Analysis(simulation, TARGETS[name][0]).answer()
+    seconds = time.process_time() - started
+    print(
+        f"{name}: {seconds:.1f} s / {once:.1f} s = {seconds / once:.2f}. {result.verdict}: {result.summary}", flush=True
+    )
+    return seconds / once
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--nodes", type=int, default=1_000)
     parser.add_argument("--pods", type=int, default=20_000)
     parser.add_argument("--load", type=float, default=0.5, help="share of the CPU that is requested")
+    parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--profile", choices=TARGETS, help="profile this question instead")
     options = parser.parse_args()
     gc.set_threshold(GC_THRESHOLD)
@@ -72,14 +84,17 @@ def main() -> int:
             Analysis(simulation, TARGETS[options.profile][0]).answer()
         pstats.Stats(profile).sort_stats("cumulative").print_stats(70)
         return 0
+    rounds = []
+    for number in range(options.rounds):
+        if number:
+            once, simulation = schedule_once(build_objects(options.nodes, options.pods, options.load))
+            gc.freeze()
+        rounds.append({name: measure(simulation, name, once) for name in TARGETS})
     missed = False
-    for name, (question, target) in TARGETS.items():
-        started = time.process_time()
-        result = Analysis(simulation, question).answer()
-        seconds = time.process_time() - started
-        missed |= seconds / once > target
-        print(f"{name}: {seconds:.1f} s, {seconds / once:.2f} times that (target {target:g})")
-        print(f"  {result.verdict}: {result.summary}", flush=True)
+    for name, (_, target) in TARGETS.items():
+        ratio = statistics.median(one[name] for one in rounds)
+        missed |= ratio > target
+        print(f"{name}: median {ratio:.2f} times (target {target:g})")
     return int(missed)
 
 

@@ -11,11 +11,16 @@ PROGRAMS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler
 
 
 @pytest.fixture(scope="module")
-def control_plane(tmp_path_factory):
-    """etcd and the API server."""
+def binaries():
     binaries = Path(os.environ.get("PODIUM_KUBE_BIN", "")).absolute()
     if missing := [name for name in PROGRAMS if not (binaries / name).is_file()]:
         pytest.fail(f"PODIUM_KUBE_BIN must name a directory with {', '.join(missing)}.", pytrace=False)
+    return binaries
+
+
+@pytest.fixture(scope="module")
+def control_plane(binaries, tmp_path_factory):
+    """etcd and the API server."""
     with ControlPlane(binaries, tmp_path_factory.mktemp("control-plane")) as plane:
         plane.start_api_server()
         yield plane

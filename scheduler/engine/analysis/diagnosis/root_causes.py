@@ -173,6 +173,12 @@ def _list_terms(affinity: PodAffinity | None) -> list[PodAffinityTerm]:
     return [*(affinity.required or ()), *(one.pod_affinity_term for one in affinity.preferred or ())]
 
 
+def list_terms(pod: Pod) -> list[PodAffinityTerm]:
+    """Return all of the pod's affinity and anti-affinity terms."""
+    affinity = pod.spec.affinity
+    return [*_list_terms(affinity.pod_affinity), *_list_terms(affinity.pod_anti_affinity)] if affinity else []
+
+
 def find_idle_selectors(state: SimulationState, pod: Pod) -> Iterator[str]:
     """Describe the spread and anti-affinity rules that select no pod at all."""
     rules = [
@@ -196,7 +202,7 @@ def find_idle_selectors(state: SimulationState, pod: Pod) -> Iterator[str]:
 
 def find_absent_kinds(state: SimulationState, pod: Pod) -> list[str]:
     """Return the kinds that the result for this pod depends on, and of which the state has no object."""
-    needed, snapshot, affinity = ["Node"], state.cluster.glance(), pod.spec.affinity
+    needed, snapshot = ["Node"], state.cluster.glance()
     for _, _, _, claim in claims.claims_of(pod, snapshot):
         if claim is None:
             needed.append("PersistentVolumeClaim")
@@ -211,7 +217,7 @@ def find_absent_kinds(state: SimulationState, pod: Pod) -> list[str]:
                 needed.append("CSIStorageCapacity")
         else:
             needed.append("PersistentVolume" if claim.spec.storage_class_name == "" else "StorageClass")
-    terms = [*_list_terms(affinity.pod_affinity), *_list_terms(affinity.pod_anti_affinity)] if affinity else []
+    terms = list_terms(pod)
     if any((one := term.namespace_selector) and (one.match_labels or one.match_expressions) for term in terms):
         needed.append("Namespace")
     if pod.spec.resource_claims:

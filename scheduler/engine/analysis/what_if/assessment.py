@@ -3,7 +3,6 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
-from typing import cast
 
 from msgspec.json import encode
 from msgspec.structs import replace
@@ -123,16 +122,17 @@ class Assessment:
     def _count_changed_workloads(self, disrupted: Collection[ObjectKey]) -> None:
         """Count the workloads that the run touched. The others are as in the baseline."""
         state, before = self.run.after, self.baseline.replicas
-        keys: dict[ObjectKey, set[str]] = {key: set() for key in (*self.required, *disrupted)}
+        keys = defaultdict[ObjectKey, set[str]](set, {key: set() for key in (*self.required, *disrupted)})
+        pods_after, pods_before = state.pods, self.run.before.pods
         for key in state.changes.objects:
             if key[0] in MANAGED:
                 keys.setdefault(self.finder.find_top(key), set())
-            elif key[0] == "Pod" and (pod := state.cluster.get(*key) or self.run.before.cluster.get(*key)):
-                keys.setdefault(self.finder.find_for_pod(cast(Pod, pod)), set()).add(cast(Pod, pod).key)
+            elif key[0] == "Pod" and (pod := pods_after.get(name := f"{key[1]}/{key[2]}") or pods_before.get(name)):
+                keys[self.finder.find_for_pod(pod)].add(name)
         for key, names in sorted(keys.items()):
             old = before.get(key)
             names.update(pod.key for pod in (old.pods if old else ()))
-            pods = [pod for name in sorted(names) if (pod := state.pod(name)) and is_active(pod)]
+            pods = [pod for name in sorted(names) if (pod := pods_after.get(name)) and is_active(pod)]
             found = count_replicas(state, key, pods, before=old, lost=self.lost, rejected=self._rejected)
             if old or found.pods or found.desired or key in self.required:
                 self.counts[key] = found

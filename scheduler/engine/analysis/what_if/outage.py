@@ -4,11 +4,13 @@ Source: v1.34.1 pkg/controller/{nodelifecycle,tainteviction} and kube-controller
 """
 
 from collections import defaultdict
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
 import msgspec
 
+from scheduler.engine.analysis.diagnosis.root_causes import list_terms
 from scheduler.engine.analysis.what_if.allocation import get_zone
 from scheduler.engine.analysis.what_if.assessment import Assessment, Outcome, summarize_damage
 from scheduler.engine.analysis.what_if.baseline import Baseline
@@ -20,9 +22,10 @@ from scheduler.engine.analysis.what_if.run import Run, needs_copy
 from scheduler.engine.clock import SECOND_US, to_rfc3339
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import age, count, list_some
+from scheduler.engine.framework.fixes.manifests import HOSTNAME
 from scheduler.engine.objects import Node, Pod, Taint
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.state.owners import is_orphan
+from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.policies import GRACE_US
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.taints import NO_EXECUTE, NO_SCHEDULE, tolerates
@@ -70,7 +73,8 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     pods = {name: [one.pod for one in run.after.cluster.pods_on(name) if is_active(one.pod)] for name in names}
     timetable = _plan_evictions(run.after, {name: pods[name] for name in run.order(names, pods.__getitem__)})
     run.disrupted.update({pod.key: pod for name in names for pod in pods[name]})
-    _play(run, names, timetable, together=len(names) > MAX_SEPARATE_NODES)
+    removable = _find_removable(baseline, run.disrupted.values()) if baseline.is_large else set()
+    _play(run, names, timetable, removable, together=len(names) > MAX_SEPARATE_NODES)
     assessment = Assessment(baseline, run, question.group_by)
     assessment.lost = frozenset(names)
     _explain_unreplaced(assessment, timetable)
@@ -141,7 +145,24 @@ def _get_toleration_seconds(pod: Pod) -> int | None:
     return 0 if is_stated else DEFAULT_TOLERATION_SECONDS
 
 
-def _play(run: Run, names: list[str], timetable: _Timetable, *, together: bool) -> None:
+def _find_removable(baseline: Baseline, pods: Iterable[Pod]) -> set[str]:
+    """Return the pods that would affect no other while terminating on a lost node. Deleting them is much faster."""
+    state = baseline.state
+    terms = (
+        term for one in baseline.replicas.values() for pod in one.pods[:1] + one.pods[-1:] for term in list_terms(pod)
+    )
+    if any(term.topology_key != HOSTNAME for term in terms):
+        return set()
+    limited = {one.namespace for one in state.objects("ResourceQuota")}
+    return {
+        pod.key
+        for pod in pods
+        if (controller_of(pod) or ("",))[0] == "ReplicaSet"
+        and not (state.cluster.pods[pod.key].has_volumes or pod.spec.resource_claims or pod.namespace in limited)
+    }
+
+
+def _play(run: Run, names: list[str], timetable: _Timetable, removable: set[str], *, together: bool) -> None:
     """With `together`, all nodes are tainted at once, which needs far fewer reconciles."""
     start_us, pods = run.after.now_us, dict(run.disrupted)
     taints = {name: 0 if together else seconds for name, seconds in timetable.taints.items()}
@@ -163,7 +184,11 @@ def _play(run: Run, names: list[str], timetable: _Timetable, *, together: bool) 
             _taint(run, name, [NO_SCHEDULE, NO_EXECUTE])
         fields: dict[str, Any] = {"metadata": {"deletionTimestamp": to_rfc3339(run.after.now_us)}, "status": _NOT_READY}
         for pod in evicted:
-            if (current := run.after.pod(pod.key)) and current.uid == pod.uid:
+            if (current := run.after.pod(pod.key)) is None or current.uid != pod.uid:
+                continue
+            if pod.key in removable:
+                run.evict(pod)
+            else:
                 run.change("patch", get_key("Pod", pod), fields)  # no kubelet confirms it, so the pod stays
                 if needs_copy(run.after, pod) and not _is_stateful(pod):
                     run.replace_pod(pod, f"{pod.name[:240]}-replacement")

@@ -41,7 +41,10 @@ class Replicas:
 
 
 def get_controller(pod: Pod) -> OwnerReference | None:
-    return next((one for one in pod.metadata.owner_references or () if one.controller), None)
+    for one in pod.metadata.owner_references or ():
+        if one.controller:
+            return one
+    return None
 
 
 def is_node_bound(pod: Pod) -> bool:
