@@ -4,8 +4,8 @@
     python -m scripts.check_mirror BIN_DIR agreement [--nodes 60] [--pods 600] [--most-allocated]
     python -m scripts.check_mirror BIN_DIR load [--nodes 1000] [--pods 10000]
 
-BIN_DIR holds etcd, kubectl and the Kubernetes servers. `load` lets the scheduler bind the pods at its default rate
-limit, then replaces each of them, and reports lag, memory and bytes stored. It needs Linux.
+BIN_DIR holds etcd, kubectl and the Kubernetes servers. `load` lets the scheduler bind a backlog of pods at its default
+rate limit, then replaces each pod, and reports lag, memory and bytes stored. It needs Linux.
 """
 
 import argparse
@@ -16,6 +16,7 @@ import sys
 import tempfile
 import threading
 import time
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -78,6 +79,29 @@ class Load:
             self.stored.update({key.rpartition("/")[2]: now for _, key in rows})
             seq = rows[-1][0] if rows else seq
 
+    def wait_for_bindings(self, number: int) -> None:
+        while len(self.bound) < number:
+            time.sleep(0.02)
+
+    def measure(self, numbers: range, step: Callable[[int], None]) -> dict[str, Any]:
+        """Call `step` for each pod, wait until its binding is stored, and return the figures of this phase."""
+        began, cpu, size, changes, memory = time.time(), self.read_usage()[1], measure_database(), self.changes, []
+        for number in numbers:
+            step(number)
+            if (number + 1) % (len(numbers) // 5) == 0:
+                memory.append(self.read_usage()[0])
+                print(f"{len(self.bound):,} pods bound, {len(self.stored):,} stored, {memory[-1]} MiB", flush=True)
+        self.plane.wait_until(lambda: len(self.stored) == len(self.bound) == numbers.stop)
+        bound, stored = (np.array([times[f"pod-{one}"] for one in numbers]) for times in (self.bound, self.stored))
+        return {
+            "bindings a second": round(len(numbers) / np.ptp(bound), 1),
+            "lag in seconds": {f"p{one}": round(np.percentile(stored - bound, one), 2) for one in (50, 95, 100)},
+            "watcher's share of a core": round((self.read_usage()[1] - cpu) / (time.time() - began), 2),
+            "MiB": memory,
+            "bytes per change": round((measure_database() - size) / (self.changes - changes)),
+            "load average": round(os.getloadavg()[1], 1),
+        }
+
     def read_usage(self) -> tuple[int, float]:
         """Return the watcher's resident MiB and CPU seconds."""
         fields = Path(f"/proc/{self.pid}/stat").read_text().split()
@@ -98,47 +122,35 @@ def check_load(plane: ControlPlane, options: argparse.Namespace) -> bool:
     from scheduler.selectors.mirrors import get_agreement
     from tests.cluster.mirror_check import NODES, PODS, Watch, build_node, build_pod, compare_with_list
 
-    rng, pods = random.Random(options.seed), options.pods or 10_000
-    for number in range(options.nodes or 1_000):
+    rng, nodes, pods = random.Random(options.seed), options.nodes or 1_000, options.pods or 10_000
+    for number in range(nodes):
         plane.request("POST", NODES, build_node(rng, f"node-{number}"))
-    plane.start_scheduler(rate_limited=True)
     with Watch(plane, "load", os.environ) as watch:
         load = Load(plane, watch.cluster.pk, watch.process.pid)
         threads = [threading.Thread(target=target, daemon=True) for target in (load.watch_pods, load.poll_database)]
         for thread in threads:
             thread.start()
-        began, memory, sizes, cpu = time.time(), [], [], load.read_usage()[1]
-        for number in range(2 * pods):
-            while number - len(load.bound) > BACKLOG:
-                time.sleep(0.02)
+        for number in range(pods):
             plane.request("POST", PODS, build_pod(rng, f"pod-{number}"))
-            if number >= pods:
-                plane.request("DELETE", f"{PODS}/pod-{number - pods}", {"gracePeriodSeconds": 0})
-            if (number + 1) % (pods // 5) == 0:
-                memory.append(load.read_usage()[0])
-                sizes.append((measure_database(), load.changes))
-                print(
-                    f"{number + 1:,} pods created, {len(load.stored):,} bindings stored, {memory[-1]} MiB", flush=True
-                )
-        plane.wait_until(lambda: len(load.stored) == len(load.bound) == 2 * pods)
-        seconds, cpu = time.time() - began, load.read_usage()[1] - cpu
+        plane.start_scheduler(rate_limited=True)
+        figures = {"binding": load.measure(range(pods), lambda number: load.wait_for_bindings(number + 1))}
+
+        def replace_pod(number: int) -> None:
+            load.wait_for_bindings(number - BACKLOG)
+            plane.request("POST", PODS, build_pod(rng, f"pod-{number}"))
+            plane.request("DELETE", f"{PODS}/pod-{number - pods}", {"gracePeriodSeconds": 0})
+
+        figures["replacing"] = load.measure(range(pods, 2 * pods), replace_pod)
         load.stopping.set()
         for thread in threads:
             thread.join()
         watch.wait_until_current()
         problems = list(compare_with_list(plane, watch.cluster))
-        agreement = get_agreement(watch.cluster)
-    lags = np.array([load.stored[name] - at for name, at in load.bound.items()])
-    figures: dict[str, Any] = {
-        "bindings a second": round(2 * pods / seconds, 1),
-        "lag in seconds": {f"p{share}": round(float(np.percentile(lags, share)), 2) for share in (50, 95, 100)},
-        "watcher's share of a core": round(cpu / seconds, 2),
-        "MiB while filling": memory[:5],
-        "MiB while replacing": memory[5:],
-        "bytes per change while replacing": round((sizes[-1][0] - sizes[4][0]) / (sizes[-1][1] - sizes[4][1])),
-        "agreement": repr(agreement),
-        "differences from a fresh list": len(problems),
-    }
+        figures["end"] = {
+            "bytes per change, over the whole run": round(measure_database() / (load.changes + nodes)),
+            "agreement": repr(get_agreement(watch.cluster)),
+            "differences from a fresh list": len(problems),
+        }
     print(json.dumps(figures, indent=2))
     return not problems
 
