@@ -150,6 +150,8 @@ def check_question(plane, seed):
 
 
 class Case:
+    is_partly_evicted = False
+
     def __init__(self, plane, seed):
         self.plane, self.kind, self.chance = plane, KINDS[seed % len(KINDS)], random.Random(seed)
         sizes = self.chance.choice([(1, 1, 1), (2, 2, 2), (2, 2, 1), (4, 1, 1)])
@@ -207,6 +209,13 @@ class Case:
             explanation = result["unknowns"][0]
         elif result["verdict"] == "fails" and "ok" in result["seeds"]:
             explanation = f"Podium reports the worst of its seeds, which gave {', '.join(result['seeds'])}."
+        elif self.is_partly_evicted and any("stops evicting" in one["cause"] for one in result["workloads"]):
+            explanation = "The node controller noticed one node before the others, and tainted it before it stopped."
+        if result["verdict"] != real:
+            causes = (f"{one['name']}: {one['cause']}" for one in result["workloads"] if one["after"] < one["before"])
+            self.note += (
+                f" [{'; '.join(causes)} Before: {dict(self.before)}, after: {dict(self.plane.count_running())}]"
+            )
         question = " ".join((self.kind, *self.arguments))
         return Comparison(question, result["verdict"], real, f"{result['summary']} {self.note}".strip(), explanation)
 
@@ -260,6 +269,7 @@ class Case:
         deadline = time.monotonic() + 10 * len(names) + 5
         while count_tainted("NoExecute") < len(names) and time.monotonic() < deadline:
             time.sleep(0.5)
+        self.is_partly_evicted = 0 < count_tainted("NoExecute") < len(names)
         self.note = f"[{count_tainted('NoExecute')} of {len(names)} nodes were tainted NoExecute.]"
         plane.settle(2 + 2 * QUIET_SECONDS)
         return self.is_unharmed()
@@ -291,7 +301,7 @@ class Case:
     def try_scale_up(self):
         """Adds one node fewer than Podium says, which must not be enough, and then the last one."""
         plane, like = self.plane, self.chance.choice(self.names)
-        extra = self._draw_workload("extra", ("1500m", "2", "3", "3", "7"))
+        extra = self._draw_workload("extra", ("1500m", "2", "3", "7"))
         extra["spec"]["replicas"] += self.chance.randint(2, 6)
         plane.apply(extra)
         plane.settle()

@@ -107,3 +107,9 @@ def test_surge_does_not_help_a_pod_that_is_tied_to_its_node():
 def test_a_pod_that_tolerates_the_cordon_and_returns_is_not_drained():
     web = deployment("web", 1, tolerations=[{"operator": "Exists"}], nodeSelector={HOSTNAME: "n1"})
     assert "returns to the drained node" in find(drain(*running(web, "n1")), "web").cause
+
+
+def test_a_replacement_may_lose_its_place_to_a_pod_that_was_pending():
+    objects = [node("n1"), *running(deployment("web", 1, "3"), "n1"), pod("waiting", cpu="2")]
+    result = ask(objects, "drain", nodes=("n1",), surge=1, seeds=0)
+    assert (result.verdict, set(result.seeds)) == ("fails", {"ok", "fails"})

@@ -23,7 +23,7 @@ from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import count, list_some
 from scheduler.engine.framework.profile import Profile
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import get_key
@@ -75,7 +75,7 @@ def compare_profiles(baseline: Baseline, question: Question, seed: int) -> Outco
     result.sides = [measure_side("current", current.after), measure_side("proposed", proposed.after)]
     result.allocation = compare_allocation(current.after, proposed.after, question.group_by)
     result.assumptions.append(
-        f"Both sides schedule {count(len(pods), 'pod')} from scratch, by priority and then by age, so neither is the "
+        f"Both sides schedule {count(len(pods), 'pod')} from scratch, in the same order, so neither is the "
         "present placement. DaemonSet pods, static pods and bound volumes stay where they are."
     )
     result.summary = _summarize(result, len(pods))
@@ -139,6 +139,7 @@ def _measure_lead(cycle: Cycle, node: str, rival: str) -> dict[str, int]:
 def _compare_workloads(baseline: Baseline, current: Run, proposed: Run) -> Result:
     before, after = count_all_replicas(current.after), count_all_replicas(proposed.after)
     result = Result("ok", unknowns=list(baseline.unknowns))
+    stranded: list[str] = []
     is_exhausted = current.is_exhausted or proposed.is_exhausted
     if is_exhausted:
         result.unknowns.append(f"A side did not end within {count(baseline.max_steps, 'step')} (--max-steps).")
@@ -154,13 +155,17 @@ def _compare_workloads(baseline: Baseline, current: Run, proposed: Run) -> Resul
             one.cause = describe_shortfall(proposed.after, key, after[key]) if key in after else "Preempted."
             result.verdict = "fails"
         elif new < min(settled.scheduled, settled.desired):
-            doubts.append("It runs now, but neither side places all of its pods from scratch.")
+            stranded.append(format_key(key))
         if doubts and one.status == "unaffected":
             one.status, one.cause = "unknown", doubts[0]
             result.unknowns.append(f"{format_key(key)}: {doubts[0]}")
         elif new > old:
             one.status, one.cause = "recovers", f"{count(new - old, 'more pod')} scheduled."
         result.workloads.append(one)
+    if stranded and not is_exhausted:
+        result.assumptions.append(
+            f"From scratch, neither side places all the pods that run now: {list_some(stranded)}."
+        )
     result.workloads = sort_workloads(result.workloads)
     return result
 

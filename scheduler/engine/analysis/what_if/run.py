@@ -1,7 +1,9 @@
 """A dry run that plays a change to its end, and records the steps so that a branch can repeat them."""
 
+import zlib
 from collections import defaultdict
 from collections.abc import Callable, Iterable
+from operator import attrgetter
 from typing import Any, Literal, TypeAlias
 
 import msgspec
@@ -9,10 +11,11 @@ import msgspec
 from scheduler.engine.admission.admission import assign_identity
 from scheduler.engine.analysis.dry_run import DryRun
 from scheduler.engine.analysis.expansion import ROLLOUT_US
-from scheduler.engine.analysis.what_if.replicas import build_sample_pod, is_node_bound
-from scheduler.engine.clock import SECOND_US, to_rfc3339
+from scheduler.engine.analysis.what_if.replicas import is_node_bound
+from scheduler.engine.clock import LATEST_US, SECOND_US, to_rfc3339
 from scheduler.engine.commands import (
     ActivatePods,
+    AdvanceClock,
     ChangeProfile,
     DeleteNodes,
     DeleteObject,
@@ -26,13 +29,13 @@ from scheduler.engine.events import CycleFinished, Event, ObjectAdded, ObjectDel
 from scheduler.engine.objects import ObjectKey, Pod, key_of, merge_patch
 from scheduler.engine.objects.base import get_key, namespace_of
 from scheduler.engine.objects.patch import reset_pod
-from scheduler.engine.queue.entry import UNSCHEDULABLE
+from scheduler.engine.queue.entry import UNSCHEDULABLE, QueuedPod
+from scheduler.engine.queue.heap import Heap
 from scheduler.engine.simulation.driver import Budget, Decide, Driver, Wait
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import objects
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.parts import Departures
-from scheduler.engine.state.work import Due
 from scheduler.engine.values.draw import draw
 from scheduler.engine.values.requests import CPU, MEMORY, pod_requests
 from scheduler.engine.volumes.claims import claims_named
@@ -42,7 +45,8 @@ Progress: TypeAlias = Callable[[str, int, int], None]
 Action = Literal["add", "update", "patch", "delete", "recreate", "initialize", "configure", "settle", "pause"]
 
 SMALLEST_FIRST, LARGEST_FIRST = 1, 2
-"""The seeds that order controllers by the size of their pods. Higher ones shuffle them."""
+"""The seeds that order pods by size. Higher ones shuffle them, and seed 0 is the plain simulation."""
+_OWNER_LEVELS = 3  # UnitedDeployment, Deployment, ReplicaSet
 _REPORT_EVERY = 200
 _NO_KEY = ("", "", "")
 
@@ -99,6 +103,8 @@ class Run(DryRun):
         self._claim_users: defaultdict[str, set[str]] | None = None
         self.after.seed += seed
         self.after.departures = _NoDepartures()
+        if seed:
+            self._vary_queue_order()
 
     # --- changes ------------------------------------------------------------------------------------------------------
 
@@ -148,13 +154,13 @@ class Run(DryRun):
 
     def wait_until(self, at_us: int) -> None:
         """Schedule and reconcile until this virtual time."""
-        self._order_controllers()
+        self._let_controllers_start(at_us)
         self._drive(lambda state: min(state.next_timer_us or at_us, at_us) if state.now_us < at_us else None)
 
     def settle(self) -> None:
         """Run until nothing changes any more, or until the budget is spent."""
         self.steps.append(Step(self.after.now_us, "settle"))
-        self._order_controllers()
+        self._let_controllers_start()
         patience_us, retried = self.after.now_us + ROLLOUT_US, None
         while not self.is_exhausted:
             self._drive(lambda state: state.next_timer_us if _is_busy(state, patience_us) else None)
@@ -193,15 +199,27 @@ class Run(DryRun):
         waiting = {controller_of(one.pod) or one.key: one.key for one in self.after.queue.lane(UNSCHEDULABLE)}
         self.apply([ActivatePods(tuple(waiting.values()))])
 
-    def _order_controllers(self) -> None:
-        """Real controllers work concurrently, so each seed lets another one create its pods first."""
-        if not self.seed:
-            return
-        state, due = self.after, self.after.work.reconciles.dump()
-        state.work.reconciles = Due()
-        state.work.reconciles.load(
-            self.order(due, lambda one: [pod] if (pod := build_sample_pod(state, one[0])) else [])
-        )
+    def _vary_queue_order(self) -> None:
+        """Pods of one priority reach the real queue in no fixed order, so each further seed takes them in its own."""
+
+        def rank(queued: QueuedPod) -> tuple[int, float]:
+            if queued.key not in ranks:
+                size, number = _measure(queued.pod), zlib.crc32(queued.key.encode())
+                place = {SMALLEST_FIRST: size, LARGEST_FIRST: -size}.get(self.seed, draw(self.seed, number, 0, 2**32))
+                ranks[queued.key] = -queued.pod.priority, place
+            return ranks[queued.key]
+
+        ranks: dict[str, tuple[int, float]] = {}
+        queue, waiting = self.after.queue, self.after.queue.active.in_order()
+        queue.active = Heap(lambda first, second: rank(first) < rank(second), attrgetter("key"))
+        queue.active.heapify(waiting)
+
+    def _let_controllers_start(self, until_us: int = LATEST_US) -> None:
+        """With a further seed, replacements compete with the pods that were Pending already."""
+        state = self.after
+        self._react()
+        if self.seed and state.open_cycle is None and not self.is_exhausted and state.now_us < until_us:
+            self.apply([AdvanceClock(min(state.now_us + _OWNER_LEVELS * state.settings.controller_us, until_us))])
 
     def order(self, items: Iterable[Any], get_pods: Callable[[Any], Iterable[Pod]]) -> list[Any]:
         """Return the items in the order of this run's seed."""
