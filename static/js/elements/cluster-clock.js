@@ -8,12 +8,13 @@ const MINUTE_US = 60_000_000;
 class ClusterClock extends HTMLElement {
   start(store, { base }) {
     this.base = base;
+    this.date = h('span', { class: 'hide-s' });
     this.hours = h('span');
     this.whole = h('span');
     this.millis = h('span', { class: 'hide-s' });
     this.event = h('a', { class: 'hide-m', title: 'Permanent link to this event' });
     this.replaceChildren(
-      h('span', { title: store.state.cluster.start_us ? 'Virtual time since the simulation started' : 'Time in UTC' }, this.hours, this.whole, this.millis),
+      h('span', { title: store.state.cluster.start_us ? 'Virtual time since the simulation started' : 'Time in UTC' }, this.date, this.hours, this.whole, this.millis),
       this.event,
     );
   }
@@ -23,7 +24,9 @@ class ClusterClock extends HTMLElement {
     this.drawn = cluster;
     const text = clock(cluster.now_us, cluster.start_us);
     const split = text.indexOf(':') + 1;
-    setText(this.hours, text.slice(0, split));
+    const time = text.lastIndexOf(' ') + 1; // a mirror's clock begins with the date
+    setText(this.date, text.slice(0, time));
+    setText(this.hours, text.slice(time, split));
     setText(this.whole, text.slice(split, -4));
     setText(this.millis, text.slice(-4));
     const young = cluster.now_us - cluster.start_us < MINUTE_US; // the milliseconds are all that moves

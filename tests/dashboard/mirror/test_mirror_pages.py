@@ -134,3 +134,8 @@ def test_the_import_page_creates_a_mirror_for_the_runner(admin_client, api, sett
     assert Mirror.objects.values_list("context", "managed").get() == ("prod", True)
     for path in set(PAGES) - {"nodes/big/"}:
         assert admin_client.get(f"/c/prod/{path}").status_code == 200, path
+
+
+def test_fixes_are_found_for_a_pod_that_really_failed(admin_client, feed):
+    fixes = admin_client.get("/c/prod/pods/default/huge/fixes.json").json()["fixes"]
+    assert "fits" in {one["outcome"] for one in fixes}
