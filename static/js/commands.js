@@ -16,7 +16,7 @@ export function blocked(state, name) {
   return '';
 }
 
-const isMirror = () => Boolean(globalThis.document?.documentElement.dataset.mirror);
+const isMirror = () => Boolean(globalThis.document?.documentElement?.dataset.mirror);
 const ON_A_BRANCH = ['step', 'step-phase', 'event', 'advance', 'cordon', 'uncordon'];
 
 export const LOG_IN = 'Log in to step, run or branch.';

@@ -79,7 +79,7 @@ def test_every_page_says_that_a_mirror_is_stale_and_needs_a_login(admin_client, 
 def test_the_mirror_page_has_the_rate_the_gaps_and_a_way_to_any_time(admin_client, feed):
     text = admin_client.get("/c/prod/mirror/").text
     assert "33% of 3 bindings" in text
-    assert "nodes were listed again" in text
+    assert "a new list of nodes" in text
     assert admin_client.get("/c/prod/marks.json").json()["marks"][-1]["sign"] == "gap"
     cycles = admin_client.get("/c/prod/mirror/?time=2026-01-01T00:00:25", follow=True)
     assert [(row["record"].pod, row["clock"]) for row in cycles.context["rows"]] == [
