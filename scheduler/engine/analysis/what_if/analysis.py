@@ -158,7 +158,7 @@ class Analysis:
         result.summary = {
             "ok": f"The loss of any one {label} is survived ({count(len(parts), 'domain')}).",
             "fails": f"The loss of {share} is not survived.",
-            "unknown": f"For {share}, something that matters is not simulated.",
+            "unknown": f"The outcome is unknown for {share}.",
         }[result.verdict]
         return task, result
 

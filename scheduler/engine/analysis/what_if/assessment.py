@@ -352,4 +352,7 @@ def summarize_damage(result: Result) -> str:
         first = result.blockers[0]
         more = f" and {len(result.blockers) - 1:,} more" if len(result.blockers) > 1 else ""
         parts.insert(0, f"blocked by {first.title}{more}")
-    return ", ".join(parts) or "something that matters is not simulated"
+    is_exhausted = any("--max-steps" in text for text in result.unknowns)
+    return ", ".join(parts) or (
+        "the step budget ran out" if is_exhausted else "something that matters is not simulated"
+    )

@@ -76,7 +76,13 @@ class Baseline:
         self._review()
 
     def start_run(self, stage: str, seed: int = 0) -> Run:
-        return Run(self.state, max_steps=self.max_steps, seed=seed, progress=self.progress, stage=stage)
+        run = Run(self.state, max_steps=self.max_steps, seed=seed, progress=self.progress, stage=stage)
+        run.hopeless = self.pending
+        return run
+
+    @cached_property
+    def pending(self) -> frozenset[str]:
+        return frozenset(pod.key for one in self.replicas.values() for pod in one.pending)
 
     @cached_property
     def is_large(self) -> bool:

@@ -24,7 +24,7 @@ from scheduler.engine.state.owners import is_orphan
 from scheduler.engine.state.state import SimulationState
 
 STUCK_US = 600 * SECOND_US
-MAX_SEPARATE_NODES = 20
+MAX_SEPARATE_NODES, MAX_RETRIES = 20, 100
 
 
 def simulate_drain(baseline: Baseline, question: Question, seed: int) -> Outcome:
@@ -49,7 +49,7 @@ def simulate_drain(baseline: Baseline, question: Question, seed: int) -> Outcome
     else:
         cordon_nodes(run, names)
         assessment.cordoned = frozenset(names)
-        for wave in split_into_waves([name for name in names if name not in refused]):
+        for wave in split_into_waves(baseline, [name for name in names if name not in refused]):
             evict_pods(assessment, wave)
     run.settle()
     if lost := [pod.key for pod in run.disrupted.values() if _list_empty_dirs(pod) and not is_node_bound(pod)]:
@@ -67,9 +67,13 @@ def simulate_drain(baseline: Baseline, question: Question, seed: int) -> Outcome
     return outcome
 
 
-def split_into_waves(names: Sequence[str]) -> list[Sequence[str]]:
-    """kubectl takes one node at a time. Many are taken at once, which changes only the order of the new pods."""
-    return [names] if len(names) > MAX_SEPARATE_NODES else [[name] for name in names]
+def split_into_waves(baseline: Baseline, names: Sequence[str]) -> list[Sequence[str]]:
+    """kubectl takes one node at a time. Taking all at once changes only the order of the new pods.
+
+    It is much faster with many nodes, or with many Pending pods, which every wave wakes.
+    """
+    is_slow = len(names) > MAX_SEPARATE_NODES or len(names) * len(baseline.pending) > MAX_RETRIES
+    return [names] if is_slow else [[name] for name in names]
 
 
 def cordon_nodes(run: Run, names: Iterable[str]) -> None:

@@ -23,6 +23,7 @@ from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Invalid
+from scheduler.engine.explain.unknown import is_unsupported
 from scheduler.engine.formatting import count, list_some
 from scheduler.engine.framework.profile import Profile
 from scheduler.engine.objects import Pod
@@ -88,6 +89,7 @@ def _start_side(
 ) -> Run:
     """Controllers are off, because both sides must have the very same pods."""
     run = baseline.start_run(stage, seed)
+    run.hopeless = ()
     plain = msgspec.to_builtins(settings) | {"controllers": False}
     run.change("configure", body={"configuration": configuration, "settings": plain})
     for pod in pods:
@@ -150,7 +152,10 @@ def _compare_workloads(baseline: Baseline, current: Run, proposed: Run) -> Resul
         doubts = [
             text for pod in pods[:1] if pod.key in proposed.bound for text in unknowns.doubt_placement(proposed, pod)
         ]
-        if new < min(old, settled.desired) and not is_exhausted:
+        messages = (proposed.after.last_message(pod.key) for pod in pods if not pod.node_name)
+        if new < old and (unsupported := next(filter(is_unsupported, messages), "")):
+            doubts.append(unsupported)
+        elif new < min(old, settled.desired) and not is_exhausted:
             one.status = "degraded" if new else "down"
             one.cause = describe_shortfall(proposed.after, key, after[key]) if key in after else "Preempted."
             result.verdict = "fails"

@@ -2,7 +2,7 @@
 
 import zlib
 from collections import defaultdict
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from operator import attrgetter
 from typing import Any, Literal, TypeAlias
 
@@ -96,6 +96,7 @@ class Run(DryRun):
         self.shared_claims: dict[tuple[str, str], str] = {}
         self.decide: Decide | None = None
         self.awaits_replicas = True
+        self.hopeless: Collection[str] = ()  # Pending pods that only a cluster event retries
         self._keeps_events = keep_events
         self._latest: dict[str, Pod] = {}
         self._gone: list[tuple[Pod, str]] = []
@@ -196,7 +197,8 @@ class Run(DryRun):
 
     def _retry_unschedulable(self) -> None:
         """Stand in for the queue's periodic flush. A controller's pods are alike, so one of them is tried."""
-        waiting = {controller_of(one.pod) or one.key: one.key for one in self.after.queue.lane(UNSCHEDULABLE)}
+        found = self.after.queue.lane(UNSCHEDULABLE)
+        waiting = {controller_of(one.pod) or one.key: one.key for one in found if one.key not in self.hopeless}
         self.apply([ActivatePods(tuple(waiting.values()))])
 
     def _vary_queue_order(self) -> None:

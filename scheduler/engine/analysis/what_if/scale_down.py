@@ -267,30 +267,26 @@ def _replay(baseline: Baseline, question: Question, plan: list[str], seed: int) 
     assessment.excused = {pod.key for pod in pods if not _needs_room(pod) and not is_node_bound(pod)}
     assessment.excused |= {key for key, pod in run.before.pods.items() if pod.priority < EXPENDABLE_BELOW}
     drain.cordon_nodes(run, plan)
-    for wave in [plan] if seed else drain.split_into_waves(plan):
-        if not drain.evict_pods(assessment, wave):
-            break
-        if not baseline.is_large:
-            drain.delete_nodes(run, wave)
-    if not assessment.blockers:
-        drain.delete_nodes(run, [name for name in plan if run.after.cluster.get("Node", "", name)])
+    if all(drain.evict_pods(assessment, wave) for wave in ([plan] if seed else drain.split_into_waves(baseline, plan))):
+        drain.delete_nodes(run, plan)
     outcome = assessment.finish()
     return outcome, _find_culprits(baseline, outcome.result, plan) if outcome.result.verdict == "fails" else {}
 
 
 def _find_culprits(baseline: Baseline, result: Result, plan: list[str]) -> dict[str, str]:
-    """Blame the last nodes that held pods of a workload that failed, as many as the missing pods would fill."""
+    """Blame the last node that held a pod of each failed workload; in a large cluster, one for each missing pod."""
     if blockers := [one for one in result.blockers if one.node in plan]:
-        return {blockers[-1].node: f"In the replay, {blockers[-1].title} blocks the drain. {blockers[-1].cause}"}
+        return {one.node: f"In the replay, {one.title} blocks the drain. {one.cause}" for one in blockers}
     state, finder = baseline.state, WorkloadFinder(baseline.state)
     failed = {one.key: one for one in result.workloads if one.status in FAILING}
-    missing = sum(max(one.before - one.after, 1) for one in failed.values()) if baseline.is_large else 1
+    missing = Counter({key: max(one.before - one.after, 1) if baseline.is_large else 1 for key, one in failed.items()})
     culprits = {}
     for name in reversed(plan):
-        found = [failed[key] for one in state.cluster.pods_on(name) if (key := finder.find_for_pod(one.pod)) in failed]
-        if found and missing > 0:
-            culprits[name] = f"Without it, the replay leaves {found[0].title} {found[0].status}. {found[0].cause}"
-            missing -= len(found)
+        keys = [key for one in state.cluster.pods_on(name) if missing[key := finder.find_for_pod(one.pod)] > 0]
+        if keys:
+            first = failed[keys[0]]
+            culprits[name] = f"Without it, the replay leaves {first.title} {first.status}. {first.cause}"
+            missing.subtract(keys)
     return culprits or dict.fromkeys(plan[-1:], f"Without it, the replay fails: {summarize_damage(result)}.")
 
 

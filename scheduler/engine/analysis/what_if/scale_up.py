@@ -94,6 +94,7 @@ class _Search:
     def _run(self, copies: Copies, seed: int) -> _Trial:
         baseline, release = self._baseline, self._question.release
         run = baseline.start_run(f"Trying {count(sum(copies), 'more node')}", seed)
+        run.hopeless = ()
         assessment = Assessment(baseline, run, self._question.group_by)
         turns = zip_longest(*([name] * number for name, number in zip(self._like, copies, strict=True)))
         originals = [name for turn in turns for name in turn if name]
