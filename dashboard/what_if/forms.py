@@ -17,7 +17,7 @@ _NAME = re.compile(r"[a-z0-9][a-z0-9.-]*")
 
 
 def read_fields(
-    data: QueryDict, upload: UploadedFile | None, cluster: Cluster, configuration: dict[str, Any]
+    data: QueryDict, upload: "UploadedFile[bytes] | None", cluster: Cluster, configuration: dict[str, Any]
 ) -> dict[str, Any]:
     """`configuration` is the cluster's, which a preset is applied to. Raises Invalid."""
     fields: dict[str, Any] = {"kind": data.get("kind", "")}
@@ -49,7 +49,7 @@ def _split_names(text: str) -> list[str]:
     return text.replace(",", " ").split()
 
 
-def _read_upload(upload: UploadedFile) -> str:
+def _read_upload(upload: "UploadedFile[bytes]") -> str:
     try:
         return str(
             upload.read(MAX_TEXT_BYTES + 4).decode(

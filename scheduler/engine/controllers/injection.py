@@ -26,6 +26,8 @@ def find_injected(pod: Pod, expected: Pod) -> Map:
         injected["nodeSelector"] = selector
     if pod.spec.scheduler_name != expected.spec.scheduler_name:
         injected["schedulerName"] = pod.spec.scheduler_name
+    if pod.priority != expected.priority and not expected.spec.priority_class_name:  # a default class is missing
+        injected["priority"] = pod.priority
     own = stated.get("tolerations", [])
     tolerations = actual.get("tolerations", ())
     if added := [
@@ -82,5 +84,7 @@ def inject(spec: Map, injected: Map) -> None:
             spec[field] = {**(value or {}), **(spec.get(field) or {})}
         elif field == "tolerations":
             spec[field] = [*(spec.get(field) or ()), *(value or ())]
+        elif field == "priority" and spec.get("priorityClassName"):
+            continue
         elif field == "schedulerName" or not spec.get(field):
             spec[field] = value

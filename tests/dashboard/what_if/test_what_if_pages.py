@@ -64,6 +64,8 @@ def test_a_job_has_a_task_per_domain_and_seed_and_gives_the_commands_answer(clus
     assert (result["verdict"], result["summary"]) == ("fails", direct.summary)
     page = operator.get(f"{PAGE}{job.pk}/")
     assert page.context["charts"]["heatmap"]["rows"][0]["cells"][1] == {"status": "down", "text": "down 0/1"}
+    branch = what_if.open_branch(what_if.get_job(cluster, job.pk), "c")
+    assert [node.name for node in store.state_at(branch.pk).objects("Node") if node.taints] == ["c1"]
     assert Cluster.objects.get(pk=cluster.pk).seq == cluster.seq
 
 

@@ -182,3 +182,10 @@ def test_an_extender_makes_a_recovery_unknown():
 def test_a_question_about_no_node_is_an_error(fields):
     with pytest.raises(Invalid):
         ask(zoned_nodes(), "outage", **fields)
+
+
+def test_a_replacement_keeps_the_priority_of_a_default_class_that_the_input_lacks():
+    objects = running(deployment("web", 1, "3"), "a1")
+    objects[-1]["spec"]["priority"] = 100
+    result = ask([node("a1", "a"), node("b1", "b"), pod("low", "b1", "3"), *objects], "outage", **LOSE_A)
+    assert (find(result, "web").status, find(result, "low").status) == ("recovers", "down")

@@ -67,11 +67,17 @@ def simulate_scale_down(baseline: Baseline, question: Question, seeds: int) -> O
             kept |= culprits
             plan, outcome, seed = [name for name in plan if name not in culprits], None, 0
         else:
-            outcome, seed = outcome or found, seed + 1
+            is_worse = outcome is None or (outcome.result.verdict == "ok" != found.result.verdict)
+            outcome, seed = found if is_worse else outcome, seed + 1
+            if found.result.verdict != "ok":
+                break
+    assert outcome is not None
     result = outcome.result
     result.nodes_removed = result.nodes_affected = plan
     result.nodes_kept = [Finding("Node", "", name, cause) for name, cause in sorted(kept.items())]
-    result.lower_bound, result.seeds, outcome.repeat = lower_bound, [result.verdict] * seed, False
+    result.lower_bound, outcome.repeat = lower_bound, False
+    result.seeds = ["ok"] * (seed - 1)
+    result.seeds.append(result.verdict)
     result.summary = _summarize(result)
     result.assumptions.append(
         "Pods move by the rules of cluster-autoscaler and Karpenter. Utilization thresholds and the minimum sizes of "
