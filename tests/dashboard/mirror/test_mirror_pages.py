@@ -7,7 +7,7 @@ import pytest
 from django.contrib.auth.models import User
 from django.utils import timezone
 
-from scheduler.models import Cluster
+from scheduler.models import Cluster, Pod
 from scheduler.models.mirror import Mirror
 from scheduler.services.retention import prune_history
 from tests.manifests.api_server import api  # noqa: F401
@@ -139,3 +139,10 @@ def test_the_import_page_creates_a_mirror_for_the_runner(admin_client, api, sett
 def test_fixes_are_found_for_a_pod_that_really_failed(admin_client, feed):
     fixes = admin_client.get("/c/prod/pods/default/huge/fixes.json").json()["fixes"]
     assert "fits" in {one["outcome"] for one in fixes}
+
+
+def test_the_admin_cannot_change_a_mirror(admin_client, feed):
+    before, pod = feed.cluster.seq, Pod.objects.get(name="best")
+    page = admin_client.post(f"/admin/scheduler/pod/{pod.pk}/delete/", {"post": "yes"}, follow=True)
+    assert "read-only" in page.text
+    assert feed.cluster.seq == before
