@@ -79,7 +79,7 @@ def test_templates_have_no_inline_code_or_style():
         if "admin" in template.parts:
             continue
         text = template.read_text()
-        if template.match("problems/report.html"):  # a standalone file that the dashboard never serves
+        if template.name == "report.html":  # a standalone file that the dashboard never serves
             text = text.replace("<style>", "", 1)
         assert not re.search(r"\sstyle=|\son[a-z]+=\"|<style|<script(?![^>]*\ssrc=)", text), template
 

@@ -2,6 +2,7 @@
 // The page of a what-if result: follows the job until it ends, then draws the charts.
 import { drawWhole, token } from '../charts/plot.js';
 import { buildBars, buildHeatmap } from '../charts/what-if.js';
+import { plural } from '../format.js';
 
 const FIRST_MS = 150;
 const EVERY_MS = 1000;
@@ -21,7 +22,7 @@ async function follow(panel, wait) {
   if (stage) stage.textContent = progress?.stage ?? 'The server does not answer. Retrying…';
   if (progress?.done && bar && status) {
     Object.assign(bar, { max: progress.total, value: progress.done });
-    const text = `${progress.done} of ${progress.total} tasks done`;
+    const text = `${progress.done} of ${plural(progress.total, 'task')} done`;
     if (status.textContent !== text) status.textContent = text;
   }
   setTimeout(follow, wait, panel, Math.min(wait * 1.5, EVERY_MS));

@@ -152,7 +152,9 @@ class Analysis:
         result.depends_on_ties = any(part.depends_on_ties for _, part in parts)
         result.assumptions = list(dict.fromkeys(text for _, part in parts for text in part.assumptions))
         if others := [node.name for node in list_nodes(self.simulation) if label not in node.labels]:
-            result.assumptions.append(f"Nodes without the label {label} are never lost: {list_some(others)}.")
+            result.assumptions.append(
+                f"These nodes are never lost, because they lack the label {label}: {list_some(others)}."
+            )
         names = [one.name for one in result.domains if one.verdict == result.verdict]
         share = f"{len(names):,} of {count(len(parts), 'domain')} ({list_some(names)})"
         result.summary = {
@@ -187,9 +189,9 @@ def _merge_seeds(runs: Sequence[tuple[Task, Result]]) -> tuple[Task, Result]:
     result = msgspec.structs.replace(result, assumptions=list(result.assumptions))
     result.seeds = result.seeds or [one.verdict for _, one in runs]
     if len(verdicts := Counter(result.seeds)) > 1:
-        result.depends_on_ties = True
+        result.depends_on_ties, tried = True, count(len(result.seeds), "seed")
         result.summary += (
-            f" It depends on ties or ordering: {verdicts[result.verdict]} of {len(result.seeds)} seeds end this way."
+            f" It depends on ties or ordering: this is the verdict in {verdicts[result.verdict]} of {tried}."
         )
     return task, result
 

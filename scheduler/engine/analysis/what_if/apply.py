@@ -86,7 +86,8 @@ def _count_admitted(state: Simulation, pod: Pod, limit: int) -> int:
 
 def _summarize(result: Result) -> str:
     if result.verdict != "ok":
-        return f"The release {'does not' if result.verdict == 'fails' else 'may not'} fit: {summarize_damage(result)}."
+        outcome = "does not fit" if result.verdict == "fails" else "may not fit"
+        return f"The release {outcome}: {summarize_damage(result)}."
     statuses = Counter(one.status for one in result.workloads)
     parts = [f"{count(statuses[one], 'workload')} {one}" for one in ("created", "updated") if statuses[one]]
     parts += [f"{count(len(result.preempted), 'pod')} preempted and replaced"] if result.preempted else []

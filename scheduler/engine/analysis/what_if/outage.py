@@ -128,7 +128,7 @@ def _get_interval(zones: dict[tuple[str, str], list[bool]], zone: tuple[str, str
     if size > LARGE_ZONE_NODES:
         return SLOW_NODE_SECONDS, ""
     return 0, (
-        f"{down} of the {size} nodes in {f'zone {zone[1]}' if zone[1] else 'the cluster'} are down. From 55% of "
+        f"{f'Zone {zone[1]}' if zone[1] else 'The cluster'} has {down} of {count(size, 'node')} down. From 55% of "
         f"at most {LARGE_ZONE_NODES} nodes, the node controller stops evicting, so its pods are not replaced."
     )
 

@@ -21,7 +21,7 @@ from scheduler.engine.controllers.making import context_of
 from scheduler.engine.controllers.unapplied import needs_initializing
 from scheduler.engine.controllers.writing import counted, status_of
 from scheduler.engine.errors import Invalid, aggregate
-from scheduler.engine.formatting import capitalize, list_some, strip_markup
+from scheduler.engine.formatting import capitalize, count, list_some, strip_markup
 from scheduler.engine.objects import ObjectKey, Workload, api_kind, decode, key_of, kind_of
 from scheduler.engine.objects.admitting import ResourceQuota
 from scheduler.engine.objects.base import get_key, read_field
@@ -195,7 +195,7 @@ def _autoscale(assessment: Assessment, key: ObjectKey, manifest: Map, release: R
             spec = manifest.get("spec") or {}
             replicas = max(min(spec.get("replicas", 1), high or spec.get("replicas", 1)), low)
             assessment.assumptions.append(
-                f"{format_key(key)} is tried with {replicas:,} replicas. Its {one['kind']} may scale it further."
+                f"{format_key(key)} is tried with {count(replicas, 'replica')}. Its autoscaler may add more."
             )
             return {**manifest, "spec": {**spec, "replicas": replicas}}
     return manifest
@@ -301,7 +301,7 @@ def _check_object_quotas(assessment: Assessment, release: Release) -> None:
     )
     for (group, kind, namespace), number in others.items():
         for quota, text in _find_exceeded(run.after, namespace, group, kind, 0, number):
-            assessment.unknowns.append(f"If its {kind} objects are new, the release exceeds quota {quota}: {text}.")
+            assessment.unknowns.append(f"If each {kind} is new, the release exceeds quota {quota}: {text}.")
 
 
 def _find_exceeded(
