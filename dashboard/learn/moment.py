@@ -124,6 +124,7 @@ def _waiting(simulation: Simulation) -> list[str]:
 def _chosen(settings: Settings) -> Manifest:
     """What differs from the defaults."""
     usual = Settings()
+    settings = msgspec.structs.replace(settings, omissions=msgspec.UNSET)  # they can name the user's files
     return {name: value for name, value in msgspec.to_builtins(settings).items() if value != getattr(usual, name)}
 
 

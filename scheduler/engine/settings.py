@@ -29,6 +29,7 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     and all such errors are reported together; off, the first one ends the attempt.
     `controllers`: workloads make, keep and delete their pods. A controller looks `controller_us` after a change;
     a pod that it owns is ready `ready_us` after it was bound.
+    `omissions`: what the import had to leave out, such as unknown plugins. They rule out a what-if verdict of `ok`.
     """
 
     cycle_us: int = 10_000
@@ -48,6 +49,7 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ready_us: int = SECOND_US
     kube_version: str | msgspec.UnsetType = msgspec.UNSET
     kube_version_source: str | msgspec.UnsetType = msgspec.UNSET
+    omissions: tuple[str, ...] | msgspec.UnsetType = msgspec.UNSET
 
     @property
     def behavior(self) -> Behavior:
@@ -82,7 +84,7 @@ def with_controllers(settings: Settings, of: Settings) -> Settings:
     """Presets are about the scheduler: controllers and the version stay as they are in `of`."""
     kept = {
         name: getattr(of, name)
-        for name in ("controllers", "controller_us", "ready_us", "kube_version", "kube_version_source")
+        for name in ("controllers", "controller_us", "ready_us", "kube_version", "kube_version_source", "omissions")
     }
     return msgspec.structs.replace(settings, **kept)
 

@@ -65,7 +65,7 @@ def executor_now() -> Literal["celery", "in_process"]:
     return "celery" if alive("worker") else "in_process"
 
 
-def _worker_arrives(sender: object = None, **_: object) -> None:
+def announce_worker(sender: object = None, **_: object) -> None:
     global _worker
     _worker = Presence("worker").start()
 
@@ -76,5 +76,5 @@ def _worker_leaves(**_: object) -> None:
 
 
 _worker: Presence | None = None
-worker_ready.connect(_worker_arrives)
+worker_ready.connect(announce_worker)
 worker_shutting_down.connect(_worker_leaves)

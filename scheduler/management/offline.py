@@ -31,6 +31,7 @@ from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.live.kubeconfig import Context
 from scheduler.manifests.live.lists import read_live
 from scheduler.manifests.locate import field_line
+from scheduler.manifests.omissions import SKIPPED_INPUT
 from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import DUPLICATE_KEY, Manifest, Progress, Reader
 from scheduler.manifests.sources import Budget, Source, opened, sources_of
@@ -124,7 +125,7 @@ def read(
 
     The manifests are a list unless `lazy` is set.
     """
-    configuration, profiles, warnings = _load_configuration(config)
+    configuration, profiles, warnings = load_configuration(config)
     reader = Reader(DEFAULT, progress, webhooks=False)
     try:
         if isinstance(filenames, Context):
@@ -146,7 +147,7 @@ def read(
         warnings.append("--config overrides the scheduler configuration in the input.")
     if errors:
         warnings += [error.removeprefix("error: ") for error in errors]
-        warnings.append("Invalid input was skipped, so results may differ from the cluster.")
+        warnings.append(SKIPPED_INPUT)
     manifests = LazyManifests(reader.entries) if lazy else [entry.manifest for entry in reader.entries.values()]
     if not manifests:
         raise Unreadable([f"error: {', '.join(reader.report.files)}: no objects relevant to scheduling found"])
@@ -182,10 +183,12 @@ def read_stored(name: str, config: Path | None, kube_version: str = "") -> Input
     with store.reading(cluster.pk, cluster.seq) as stored:
         configuration, settings = stored.configuration, msgspec.structs.replace(stored.settings, controllers=False)
     settings = set_version(settings, kube_version)
+    warnings = list(settings.omissions or ())
     if config:
         configuration = read_configuration(config)[0]
+        warnings += load_configuration(config)[2]
     manifests, profiles = list(cluster_objects(cluster)), Profiles.recorded(configuration, settings.behavior)
-    notes = [f"warning: {one}" for one in notices(manifests, profiles.by_name)]
+    notes = [f"warning: {one}" for one in (*warnings, *notices(manifests, profiles.by_name))]
     if hasattr(cluster, "mirror"):
         notes += [f"warning: {one}" for one in cluster.mirror.warnings]
         if cluster.mirror.is_stale:
@@ -202,14 +205,14 @@ def check_namespace(simulation: Simulation, namespace: str) -> None:
 
 def read_configuration(path: Path | None) -> tuple[dict[str, Any], Profiles]:
     """The document and its profiles. Raises Unreadable."""
-    document = _load_configuration(path)[0]
+    document = load_configuration(path)[0]
     try:
         return document, Profiles.from_configuration(document)
     except Invalid as error:
         raise Unreadable([f"error: {path}: {error}"]) from None
 
 
-def _load_configuration(path: Path | None) -> tuple[dict[str, Any], Profiles, list[str]]:
+def load_configuration(path: Path | None) -> tuple[dict[str, Any], Profiles, list[str]]:
     if path is None:
         return {}, Profiles.default(), []
     try:

@@ -66,5 +66,5 @@ def _sweep() -> None:
 def prepare_process() -> list[str]:
     """Make this process one that serves the what-if queue only, and return the options for Celery."""
     os.nice(NICENESS)
-    worker_ready.disconnect(presence._worker_arrives)  # steps must not count on this process
+    worker_ready.disconnect(presence.announce_worker)  # steps must not count on this process
     return ["--pool=solo", f"--queues={what_if_tasks.QUEUE}"]

@@ -7,6 +7,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 
+import msgspec
 from django.db import OperationalError
 
 from scheduler.engine.analysis.dry_run import DryRun
@@ -28,6 +29,7 @@ from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME, demo_manifests, ro
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.live.kubeconfig import Context
 from scheduler.manifests.live.lists import read_live
+from scheduler.manifests.omissions import SKIPPED_INPUT, select_omissions
 from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import TOLD_EVERY, Progress, Reader
 from scheduler.manifests.report import Notice, Report
@@ -40,6 +42,8 @@ from scheduler.services.clusters import BeforeCommit, checked, cluster_create
 from scheduler.services.commit import execute
 
 ONE_CYCLE_A_SECOND = 0.01  # a cycle takes 10 ms of virtual time: the first run can be watched
+ANONYMOUS_OMISSION = "Part of the original input is not simulated; see the import report."
+MAX_OMISSIONS = 20
 
 
 @dataclass(frozen=True)
@@ -90,9 +94,16 @@ def cluster_import(
         if anonymise and reader.configurations:
             reader.configurations.clear()
             reader.report.warnings.append(Notice("The scheduler configuration cannot be anonymised and is not used."))
-        return _import(
-            name, reader, reader.build_settings(kube_version), wanted, replace, actor, progress, before_commit
-        )
+        settings = reader.build_settings(kube_version)
+        if omissions := _list_omissions(reader):
+            settings = msgspec.structs.replace(settings, omissions=(ANONYMOUS_OMISSION,) if anonymise else omissions)
+        return _import(name, reader, settings, wanted, replace, actor, progress, before_commit)
+
+
+def _list_omissions(reader: Reader) -> tuple[str, ...]:
+    warnings = [notice.message for notice in (*reader.report.warnings, *reader.unknown.told())]
+    warnings += choose_configuration(reader.configurations)[1]
+    return select_omissions([*warnings, SKIPPED_INPUT] if reader.report.faults else warnings)[:MAX_OMISSIONS]
 
 
 def _redact_objects(reader: Reader) -> None:

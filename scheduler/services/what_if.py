@@ -21,6 +21,7 @@ from scheduler.engine.objects.base import read_field
 from scheduler.manifests.configuration import configuration_document, find_configurations
 from scheduler.manifests.faults import FileError
 from scheduler.manifests.limits import MIB
+from scheduler.manifests.omissions import select_omissions
 from scheduler.manifests.release import read_release
 from scheduler.manifests.sensitive import mask_values
 from scheduler.manifests.sources import Source
@@ -92,7 +93,7 @@ def _read_configuration(text: str) -> tuple[dict[str, Any], tuple[str, ...]]:
         if isinstance(extender, dict):
             extender.pop("tlsConfig", None)
             extender["urlPrefix"] = re.sub(r"//[^/]*@", "//", str(extender.get("urlPrefix", "")))
-    return document, tuple(one for one in warnings if "not simulated" in one)
+    return document, select_omissions(warnings)
 
 
 def start_job(cluster: Cluster, question: Question, user: Any = None, seq: int | None = None) -> WhatIfJob:
@@ -103,6 +104,9 @@ def start_job(cluster: Cluster, question: Question, user: Any = None, seq: int |
     seq = store.identity_of(cluster.pk)[1] if seq is None else seq
     if list_jobs(cluster).filter(state__in=UNFINISHED).count() >= MAX_UNFINISHED_JOBS:
         raise Refused(f"{MAX_UNFINISHED_JOBS} analyses of this cluster are unfinished. Wait for one, or cancel it.")
+    if hasattr(cluster, "mirror"):
+        omissions = (*question.unsimulated, *select_omissions(cluster.mirror.warnings))
+        question = msgspec.structs.replace(question, unsimulated=omissions)
     try:
         with store.reading(cluster.pk, seq) as simulation:
             tasks = Analysis(simulation, question).plan()

@@ -3,11 +3,19 @@ import json
 import pytest
 from django.core.management.base import CommandError
 
-from scheduler import services
+from scheduler import services, store
+from scheduler.engine.analysis.what_if.analysis import Analysis
+from scheduler.engine.analysis.what_if.question import Question
+from scheduler.models import Cluster
 from tests.engine.what_if.manifests import ZONE, deployment, pod, running, zoned_nodes
 from tests.scheduler.commands import run, written
 
 OBJECTS = [*zoned_nodes(), *running(deployment("web", 3), "a1", "b1", "c1"), pod("bare", "b1")]
+CUSTOM_SCHEDULER = {
+    "apiVersion": "kubescheduler.config.k8s.io/v1",
+    "kind": "KubeSchedulerConfiguration",
+    "profiles": [{"plugins": {"multiPoint": {"enabled": [{"name": "Coscheduling"}]}}}],
+}
 
 
 @pytest.fixture
@@ -55,13 +63,7 @@ def test_a_manifest_without_a_namespace_goes_into_the_given_one(ask, tmp_path):
 
 
 def test_an_unknown_plugin_rules_out_ok(ask, tmp_path):
-    profile = {"plugins": {"multiPoint": {"enabled": [{"name": "Coscheduling"}]}}}
-    config = {
-        "apiVersion": "kubescheduler.config.k8s.io/v1",
-        "kind": "KubeSchedulerConfiguration",
-        "profiles": [profile],
-    }
-    (tmp_path / "to.json").write_text(json.dumps(config))
+    (tmp_path / "to.json").write_text(json.dumps(CUSTOM_SCHEDULER))
     assert ask("profile", "--to", tmp_path / "to.json").out.startswith("unknown: ")
     assert ask("outage", "--node", "a1", "--config", tmp_path / "to.json").out.startswith("unknown: ")
 
@@ -95,3 +97,22 @@ def test_a_stored_cluster_is_read_and_not_changed(capsys):
     assert run(capsys, "what_if", "drain", "--cluster", "shop", "--node", "a1").out.startswith("ok: 1 node can be")
     cluster.refresh_from_db()
     assert cluster.seq == seq
+
+
+@pytest.mark.django_db
+@pytest.mark.parametrize(
+    ("extra", "options", "reason"),
+    [
+        (CUSTOM_SCHEDULER, [], 'Plugin "Coscheduling" is unknown'),
+        (CUSTOM_SCHEDULER, ["--anonymise"], "Part of the original input"),
+        ({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "empty"}}, ["--skip-invalid"], "Invalid input"),
+    ],
+)
+def test_a_stored_cluster_and_its_branches_remember_what_the_import_left_out(capsys, tmp_path, extra, options, reason):
+    assert run(capsys, "import_cluster", "shop", *written(tmp_path, [*OBJECTS, extra]), *options).status == 0
+    branch = services.cluster_branch(Cluster.objects.get().pk)
+    store.forget()
+    with store.reading(branch.pk) as simulation:
+        result = Analysis(simulation, Question("scale-down", seeds=1)).answer()
+    assert result.verdict == "unknown"
+    assert reason in result.unknowns[0]

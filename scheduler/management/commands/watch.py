@@ -18,6 +18,7 @@ from scheduler.engine.errors import Invalid, PodiumError, Refused
 from scheduler.management import offline, plugin_files
 from scheduler.management.migrated import initialize_empty_database
 from scheduler.manifests.live.kubeconfig import Context, context_of, find_context
+from scheduler.manifests.omissions import select_omissions
 from scheduler.mirror.source import Source
 from scheduler.mirror.watcher import Watcher
 from scheduler.models import Cluster
@@ -49,7 +50,7 @@ class Command(BaseCommand):
         try:
             for line in plugin_files.warnings():
                 self.say(line)
-            configuration = offline.read_configuration(options["config"])[0] if options["config"] else None
+            configuration = _read_configuration(options["config"]) if options["config"] else None
             mirror, context = _open_managed(options["name"]) if options["managed"] else _open(options)
             if options["retention"]:
                 mirrors.set_retention(mirror.pk, options["retention"])
@@ -80,6 +81,13 @@ def parse_retention(text: str) -> timedelta:
         return mirrors.check_retention(timedelta(microseconds=micro))
     except Invalid as error:
         raise ArgumentTypeError(error.message) from None
+
+
+def _read_configuration(path: Path) -> dict[str, Any]:
+    """A mirror outlives a warning on the terminal, so a plugin is never dropped from its configuration."""
+    if omissions := select_omissions(offline.load_configuration(path)[2]):
+        raise Refused(f"{path}: {omissions[0]} Remove it from the file to watch without it.")
+    return offline.read_configuration(path)[0]
 
 
 def _open(options: dict[str, Any]) -> tuple[Mirror, Context]:

@@ -20,6 +20,7 @@ from scheduler.management.offline_command import PENDING, USAGE_ERROR, HelpForma
 from scheduler.management.progress import told_on
 from scheduler.manifests.faults import FileError
 from scheduler.manifests.limits import DEFAULT
+from scheduler.manifests.omissions import select_omissions
 from scheduler.manifests.release import InvalidRelease, read_release
 from scheduler.manifests.sources import STDIN, sources_of
 
@@ -42,15 +43,6 @@ _PLAIN_OPTIONS = (
     "max_steps",
     "group_by",
 )
-_DOUBTS = (
-    "not simulated",
-    "Invalid input was skipped",
-    "objects may be missing",
-    "Using the default profile instead",
-    "403 Forbidden",
-    "(5xx)",
-)
-"""Warnings about the input that rule out `ok`."""
 
 
 class Command(OfflineCommand):
@@ -152,10 +144,9 @@ def _build_question(given: Input, options: dict[str, Any]) -> Question:
     if options.get("manifest"):
         fields["release"] = _read_release(options["manifest"], options["namespace"] or given.namespace)
     if options.get("to"):
-        fields["configuration"], _, more = offline._load_configuration(options["to"])
+        fields["configuration"], _, more = offline.load_configuration(options["to"])
         warnings += more
-    doubts = [one for one in warnings if any(text in one for text in _DOUBTS) and not one.startswith("Extender")]
-    return Question(options["kind"], unsimulated=tuple(doubts), **fields)
+    return Question(options["kind"], unsimulated=select_omissions(warnings), **fields)
 
 
 def _list_warnings(given: Input) -> list[str]:

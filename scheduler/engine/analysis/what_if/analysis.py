@@ -172,8 +172,9 @@ class Analysis:
             if key not in listed
         )
         result.question, result.workloads = self.question.title, sort_workloads([*result.workloads, *rest])
-        result.unknowns = [*self.question.unsimulated, *result.unknowns]
-        if self.question.unsimulated and result.verdict == "ok":
+        omissions = dict.fromkeys((*self.question.unsimulated, *(self.simulation.settings.omissions or ())))
+        result.unknowns = [*omissions, *result.unknowns]
+        if omissions and result.verdict == "ok":
             result.verdict, result.summary = (
                 "unknown",
                 f"Part of the input is not simulated. Without it: {result.summary}",
