@@ -87,7 +87,9 @@ def no_cached_states(request):
         yield
         return
     from scheduler import store
+    from scheduler.execution import report
 
     store.forget()
+    report._recent.clear()
     yield
     store.forget()

@@ -26,7 +26,7 @@ def test_every_change_of_every_kind_has_words_under_the_label_of_the_log():
 def test_the_causes_of_the_queue_itself_have_words():
     own = {event.POD_ADD, event.POD_UPDATE, event.ATTEMPT_FAILURE, event.BACKOFF_COMPLETE}
     own |= {event.UNSCHEDULABLE_TIMEOUT.label, event.FORCE_ACTIVATE.label}
-    assert set(OWN) == own | {moves.POP, moves.POP_FROM_BACKOFF, moves.BIND, moves.REMOVE}
+    assert set(OWN) == own | {moves.POP, moves.POP_FROM_BACKOFF, moves.BIND, moves.REMOVE, moves.OBSERVED}
 
 
 @pytest.mark.parametrize(

@@ -248,9 +248,7 @@ def test_a_port_in_use_is_one_line(home):
             "error: REDIS_URL: cannot connect to redis://:***@127.0.0.1:1/0: ",
             id="redis away",
         ),
-        pytest.param(
-            {"REDIS_URL": "http://127.0.0.1"}, "error: REDIS_URL='http://127.0.0.1' must begin", id="no redis URL"
-        ),
+        pytest.param({"REDIS_URL": "http://127.0.0.1"}, "error: REDIS_URL must begin", id="no redis URL"),
         pytest.param({"REDIS_URL": "redis://127.0.0.1:port"}, "error: REDIS_URL", id="bad redis port"),
         pytest.param(
             {"DATABASE_URL": "postgresql://me:hunter2@127.0.0.1:1/podium"},
