@@ -27,7 +27,7 @@ test: $(VENV)/.dev $(VENV)/.browser check ## set-up, all checks, all tests
 	fi
 
 test-cluster: $(VENV)/.dev $(if $(PODIUM_KUBE_BIN),,$(KUBE)/.installed) ## the tests against a real control plane
-	PODIUM_KUBE_BIN="$(or $(PODIUM_KUBE_BIN),$(KUBE)/bin)" $(BIN)/python -m pytest tests/cluster
+	PODIUM_KUBE_BIN="$(or $(PODIUM_KUBE_BIN),$(KUBE)/bin)" $(PYTEST) --dist=loadfile tests/cluster
 
 dist: $(VENV)/.dev ## build the sdist and the wheel in dist/
 	$(BIN)/python -m hatchling build

@@ -235,10 +235,11 @@ def run(setup: Setup, roles: list[str], times: int) -> int:
     import django
 
     django.setup()
-    from scheduler.management.bootstrap import migrate
+    from scheduler.management.bootstrap import collect_static, migrate
     from scheduler.services import run_pause, run_start
 
     migrate()
+    collect_static(print)  # or the web server would, against the deadline
     cluster_id = make_cluster()
     person = Person(setup.port)
     for role in ("redis", "worker", "runner", "web"):

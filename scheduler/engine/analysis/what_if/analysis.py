@@ -158,8 +158,8 @@ class Analysis:
         names = [one.name for one in result.domains if one.verdict == result.verdict]
         share = f"{len(names):,} of {count(len(parts), 'domain')} ({list_some(names)})"
         result.summary = {
-            "ok": f"The loss of any one {label} is survived ({count(len(parts), 'domain')}).",
-            "fails": f"The loss of {share} is not survived.",
+            "ok": f"The cluster survives the loss of any one {label} ({count(len(parts), 'domain')}).",
+            "fails": f"Losing one domain leaves workloads down or degraded in {share}.",
             "unknown": f"The outcome is unknown for {share}.",
         }[result.verdict]
         return task, result
