@@ -17,7 +17,7 @@ QUESTIONS = [
     ("How many nodes", {}, "ok Add 1 node like a1"),
     ("Which nodes can go?", {}, "ok 2 of 3 nodes can go"),
     ("What would another profile", {}, "would be placed differently"),
-    ("Do we survive", {}, "fails The loss of 1 of 3 domains (b)"),
+    ("Do we survive", {}, "down or degraded in 1 of 3 domains (b)"),
 ]
 
 
