@@ -110,7 +110,9 @@ def check_connections(team: Team, client: Client) -> None:
     with ThreadPoolExecutor(150) as pool:
         assert (found := Counter(pool.map(fetch, ["pods/"] * 150 + ["events.jsonl"] * 32))) == {200: 182}, found
     assert fetch("pods/?q=%00") == 200
-    for _ in range(60):  # abandoned requests must return their connections
+    with ThreadPoolExecutor(30) as pool:  # error pages must return their connections
+        assert set(pool.map(fetch, ["nodes/absent/"] * 120)) == {404}
+    for _ in range(60):  # and so must abandoned requests
         with suppress(requests.Timeout):
             client.session.get(f"{team.url}/c/demo/nodes/", timeout=(5, 0.01))
     assert {fetch("pods/") for _ in range(4)} == {200}

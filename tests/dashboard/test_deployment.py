@@ -9,6 +9,7 @@ from urllib.parse import unquote
 import pytest
 from asgiref.sync import sync_to_async
 from asgiref.testing import ApplicationCommunicator
+from django.db.backends.signals import connection_created
 from django.test import Client
 from django.urls import set_script_prefix
 
@@ -132,3 +133,18 @@ async def test_expensive_requests_take_turns_and_the_rest_are_refused(settings, 
     finish.set()
     assert [status for status, *_ in await asyncio.gather(*admitted)] == [200, 200]
     assert app.admitted == 0
+
+
+@pytest.mark.django_db(transaction=True)
+@pytest.mark.parametrize(("url", "status"), [("/c/nowhere/x/", 404), ("/c/demo/edit/", 403)])
+async def test_an_error_page_returns_its_connection(url, status):
+    await sync_to_async(a_cluster)(nodes=1, pods=1, bound=0, name="demo")
+    opened = []
+
+    def record(connection, **_):
+        opened.append(connection)
+
+    connection_created.connect(record)
+    assert (await fetch(application, url))[0] == status
+    assert opened
+    assert [one for one in opened if one.connection is not None] == []

@@ -228,13 +228,13 @@ def test_worker_knows_the_task():
 
 
 def test_uploads_that_nobody_came_back_to_are_deleted(browser, home):
-    post(browser, file=a_file(BAD))
-    (forgotten,) = (home / "uploads").iterdir()
+    forgotten, _ = post(browser, file=a_file(BAD))
     long_ago = time.time() - 30 * 3600
-    os.utime(forgotten, (long_ago, long_ago))
-    post(browser, file=a_file(), name="next")
-    assert not forgotten.exists()
-    assert len(list((home / "uploads").iterdir())) == 1
+    for directory in (home / "uploads").iterdir():
+        os.utime(directory, (long_ago, long_ago))
+    UploadChunk.objects.update(created=timezone.now() - timedelta(hours=30))
+    recent, _ = post(browser, file=a_file(), name="next")
+    assert (import_jobs.has_file(forgotten), import_jobs.has_file(recent)) == (False, True)
 
 
 @pytest.mark.django_db(transaction=True)
