@@ -3,12 +3,10 @@
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from functools import wraps
 from typing import Any
 from urllib.parse import urlencode, urlsplit
 
-from django.core.handlers.asgi import ASGIRequest
-from django.db import Error, connection
+from django.db import Error
 from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import render
 from django.urls import NoReverseMatch, Resolver404, ResolverMatch, resolve, reverse
@@ -67,27 +65,12 @@ class RefusedMethods:
         return response
 
 
-def _release_connection(handler: Callable[..., HttpResponse]) -> Callable[..., HttpResponse]:
-    """Under ASGI, Django runs error handlers on shared threads, whose connections it never returns to the pool."""
-
-    @wraps(handler)
-    def handle(request: HttpRequest, *args: Any, **kwargs: Any) -> HttpResponse:
-        try:
-            return handler(request, *args, **kwargs)
-        finally:
-            if isinstance(request, ASGIRequest) and not connection.in_atomic_block:
-                connection.close()
-
-    return handle
-
-
 def bad_request(request: HttpRequest, exception: Exception) -> HttpResponse:
     """The request itself cannot be understood, or is too large; depends on nothing that may be broken."""
     sentence = "The request is invalid."
     return refuse(sentence, 400) if wants_json(request) else render(None, "400.html", status=400)
 
 
-@_release_connection
 def forbidden(request: HttpRequest, exception: Exception) -> HttpResponse:
     sentence, login = _sentence(exception), ""
     if not request.user.is_authenticated:
@@ -98,14 +81,12 @@ def forbidden(request: HttpRequest, exception: Exception) -> HttpResponse:
     )
 
 
-@_release_connection
 def not_found(request: HttpRequest, exception: Exception) -> HttpResponse:
     sentence = _sentence(exception)
     links = [find_parent_page(request.path)] if isinstance(exception, Resolver404) else getattr(exception, "links", ())
     return _in_json(request, sentence, 404) or _page(request, 404, sentence, *links)
 
 
-@_release_connection
 def server_error(request: HttpRequest) -> HttpResponse:
     """Answer an unhandled exception, in JSON if the client expects it. Django logs the exception."""
     if not wants_json(request):

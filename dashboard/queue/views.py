@@ -48,7 +48,7 @@ VIEWS = {"time": "By time", "moves": "By move", "table": "Table"}
 @cluster_view
 def queue_page(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     at = asked_seq(request, cluster)
-    seen = build_snapshot(cluster, cluster.seq if at is None else at)
+    seen = build_snapshot(cluster, cluster.seq if at is None else at, is_past=at is not None)
     with store.reading(cluster.pk, seen.seq) as simulation:
         graph, how, who = flow(simulation), rules(simulation), next_pod(simulation)
         title = summarize_queue(simulation)

@@ -137,7 +137,7 @@ async def test_expensive_requests_take_turns_and_the_rest_are_refused(settings, 
 
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.parametrize(("url", "status"), [("/c/nowhere/x/", 404), ("/c/demo/edit/", 403)])
-async def test_an_error_page_returns_its_connection(url, status):
+async def test_an_error_page_uses_one_connection_and_returns_it(url, status):
     await sync_to_async(a_cluster)(nodes=1, pods=1, bound=0, name="demo")
     opened = []
 
@@ -146,5 +146,4 @@ async def test_an_error_page_returns_its_connection(url, status):
 
     connection_created.connect(record)
     assert (await fetch(application, url))[0] == status
-    assert opened
-    assert [one for one in opened if one.connection is not None] == []
+    assert [one.connection for one in opened] == [None]

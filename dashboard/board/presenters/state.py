@@ -44,21 +44,23 @@ class BoardSnapshot(NamedTuple):
 
 
 _kept: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(KEPT)
+_past: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(KEPT)  # apart, so that history cannot evict the present
 
 
-def build_snapshot(cluster: Cluster, seq: int) -> BoardSnapshot:
+def build_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False) -> BoardSnapshot:
     """The state at `seq` as it is drawn. Raises LookupError for a seq that is not in the log."""
     if found := get_cached_snapshot(cluster, seq):
         return found
     cycle = newest(cluster, seq)  # before the state itself: folding forward is cheap, going back is not
     with store.reading(cluster.pk, seq) as simulation:
         found = _draw(simulation, cluster.pk, cycle.view if cycle else None, cycle.marks if cycle else Marks())
-    return _kept.put((cluster.pk, cluster.created, seq), found)
+    return (_past if is_past else _kept).put((cluster.pk, cluster.created, seq), found)
 
 
 def get_cached_snapshot(cluster: Cluster, seq: int) -> BoardSnapshot | None:
     """The picture if it was drawn lately."""
-    return _kept.get((cluster.pk, cluster.created, seq))
+    key = (cluster.pk, cluster.created, seq)
+    return _kept.get(key) or _past.get(key)
 
 
 def _draw(simulation: Simulation, cluster_id: int, cycle: CycleView | None, on_tiles: Marks) -> BoardSnapshot:
@@ -79,7 +81,7 @@ def _draw(simulation: Simulation, cluster_id: int, cycle: CycleView | None, on_t
 
 def board_state(cluster: Cluster, at: int | None = None, *, can_write: bool = False) -> BoardState:
     """`cluster` as read from the database; `at`: an earlier event to show instead of its head."""
-    seen = build_snapshot(cluster, cluster.seq if at is None else at)
+    seen = build_snapshot(cluster, cluster.seq if at is None else at, is_past=at is not None)
     return {
         "cluster": cluster_state(cluster, seen, can_write=can_write and at is None),
         "lanes": seen.lanes,
