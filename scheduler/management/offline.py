@@ -185,8 +185,8 @@ def read_stored(name: str, config: Path | None, kube_version: str = "") -> Input
     settings = set_version(settings, kube_version)
     warnings = list(settings.omissions or ())
     if config:
-        configuration = read_configuration(config)[0]
-        warnings += load_configuration(config)[2]
+        configuration, _, more = read_configuration_with_warnings(config)
+        warnings += more
     manifests, profiles = list(cluster_objects(cluster)), Profiles.recorded(configuration, settings.behavior)
     notes = [f"warning: {one}" for one in (*warnings, *notices(manifests, profiles.by_name))]
     if hasattr(cluster, "mirror"):
@@ -205,9 +205,14 @@ def check_namespace(simulation: Simulation, namespace: str) -> None:
 
 def read_configuration(path: Path | None) -> tuple[dict[str, Any], Profiles]:
     """The document and its profiles. Raises Unreadable."""
-    document = load_configuration(path)[0]
+    return read_configuration_with_warnings(path)[:2]
+
+
+def read_configuration_with_warnings(path: Path | None) -> tuple[dict[str, Any], Profiles, list[str]]:
+    """The document, its profiles and what was changed to read it. Raises Unreadable."""
+    document, _, warnings = load_configuration(path)
     try:
-        return document, Profiles.from_configuration(document)
+        return document, Profiles.from_configuration(document), warnings
     except Invalid as error:
         raise Unreadable([f"error: {path}: {error}"]) from None
 

@@ -85,9 +85,10 @@ def parse_retention(text: str) -> timedelta:
 
 def _read_configuration(path: Path) -> dict[str, Any]:
     """A mirror outlives a warning on the terminal, so a plugin is never dropped from its configuration."""
-    if omissions := select_omissions(offline.load_configuration(path)[2]):
+    document, _, warnings = offline.read_configuration_with_warnings(path)
+    if omissions := select_omissions(warnings):
         raise Refused(f"{path}: {omissions[0]} Remove it from the file to watch without it.")
-    return offline.read_configuration(path)[0]
+    return document
 
 
 def _open(options: dict[str, Any]) -> tuple[Mirror, Context]:
