@@ -308,6 +308,21 @@ CASES = {
         "name-taken",
         "Pod/web-0",
     ),
+    "pod whose ordinal the set does not need": (
+        [N1, SET, merge(assigned("web-7"), metadata={"labels": {"app": "b"}})],
+        "unexplained",
+        "pods-missing",
+        "StatefulSet/web",
+    ),
+    "Karpenter's annotation with a duration": (
+        [
+            merge(deleted(N1), metadata={"labels": {"karpenter.sh/nodepool": "general"}}),
+            merge(assigned(), metadata={"annotations": {"karpenter.sh/do-not-disrupt": "48h"}}),
+        ],
+        "stuck",
+        "do-not-disrupt",
+        "Pod/web",
+    ),
     "refused by another scheduler": (
         [N1, unschedulable(schedulerName="other")],
         "down",
@@ -710,6 +725,7 @@ def test_chain_of_an_unbound_claim_ends_in_the_volume_that_nearly_matches(diagno
         ("mount.nfs: access denied by server while mounting a:/b", "share-denied"),
         ("mount.nfs: Connection timed out", "share-unreachable"),
         ('Failed to pull image "a": 403 Forbidden', "image-denied"),
+        ('failed to get Plugin from volumeSpec for volume "a" err=no volume plugin matched', "volume-type"),
         ("could not create volume: UnauthorizedOperation", "cloud-permission"),
     ],
 )
@@ -885,6 +901,28 @@ def test_underused_node_that_an_autoscaler_keeps_is_a_note(diagnose, name, codes
 def test_operator_is_asked_before_its_budget_is_overridden(diagnose):
     (finding,) = diagnose([OLD_CORDON, N2, RUNNER, assigned(owner=RUNNER), budget(minAvailable=1)])[1]["findings"]
     assert [(remedy["risk"], len(remedy["commands"])) for remedy in finding["remedies"]] == [("low", 0), ("high", 1)]
+
+
+def test_users_budget_for_an_operators_replica_set_is_simply_loosened(diagnose):
+    replicas = workload("ReplicaSet", owner=RUNNER)
+    report = diagnose([OLD_CORDON, N2, RUNNER, replicas, assigned(owner=replicas), budget(minAvailable=1)])[1]
+    assert [len(remedy["commands"]) for remedy in report["findings"][0]["remedies"]] == [1]
+
+
+def test_budget_keeps_an_underused_node_from_the_autoscaler(diagnose):
+    owner = workload(name="cluster-autoscaler")
+    report = diagnose(
+        [
+            N1,
+            node("n2", cpu="1"),
+            owner,
+            assigned("cluster-autoscaler-0", owner),
+            budget(minAvailable=1),
+            assigned("big", nodeName="n2", cpu="1") | {"metadata": {"name": "big"}},
+        ]
+    )[1]
+    kept = next(finding for finding in report["findings"] if finding["code"] == "kept-node")
+    assert "PodDisruptionBudget keep" in kept["chain"][-1]["text"]
 
 
 def test_unknown_refusal_names_the_field_of_the_template(diagnose):

@@ -11,10 +11,11 @@ from scheduler.engine.analysis.workloads import find_top_owner
 from scheduler.engine.formatting import count, list_names
 from scheduler.engine.framework.fixes.change import Path
 from scheduler.engine.objects import Opaque, Pod, PodDisruptionBudget, Workload, get_kind
-from scheduler.engine.objects.base import get_key, read_field
+from scheduler.engine.objects.base import get_controller, get_key, read_field
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.state.disruption import KIND, PodIndex, compute_status, is_ready
 from scheduler.engine.state.evictions import EvictionApi
+from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 
 
@@ -86,7 +87,8 @@ def suggest_eviction_remedies(
     )
     owner = find_top_owner(state, get_key("Pod", pod))
     workload = state.cluster.get(*owner)
-    if isinstance(workload, Opaque) and required >= expected:
+    is_interchangeable = (controller_of(pod) or owner)[0] == "ReplicaSet" and not get_controller(budget)
+    if isinstance(workload, Opaque) and required >= expected and not is_interchangeable:
         title = (
             f"Have the operator of {format_key(owner)} release the pod: it holds such a budget until it is safe, as "
             "for a primary or a last copy of data. Check its resources' status, its log and its drain settings"

@@ -24,6 +24,7 @@ from scheduler.engine.analysis.diagnosis.reported import Report
 from scheduler.engine.analysis.diagnosis.rollouts import suggest_no_surge
 from scheduler.engine.analysis.fixes.kubectl import format_kubectl
 from scheduler.engine.analysis.workloads import Obstacle, WorkloadSummary, build_sample_pod
+from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, list_names
@@ -36,6 +37,7 @@ from scheduler.engine.objects.pods import has_failed
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.values.quantity import add, canonical_form, parse, read
+from scheduler.engine.workloads.stateful_set import DesiredStatefulSet
 
 _ADVICE: dict[str, str] = {
     RejectionCode.QUOTA_EXCEEDED: "Raise the quota, or reduce requests or replicas.",
@@ -87,14 +89,14 @@ def trace_missing(
 
 def _trace_taken_name(evidence: Evidence, summary: WorkloadSummary) -> RootCause | None:
     """Return the cause if a pod that a StatefulSet does not control has the name of one of its missing replicas."""
-    own = {pod.name for pod in summary.pods}
     for key, workload in summary.members.items():
         if not key[0].endswith("StatefulSet") or not isinstance(workload, Workload):
             continue
+        ordinals = DesiredStatefulSet.of(key[2], spec_of(workload), advanced=key[0] != "StatefulSet").ordinals()
         for pod in cast(list[Pod], evidence.state.list_namespace("Pod", key[1])):
             prefix, _, ordinal = pod.name.rpartition("-")
-            is_named = prefix == key[2] and ordinal.isdecimal() and pod.name not in own and not pod.is_terminating
-            if is_named and controller_of(pod) != key:
+            is_named = prefix == key[2] and ordinal.isdecimal() and int(ordinal) in ordinals
+            if is_named and not pod.is_terminating and controller_of(pod) != key:
                 return _describe_taken_name(key, workload, pod)
     return None
 
@@ -324,9 +326,7 @@ def trace_failed_job(evidence: Evidence, summary: WorkloadSummary) -> RootCause 
     if key is None or not failed or failed.status != "True":
         return None
     link = Link(f"{format_key(key)} has failed: {quote(failed)}", subject=key)
-    pods = [
-        pod for pod in evidence.inactive.get(summary.key, ()) if has_failed(pod) and pod.name.startswith(key[2][:50])
-    ]
+    pods = [pod for pod in evidence.inactive.get(summary.key, ()) if has_failed(pod) and controller_of(pod) == key]
     again = "A failed Job is not retried: delete it and create it again once the cause is gone."
     if pods and (cause := evidence.follow(get_key("Pod", pods[-1]))):
         return replace(cause, advice=f"{cause.advice} {again}".strip(), since_us=failed.at_us).prepend(link)

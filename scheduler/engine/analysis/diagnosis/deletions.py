@@ -4,6 +4,7 @@ import re
 import shlex
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import islice
 
 from scheduler.engine.analysis.diagnosis.causes import Link, Progress, Remedy, RootCause, format_key
 from scheduler.engine.analysis.diagnosis.evidence import REACTION_US, STARTUP_US, Evidence, quote
@@ -111,12 +112,11 @@ def _trace_holder(evidence: Evidence, key: ObjectKey, value: KubernetesObject) -
         return trace_attachment(evidence, value)
     if isinstance(value, PersistentVolume) and (reference := value.spec.claim_ref):
         claim = (CLAIM, reference.namespace or "default", reference.name or "")
-        if evidence.state.cluster.get(*claim) and not (cause := evidence.follow(claim)):
-            text = f"It stays as long as {format_key(claim)} is bound to it."
-            advice = "Its pods keep working. Delete the claim only if the data is no longer needed."
-            return RootCause(text, advice, "volume-in-use", key, f"{format_key(key)} is Terminating but in use")
-        return cause if evidence.state.cluster.get(*claim) else None
-    cause = evidence.follow_problem(list(_list_remaining(evidence, key))[:_MAX_FOLLOWED])
+        text = f"It stays as long as {format_key(claim)} is bound to it."
+        advice = "Its pods keep working. Delete the claim only if the data is no longer needed."
+        in_use = RootCause(text, advice, "volume-in-use", key, f"{format_key(key)} is Terminating but in use")
+        return (evidence.follow(claim) or in_use) if evidence.state.cluster.get(*claim) else None
+    cause = evidence.follow_problem(islice(_list_remaining(evidence, key), _MAX_FOLLOWED))
     return cause if cause and cause.progress.is_problem else None
 
 

@@ -10,11 +10,10 @@ from scheduler.engine.framework.fixes.node_models import is_control_plane
 from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Node, ObjectKey
 from scheduler.engine.objects.nodes import get_readiness
-from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.state.objects import list_nodes
-from scheduler.engine.state.scale_down_rules import AUTOSCALER, SAFE_TO_EVICT, list_default_protections
-from scheduler.engine.values.requests import node_allocatable, pod_requests
+from scheduler.engine.state.scale_down_rules import SAFE_TO_EVICT, SCALE_DOWN_DISABLED, list_protections
+from scheduler.engine.values.requests import node_allocatable
 
 _FULL, _EMPTY = 0.7, 0.2
 _MAX_EMPTY_NODES = 10
@@ -64,21 +63,20 @@ def list_kept_nodes(evidence: Evidence) -> Iterator[RootCause]:
             key = ("Node", "", node.name)
             text = f"Only {shares[node.name]:.0%} of it is requested, but {'; '.join(reasons[:3])}."
             advice = (
-                f"If the node should go, give its kube-system pods a PodDisruptionBudget, and annotate other pods that "
-                f"may be evicted with {SAFE_TO_EVICT}=true. podium what-if drain shows whether they fit elsewhere."
+                "If the node should go, its pods' budgets must allow an eviction, and its kube-system pods need one. "
+                f"Annotate other pods that may be evicted with {SAFE_TO_EVICT}=true. "
+                "podium what-if drain shows whether they fit elsewhere."
             )
             title = f"cluster-autoscaler keeps the underused {format_key(key)}"
             yield RootCause(text, advice, "kept-node", key, title, "simulated", progress=Progress.NOTE)
 
 
 def _list_reasons_to_keep(evidence: Evidence, api: EvictionApi, node: Node) -> Iterator[str]:
-    if node.annotations.get(f"{AUTOSCALER}scale-down-disabled") == "true":
-        yield f"it is annotated `{AUTOSCALER}scale-down-disabled`"
-    for pod in (info.pod for info in evidence.state.cluster.pods_on(node.name) if not is_node_bound(info.pod)):
-        if pod.annotations.get(SAFE_TO_EVICT) == "false":
-            yield f"pod `{pod.key}` is annotated `{SAFE_TO_EVICT}=false`"
-        elif reason := next(list_default_protections(pod, has_budget=bool(api.find_budgets(pod))), ""):
-            yield f"pod `{pod.key}` {reason}"
+    if node.annotations.get(SCALE_DOWN_DISABLED) == "true":
+        yield f"it is annotated `{SCALE_DOWN_DISABLED}`"
+    for info in evidence.state.cluster.pods_on(node.name):
+        if reason := next(list_protections(info.pod, api), ""):
+            yield f"pod `{info.key}` {reason}"
 
 
 def _measure_nodes(evidence: Evidence) -> dict[str, float]:
@@ -88,7 +86,7 @@ def _measure_nodes(evidence: Evidence) -> dict[str, float]:
 
 def _measure_requests(evidence: Evidence, node: Node) -> float:
     """Return the requested share of the node's CPU or memory, whichever is higher."""
-    requests = [pod_requests(info.pod) for info in evidence.state.cluster.pods_on(node.name)]
+    requests = [info.requests for info in evidence.state.cluster.pods_on(node.name)]
     allocatable = node_allocatable(node)
     return max(sum(pod.get(name, 0) for pod in requests) / (allocatable.get(name) or 1) for name in ("cpu", "memory"))
 

@@ -69,7 +69,7 @@ def _trace_signature(evidence: Evidence, pod: Pod, report: Report, signature: Si
         Link(describe_report(pod, report), subject=get_key("Pod", pod)),
         f"{format_key(subject)} {signature.summary}",
     )
-    advice = signature.advice.format(name=name)
+    advice = signature.advice
     if signature.components and (cause := evidence.trace_component(signature.components, pod.node_name)):
         return cause.prepend(reported)
     remedies = (Remedy(advice.removesuffix(".")), build_node_replacement(pod.node_name)) if signature.is_local else ()

@@ -13,9 +13,9 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import format_amount
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key, read_field
+from scheduler.engine.state.scale_down_rules import POOL_LABEL
 from scheduler.engine.values.requests import pod_requests, scheduler_units
 
-POOL_LABEL = "karpenter.sh/nodepool"
 CLUSTER_AUTOSCALER: ObjectKey = ("Autoscaler", "", "cluster-autoscaler")
 KARPENTER: ObjectKey = ("Autoscaler", "", "karpenter")
 _NAME = r"[a-z0-9][-a-z0-9.]*"
@@ -25,6 +25,7 @@ _POOL = re.compile(rf'(?:nodepool|provisioner)[ :=(]+\\?"?(?:NodePool=)?({_NAME}
 _GROUP = re.compile(r"\[\{(\S+) \d+->\d+")
 _GROUP_LIMIT = re.compile(r"max node group size reached|max (?:total nodes|cluster \S+.*limit)")
 _BACKOFF = re.compile(r"in backoff|not ready for scale-up")
+_GROUP_FAILURES = ("FailedToScaleUpGroup", "ScaleUpTimedOut", "InsufficientCapacityError")
 _CAPACITY_ADVICE = classify_event("FailedScaleUp").advice
 _COST = "More nodes cost more. Podium does not simulate the autoscaler."
 
@@ -73,7 +74,7 @@ def _is_from_autoscaler(event: Report) -> bool:
 def _add_failure(evidence: Evidence, cause: RootCause, events: list[Report], quoted: Report) -> RootCause:
     """End the chain with the newest error of a scale-up, which the pod's own newest Event may not name."""
     failures = [event for event in events if event.reason == "FailedScaleUp" and event is not quoted]
-    failures += evidence.reports.list_by_reason("FailedToScaleUpGroup", "ScaleUpTimedOut", "InsufficientCapacityError")
+    failures += evidence.reports.list_by_reason(*_GROUP_FAILURES)
     failure = max(failures, key=lambda event: event.at_us or 0, default=None)
     return (
         replace(cause, path=cause.chain, text=f"An attempt to add a node failed with {quote(failure)}")
@@ -86,7 +87,7 @@ def _trace_scale_up(evidence: Evidence, pod: Pod, event: Report, link: Link, sub
     """Return the state of a node that an autoscaler has promised: on its way, or overdue."""
     title = f"A node is on its way for {format_key(evidence.find_owner(pod))}"
     cause = RootCause(link.text, code="scale-up", subject=subject, title=title, since_us=event.at_us)
-    failures = evidence.reports.list_by_reason("FailedToScaleUpGroup", "ScaleUpTimedOut", "InsufficientCapacityError")
+    failures = evidence.reports.list_by_reason(*_GROUP_FAILURES)
     has_failed = any(evidence.is_recent(failure.at_us, OPERATION_US) for failure in failures)
     is_overdue = not evidence.is_recent(event.at_us, OPERATION_US)
     created_us = get_created_us(pod)

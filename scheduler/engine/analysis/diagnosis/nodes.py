@@ -26,7 +26,7 @@ from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_controller, get_key, read_field
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
-from scheduler.engine.state.scale_down_rules import DO_NOT_DISRUPT
+from scheduler.engine.state.scale_down_rules import DO_NOT_DISRUPT, POOL_LABEL, forbids_disruption
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT, is_tolerated
 from scheduler.engine.volumes.zones import ZONE
 
@@ -116,7 +116,9 @@ def _trace_unready(evidence: Evidence, node: Node, ready: Report) -> RootCause:
     place = f" in zone `{zone}`" if (zone := node.labels.get(ZONE)) else ""
     restore = Remedy(
         f"Bring `{node.name}` and its kubelet back. If the machine no longer exists, delete its Node object, which "
-        f"releases its pods, and add a node like it{place}"
+        f"releases its pods, and add a node like it{place}",
+        "medium",
+        ("If the Node is deleted while the machine still runs, two pods can write to one volume.",),
     )
     advice = "Most pods are evicted after five minutes, but StatefulSet pods and attached volumes wait for the node."
     return replace(cause, advice=advice, remedies=(restore, give_up))
@@ -179,7 +181,7 @@ def _trace_removal(evidence: Evidence, node: Node) -> RootCause | None:
     if (removal := _find_removal(evidence, node)) is None:
         return _trace_leftover_taint(node)
     cause, pods = _describe_removal(evidence, node, *removal), _list_movable(evidence, node)
-    if blocker := _trace_drain(evidence, pods, cause.since_us, is_karpenter="karpenter.sh/nodepool" in node.labels):
+    if blocker := _trace_drain(evidence, pods, cause.since_us, is_karpenter=POOL_LABEL in node.labels):
         if blocker.code in _DRAIN_CODES:
             blocker = replace(
                 blocker, title=f"Drain of `{node.name}` is blocked: {blocker.title}", since_us=cause.since_us
@@ -214,7 +216,7 @@ def _trace_drain(evidence: Evidence, pods: list[Pod], since_us: int | None, *, i
         key = get_key("Pod", pod)
         if pod.is_terminating:
             causes.append(evidence.follow(key))
-        elif is_karpenter and pod.annotations.get(DO_NOT_DISRUPT) == "true":
+        elif is_karpenter and forbids_disruption(pod, evidence.now_us):
             text = f"{format_key(key)} has the annotation `{DO_NOT_DISRUPT}`, so Karpenter does not evict it."
             command = format_kubectl("annotate", key, f"{DO_NOT_DISRUPT}-")
             remedy = Remedy(

@@ -1,14 +1,14 @@
 """Recognises the errors of container runtimes, network plugins and storage drivers inside a reported message."""
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from scheduler.engine.framework.taint_sources import NETWORK_AGENTS
 
 
 @dataclass(frozen=True, slots=True)
 class Signature:
-    """A message that reveals more than its reason. The `name` group of `pattern` fills `{name}` in the texts.
+    """A message that reveals more than its reason. The `name` group of `pattern` fills `{name}` in `advice`.
 
     `kind` is that of the object at fault: the one that `name` names, "Node" for the pod's node, or "" for the workload.
     `components` are parts of the names of the add-ons that may be behind it. `is_local` means that
@@ -76,23 +76,23 @@ SIGNATURES = (
     ),
     Signature(
         "bpf-limit",
-        ("seccomp.*errno 524"),
+        "seccomp.*errno 524",
         "has used up the kernel memory for seccomp filters",
-        ("Raise the sysctl net.core.bpf_jit_limit on the nodes, and update their kernel, which leaks it."),
+        "Raise the sysctl net.core.bpf_jit_limit on the nodes, and update their kernel, which leaks it.",
         "Node",
         is_local=True,
     ),
     Signature(
         "node-limits",
-        ("too many open files|inotify|cannot allocate memory|resource temporarily unavailable|disk quota exceeded"),
+        "too many open files|inotify|cannot allocate memory|resource temporarily unavailable|disk quota exceeded",
         "has reached a kernel limit",
-        ("Find the process that leaks, or raise the limit on the node: open files, inotify, threads or keys."),
+        "Find the process that leaks, or raise the limit on the node: open files, inotify, threads or keys.",
         "Node",
         is_local=True,
     ),
     Signature(
         "cgroup",
-        ("expected cgroupsPath|cgroup driver|cgroup.*(?:no such file|not found|mountpoint)"),
+        "expected cgroupsPath|cgroup driver|cgroup.*(?:no such file|not found|mountpoint)",
         "has a broken cgroup setup",
         (
             "Give the kubelet and the container runtime the same cgroup driver, and versions that support the "
@@ -108,40 +108,40 @@ SIGNATURES = (
             r"exceeded|containerd\.sock|crio\.sock|docker\.sock"
         ),
         "has a container runtime that is overloaded or hangs",
-        ("Restart the container runtime on the node, and check its disk's throughput."),
+        "Restart the container runtime on the node, and check its disk's throughput.",
         "Node",
         is_local=True,
     ),
     Signature(
         "sandbox-image",
-        (r"sandbox image|pull\w* image \S*pause"),
+        r"sandbox image|pull\w* image \S*pause",
         "cannot pull the sandbox (pause) image",
-        ("Point the container runtime's sandbox image at a registry that the node can reach, or load it there."),
+        "Point the container runtime's sandbox image at a registry that the node can reach, or load it there.",
         "Node",
     ),
     Signature(
         "memory-too-low",
-        ("container init was OOM-killed|memory limit too low|[Mm]inimum memory limit"),
+        "container init was OOM-killed|memory limit too low|[Mm]inimum memory limit",
         "has a memory limit too low to start",
-        ("Raise the memory limit. Check its unit: 128m is a fraction of a byte, not 128Mi."),
+        "Raise the memory limit. Check its unit: 128m is a fraction of a byte, not 128Mi.",
     ),
     Signature(
         "no-command",
-        ("no command specified"),
+        "no command specified",
         "has no command",
-        ("Give the container a command, or use an image with an entrypoint."),
+        "Give the container a command, or use an image with an entrypoint.",
     ),
     Signature(
         "hostname",
-        (r"sethostname: invalid|FQDN \S+ is too long"),
+        r"sethostname: invalid|FQDN \S+ is too long",
         "has a host name that is too long",
-        ("Shorten the pod's name, or turn off setHostnameAsFQDN."),
+        "Shorten the pod's name, or turn off setHostnameAsFQDN.",
     ),
     Signature(
         "sysctl",
-        (r"/proc/sys/\S+: (?:no such file|invalid argument|permission denied)"),
+        r"/proc/sys/\S+: (?:no such file|invalid argument|permission denied)",
         "sets a sysctl that its node does not have",
-        ("Correct or remove it in the pod's securityContext."),
+        "Correct or remove it in the pod's securityContext.",
     ),
     Signature(
         "downward-api",
@@ -159,15 +159,15 @@ SIGNATURES = (
     ),
     Signature(
         "sub-path",
-        ("failed to (?:prepare|create) subPath|not a directory: (?:unknown: )?Are you trying"),
+        "failed to (?:prepare|create) subPath|not a directory: (?:unknown: )?Are you trying",
         "has a subPath mount that does not match its volume",
-        ("Correct the subPath or mountPath: a file must be mounted on a file, and the volume must be writable."),
+        "Correct the subPath or mountPath: a file must be mounted on a file, and the volume must be writable.",
     ),
     Signature(
         "security-profile",
-        ("cannot load seccomp profile|apparmor profile not found"),
+        "cannot load seccomp profile|apparmor profile not found",
         "needs a security profile that its node lacks",
-        ("Install the profile on the nodes, or correct the pod's securityContext."),
+        "Install the profile on the nodes, or correct the pod's securityContext.",
     ),
     Signature(
         "image-platform",
@@ -231,21 +231,21 @@ SIGNATURES = (
     ),
     Signature(
         "network-token",
-        ("(?:calico|multus|cni).*(?:[Uu]nauthorized|certificate has expired)"),
+        "(?:calico|multus|cni).*(?:[Uu]nauthorized|certificate has expired)",
         "has a network plugin whose credentials have expired",
-        ("Restart the network plugin's pod on the node, so that it writes a new token."),
+        "Restart the network plugin's pod on the node, so that it writes a new token.",
         "Node",
         components=NETWORK_AGENTS,
     ),
     Signature(
         "network-attachment",
-        (r"network-attachment-definitions?\S* \S+ not found|cannot find a network-attachment"),
+        r"network-attachment-definitions?\S* \S+ not found|cannot find a network-attachment",
         "names a NetworkAttachmentDefinition that does not exist",
-        ("Create it in the pod's namespace, or correct the networks annotation."),
+        "Create it in the pod's namespace, or correct the networks annotation.",
     ),
     Signature(
         "network-config",
-        (r"subnet\.env|pod cidr not assigned"),
+        r"subnet\.env|pod cidr not assigned",
         "has no pod subnet for its network plugin",
         (
             "Run the network plugin on the node, and give the cluster a pod range (--pod-network-cidr) that "
@@ -256,17 +256,17 @@ SIGNATURES = (
     ),
     Signature(
         "network-bridge",
-        ("already has an IP address different|failed to set bridge addr"),
+        "already has an IP address different|failed to set bridge addr",
         "has a network bridge left over from an earlier setup",
-        ("Delete the cni0 bridge and /var/lib/cni on the node, and restart its kubelet."),
+        "Delete the cni0 bridge and /var/lib/cni on the node, and restart its kubelet.",
         "Node",
         is_local=True,
     ),
     Signature(
         "network-binary",
-        (r"failed to find plugin \S+ in path"),
+        r"failed to find plugin \S+ in path",
         "lacks a CNI binary",
-        ("Install the plugin in the node's CNI directory, or remove the stale file in /etc/cni/net.d that names it."),
+        "Install the plugin in the node's CNI directory, or remove the stale file in /etc/cni/net.d that names it.",
         "Node",
         components=NETWORK_AGENTS,
     ),
@@ -301,17 +301,17 @@ SIGNATURES = (
             "permission"
         ),
         "needs a driver that the cloud provider refuses",
-        ("Give the driver's service account or the nodes' role the permission that the message names."),
+        "Give the driver's service account or the nodes' role the permission that the message names.",
     ),
     Signature(
         "cloud-quota",
-        (r"QUOTA_EXCEEDED|QuotaExceeded|Quota \S+ exceeded|VolumeLimitExceeded"),
+        r"QUOTA_EXCEEDED|QuotaExceeded|Quota \S+ exceeded|VolumeLimitExceeded",
         "needs more than the cloud quota allows",
-        ("Raise the quota at the provider, or delete unused disks."),
+        "Raise the quota at the provider, or delete unused disks.",
     ),
     Signature(
         "disk-gone",
-        (r"InvalidVolume\.NotFound|(?:disk|volume) \S* ?(?:was not found|does not exist|could not be found)"),
+        r"InvalidVolume\.NotFound|(?:disk|volume) \S* ?(?:was not found|does not exist|could not be found)",
         "has a volume whose disk no longer exists",
         (
             "Restore the disk from a snapshot into a new volume, or delete the claim and the pod to start with an"
@@ -320,52 +320,52 @@ SIGNATURES = (
     ),
     Signature(
         "disk-in-use",
-        ("Multi-Attach|VolumeInUse|already attached|RESOURCE_IN_USE|is still being used|already being used by"),
+        "Multi-Attach|VolumeInUse|already attached|RESOURCE_IN_USE|is still being used|already being used by",
         "has a disk that another machine still uses",
-        ("Stop the other user. If that machine is gone, detach the disk in the storage system."),
+        "Stop the other user. If that machine is gone, detach the disk in the storage system.",
     ),
     Signature(
         "disk-zone",
-        ("ZoneMismatch|not in the same (?:availability )?zone"),
+        "ZoneMismatch|not in the same (?:availability )?zone",
         "has a disk in another zone",
-        ("Give the PersistentVolume a nodeAffinity for the disk's zone, and run a node there."),
+        "Give the PersistentVolume a nodeAffinity for the disk's zone, and run a node there.",
     ),
     Signature(
         "file-system",
-        ("fsck.*found errors|UNEXPECTED INCONSISTENCY|bad superblock on|[Ss]tructure needs cleaning|already contains"),
+        "fsck.*found errors|UNEXPECTED INCONSISTENCY|bad superblock on|[Ss]tructure needs cleaning|already contains",
         "has a volume whose file system is damaged or of another type",
-        ("Take a snapshot, then repair the file system, or correct the volume's fsType."),
+        "Take a snapshot, then repair the file system, or correct the volume's fsType.",
     ),
     Signature(
         "share-denied",
-        (r"access denied by server|mount error\(13\)|mount\S*: .*[Pp]ermission denied"),
+        r"access denied by server|mount error\(13\)|mount\S*: .*[Pp]ermission denied",
         "is refused by its volume's file server",
-        ("Allow the nodes' addresses in the export, or correct the credentials."),
+        "Allow the nodes' addresses in the export, or correct the credentials.",
     ),
     Signature(
         "share-missing",
-        (r"reason given by server: No such file|mount error\(2\)"),
+        r"reason given by server: No such file|mount error\(2\)",
         "mounts a path that its file server does not export",
-        ("Create and export the path, or correct the volume."),
+        "Create and export the path, or correct the volume.",
     ),
     Signature(
         "share-unreachable",
-        (r"mount\S*: .*(?:[Cc]onnection (?:timed out|refused)|[Ff]ailed to resolve|[Nn]o route to host)"),
+        r"mount\S*: .*(?:[Cc]onnection (?:timed out|refused)|[Ff]ailed to resolve|[Nn]o route to host)",
         "cannot reach its volume's file server",
-        ("Open the firewall from the nodes to the server, and use a name that the nodes, not only pods, can resolve."),
+        "Open the firewall from the nodes to the server, and use a name that the nodes, not only pods, can resolve.",
     ),
     Signature(
         "driver-busy",
-        (r"operation with the given [Vv]olume ID \S+ already exists"),
+        r"operation with the given [Vv]olume ID \S+ already exists",
         "has a volume on which its CSI driver is stuck",
-        ("Check the driver's connection to the storage system, then restart its pod on the node."),
+        "Check the driver's connection to the storage system, then restart its pod on the node.",
         components=("csi",),
     ),
     Signature(
         "stale-mount",
-        ("transport endpoint is not connected|[Ss]tale (?:NFS )?file handle|device or resource busy"),
+        "transport endpoint is not connected|[Ss]tale (?:NFS )?file handle|device or resource busy",
         "has a stale mount",
-        ("Unmount the path on the node, and restart the volume's driver there."),
+        "Unmount the path on the node, and restart the volume's driver there.",
         "Node",
         is_local=True,
     ),
@@ -380,6 +380,12 @@ SIGNATURES = (
         r'path "[^"]*" does not exist',
         "has a local volume whose directory does not exist",
         "Create or mount the directory on the node, or correct the PersistentVolume.",
+    ),
+    Signature(
+        "volume-type",
+        "no volume plugin matched",
+        "uses a volume type that its kubelet does not support",
+        "Kubernetes has removed in-tree types such as glusterfs, cephfs and rbd. Move the volume to a CSI driver.",
     ),
     Signature(
         "mount-helper",
@@ -409,5 +415,6 @@ def match_signature(message: str) -> tuple[Signature, str] | None:
     """Return the first signature that a cluster's message has, with the name that it captures, if any."""
     for signature, pattern in _PATTERNS:
         if found := pattern.search(message[:_MAX_MATCHED]):
-            return signature, found.groupdict().get("name") or ""
+            name = found.groupdict().get("name") or ""
+            return replace(signature, advice=signature.advice.format(name=name)), name
     return None

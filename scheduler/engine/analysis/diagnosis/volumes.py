@@ -144,7 +144,7 @@ def _quote_fault(cause: RootCause, event: Report) -> RootCause:
         text=text,
         code="claim-failed",
         title=f"{subject} {known.summary}",
-        advice=match[0].advice.format(name=match[1]) if match else known.advice,
+        advice=match[0].advice if match else known.advice,
         allows_search=False,
     )
 
@@ -227,7 +227,7 @@ def trace_attachment(evidence: Evidence, attachment: VolumeAttachment) -> RootCa
             title = f"{format_key(key)} cannot be {verb} `{attachment.spec.node_name}`"
             text, match = f"{title}: {quote(Report('', '', str(message)))}", match_signature(str(message))
             advice = f"Check the disk in the storage system, and the log of the driver `{attachment.spec.attacher}`."
-            advice = match[0].advice.format(name=match[1]) if match else advice
+            advice = match[0].advice if match else advice
             return RootCause(text, advice, field.replace("Error", "-error"), key, title, allows_search=False)
     return None
 

@@ -22,13 +22,12 @@ from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.disruption import KIND as BUDGET
 from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.state.owners import controller_of, is_orphan
-from scheduler.engine.state.scale_down_rules import DO_NOT_DISRUPT, SAFE_TO_EVICT
+from scheduler.engine.state.scale_down_rules import SAFE_TO_EVICT, forbids_disruption
 
 _PROVIDER_LABEL = re.compile(
     r"(?!node-role\.)([^/]+\.)?(kubernetes\.io|k8s\.io|karpenter\.sh|k8s\.aws|amazonaws\.com|google\.com|gke\.io|"
     r"azure\.com|nvidia\.com)/"
 )
-_PROTECTIONS = {(DO_NOT_DISRUPT, "true"), (SAFE_TO_EVICT, "false")}
 _START_FAILURES = (
     "CrashLoopBackOff", "CreateContainerConfigError", "CreateContainerError", "ErrImagePull", "ImagePullBackOff",
     "InvalidImageName", "RunContainerError",
@@ -209,7 +208,9 @@ def _assess_disruption(state: Simulation, pod: Pod, fix: Fix, result: Result) ->
         for pod in evicted
         if pod not in lost and any(volume.host_path is not None for volume in pod.spec.volumes or ())
     ]
-    protected = [pod for pod in evicted if not _PROTECTIONS.isdisjoint(pod.annotations.items())]
+    protected = [
+        pod for pod in evicted if forbids_disruption(pod, state.now_us) or pod.annotations.get(SAFE_TO_EVICT) == "false"
+    ]
     for level, text, pods in (
         (Level.DESTRUCTIVE, "Removes {}, which no controller recreates.", [one for one in lost if is_orphan(one)]),
         (Level.DESTRUCTIVE, "Removes {} with no running replacement.", [one for one in lost if not is_orphan(one)]),

@@ -19,7 +19,6 @@ from scheduler.engine.analysis.what_if.result import Finding, Result
 from scheduler.engine.analysis.what_if.run import needs_copy
 from scheduler.engine.analysis.what_if.solver import Solver
 from scheduler.engine.analysis.workloads import find_pod_controller
-from scheduler.engine.clock import duration_us, from_rfc3339
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.formatting import count
 from scheduler.engine.framework.fixes.node_models import is_control_plane
@@ -32,11 +31,12 @@ from scheduler.engine.state.job_failures import check_job
 from scheduler.engine.state.objects import has_matching_profile, list_nodes
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.scale_down_rules import (
-    AUTOSCALER,
     DO_NOT_DISRUPT,
     EXPENDABLE_BELOW,
     SAFE_TO_EVICT,
-    list_default_protections,
+    SCALE_DOWN_DISABLED,
+    forbids_disruption,
+    list_protections,
 )
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU, MEMORY, PODS, node_allocatable
@@ -128,7 +128,7 @@ def _measure_load(state: SimulationState, node: Node) -> tuple[bool, float]:
 def _find_blocker(baseline: Baseline, api: EvictionApi, node: Node) -> str:
     if is_control_plane(node):
         return "It is a control plane node."
-    for annotation in (f"{AUTOSCALER}scale-down-disabled", DO_NOT_DISRUPT):
+    for annotation in (SCALE_DOWN_DISABLED, DO_NOT_DISRUPT):
         if node.annotations.get(annotation) == "true":
             return f"It is annotated {annotation}."
     for pod in (one.pod for one in baseline.state.cluster.pods_on(node.name) if is_active(one.pod)):
@@ -139,26 +139,18 @@ def _find_blocker(baseline: Baseline, api: EvictionApi, node: Node) -> str:
 
 def _list_reasons_to_stay(baseline: Baseline, api: EvictionApi, node: Node, pod: Pod) -> Iterator[str]:
     state, safe = baseline.state, pod.annotations.get(SAFE_TO_EVICT)
-    if _is_protected(state, pod):
+    if forbids_disruption(pod, state.now_us):
         yield f"is annotated {DO_NOT_DISRUPT}"
     if is_node_bound(pod):
         return
-    if safe == "false":
-        yield f"is annotated {SAFE_TO_EVICT}=false"
     if drain.is_unreachable(node):
         yield "cannot be evicted, because the node is unreachable"
-    budgets = api.find_budgets(pod)
-    if len(budgets) > 1:
-        yield "is covered by more than one PodDisruptionBudget"
-    for number, budget in budgets.items():
-        if (
-            api.get_status(number).disruptions_allowed <= 0
-            or get_key(disruption.KIND, budget) in baseline.budget_doubts
-        ):
+    yield from list_protections(pod, api)
+    for budget in api.find_budgets(pod).values():
+        if get_key(disruption.KIND, budget) in baseline.budget_doubts:
             yield f"is covered by PodDisruptionBudget {budget.name}, which allows no disruptions"
     if pod.priority < EXPENDABLE_BELOW:
         return
-    yield from list_default_protections(pod, has_budget=bool(budgets))
     if safe != "true" and (owner := get_controller(pod)) and needs_copy(state, pod):
         yield f"belongs to {owner.kind} {owner.name}, which is not simulated or not in the input"
     if not has_matching_profile(state, pod) and _needs_room(pod):
@@ -166,15 +158,6 @@ def _list_reasons_to_stay(baseline: Baseline, api: EvictionApi, node: Node, pod:
     if owner_key := controller_of(pod):
         for text in filter(None, check_job(state, owner_key, 1, never_terminate=False)):
             yield f"belongs to a Job. {text.removesuffix('.')}"
-
-
-def _is_protected(state: SimulationState, pod: Pod) -> bool:
-    """Return whether Karpenter's do-not-disrupt annotation protects the pod: "true", or a duration not yet elapsed."""
-    value = pod.annotations.get(DO_NOT_DISRUPT, "")
-    if not value or (duration := duration_us(value)) is None:
-        return value == "true"
-    started = pod.status and pod.status.start_time
-    return not started or from_rfc3339(started) + duration > state.now_us
 
 
 # --- planning and replaying -------------------------------------------------------------------------------------------
