@@ -92,10 +92,9 @@ def test_a_forbidden_list_follows_a_mirror_into_branches_exports_and_dumps(
     assert (notice["code"], notice["is_omission"]) == ("list-forbidden", True)
     assert "poddisruptionbudgets.policy" in admin_client.get("/c/branch/problems/").content.decode()
     assert run(capsys, "import_cluster", "hidden", "-f", download, "--anonymise").status == 0
-    assert (
-        json.loads(run(capsys, "export_cluster", "hidden", "-o", "json").out)["podium"]["coverage"]["lists"]
-        == (json.loads(download.read_text())["podium"]["coverage"]["lists"])
-    )
+    lists = json.loads(download.read_text())["podium"]["coverage"]["lists"]
+    del lists["events"]  # anonymising drops them
+    assert json.loads(run(capsys, "export_cluster", "hidden", "-o", "json").out)["podium"]["coverage"]["lists"] == lists
 
 
 @pytest.mark.django_db(transaction=True)

@@ -20,7 +20,7 @@ from scheduler.management.diagnosis_text import ProblemReport
 from scheduler.management.explaining import MAX_ROLLOUT_STEPS
 from scheduler.management.offline import Input
 from scheduler.management.offline_command import USAGE_ERROR, OfflineCommand, add_fail_option, ensure_django
-from scheduler.manifests.anonymize import NOTE, anonymise_input
+from scheduler.manifests.anonymize import NOTE, anonymise_coverage, anonymise_input
 
 
 class Command(OfflineCommand):
@@ -55,8 +55,7 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
                 raise CommandError("--namespace cannot be used with --anonymise.", returncode=USAGE_ERROR)
             notes.append(f"Only namespace {namespace} is listed.")
         if options["anonymise"]:
-            manifests, configuration = anonymise_input(list(given.manifests), given.configuration)
-            given = replace(given, manifests=manifests, configuration=configuration, stored=None)
+            given = _anonymise(given)
             notes = [NOTE, *([f"Warnings omitted because they may contain names: {len(notes)}."] if notes else [])]
         simulation = given.stored or given.load_simulation()
         forbidden = {} if options["cluster"] else initialize_unapplied(simulation, given.list_unapplied())
@@ -69,9 +68,7 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
             offline.check_namespace(simulation, namespace)
         notes += [str(notice) for notice in list_input_notices(simulation) if notice.code == NOT_CHECKED]
         notes = list(dict.fromkeys((given.settings.describe_version(), *notes)))
-        report = ProblemReport(
-            audit.problems, notes, audit=audit, context="" if options["anonymise"] else given.context
-        )
+        report = ProblemReport(audit.problems, notes, audit=audit, context=given.context)
         self.found_pending = audit.has_problems if options["fail_on"] == "problems" else audit.has_pending
         if options["fixes"]:
             report.fixes = _search_fixes(finder, audit, every_row=options["output"] == "json")
@@ -80,6 +77,15 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
         else:
             formats = {"table": report.format_table, "markdown": report.format_markdown, "html": report.format_html}
             self.stdout.write(formats[options["output"]]())
+
+
+def _anonymise(given: Input) -> Input:
+    """Return the input without names: in its objects, its configuration, the record of what it lacks, or a context."""
+    originals = list(given.manifests)
+    manifests, configuration = anonymise_input(originals, given.configuration)
+    coverage = anonymise_coverage(given.settings.get_coverage(), {manifest["kind"] for manifest in originals})
+    settings = given.settings.replace_coverage(coverage)
+    return replace(given, manifests=manifests, configuration=configuration, settings=settings, stored=None, context="")
 
 
 def _search_fixes(finder: ProblemFinder, audit: Audit, *, every_row: bool) -> dict[Problem, dict[str, Any] | None]:

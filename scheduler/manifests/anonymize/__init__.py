@@ -1,6 +1,7 @@
 """Anonymises a whole import in a way that preserves every filter result and score."""
 
 import re
+from collections.abc import Collection
 
 import msgspec
 
@@ -22,7 +23,6 @@ NOTE = (
 UNREAD = "no algorithm reads it, so anonymising leaves it out"
 WITHHELD = "left out as invalid; the reason could hold names"
 ANONYMOUS_OMISSION = build_omission("anonymised", "Part of the original input is not simulated.")
-_RESOURCES = {kind.resource for kind in STORED_KINDS}
 _DROPPED = ("Event", "PodMetrics")
 _NAMING_ARGUMENTS = re.compile(rb'"(key|topologyKey)":|"ignoredResource\w+":\["|"name":"[^"]*/')
 
@@ -32,7 +32,7 @@ def anonymise_objects(reader: Reader) -> Names:
 
     Object names are also removed from the errors in the reader's report.
     """
-    _anonymise_coverage(reader)
+    reader.coverage = anonymise_coverage(reader.coverage, {key[0] for key in reader.entries})
     for key in [key for key in reader.entries if key[0] not in KINDS or key[0] in _DROPPED]:
         reader.leave_out(key, UNREAD)
     names = Names(reader.entries)
@@ -50,17 +50,21 @@ def anonymise_objects(reader: Reader) -> Names:
     return names
 
 
-def _anonymise_coverage(reader: Reader) -> None:
-    """Replace the reader's notices about missing input, which may contain names, with one generic notice.
+def anonymise_coverage(coverage: Coverage, kinds: Collection[str]) -> Coverage:
+    """Return what the anonymised copy of an input with objects of these kinds lacks, without any name.
 
-    That notice is also added if the input has supplementary kinds, which anonymising drops.
+    One generic notice stands for all omissions, and for the supplementary kinds that anonymising drops. Dropped kinds,
+    such as Events and custom resources, no longer count as read.
     """
-    supplementary = [kind for kind in STORED_KINDS if kind.is_supplementary and kind.name not in KINDS]
-    dropped = {kind.name for kind in supplementary} & {key[0] for key in reader.entries}
-    lists = {name: status for name, status in reader.coverage.lists.items() if name in _RESOURCES}
-    lacks_objects = dropped or any(notice.is_omission for notice in reader.coverage.notices)
-    read_at = reader.coverage.read_at if parse_time(reader.coverage.read_at) else ""
-    reader.coverage = Coverage(lists, (ANONYMOUS_OMISSION,) if lacks_objects else (), read_at=read_at)
+    lists = {
+        kind.resource: status
+        for kind in STORED_KINDS
+        if (status := coverage.lists.get(kind.resource)) and not (kind.name in _DROPPED and status == "read")
+    }
+    drops_kinds = any(kind.is_supplementary and kind.name not in KINDS and kind.name in kinds for kind in STORED_KINDS)
+    lacks_objects = drops_kinds or any(notice.is_omission for notice in coverage.notices)
+    read_at = coverage.read_at if parse_time(coverage.read_at) else ""
+    return Coverage(lists, (ANONYMOUS_OMISSION,) if lacks_objects else (), read_at=read_at)
 
 
 def anonymise_input(manifests: list[Manifest], configuration: Manifest) -> tuple[list[Manifest], Manifest]:
