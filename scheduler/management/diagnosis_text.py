@@ -14,7 +14,7 @@ from scheduler.engine.analysis.fixes.kubectl import add_context
 from scheduler.engine.formatting import join_sentences, list_some, strip_controls, strip_markup
 from scheduler.exports.markdown import escape_markdown
 from scheduler.exports.tables import Table, format_markdown_table, format_terminal_table
-from scheduler.management.text import section
+from scheduler.management.text import chain_commands, section
 
 HEAD = ("#", "Status", "Root cause", "Pods", "Age")
 _LISTED = 6
@@ -101,7 +101,7 @@ class ProblemReport:
 
     def _describe_remedy(self, label: str, remedy: Remedy) -> Iterator[Detail]:
         yield Detail(label, join_sentences(f"{remedy.title.removesuffix('.')}.", remedy.result or "Not tried."))
-        commands = tuple(add_context(line, self.context) for line in remedy.commands)
+        commands = tuple(chain_commands([add_context(line, self.context) for line in remedy.commands]))
         yield Detail("", join_sentences(f"Risk: {remedy.risk}.", *remedy.risks), commands)
 
     def _build_sections(self) -> list[tuple[list[str], list[Detail]]]:

@@ -11,7 +11,7 @@ from scheduler.engine.analysis.fixes.trial import build_lookup
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.formatting import count, join_words, strip_markup
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.management.text import section
+from scheduler.management.text import chain_commands, section
 from scheduler.manifests.diff import LEFT_OUT, report_change
 
 
@@ -69,8 +69,7 @@ def _list_instructions(report: dict[str, Any]) -> Iterator[str]:
     yield from (f"      {strip_markup(risk)}" for risk in report["risks"][1:])
     if report["commands"]:
         yield "Commands:"
-        yield from (f"  {line} &&" for line in report["commands"][:-1])
-        yield f"  {report['commands'][-1]}"
+        yield from (f"  {line}" for line in chain_commands(report["commands"]))
     elif report["manual"]:
         yield f"No commands. {strip_markup(report['manual'])}"
     for change in report["changes"]:

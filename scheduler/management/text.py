@@ -16,6 +16,11 @@ def format_sentences(sentences: Iterable[str], indent: str = "  ") -> list[str]:
     return [indent + strip_controls(strip_markup(sentence)) for sentence in sentences]
 
 
+def chain_commands(commands: Sequence[str]) -> list[str]:
+    """Return the lines joined by `&&`, so that a pasted block stops at a failed backup or dry run."""
+    return [*(f"{line} &&" for line in commands[:-1]), *commands[-1:]]
+
+
 def format_names(names: Sequence[str], count: int) -> str:
     """Join the names with commas, adding "and N more" if `count` exceeds their number."""
     more = count - len(names)

@@ -19,6 +19,7 @@ from django.db.models import Exists, F, Max, OuterRef, QuerySet
 from django.utils import timezone
 
 from scheduler import store
+from scheduler.engine.analysis.fixes.kubectl import add_context
 from scheduler.engine.analysis.what_if.analysis import Analysis
 from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.analysis.what_if.result import Result
@@ -30,6 +31,7 @@ from scheduler.execution.jobs import Unsendable
 from scheduler.execution.presence import alive
 from scheduler.execution.redis import Unavailable, client
 from scheduler.models.what_if import UNFINISHED, WhatIfJob, WhatIfState, WhatIfTask
+from scheduler.services.mirrors import get_context
 from scheduler.services.what_if_storage import evict_old_jobs, trim_job
 
 log = logging.getLogger(__name__)
@@ -237,6 +239,9 @@ def _forget_ended_analyses() -> None:
 def _complete_job(job: WhatIfJob, analysis: Analysis) -> None:
     rows = {Task(tuple(one.target), one.seed): one for one in job.tasks.defer("steps")}
     result, target = analysis.combine((task, msgspec.convert(one.result, Result)) for task, one in rows.items())
+    context = get_context(job.cluster_id)
+    for fix in result.fixes:
+        fix.commands = [add_context(line, context) for line in fix.commands]
     fields = {
         "state": DONE,
         "verdict": result.verdict,

@@ -213,6 +213,23 @@ def test_fix_states_its_risk_before_its_commands(call):
     assert out.index("Risk: ") < out.rindex("    kubectl ")
 
 
+@pytest.mark.parametrize("output", ["table", "markdown", "html"])
+def test_pasted_commands_stop_at_a_failed_backup_or_dry_run(call, output):
+    lines = call("diagnose", [NODE, a_pod("big", "4100m")], "--fixes", "-o", output).out.splitlines()
+    endings = [line.endswith(("&&", "&amp;&amp;")) for line in lines if "backup.json" in line]
+    assert endings == [True, True, False]
+
+
+def test_an_anonymised_report_names_no_custom_kind_and_says_what_was_dropped(capsys, tmp_path):
+    custom = {"discovery": "read", "lists": {"as.payroll.test": "forbidden"}, "unlisted_groups": ["b.payroll.test"]}
+    record = {"format": 1, "coverage": {"lists": {"events": "read"}, "custom": custom}}
+    dump = {"apiVersion": "v1", "kind": "List", "podium": record, "items": [NODE, a_pod("web")]}
+    (path := tmp_path / "dump.json").write_text(json.dumps(dump))
+    out = run(capsys, "diagnose", "-f", path, "--anonymise", "-o", "json").out
+    assert "payroll" not in out
+    assert {"events", "custom resources"} <= set(json.loads(out)["not_in_input"])
+
+
 def test_anonymising_renames_profiles(diagnose):
     config = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
     config["profiles"] = [{"schedulerName": "payroll"}]

@@ -159,6 +159,15 @@ def test_a_mirrors_job_drops_its_values_however_it_ends(mirror, monkeypatch, end
     assert "canary" not in dump_jobs()
 
 
+def test_the_commands_for_a_mirrors_drain_name_its_context():
+    spec = {"maxUnavailable": 0, "selector": {"matchLabels": {"app": "web"}}}
+    budget = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "web"}, "spec": spec}
+    other = services.cluster_create("held", [*zoned_nodes(), *running(build_web(), "a1", "b1"), budget])
+    Mirror.objects.create(cluster=other, context="prod")
+    (command,) = finish(start(other)).result["fixes"][0]["commands"]
+    assert command.startswith("kubectl --context=prod patch ")
+
+
 def test_other_jobs_keep_their_values(cluster):
     ordinary = finish(start(cluster, RELEASE))
     Mirror.objects.create(cluster=cluster)
