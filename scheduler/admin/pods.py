@@ -93,6 +93,7 @@ class PodAdmin(PodActions):
     )  # fmt: skip
     list_filter = ("cluster", "status", QueueFilter, ("namespace", NamedValues))
     search_fields = ("name", "namespace", "node_name", "owner", "labels")
+    search_help_text = "Search by name, namespace, node, label (app=web) or direct owner, such as a ReplicaSet."
     fieldsets = (
         (None, {"fields": ("cluster", "namespace", "name")}),
         ("Scheduling", {"fields": ("containers", "priority_class", "scheduler_name")}),
@@ -113,8 +114,8 @@ class PodAdmin(PodActions):
             pod.top_owner = owners.get(pod.pk)
         return changelist
 
-    @admin.display(description="Owner", ordering="owner")
-    def top_owner(self, obj: Pod) -> str | None:
+    @admin.display(description="Owner")
+    def top_owner(self, obj: Pod) -> str | None:  # not sortable: the table has only the direct owner
         return getattr(obj, "top_owner", None)
 
     @admin.display(description="Why")

@@ -13,7 +13,7 @@ from django.http import QueryDict
 from django.template.loader import render_to_string
 from django.utils.safestring import SafeString
 
-from scheduler.admin.amounts import format_parsed_quantity
+from scheduler.admin.amounts import NOT_ONE, format_parsed_quantity
 
 Row = dict[str, str]
 WAS = "was"  # hidden input in each row: its index in the original list
@@ -101,13 +101,15 @@ class RowsWidget(forms.Widget):
         choices = column.choices if text in column.choices else (*column.choices, text)
         resource = row.get(column.amount_of, column.amount_of) if column.amount_of else ""
         label = f"{self.noun.capitalize()}, row {place + 1}: {column.label}"
+        parsed = format_parsed_quantity(resource, text) if column.amount_of and text else ""
         return {
             "column": column,
             "name": f"{name}-{column.name}",
             "text": text,
             "label": label,
             "choices": choices if column.choices else (),
-            "parsed": format_parsed_quantity(resource, text) if column.amount_of and text else "",
+            "parsed": parsed,
+            "is_malformed": parsed == NOT_ONE,
         }
 
 

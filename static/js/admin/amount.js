@@ -5,7 +5,7 @@ const DECIMAL = { n: -9, u: -6, m: -3, k: 3, M: 6, G: 9, T: 12, P: 15, E: 18 };
 const BYTES = ['memory', 'ephemeral-storage', 'storage'];
 const MOST = 2n ** 63n - 1n; // the API server counts no further
 const NEGATIVE = 'less than 0';
-const NOT_ONE = 'not a quantity';
+export const NOT_ONE = 'not a quantity';
 
 export function parsedAmount(resource, text) {
   const match = QUANTITY.exec(text);

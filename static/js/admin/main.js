@@ -1,5 +1,5 @@
 // Forms of the admin site: rows that come and go, amounts read aloud, rows and YAML kept in step by the server.
-import { parsedAmount } from './amount.js';
+import { NOT_ONE, parsedAmount } from './amount.js';
 import { startLines } from './lines.js';
 import { startOver } from './over.js';
 import { openTab, startTabs } from './tabs.js';
@@ -16,7 +16,7 @@ const tellAmount = (row) => {
     const told = text ? parsedAmount(amountOf(input), text) : '';
     const output = input.parentElement.querySelector('[data-parsed]');
     output.textContent = told && told !== text ? `= ${told}` : '';
-    output.toggleAttribute('data-fault', told === 'not a quantity');
+    output.toggleAttribute('data-fault', told === NOT_ONE);
   }
 };
 
