@@ -128,17 +128,7 @@ CASES = {
     "anti-affinity": ([node(), workload(replicas=2, affinity=APART)], "prefer-apart+rollout"),
     "anti-affinity of replicas": ([node(), workload("ReplicaSet", replicas=2, affinity=APART)], "prefer-apart"),
     "anti-affinity of others": ([node(), workload(name="w", affinity=APART), pod()], "prefer-apart-there delete"),
-    "pod affinity": (
-        [
-            node(),
-            workload(
-                affinity={
-                    "podAffinity": {REQUIRED: [{"topologyKey": HOST, "labelSelector": {"matchLabels": {"app": "w"}}}]}
-                }
-            ),
-        ],
-        "prefer-near",
-    ),
+    "pod affinity": ([node(), workload(affinity=near("w"))], "prefer-near"),
     "anti-affinity in a zone": (
         [
             with_metadata(node(), labels={HOST: "a", ZONE: "z"}),
@@ -217,7 +207,7 @@ CASES = {
 }
 
 GENERAL, BATCH = ({"nodeSelector": {"pool": name}} for name in ("general", "batch"))
-BESIDE_W = {"podAffinity": {REQUIRED: [{"topologyKey": HOST, "labelSelector": {"matchLabels": {"app": "w"}}}]}}
+BESIDE_W = near("w")
 FRAGILE_JOB = workload("Job", "w", cpu="4")
 FRAGILE_JOB["spec"]["backoffLimit"] = 0
 
