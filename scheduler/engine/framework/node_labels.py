@@ -15,6 +15,8 @@ from scheduler.engine.labels import NAME_FIELD, NodeSelector, Requirement
 from scheduler.engine.values.arrays import Int64Array
 
 HOSTNAME = "kubernetes.io/hostname"
+HOST_LABEL_NAMES = ("hostname", "node", "nodename", "nodeid")
+"""The names, without their prefix, of the labels by which Kubernetes and local CSI drivers identify one node."""
 RENAMED_LABELS = {
     "node-role.kubernetes.io/master": "node-role.kubernetes.io/control-plane",
     "beta.kubernetes.io/instance-type": "node.kubernetes.io/instance-type",

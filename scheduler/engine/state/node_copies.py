@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from scheduler.engine.framework.fixes.manifests import HOSTNAME
+from scheduler.engine.framework.node_labels import HOST_LABEL_NAMES, HOSTNAME
 from scheduler.engine.framework.taint_sources import is_temporary_taint
 from scheduler.engine.objects import Pod, Taint
 from scheduler.engine.objects.base import Manifest, get_key
@@ -46,7 +46,7 @@ def copy_node_manifest(manifest: Manifest, name: str) -> Manifest:
     old, spec, status = manifest["metadata"], manifest.get("spec") or {}, manifest.get("status") or {}
     labels = old.get("labels") or {}
     own_names = {old["name"], labels.get(HOSTNAME)}
-    renamed = [key for key in labels if labels[key] in own_names and key.endswith(("node", "nodename", "hostname"))]
+    renamed = [key for key in labels if labels[key] in own_names and key.endswith(HOST_LABEL_NAMES)]
     metadata = {"name": name, "labels": labels | dict.fromkeys(renamed, _shorten(name, _MAX_LABEL))}
     if annotations := old.get("annotations"):
         metadata["annotations"] = annotations

@@ -13,7 +13,9 @@ import numpy as np
 
 from scheduler.engine import labels
 from scheduler.engine.cluster.selection import selector_matches
+from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.framework import BoolArray, Nodes
+from scheduler.engine.framework.node_labels import HOST_LABEL_NAMES, HOSTNAME
 from scheduler.engine.objects import LabelSelectorRequirement, NodeSelector, NodeSelectorTerm, PersistentVolume
 from scheduler.engine.volumes.zones import DELIMITER, OLD_REGION, OLD_ZONE, REGION, ZONE
 
@@ -56,6 +58,34 @@ def get_node_selector(volume: PersistentVolume, zone_key: str = "") -> labels.No
     """
     required = _translate_affinity(volume, zone_key) if zone_key else _required(volume)
     return None if required is None else _compile_selector(_encode(required))
+
+
+def list_hosts(volume: PersistentVolume) -> list[str]:
+    """Return the nodes that a local volume's affinity names, or [] if a term allows nodes by other labels only."""
+    selector = get_node_selector(volume)
+    terms = [
+        [
+            value
+            for requirement in term.labels.requirements
+            if requirement.is_positive and requirement.key.rpartition("/")[2].lower() in HOST_LABEL_NAMES
+            for value in requirement.values
+        ]
+        for term in (selector.terms if selector else ())
+    ]
+    return list(dict.fromkeys(host for hosts in terms for host in hosts)) if all(terms) else []
+
+
+def list_lost_hosts(snapshot: Snapshot, volume: PersistentVolume) -> list[str]:
+    """Return a local volume's hosts if none of them is in the cluster, by any spelling of its name, else []."""
+    hosts = list_hosts(volume)
+    if not hosts or VolumeAccess(snapshot.columns.all_nodes).of(volume).any():
+        return []
+    names = {name.lower() for node in snapshot.columns.nodes for name in (node.name, node.labels.get(HOSTNAME)) if name}
+    short = {name.partition(".")[0] for name in names}
+    is_present = any(
+        host in names or host in short or host.partition(".")[0] in names for host in map(str.lower, hosts)
+    )
+    return [] if is_present else hosts
 
 
 @lru_cache(maxsize=16384)

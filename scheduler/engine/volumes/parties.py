@@ -14,12 +14,12 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import format_amount, join_words, list_names
 from scheduler.engine.framework import CycleContext, Nodes, Party, PartyQuery
 from scheduler.engine.framework.failures import Role
-from scheduler.engine.framework.node_labels import HOSTNAME, describe_node_selector, find_label_parties
+from scheduler.engine.framework.node_labels import describe_node_selector, find_label_parties
 from scheduler.engine.framework.parties import MAX_PARTIES, find_similar, name_nodes
 from scheduler.engine.objects import PersistentVolume, PersistentVolumeClaim, Pod, StorageClass
 from scheduler.engine.objects.base import get_key, namespace_of
 from scheduler.engine.volumes import claims, matching, provisioning
-from scheduler.engine.volumes.affinity import VolumeAccess, get_node_selector
+from scheduler.engine.volumes.affinity import VolumeAccess, get_node_selector, list_lost_hosts
 
 CLAIM, VOLUME, CLASS = "PersistentVolumeClaim", "PersistentVolume", "StorageClass"
 
@@ -32,16 +32,9 @@ def locate_volume(
     volume, allowed = claims.persistent_volume(snapshot, name), ~query.constraint.rows
     start = f"Volume `{name}` of claim `{claim.name}`"
     requirements = [requirement for term in selector.terms for requirement in term.labels.requirements]
-    hosts = [value for item in requirements if _names_host(item) for value in item.values]
-    if hosts and not allowed.any() and not any(host in snapshot.row_of for host in hosts):
+    if volume and (hosts := list_lost_hosts(snapshot, volume)):
         text = f"{start} is on node {list_names(hosts)}, which is no longer in the cluster."
         yield Party(("Node", "", hosts[0]), "missing", text)
-        yield from (
-            party
-            for item in requirements
-            for party in find_label_parties(snapshot, item, query.rows)
-            if party.role == "near-match" and item.key == HOSTNAME
-        )
         return
     text = f"{start} can be used only on nodes with {describe_node_selector(selector)}"
     if allowed.any():
@@ -67,12 +60,6 @@ def locate_volume(
             yield Party(("CSIDriver", "", str(driver)), "source", text)
         else:
             yield from find_label_parties(snapshot, requirement, query.rows)
-
-
-def _names_host(requirement: labels.Requirement) -> bool:
-    """Return whether a requirement selects single nodes, by the standard label or a local CSI driver's own."""
-    name = requirement.key.rpartition("/")[2].lower()
-    return requirement.is_positive and (requirement.key == HOSTNAME or name in ("node", "nodename", "hostname"))
 
 
 def find_claim_parties(cycle: CycleContext) -> Iterator[Party]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import chain
 
 import numpy as np
 from msgspec.structs import replace
@@ -10,15 +11,15 @@ from msgspec.structs import replace
 from scheduler.engine.formatting import join_words
 from scheduler.engine.framework import CycleContext, Int64Array
 from scheduler.engine.framework.fixes.change import Aim, Edit, Effort, Fix, Patch, Path, Put, add_nodes
-from scheduler.engine.framework.fixes.manifests import HOSTNAME, name_node_copy
+from scheduler.engine.framework.fixes.manifests import name_node_copy
 from scheduler.engine.framework.fixes.node_models import clone_node, describe_model, rank_model
 from scheduler.engine.objects import Node, PersistentVolume
+from scheduler.engine.volumes.affinity import list_hosts, list_lost_hosts
 from scheduler.engine.volumes.claims import claims_of, persistent_volume
 from scheduler.engine.volumes.fixes.claims import replace_with_empty_claim
 from scheduler.engine.volumes.zones import OLD_REGION, OLD_ZONE, REGION, RENAMED, ZONE, topology, zones
 
 VOLUME_TOPOLOGY_PLUGINS = ("VolumeBinding", "VolumeZone")
-_HOST_KEYS = ("hostname", "node", "nodename", "nodeid")
 _TOPOLOGY_LABELS = (OLD_ZONE, OLD_REGION, ZONE, REGION)
 
 
@@ -42,22 +43,15 @@ def suggest_colocation(cycle: CycleContext, node: Node, away: list[PersistentVol
     yield from _suggest_restoring_volumes(node, away)
 
 
-def _get_host(volume: PersistentVolume) -> str:
-    """Return the one node that a local volume is on, or "". CSI drivers name it with labels of their own."""
-    allowed = _get_allowed_labels(volume).items()
-    return next((min(values) for key, values in allowed if len(values) == 1 and key.endswith(_HOST_KEYS)), "")
-
-
 def _suggest_empty_volumes(cycle: CycleContext, away: list[PersistentVolume]) -> Iterator[Fix]:
     """Yield a fix that replaces the claims whose local volumes are on nodes that are gone."""
-    hosts = {volume.name: _get_host(volume) for volume in away if not _has_nodes(cycle, [volume])}
-    gone = {name: host for name, host in hosts.items() if host and host not in cycle.snapshot.row_of}
+    gone = {volume.name: hosts for volume in away if (hosts := list_lost_hosts(cycle.snapshot, volume))}
     found = (claim.found for claim in claims_of(cycle.pod.pod, cycle.snapshot))
     if not (claims := [claim for claim in found if claim and claim.spec.volume_name in gone]):
         return
     names, nodes = (
         join_words([f"`{claim.name}`" for claim in claims]),
-        join_words([f"`{host}`" for host in dict.fromkeys(gone.values())]),
+        join_words([f"`{host}`" for host in dict.fromkeys(chain(*gone.values()))]),
     )
     what = (
         f"claim {names} and its pod, to start again with an empty volume"
@@ -119,7 +113,7 @@ def _suggest_new_node(cycle: CycleContext, node: Node, away: list[PersistentVolu
     ]
     where = join_words([f"`{value}`" for value in dict.fromkeys(places.values())])
     verb = "its volume is" if len(away) == 1 else "its volumes are"
-    host = next(filter(None, map(_get_host, away)), "")
+    host = next((host for volume in away for host in list_hosts(volume) if host in places.values()), "")
     name = host if host and host not in cycle.snapshot.row_of else name_node_copy(cycle, node.name)
     clone = replace(clone_node(cycle, node, puts), name=name)
     if host:
@@ -138,7 +132,7 @@ def _suggest_new_node(cycle: CycleContext, node: Node, away: list[PersistentVolu
 def _suggest_restoring_volumes(node: Node, away: list[PersistentVolume]) -> Iterator[Fix]:
     zone, is_local = (
         node.labels.get(ZONE) or node.labels.get(OLD_ZONE),
-        any(HOSTNAME in _get_allowed_labels(one) or _get_host(one) for one in away),
+        any(map(list_hosts, away)),
     )
     if not zone and not is_local:
         return
