@@ -203,7 +203,8 @@ class Columns:
             self._writable(("allocatable", name))[row] = allocatable.get(name, 0)
             self[("requested", name)]
         self._writable(("unschedulable",))[row] = bool(node.spec.unschedulable)
-        self._writable(("taints",))[row] = self.taint_sets.add(tuple(node.taints))
+        taints = tuple(Taint(taint.key, taint.value, taint.effect) for taint in node.taints)  # without timeAdded
+        self._writable(("taints",))[row] = self.taint_sets.add(taints)
         for key, values in self.label_values.items():
             self._writable(("label", key))[row] = values.add(_label(node, key))
         self._write_images(row, node)

@@ -29,6 +29,7 @@ from scheduler.engine.framework.failures import Constraint, Distance, FilterFail
 from scheduler.engine.framework.fixes.change import Aim, Effort, Fix, Put, get_aim, node_patch, pod_patch
 from scheduler.engine.framework.fixes.combining import combine_fixes
 from scheduler.engine.framework.fixes.node_models import is_leaving, selects_control_plane
+from scheduler.engine.framework.fixes.selectors import find_similar_key
 from scheduler.engine.framework.fixes.typos import is_misspelling
 from scheduler.engine.framework.hints import (
     EventObject,
@@ -115,7 +116,7 @@ class TaintToleration(Plugin):
         for number in np.unique(sets).tolist():
             for taint in columns.taint_sets.values[number]:
                 if taint.effect in HARD_EFFECTS and not is_tolerated(taint, tolerations):
-                    by_key.setdefault(taint.key, {}).setdefault(number, Taint(taint.key, taint.value, taint.effect))
+                    by_key.setdefault(taint.key, {}).setdefault(number, taint)
         constraints = []
         for key, taints in list(by_key.items())[:MAX_TAINT_KEYS]:
             table, distinct = np.zeros(len(columns.taint_sets)), dict.fromkeys(taints.values())
@@ -319,16 +320,15 @@ def _suggest_for_lasting(
 def _describe_slip(taint: Taint, idle: Sequence[Toleration], has_others: bool) -> str:
     """Say how a toleration that was meant for the taint differs from it, or return "".
 
-    While other nodes suit the pod, a toleration with an unrelated value is taken to be for another pool.
+    While other nodes suit the pod, a toleration with an unrelated key or value is taken to be for another pool.
     """
-    meant = [
-        toleration
-        for toleration in idle
-        if not has_others
-        or toleration.value in (None, "", taint.value)
-        or is_misspelling(toleration.value or "", taint.value or "")
-    ]
-    return describe_near_toleration(taint, meant)
+
+    def is_related(toleration: Toleration) -> bool:
+        key, value = toleration.key or taint.key, toleration.value or ""
+        has_value = value in ("", taint.value) or is_misspelling(value, taint.value or "")
+        return has_value and find_similar_key(key, [taint.key]) is not None
+
+    return describe_near_toleration(taint, list(filter(is_related, idle)) if has_others else idle)
 
 
 def _toleration(taint: Taint) -> dict[str, str]:
@@ -338,7 +338,8 @@ def _toleration(taint: Taint) -> dict[str, str]:
 
 
 def _remove_taints(node: Node, taints: list[Taint]) -> Put:
-    kept = [taint for taint in node.taints if taint not in taints]
+    removed = {(taint.key, taint.effect) for taint in taints}
+    kept = [taint for taint in node.taints if (taint.key, taint.effect) not in removed]
     return Put(("spec", "taints"), msgspec.to_builtins(kept) or None)
 
 

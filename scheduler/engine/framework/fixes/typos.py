@@ -19,7 +19,8 @@ def find_intended(wanted: str, candidates: Iterable[str], key: str = "") -> str 
 def is_misspelling(wanted: str, found: str, key: str = "") -> bool:
     """Return whether two different names were probably meant to be equal.
 
-    Names that differ in a number or a one-letter suffix are members of a series. So are similar machine types.
+    Names that differ in a number or a one-letter suffix are members of a series. So are similar machine types, and
+    words with different prefixes, such as `internal` and `external`.
     """
     first, second = (re.findall(r"[a-z]+|\d+", text.lower()) for text in (wanted, found))
     left, right = "".join(first), "".join(second)
@@ -34,6 +35,8 @@ def is_misspelling(wanted: str, found: str, key: str = "") -> bool:
     left, right = (
         "".join(word for word in own if word not in other) for own, other in ((first, second), (second, first))
     )
-    return bool(left) and (
-        sorted(left) == sorted(right) or SequenceMatcher(None, left, right).ratio() >= MIN_SIMILARITY
-    )
+    if sorted(left) == sorted(right):
+        return bool(left)
+    matcher = SequenceMatcher(None, left, right)
+    start = matcher.get_matching_blocks()[0]
+    return max(start.a, start.b) < 2 and matcher.ratio() >= MIN_SIMILARITY
