@@ -235,13 +235,22 @@ def test_a_job_is_suspended_without_deleting_its_pod_first():
     assert deleted.instead_of[0].startswith("Move")
 
 
-def test_the_clusters_own_refusal_of_new_pods_is_stated():
+@pytest.mark.parametrize(
+    ("message", "level"),
+    [
+        ("denied by a webhook", Level.DESTRUCTIVE),
+        ('violates PodSecurity "restricted:latest": runAsNonRoot != true', Level.DESTRUCTIVE),
+        ("failed quota: compute: must specify limits.cpu", Level.DESTRUCTIVE),
+        ("exceeded quota: compute, requested: cpu=2, used: cpu=2, limited: cpu=1", Level.HIGH),
+    ],
+)
+def test_the_clusters_own_refusal_of_new_pods_is_stated(message, level):
     cluster = build_cluster(crowd(workload(name="w", cpu="2")))
-    objects, failure = dump(cluster), {"type": "ReplicaFailure", "status": "True", "message": "denied by a webhook"}
+    objects, failure = dump(cluster), {"type": "ReplicaFailure", "status": "True", "message": message}
     replica_set = next(manifest for manifest in objects if manifest["kind"] == "ReplicaSet")
     replica_set["status"]["conditions"] = [failure]
     fixes = search(load_simulation(objects, None))
-    assert fixes.get("move", fixes.get("delete")).risk == Level.DESTRUCTIVE
+    assert [risk.level for risk in fixes["move"].risks if message in risk.text] == [level]
 
 
 def test_a_replacement_needs_room_for_its_sidecar():
@@ -322,6 +331,16 @@ def test_a_request_cut_raises_the_utilization_that_an_autoscaler_sees(bounds, cu
     key = find_pod(state, "x", pending=True)
     (found,) = simulate_fix(state, key, [Patch(("Pod", *key.split("/")), (request,))]).effects.rescalings
     assert (found.factor, found.predicted, found.is_expected_to_grow) == (2, predicted, grows)
+
+
+def test_an_autoscaler_does_not_count_init_containers():
+    setup = [{"name": "setup", "image": "app:1", "resources": {"requests": {"cpu": "2"}}}]
+    cluster = [node(), workload(cpu="3", replicas=2, fields=RECREATE, initContainers=setup)]
+    state = load(cluster, autoscaler("x", 2, 9))
+    request = Put(("spec", "containers", 0, "resources", "requests", "cpu"), "1")
+    key = find_pod(state, "x", pending=True)
+    (found,) = simulate_fix(state, key, [Patch(("Pod", *key.split("/")), (request,))]).effects.rescalings
+    assert found.factor == 3
 
 
 def test_a_changed_host_port_is_not_a_low_risk():

@@ -9,6 +9,7 @@ from scheduler.engine.framework.fixes.typos import is_misspelling
 from scheduler.engine.simulation.batch import load_simulation
 from tests.engine.fix_cases import (
     CASES,
+    HOST,
     LOCAL,
     REQUIRED,
     SELECTS_X,
@@ -24,7 +25,7 @@ from tests.engine.fix_cases import (
     workload,
 )
 from tests.engine.scenario import with_metadata
-from tests.engine.storage_builders import a_claim, a_class, using, zone_term
+from tests.engine.storage_builders import a_claim, a_class, a_volume, using, zone_term
 from tests.engine.test_fix_plans import build_cluster, dump
 
 ARCH, GPU, CONTROL_PLANE = "kubernetes.io/arch", "nvidia.com/gpu", "node-role.kubernetes.io/control-plane"
@@ -131,6 +132,10 @@ def test_equal_pods_of_different_owners_get_one_answer():
         ("worker-1", "worker-2", "pool", False),
         ("team-payments-prod", "team-payments-test", "pool", False),
         ("amd.com/gpu", GPU, "", False),
+        ("roduction", "production", "env", True),
+        ("trusted", "untrusted", "pool", False),
+        ("internal", "external", "network", False),
+        ("preproduction", "production", "env", False),
     ],
 )
 def test_a_member_of_a_series_is_no_typo(wanted, found, key, expected):
@@ -146,6 +151,14 @@ FIRST = {
     "another pool's toleration": (
         [*FULL, node("b", taints=TAINT), pod(tolerations=taint(TAINT[0]["key"], value="web"))],
         "add-node",
+    ),
+    "another team's taint key": (
+        [*FULL, node("b", taints=taint("team-a")), pod(tolerations=taint("team-b", operator="Exists"))],
+        "add-node",
+    ),
+    "misspelled toleration key": (
+        [*FULL, node("b", taints=taint("dedicated")), pod(tolerations=taint("dedicatd", operator="Exists"))],
+        "tolerate",
     ),
     "toleration with another effect": (
         [*FULL, node("b", taints=TAINT), pod(tolerations=[TAINT[0] | {"effect": "NoExecute"}])],
@@ -246,6 +259,50 @@ def test_an_operators_claim_on_a_lost_node_is_deleted_for_the_operator_to_create
     assert [tried.fix.kind for tried in fixes] == ["claim-reset", "restore-volume", "add-node"]
     assert fixes[0].risk == Level.DESTRUCTIVE
     assert [command.split()[1:3] for command in fixes[0].commands[1:]] == [["delete", "pvc/x"], ["delete", "pod/x"]]
+
+
+@pytest.mark.parametrize(
+    ("terms", "other"),
+    [
+        ([zone_term("gone", key=HOST), zone_term("b", key=HOST)], node("b", unschedulable=True)),
+        ([zone_term("true", key="example.com/storage-node")], node("b")),
+        ([zone_term("b", key=HOST)], node("b.example.com")),
+        ([zone_term("b", key="topology.topolvm.io/node")], labelled(node("i-123"), {HOST: "b"})),
+    ],
+    ids=["second replica", "label of a pool", "qualified node name", "driver not registered"],
+)
+def test_a_claim_is_not_deleted_while_its_data_may_be_on_a_node(terms, other):
+    volume = a_volume(storageClassName="late", nodeAffinity={"required": {"nodeSelectorTerms": terms}})
+    claim = a_claim(volume="pv", storageClassName="late")
+    assert "claim-reset" not in list_kinds([node(), other, a_class(), volume, claim, pod(volumes=using("data"))])
+
+
+def test_nodes_whose_taints_differ_only_in_their_time_are_recovered_alike():
+    taints = (taint("node.kubernetes.io/not-ready", timeAdded=f"2025-01-0{day}T00:00:00Z") for day in (1, 2))
+    cluster = [*(node(name, taints=found) for name, found in zip("ab", taints, strict=True)), pod()]
+    assert list_kinds(cluster) == ["recover", "add-node"]
+
+
+def test_a_missing_claim_that_needs_another_class_is_created_once():
+    driver = {"kind": "CSIDriver", "metadata": {"name": "full.test"}, "spec": {"storageCapacity": True}}
+    fixes = find_fixes(
+        [node(), driver, a_class("a-full", provisioner="full.test"), a_class(), pod(volumes=using("data"))]
+    )
+    (edit,) = next(tried.fix.edits for tried in fixes if tried.fix.kind == "claim+claim-class")
+    assert edit.manifest["spec"]["storageClassName"] == "late"
+
+
+def test_a_copy_of_a_node_does_not_reach_its_local_volume():
+    key = "openebs.io/nodeid"
+    volume = a_volume(nodeAffinity={"required": {"nodeSelectorTerms": [zone_term("a", key=key)]}})
+    cluster = [labelled(node(), {key: "a"}), FULL[1], volume, a_claim(volume="pv"), pod(volumes=using("data"))]
+    assert "add-node" not in list_kinds(cluster)
+
+
+def test_a_cut_that_comes_with_a_corrected_name_states_its_risk():
+    cluster = [with_devices(node(), GPU, "1"), pod(cpu="901", limits={"nvidia.com/gpus": "1"})]
+    (tried,) = (tried for tried in find_fixes(cluster) if tried.fix.kind == "resource-slip+request")
+    assert tried.risk == Level.HIGH
 
 
 def test_an_ephemeral_claim_follows_its_template():

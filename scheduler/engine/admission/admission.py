@@ -33,7 +33,8 @@ __all__ = ["CONTEXT_KINDS", "Context", "admit", "validate"]
 
 DEFAULT_SCHEDULER_NAME = "default-scheduler"
 NAMESPACE_NAME_LABEL = "kubernetes.io/metadata.name"
-SYSTEM_PRIORITIES = {"system-cluster-critical": 2000000000, "system-node-critical": 2000001000}
+CRITICAL_PRIORITY = 2000000000
+SYSTEM_PRIORITIES = {"system-cluster-critical": CRITICAL_PRIORITY, "system-node-critical": 2000001000}
 
 
 class Context(msgspec.Struct, frozen=True):

@@ -3,11 +3,9 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
 from scheduler.engine.analysis.workloads import build_sample_pod, summarize_workload
 from scheduler.engine.formatting import count
-from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects import ObjectKey, Pod, PodSpec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import autoscalers
 from scheduler.engine.values.requests import pod_requests
@@ -70,6 +68,8 @@ def find_rescalings(before: Simulation, after: Simulation, key: ObjectKey) -> It
 
 
 def _get_request(pod: Pod, target: autoscalers.UtilizationTarget) -> int:
-    containers = [container for container in pod.spec.containers or () if target.container in ("", container.name)]
-    spec = replace(pod.spec, containers=containers, init_containers=None) if target.container else pod.spec
+    """Return the request that the utilization refers to. Init containers and overhead do not count."""
+    sidecars = (container for container in pod.spec.init_containers or () if container.restart_policy == "Always")
+    containers = [item for item in (*(pod.spec.containers or ()), *sidecars) if target.container in ("", item.name)]
+    spec = PodSpec(containers=containers, resources=None if target.container else pod.spec.resources)
     return pod_requests(Pod(spec=spec)).get(target.resource, 0)

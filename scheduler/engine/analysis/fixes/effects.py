@@ -5,6 +5,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import NamedTuple, cast
 
+from scheduler.engine.admission.admission import CRITICAL_PRIORITY
 from scheduler.engine.analysis.fixes.execution import get_daemon_node
 from scheduler.engine.analysis.fixes.plan import Plan, find_workload
 from scheduler.engine.analysis.fixes.trial_run import TrialRun, count_ready
@@ -26,8 +27,6 @@ from scheduler.engine.state.attachments import SharedClaim
 from scheduler.engine.state.job_failures import check_job
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
-
-_CRITICAL_PRIORITY = 2_000_000_000
 
 
 class Dip(NamedTuple):
@@ -126,7 +125,7 @@ def find_unusable_node(run: TrialRun, pod_key: str) -> str:
         node = run.after.cluster.get("Node", "", pod.node_name) if pod else None
         if pod and isinstance(node, Node) and not is_daemon(pod):
             conditions = {(found.type, found.status) for found in (node.status and node.status.conditions) or ()}
-            if is_down(node) or (("DiskPressure", "True") in conditions and pod.priority < _CRITICAL_PRIORITY):
+            if is_down(node) or (("DiskPressure", "True") in conditions and pod.priority < CRITICAL_PRIORITY):
                 problem = "is not ready" if is_down(node) else "has disk pressure"
                 return f"A pod is scheduled to `{node.name}`, which {problem}, and does not start."
     return ""

@@ -23,7 +23,8 @@ _CORRECTIONS = {"resource-slip", "unit-slip", "resource-name"}
 
 def assess_cuts(state: Simulation, pod: Pod, fix: Fix) -> Iterator[Risk]:
     """Yield a risk for each request that the fix lowers, in `pod` or in other pods."""
-    if not _CORRECTIONS.isdisjoint(fix.kind.split("+")):
+    kinds = set(fix.kind.split("+"))
+    if kinds & _CORRECTIONS and "request" not in kinds:
         return
     for edit in fix.edits:
         old = state.cluster.get(*edit.key)

@@ -11,6 +11,7 @@ from math import ceil
 
 from msgspec.structs import replace
 
+from scheduler.engine.admission.admission import CRITICAL_PRIORITY
 from scheduler.engine.admission.limit_ranges import get_resources
 from scheduler.engine.analysis.fixes.execution import get_daemon_node
 from scheduler.engine.analysis.fixes.moving import FIT, list_shortages
@@ -38,7 +39,6 @@ MIN_SAVING = 0.2
 """The smallest fraction of a request that must be spare for it to count as oversized."""
 MAX_NODES, MAX_HOLDERS, MAX_CHANGED = 8, 12, 4
 _STEPS = {CPU: 50, MEMORY: 64 * 2**20}
-_SYSTEM_PRIORITY = 2_000_000_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -191,7 +191,7 @@ class _Sizer:
 def _is_resizable(pod: Pod) -> bool:
     """Return whether a controller restarts the pod with new container requests, and it is no system component."""
     is_fixed = is_orphan(pod) or is_static(pod) or pod.spec.resources is not None
-    return not (is_fixed or pod.is_terminating or pod.priority >= _SYSTEM_PRIORITY)
+    return not (is_fixed or pod.is_terminating or pod.priority >= CRITICAL_PRIORITY)
 
 
 def _choose_enough(cuts: list[_Cut], need: Mapping[str, int]) -> list[_Cut]:

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 
 from scheduler.engine.admission.rejections import RejectionCode, decode_rejection
 from scheduler.engine.analysis.fixes.effects import Effects
@@ -11,7 +12,7 @@ from scheduler.engine.analysis.fixes.plan import Recreate, Resize, find_workload
 from scheduler.engine.analysis.fixes.request_risks import assess_cuts
 from scheduler.engine.analysis.fixes.risk_levels import InherentRisk, Level, Risk
 from scheduler.engine.analysis.fixes.trial import Result
-from scheduler.engine.analysis.workloads import summarize_workload
+from scheduler.engine.analysis.workloads import find_obstacle, summarize_workload
 from scheduler.engine.controllers.volumes import CLAIM
 from scheduler.engine.formatting import count, join_words, list_names
 from scheduler.engine.framework.fixes.change import Clone, Create, Delete, Effort, Fix, Patch
@@ -172,8 +173,12 @@ def _assess_replacements(state: Simulation, pods: list[Pod]) -> Iterator[Risk]:
     """Yield the cluster's own evidence that the replacements of these pods would be refused, or would not start."""
     for key in dict.fromkeys(filter(None, (find_workload(state, pod) for pod in pods))):
         summary = summarize_workload(state, key)
-        if (message := summary.reported_failure) and decode_rejection(message).code is RejectionCode.OTHER:
-            yield Risk(Level.DESTRUCTIVE, f"The cluster refuses new pods of {_format_owner(key)}: {message}")
+        if message := summary.reported_failure:
+            code = decode_rejection(message).code
+            simulated = find_obstacle(state, replace(summary, desired=len(summary.pods) + 1))
+            if code is RejectionCode.OTHER or not simulated or simulated.code != code:  # else the trial has judged it
+                level = Level.HIGH if code is RejectionCode.QUOTA_EXCEEDED else Level.DESTRUCTIVE
+                yield Risk(level, f"The cluster refuses new pods of {_format_owner(key)}: {message}")
         waiting = ((pod, reason) for pod in summary.pods for reason in _list_waiting_reasons(pod))
         if stuck := next(((pod, reason) for pod, reason in waiting if reason in _START_FAILURES), None):
             yield Risk(Level.HIGH, f"Replacements may not start: `{stuck[0].key}` is in {stuck[1]}.")

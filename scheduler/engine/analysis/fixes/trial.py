@@ -421,17 +421,17 @@ class _RolloutTrial(_Trial):
 
     def _list_waiting_others(self) -> Iterator[str]:
         """Yield the pods of `others` that have no node, or whose replacements have none."""
-        summaries: dict[ObjectKey, WorkloadSummary] = {}
+        replaced: dict[ObjectKey, list[Pod]] = {}
         for old in self.others:
             if (pod := self.state.pod(old.key)) or not (key := find_workload(self.run.before, old)):
                 yield from () if pod and pod.node_name else (old.key,)
-                continue
-            summary = summaries[key] = summaries.get(key) or summarize_workload(self.state, key)
-            node = get_daemon_node(old)
-            replicas = [pod for pod in summary.pods if get_daemon_node(pod) == node]
-            yield from (pod.key for pod in replicas if not pod.node_name)
-            if key != self.workload and not node and summary.missing:
-                yield old.key
+            else:
+                replaced.setdefault(key, []).append(old)
+        for key, pods in replaced.items():
+            summary, nodes = summarize_workload(self.state, key), set(map(get_daemon_node, pods))
+            yield from (pod.key for pod in summary.pending if get_daemon_node(pod) in nodes)
+            if key != self.workload and summary.missing:
+                yield from (old.key for old in pods if not get_daemon_node(old))
 
     def _summarize(self) -> WorkloadSummary:
         if self.workload:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
+from itertools import islice
 from typing import cast
 
 import msgspec
@@ -81,7 +82,7 @@ def suggest_drain_fixes(baseline: Baseline, question: Question, result: Result, 
 
     Each is tried together with the first fix for every other blocking budget. In a large cluster none is tried.
     """
-    choices = list(_list_budget_remedies(baseline, result.blockers))[:MAX_BLOCKERS]
+    choices = list(islice(_list_budget_remedies(baseline, result.blockers), MAX_BLOCKERS))
     if baseline.is_large:
         tried = [remedy for remedies in choices for remedy in remedies]
     else:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from scheduler.engine.framework.fixes.change import Clone, Create, Edit, Fix, Patch, Put, get_aim
+from scheduler.engine.framework.fixes.change import Clone, Create, Delete, Edit, Fix, Patch, Put, get_aim
 from scheduler.engine.framework.fixes.manifests import apply_puts
 from scheduler.engine.objects import ObjectKey
 
@@ -29,13 +29,19 @@ def combine_fixes(fixes: list[Fix]) -> Fix:
 def merge_fix_edits(edits: list[Edit]) -> tuple[Edit, ...]:
     """Merge edits into one patch per object, with patches first.
 
-    A patch to a new object becomes part of its Create or Clone.
+    A patch to a new object becomes part of its Create or Clone. An object that is created and then deleted is left out.
     """
     patches: dict[ObjectKey, list[Put]] = {}
+    others: list[Edit] = []
     for edit in edits:
+        created = (other for other in others if isinstance(other, Create) and other.key == edit.key)
         if isinstance(edit, Patch):
             patches.setdefault(edit.key, []).extend(edit.puts)
-    rest = [_absorb_patches(edit, patches) for edit in edits if not isinstance(edit, Patch)]
+        elif isinstance(edit, Delete) and (undone := next(created, None)):
+            others.remove(undone)
+        else:
+            others.append(edit)
+    rest = [_absorb_patches(edit, patches) for edit in others]
     joined: list[Edit] = [Patch(key, tuple(puts)) for key, puts in patches.items()]
     return tuple(joined + rest)
 
