@@ -259,6 +259,11 @@ def key_of(kind: str, manifest: dict[str, Any]) -> ObjectKey:
     return kind, namespace, metadata.get("name") or ""
 
 
+def identify_manifest(manifest: dict[str, Any]) -> ObjectKey:
+    """Return the key under which a manifest with an `apiVersion` and a `kind` is stored."""
+    return key_of(kind_of(manifest["apiVersion"], manifest["kind"]), manifest)
+
+
 def identify(kind: str, one: KubernetesObject) -> ObjectKey:
     """Return a typed object's (kind, namespace, name). The namespace is "" for cluster-scoped kinds."""
     return kind, "" if kind in CLUSTER_SCOPED else one.namespace or "default", one.name

@@ -7,7 +7,8 @@ from scheduler.engine.analysis.capacity import count_schedulable_replicas
 from scheduler.engine.analysis.what_if.assessment import Assessment, Outcome, summarize_damage
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.question import Question
-from scheduler.engine.analysis.what_if.release import apply_release, check_rollouts, explain_self_blocking
+from scheduler.engine.analysis.what_if.release import apply_release
+from scheduler.engine.analysis.what_if.releases.rollouts import check_rollouts, explain_self_blocking
 from scheduler.engine.analysis.what_if.result import Result, WorkloadResult, merge_by_owner
 from scheduler.engine.analysis.what_if.solver import Solver
 from scheduler.engine.analysis.workloads import build_sample_pod, summarize_workload

@@ -12,7 +12,8 @@ from scheduler.engine.analysis.what_if.assessment import FAILING, Assessment, Ou
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.nodes import add_copies, get_node
 from scheduler.engine.analysis.what_if.question import Question
-from scheduler.engine.analysis.what_if.release import apply_release, check_rollouts
+from scheduler.engine.analysis.what_if.release import apply_release
+from scheduler.engine.analysis.what_if.releases.rollouts import check_rollouts
 from scheduler.engine.analysis.what_if.result import VERDICTS, Attempt, Candidate, Finding, Result
 from scheduler.engine.analysis.what_if.solver import Part, Solver
 from scheduler.engine.formatting import count, join_words
