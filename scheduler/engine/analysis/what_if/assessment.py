@@ -65,7 +65,8 @@ class Assessment:
 
     `lost`: nodes whose pods stopped. `excused`: pods that need no replacement. `required`: workloads that must run
     completely, whatever they did before, each with its status if it does. `causes`: failure reasons that the analysis
-    already knows. `failures`: workloads that fail although their counts are right.
+    already knows. `failures`: workloads that fail although their counts are right. `not_checked`: short noun phrases
+    for the line under the verdict.
     """
 
     def __init__(self, baseline: Baseline, run: Run, group_by: str = "") -> None:
@@ -79,6 +80,7 @@ class Assessment:
         self.blockers: list[Finding] = []
         self.unknowns: list[str] = []
         self.assumptions: list[str] = []
+        self.not_checked: list[str] = []
         self.counts: dict[ObjectKey, WorkloadSummary] = {}
         self._doubted = 0
         self._rejected: dict[str, str] = {}
@@ -111,6 +113,7 @@ class Assessment:
             assumptions=self.assumptions,
             unknowns=list(dict.fromkeys([*self.baseline.unknowns, *self.unknowns])),
             blockers=self.blockers,
+            not_checked=list(dict.fromkeys(self.not_checked)),
             exhausted=run.has_spent_budget or self.baseline.run.has_spent_budget,
             moves=[one for one in moves if not one.by],
             preempted=[one for one in moves if one.by],

@@ -317,6 +317,7 @@ def _merge_domains(state: SimulationState, question: Question, parts: Sequence[P
     result.exhausted = any(part.exhausted for _, part in parts)
     result.depends_on_ties = any(part.depends_on_ties for _, part in parts)
     result.assumptions = list(dict.fromkeys(text for _, part in parts for text in part.assumptions))
+    result.not_checked = list(dict.fromkeys(text for _, part in parts for text in part.not_checked))
     if others := [node.name for node in list_nodes(state) if label not in node.labels]:
         result.assumptions.append(
             f"These nodes are never lost, because they lack the label {label}: {list_some(others)}."

@@ -197,6 +197,12 @@ class Result(Struct):
     differences: list[Difference] = []
     exhausted: bool = False
     fixes: list[SuggestedFix] = []
+    not_checked: list[str] = []
+
+    @property
+    def caveat(self) -> str:
+        """The line under the verdict that says what was not checked, or ""."""
+        return f"Not checked: {'; '.join(self.not_checked)}." if self.not_checked else ""
 
 
 def format_key(key: ObjectKey) -> str:
