@@ -9,7 +9,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import ObjectKey, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.owners import MANAGED
-from scheduler.engine.validation.updates import are_equivalent
+from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.manifests.limits import MIB, Limits
 from scheduler.manifests.order import rank_of
 from scheduler.manifests.reading import Reader, about

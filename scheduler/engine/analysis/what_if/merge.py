@@ -6,7 +6,7 @@ import msgspec
 
 from scheduler.engine.controllers import injection
 from scheduler.engine.objects.base import Manifest, read_field
-from scheduler.engine.validation.updates import are_equivalent
+from scheduler.engine.validation.equivalence import are_equivalent
 
 LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
@@ -77,7 +77,7 @@ def _carry_injected(text: str, old: Manifest, new: Manifest) -> str:
         injected[field] = [
             one
             for one in read_field(injected.get(field), list[Manifest], [])
-            if are_equivalent(was.get(one.get("name")), now.get(one.get("name")))
+            if are_equivalent(was.get(one.get("name")), now.get(one.get("name")), "resources")
         ]
     if before.get("schedulerName") != after.get("schedulerName") and after.get("schedulerName"):
         injected.pop("schedulerName", None)

@@ -34,7 +34,7 @@ from scheduler.engine.objects import (
 from scheduler.engine.objects.base import Manifest, get_key, read_field
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.state.owners import MANAGED
-from scheduler.engine.validation.updates import are_equivalent
+from scheduler.engine.validation.equivalence import are_equivalent
 
 _HOOK = "helm.sh/hook"
 _FIRST_KINDS = ("Namespace", "PriorityClass", "RuntimeClass", "StorageClass", "ResourceQuota", "LimitRange")

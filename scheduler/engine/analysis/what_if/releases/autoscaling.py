@@ -1,7 +1,5 @@
 """Predicts the replicas that autoscalers give the workloads of a release."""
 
-
-
 from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.question import Release
 from scheduler.engine.analysis.what_if.result import format_key

@@ -29,7 +29,8 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.policies import CONSUMERS, Policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.validation import validate_update
-from scheduler.engine.validation.updates import are_equivalent, validate_immutable_fields
+from scheduler.engine.validation.equivalence import are_equivalent
+from scheduler.engine.validation.updates import validate_immutable_fields
 from scheduler.engine.values.quantity import parse
 
 _SHORT_QUOTAS = {"Service": "services", "ConfigMap": "configmaps", "Secret": "secrets"}
@@ -46,7 +47,7 @@ def _check_unchanged(assessment: Assessment, key: ObjectKey, old: Manifest, new:
     """Record an unknown if the release changes scheduling fields of an object whose updates are not simulated."""
     before, after = old.get("spec", {}), new.get("spec", {})
     fields = ("containers", "initContainers", "nodeSelector", "affinity") if key[0] == "Pod" else tuple(after)
-    changed = [f"spec.{name}" for name in fields if not are_equivalent(before.get(name), after.get(name))]
+    changed = [f"spec.{name}" for name in fields if not are_equivalent(before.get(name), after.get(name), name)]
     if key[0] == "Node" and not new["metadata"].get("labels", {}).items() <= old["metadata"].get("labels", {}).items():
         changed.append("metadata.labels")
     if changed:

@@ -1,6 +1,5 @@
 """Judges the objects of a release whose controllers are not simulated."""
 
-
 from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.question import Release
 from scheduler.engine.analysis.what_if.releases.autoscaling import AUTOSCALERS
