@@ -121,7 +121,7 @@ def _check_template(kind: str, manifest: Manifest) -> list[Invalid]:
             "spec.jobTemplate.spec",
             read_field(read_field(spec.get("jobTemplate"), dict, {}).get("spec"), dict, {}),
         )
-    elif kind not in (*_SELECTING, "Job"):
+    elif kind not in (*_SELECTING, "Job", "ReplicationController"):
         return []
     template = read_field(spec.get("template"), dict[str, Any], {})
     metadata = read_field(template.get("metadata"), dict[str, Any], {})

@@ -71,8 +71,8 @@ def is_expandable(simulation: Simulation, summary: WorkloadSummary) -> bool:
         return False
     for workload in summary.members.values():
         if isinstance(workload, Workload):
-            selector = label_selector(workload.spec.selector)
-            pods = simulation.list_namespace("Pod", summary.key[1])
+            selector = label_selector(workload.pod_selector)
+            pods = simulation.list_namespace("Pod", workload.namespace or "default")
             if any(is_orphan(pod) and selector.matches(pod.labels) for pod in pods):
                 return False
     return True

@@ -25,6 +25,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.explain.unknown import has_described
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import (
+    KINDS,
     KubernetesObject,
     ObjectKey,
     Pod,
@@ -77,7 +78,12 @@ class WorkloadSummary:
 
     @property
     def title(self) -> str:
-        return "{} {}/{}".format(*self.owner)
+        return f"{self.owner[0]} {'/'.join(filter(None, self.owner[1:]))}"
+
+    @property
+    def namespaces(self) -> set[str]:
+        """The namespaces of its workloads and pods. Only a cluster-scoped owner can have several."""
+        return {self.key[1]} if self.key[1] else set(map(namespace_of, (*self.members.values(), *self.pods)))
 
     @property
     def pending(self) -> list[Pod]:
@@ -118,12 +124,22 @@ def list_owners(state: SimulationState, key: ObjectKey, earlier: SimulationState
                 key = guess
         elif (owner := get_controller(found)) and not (isinstance(found, Pod) and is_static(found)):
             key = kind_of(owner.api_version, owner.kind), key[1], owner.name
+            if key[0] not in KINDS and not _look_up(state, key, earlier) and find_object(state, (key[0], "", key[2])):
+                key = key[0], "", key[2]
     return chain
 
 
+def find_object(state: SimulationState, key: ObjectKey) -> KubernetesObject | None:
+    """Return the object with this key, or None. A cluster-scoped custom resource is stored under "default"."""
+    if key[1] or key[0] in KINDS:
+        return state.cluster.get(*key)
+    found = state.cluster.get(key[0], "default", key[2])
+    return None if found is None or found.namespace else found
+
+
 def _look_up(state: SimulationState, key: ObjectKey, earlier: SimulationState | None) -> KubernetesObject | None:
-    found = state.cluster.get(*key)
-    return earlier.cluster.get(*key) if found is None and earlier is not None else found
+    found = find_object(state, key)
+    return find_object(earlier, key) if found is None and earlier is not None else found
 
 
 def find_top_owner(state: SimulationState, key: ObjectKey, earlier: SimulationState | None = None) -> ObjectKey:

@@ -32,6 +32,7 @@ _CONTROLLERS: dict[str, Callable[[SimulationState, ObjectKey, Any], int]] = {
     "UnitedDeployment": reconcile_united_deployment,
     "Deployment": reconcile_deployment,
     "ReplicaSet": reconcile_replica_set,
+    "ReplicationController": reconcile_replica_set,
     "StatefulSet": reconcile_stateful_set,
     "AdvancedStatefulSet": reconcile_stateful_set,
     "CloneSet": reconcile_clone_set,

@@ -123,9 +123,7 @@ TABLE = (
     _build_kind(PersistentVolume, "", "persistentvolumes", "pv", is_namespaced=False),
     _build_kind(PersistentVolumeClaim, "", "persistentvolumeclaims", "pvc"),
     _build_kind(Service, "", "services", "svc"),
-    _build_kind(
-        ReplicationController, "", "replicationcontrollers", "rc", is_workload=True, scales=True, owns_pods=True,
-    ),
+    _build_kind(ReplicationController, "", "replicationcontrollers", "rc", **_SIMULATED, scales=True, owns_pods=True),
     _build_kind(LimitRange, "", "limitranges", "limits"),
     _build_kind(ResourceQuota, "", "resourcequotas", "quota"),
     _build_kind(Event, "", "events"),

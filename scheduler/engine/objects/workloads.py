@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from msgspec.structs import force_setattr
+
 from scheduler.engine.objects.base import KubernetesObject, Value, read_field
 from scheduler.engine.objects.selectors import LabelSelector
 
@@ -23,10 +25,6 @@ class ServiceSpec(Value, frozen=True):
 
 
 class Service(KubernetesObject, frozen=True):
-    spec: ServiceSpec = ServiceSpec()
-
-
-class ReplicationController(KubernetesObject, frozen=True):
     spec: ServiceSpec = ServiceSpec()
 
 
@@ -74,6 +72,10 @@ class Workload(KubernetesObject, frozen=True):
         return next((one for one in conditions if one.get("type") in types and one.get("status") == "True"), None)
 
     @property
+    def pod_selector(self) -> LabelSelector | None:
+        return self.spec.selector
+
+    @property
     def is_finished(self) -> bool:
         """Whether a Job has ended, or is about to."""
         return self.find_condition("Complete", "Failed", "FailureTarget", "SuccessCriteriaMet") is not None
@@ -81,6 +83,38 @@ class Workload(KubernetesObject, frozen=True):
 
 class ReplicaSet(Workload, frozen=True):
     pass
+
+
+class ReplicationControllerSpec(Value, frozen=True):
+    """Reads like a `WorkloadSpec`. Stored logs hold its fields unchecked, so a malformed one counts as absent."""
+
+    selector: dict[str, str] | None = None
+    replicas: Any = None
+    template: Any = None
+    min_ready_seconds: Any = None
+
+    def __post_init__(self) -> None:
+        for field, expected in (("replicas", int), ("template", dict), ("min_ready_seconds", int)):
+            if not isinstance(getattr(self, field), expected):
+                force_setattr(self, field, None)
+
+    def __getattr__(self, field: str) -> None:
+        if field not in WorkloadSpec.__struct_fields__:
+            raise AttributeError(field)
+
+
+class ReplicationController(Workload, frozen=True):
+    spec: ReplicationControllerSpec = ReplicationControllerSpec()  # type: ignore[assignment]
+    status: Any = None
+
+    def __post_init__(self) -> None:
+        if not isinstance(self.status, dict):
+            force_setattr(self, "status", None)
+
+    @property
+    def pod_selector(self) -> LabelSelector:
+        metadata = read_field((self.spec.template or {}).get("metadata"), dict[str, Any], {})
+        return LabelSelector(self.spec.selector or read_field(metadata.get("labels"), dict[str, str], {}))
 
 
 class StatefulSet(Workload, frozen=True):

@@ -5,6 +5,7 @@ from tests.engine.what_if.asking import ask, find, judged
 from tests.engine.what_if.manifests import (
     ZONE,
     apart,
+    budget,
     deployment,
     mounting,
     node,
@@ -229,3 +230,42 @@ def test_a_toleration_that_does_not_match_replaces_the_default_one():
 
 def test_a_toleration_of_more_than_a_month_is_no_recovery():
     assert ask([*zoned_nodes(), *web(**tolerating(31 * 86_400))], "outage", **LOSE_A).verdict == "fails"
+
+
+@pytest.mark.parametrize(
+    ("nodes", "limit", "holds"),
+    [
+        (("a1", "b1", "c1"), {"minAvailable": 2}, True),
+        (("a1", "b1", "c1"), {"maxUnavailable": 1}, True),
+        (("a1", "b1", "c1"), {"maxUnavailable": "34%"}, True),
+        (("a1", "b1", "c1"), {"minAvailable": 3}, False),
+        (("a1", "a1", "c1"), {"maxUnavailable": 1}, False),
+        (("a1", "b1", "c1"), None, False),
+        (("a1",), {"maxUnavailable": 1}, False),
+    ],
+)
+@pytest.mark.parametrize("where", [{"nodes": ("a1",)}, {"each": ZONE}])
+def test_within_budget_passes_only_degraded_workloads_whose_budgets_hold(nodes, limit, holds, where):
+    objects = [*zoned_nodes(), *running(workload("StatefulSet", "db", len(nodes)), *nodes)]
+    objects += [budget("db", **limit)] if limit else []
+    strict, lenient = (ask(objects, "outage", within_budget=flag, **where) for flag in (False, True))
+    assert (strict.verdict, strict.budgets_hold, "--within-budget" in strict.summary) == ("fails", holds, holds)
+    assert (lenient.verdict, lenient.budgets_hold) == ("ok" if holds else "fails", holds)
+
+
+def test_within_budget_does_not_excuse_another_workload():
+    objects = [*zoned_nodes(), *running(workload("StatefulSet", "db", 3), "a1", "b1", "c1"), pod("bare", "a1")]
+    assert ask([*objects, budget("db", minAvailable=2)], "outage", nodes=("a1",), within_budget=True).verdict == "fails"
+
+
+@pytest.mark.parametrize(("cpu", "verdict"), [(1, "ok"), (3, "fails")])
+def test_a_replication_controller_replaces_its_pods(cpu, verdict):
+    controller = workload("ReplicationController", "web", 3, cpu, {"selector": {"app": "web"}}) | {"apiVersion": "v1"}
+    assert ask([*zoned_nodes(), *running(controller, "a1", "b1", "c1")], "outage", nodes=("a1",)).verdict == verdict
+
+
+def test_a_stored_replication_controller_with_malformed_fields_is_still_read():
+    controller = {"apiVersion": "v1", "kind": "ReplicationController", "metadata": {"name": "web"}, "status": 7}
+    controller["spec"] = {"replicas": "three", "template": [], "paused": "x"}
+    objects = [*zoned_nodes(), controller, pod("web-1", "a1", owner=("v1", "ReplicationController", "web"))]
+    assert ask(objects, "outage", nodes=("a1",)).verdict == "unknown"

@@ -54,12 +54,10 @@ def audit_cluster(
     symptoms += _list_object_symptoms(evidence, symptoms)
     symptoms += [Symptom(cause.subject, cause) for cause in list_notes(evidence)]
     if namespace:
-        problems = [problem for problem in problems if problem.workload[1] == namespace]
-        symptoms = [
-            symptom
-            for symptom in symptoms
-            if namespace == symptom.subject[1] or symptom.subject == ("Namespace", "", namespace)
-        ]
+        related = {key for key, summary in evidence.workloads.items() if namespace in summary.namespaces}
+        related.add(("Namespace", "", namespace))
+        problems = [problem for problem in problems if problem.workload[1] == namespace or problem.workload in related]
+        symptoms = [symptom for symptom in symptoms if symptom.subject[1] == namespace or symptom.subject in related]
     state = finder.simulation
     is_incomplete = any(notice.is_omission for notice in state.settings.get_coverage().list_notices())
     is_incomplete |= not (state.pods or expanded) or not any(state.objects("Node"))
@@ -144,7 +142,11 @@ def _list_object_symptoms(evidence: Evidence, known: list[Symptom]) -> Iterator[
     for kind in state.cluster.objects:
         for value in state.objects(kind) if kind not in ("Pod", "Event") else ():
             key = identify(kind, value)
-            if isinstance(value, Opaque) and key in explained and not value.metadata.deletion_timestamp:
+            if (
+                isinstance(value, Opaque)
+                and not value.metadata.deletion_timestamp
+                and not explained.isdisjoint((key, get_subject(key, value)))
+            ):
                 continue
             cause = evidence.follow(key) if key not in evidence.workloads else trace_object(evidence, key, value)
             if cause:

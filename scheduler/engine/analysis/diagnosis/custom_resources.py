@@ -210,6 +210,6 @@ def trace_holders(evidence: Evidence, key: ObjectKey) -> RootCause | None:
 def list_owner_reports(evidence: Evidence, pod: Pod) -> Iterator[Report]:
     """Yield the failing conditions and the warnings of the custom resources that own a pod."""
     for key in list_owners(evidence.state, get_key("Pod", pod)):
-        if value := evidence.custom_resources.get(key):
+        if value := evidence.custom_resources.get((key[0], key[1] or "default", key[2])):
             for report in (*filter(_is_failing, list_conditions(value)), *evidence.list_warnings(key)):
                 yield replace(report, source=f"{report.type or 'Event'} of {key[0]} {key[2]}")

@@ -152,16 +152,19 @@ def _list_differences(pod: Pod, plain: Pod) -> list[str]:
 
 def _trace_mutation(evidence: Evidence, pod: Pod, differences: list[str]) -> RootCause:
     owner, annotations = evidence.find_owner(pod), pod.annotations
-    namespace = evidence.state.cluster.get("Namespace", "", owner[1])
+    namespace = evidence.state.cluster.get("Namespace", "", pod.namespace)
     selectors = ("scheduler.alpha.kubernetes.io/node-selector", "openshift.io/node-selector")
     subject, source, advice = owner, "a mutating webhook or admission plugin", "Change it where it is added."
     if "vpaUpdates" in annotations:
         source, advice = "a VerticalPodAutoscaler", "Set its maxAllowed to what a node can hold, then delete the pod."
     elif "nodeSelector" in differences and namespace and any(name in namespace.annotations for name in selectors):
-        subject, source = ("Namespace", "", owner[1]), f"the node-selector annotation of namespace `{owner[1]}`"
+        subject, source = (
+            ("Namespace", "", pod.namespace),
+            f"the node-selector annotation of namespace `{pod.namespace}`",
+        )
         advice = "Correct or remove that annotation, then delete the pod."
     elif "kubernetes.io/limit-ranger" in annotations and (
-        ranges := evidence.state.list_namespace("LimitRange", owner[1])
+        ranges := evidence.state.list_namespace("LimitRange", pod.namespace)
     ):
         subject, source = get_key("LimitRange", ranges[0]), f"the defaults of LimitRange `{ranges[0].name}`"
         advice = "Set smaller requests in the pod template, or lower the defaults and delete the pod."

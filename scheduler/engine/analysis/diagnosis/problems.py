@@ -49,7 +49,7 @@ class Problem:
 
     @property
     def title(self) -> str:
-        return "{} {}/{}".format(*self.workload)
+        return f"{self.workload[0]} {'/'.join(filter(None, self.workload[1:]))}"
 
     def as_json(self) -> dict[str, Any]:
         counts = {"ready": self.ready, "desired": self.desired, "affected": self.affected, "pods": list(self.pods)}

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from scheduler.engine.analysis.coverage import describe_custom_gaps, list_unchecked_kinds
 from scheduler.engine.analysis.diagnosis.evidence import Evidence
+from scheduler.engine.analysis.workloads import find_object
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.kinds import KINDS, get_kind
@@ -56,7 +57,7 @@ def list_lacking(evidence: Evidence, state: Simulation) -> list[str]:
         if resource not in coverage.lists and not any(state.objects(kind)):
             lacking.append(resource)
     lacking += [kind.resource for kind in list_unchecked_kinds(state) if not kind.pod_annotation]
-    owners = {key[0] for key in evidence.workloads if key[0] != "Node" and not state.cluster.get(*key)}
+    owners = {key[0] for key in evidence.workloads if key[0] != "Node" and not find_object(state, key)}
     if owners:
         custom = ", so their conditions and waiting work are unknown" if owners - KINDS.keys() else ""
         lacking.append(f"the {join_words(sorted(owners))} objects that own pods{custom}")

@@ -270,7 +270,8 @@ class _Planner:
                 self.plan.steps += [Resize(pod_key(replica), edit.puts) for replica in resized]
             template = change_template(template, self.state.get_manifest(edit.key), edit.puts)
             self.workloads[key] = apply_puts(workload, [Put(path, template)])
-        if key[0] == "ReplicaSet" or get_path(workload, ("spec", "updateStrategy", "type")) == "OnDelete":
+        keeps_pods = key[0] in ("ReplicaSet", "ReplicationController")
+        if keeps_pods or get_path(workload, ("spec", "updateStrategy", "type")) == "OnDelete":
             self.stale += map(pod_key, [pod, *pending])
         elif (controller_of(pod) or key)[0].endswith("StatefulSet"):  # its rollout waits for Pending pods
             self.stale += map(pod_key, pending)

@@ -150,7 +150,7 @@ class Analysis:
 
 def _merge_seeds(runs: Sequence[tuple[Task, Result]]) -> tuple[Task, Result]:
     """Merge one target's results over all seeds. The worst wins, because the real scheduler may break ties that way."""
-    task, result = min(runs, key=lambda run: VERDICTS.index(run[1].verdict))
+    task, result = min(runs, key=lambda run: (VERDICTS.index(run[1].verdict), run[1].budgets_hold))
     result = msgspec.structs.replace(result, assumptions=list(result.assumptions))
     result.seeds = result.seeds or [one.verdict for _, one in runs]
     if len(verdicts := Counter(result.seeds)) > 1:

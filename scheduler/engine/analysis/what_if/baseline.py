@@ -184,7 +184,7 @@ class Baseline:
                 ):
                     found.add(key)
                 elif isinstance(one, Workload) and is_orphan(one) and key not in with_pods:
-                    selector = label_selector(one.spec.selector)
+                    selector = label_selector(one.pod_selector)
                     if any(is_active(pod) and selector.matches(pod.labels) for pod in orphans[key[1]]):
                         found.add(key)
                         self.doubts[key] = "Pods without an owner reference match its selector."

@@ -14,6 +14,7 @@ from scheduler.engine.analysis.diagnosis.root_causes import list_terms
 from scheduler.engine.analysis.what_if.allocation import get_zone
 from scheduler.engine.analysis.what_if.assessment import Assessment, Outcome, summarize_damage
 from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.budgets import check_budgets
 from scheduler.engine.analysis.what_if.nodes import get_node, select_nodes
 from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.analysis.what_if.result import (
@@ -51,6 +52,7 @@ UNHEALTHY_SHARE, LARGE_ZONE_NODES = 0.55, 50  # --unhealthy-zone-threshold, --la
 MAX_WAIT_SECONDS = 30 * 86_400
 MAX_SEPARATE_NODES = 20
 _EXCLUDED = "node.kubernetes.io/exclude-disruption"
+_BUDGETS_HOLD = "Each stays within its disruption budget, which --within-budget accepts."
 _NOT_READY = {"conditions": [{"type": "PodScheduled", "status": "True"}, {"type": "Ready", "status": "False"}]}
 
 
@@ -101,6 +103,10 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     outcome = assessment.finish()
     outcome.result.nodes_affected = names
     _time_recoveries(assessment, outcome.result, timetable, start_us)
+    outcome.result.budgets_hold = check_budgets(assessment, outcome.result)
+    if question.within_budget and outcome.result.budgets_hold:
+        outcome.result.verdict = "unknown" if outcome.result.unknowns else "ok"
+        outcome.repeat = bool(run.decisions or baseline.run.bound)
     outcome.result.summary = _summarize(outcome.result)
     return outcome
 
@@ -284,6 +290,13 @@ def _time_recoveries(assessment: Assessment, result: Result, timetable: _Timetab
 
 def _summarize(result: Result) -> str:
     nodes = count(len(result.nodes_affected), "node")
+    if result.budgets_hold:
+        damage = summarize_damage(result)
+        return {
+            "ok": f"Losing {nodes} is survived: {damage}, and every disruption budget holds.",
+            "fails": f"Losing {nodes}: {damage}. {_BUDGETS_HOLD}",
+            "unknown": f"Losing {nodes}: {damage} within budget, but something that matters is not simulated.",
+        }[result.verdict]
     if result.verdict != "ok":
         return f"Losing {nodes}: {summarize_damage(result)}."
     times = [one.recovery_seconds for one in merge_by_owner(result.workloads) if one.recovery_seconds is not None]
@@ -329,6 +342,11 @@ def _merge_domains(state: SimulationState, question: Question, parts: Sequence[P
         "fails": f"Losing one domain leaves workloads down or degraded in {share}.",
         "unknown": f"The outcome is unknown for {share}.",
     }[result.verdict]
+    damaged = [part.budgets_hold for _, part in parts if part.budgets_hold or part.verdict == "fails"]
+    result.budgets_hold = bool(damaged) and all(damaged)
+    if result.budgets_hold:
+        accepted = "Some workloads are degraded, each within its disruption budget."
+        result.summary += f" {accepted if question.within_budget else _BUDGETS_HOLD}"
     return task, result
 
 

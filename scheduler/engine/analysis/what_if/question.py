@@ -32,7 +32,7 @@ USAGES: dict[Kind, Usage] = {
     "apply": Usage("Will this release fit?", ("manifest", "namespace"), ("manifest",), "a manifest is required"),
     "outage": Usage(
         "Do we survive losing these nodes?",
-        ("selector", "nodes", "each"),
+        ("selector", "nodes", "each", "within_budget"),
         ("selector", "nodes", "each"),
         "specify exactly one of a selector, node names or a label",
     ),
@@ -103,6 +103,9 @@ class Question(msgspec.Struct, frozen=True, omit_defaults=True):
     ] = 0
     group_by: Annotated[str, Option("show the allocation by this node label", "LABEL")] = ""
     unsimulated: tuple[str, ...] = ()
+    within_budget: Annotated[bool, Option("pass if every degraded workload stays within its PodDisruptionBudget")] = (
+        False
+    )
 
     @property
     def title(self) -> str:

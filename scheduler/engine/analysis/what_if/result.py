@@ -197,6 +197,7 @@ class Result(Struct):
     differences: list[Difference] = []
     exhausted: bool = False
     fixes: list[SuggestedFix] = []
+    budgets_hold: bool = False
     not_checked: list[str] = []
 
     @property

@@ -37,7 +37,7 @@ def check_rollouts(assessment: Assessment, release: Release) -> None:
     for key in [key for key in assessment.required if key[0] in MANAGED and state.cluster.get(*key)]:
         summary = summarize_workload(state, key)
         for member, workload in summary.members.items():
-            if not isinstance(workload, Workload) or member[0] in ("ReplicaSet", "Job"):
+            if not isinstance(workload, Workload) or member[0] in ("ReplicaSet", "ReplicationController", "Job"):
                 continue
             if held := _explain_hold(member, workload):
                 assessment.assumptions.append(held)
