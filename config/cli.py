@@ -80,6 +80,7 @@ DJANGO_OPTIONS = {"--settings", "--pythonpath", "--traceback", "--verbosity", "-
 HELP = ("help", "--help", "-h")
 USAGE_ERROR = 2
 GC_THRESHOLD = 10_000  # at the default of 700, loading a cluster causes many full collections that free nothing
+THREADED_COMMANDS = ("runner", "up", "watch", "web")  # the final collection closes their threads' database connections
 
 
 class Dispatcher(ManagementUtility):
@@ -122,13 +123,10 @@ def _check_database_owner(name: str) -> None:
 def _run_file_command(argv: list[str]) -> None:
     """Run a command without `django.setup()`, which imports the models, the admin and Celery."""
     settings.INSTALLED_APPS  # noqa: B018 - reports invalid settings
-    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy would start a thread per core, and none is used
     gc.disable()  # importing creates no garbage
     command = _customize_command(load_command_class("scheduler", argv[1].replace("-", "_")), argv[1])
     gc.freeze()
-    gc.set_threshold(GC_THRESHOLD)
     gc.enable()
-    atexit.register(gc.freeze)  # skips the final collection
     command.run_from_argv(argv)
 
 
@@ -161,6 +159,10 @@ def run_command(argv: list[str]) -> None:
     offline = reads_files or name in HELP or bool(options & {"--help", "-h", "--version"})
     os.environ["_PODIUM_OFFLINE"] = str(offline)  # read by config.settings
     os.environ["_PODIUM_WEB"] = str(name == "web")
+    os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy would start a thread per core, and none is used
+    gc.set_threshold(GC_THRESHOLD)
+    if name not in THREADED_COMMANDS:
+        atexit.register(gc.freeze)  # skips the final collection
     try:
         if reads_files and name in FILE_COMMANDS and not options & {"--settings", "--pythonpath"}:
             _run_file_command(argv)

@@ -8,6 +8,7 @@ from django.contrib.auth.hashers import reset_hashers
 from django.db import connection
 from django.test import TransactionTestCase
 
+from config.cli import GC_THRESHOLD
 from tests.database import Snapshot
 
 collect_ignore = ["cluster"]  # collected only when named, as `make test-cluster` does
@@ -31,9 +32,16 @@ def pytest_collection_modifyitems(items):
     items.sort(key=lambda item: item.get_closest_marker("browser") is not None)
 
 
-def pytest_collection_finish():
-    """The tests and their vectors live to the end: no collection of garbage need look through them."""
-    gc.freeze()
+@pytest.hookimpl(wrapper=True)
+def pytest_collection():
+    """Keep the garbage collector away from the tests and their vectors, which live to the end, and run it rarely."""
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.freeze()
+        gc.set_threshold(GC_THRESHOLD)
+        gc.enable()
 
 
 @pytest.fixture(scope="session")
