@@ -8,6 +8,7 @@ Source: kube-scheduler v1.34.1, apis/config/v1/default_plugins.go, framework/plu
 from __future__ import annotations
 
 import re
+from functools import cache
 
 from scheduler.engine import plugins
 from scheduler.engine.framework import IN_TREE, Plugin
@@ -92,6 +93,7 @@ def known_plugins(behavior: Behavior = DEFAULT_BEHAVIOR) -> dict[str, frozenset[
     return known
 
 
+@cache
 def _points_of(plugin: type[Plugin]) -> frozenset[str]:
     methods = {point: re.sub(r"(?=[A-Z])", "_", point).lower() for point in POINTS}
     return frozenset(
