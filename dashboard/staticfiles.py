@@ -37,6 +37,12 @@ PLOTLY_STYLE_HASH = f"sha256-{b64encode(sha256(PLOTLY_STYLE.encode()).digest()).
 
 
 SCRIPTS = ("js/*.js",)
+# Django's own patterns for modules read from every `export` to the end of the file, in each pass.
+MODULE_PATTERNS = [
+    (re.compile(r"""(?P<matched>from\s*["'](?P<url>[./].*?)["']\s*;)"""), 'from "%(url)s";'),
+    (re.compile(r"""(?P<matched>import\s*["'](?P<url>[./].*?)["']\s*;)"""), 'import"%(url)s";'),
+    (re.compile(r"""(?P<matched>import\(["'](?P<url>.*?)["']\))"""), 'import("%(url)s")'),
+]
 STYLES = "css/podium.css"
 IMPORT = re.compile(rb'@import url\("(.+)"\);')
 
@@ -47,12 +53,12 @@ class ManifestStaticFiles(CompressedManifestStaticFilesStorage):  # type: ignore
     Only Podium's scripts are searched for imports: plotly.js and Django's admin have none, and would take seconds.
     """
 
-    support_js_module_import_aggregation = True
     max_post_process_passes = 20  # a pass settles one level of imports; a file that imports in a circle would never end
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
-        self._patterns.update(dict.fromkeys(SCRIPTS, self._patterns.pop("*.js")))
+        del self._patterns["*.js"]
+        self._patterns.update(dict.fromkeys(SCRIPTS, MODULE_PATTERNS))
 
     def post_process(self, paths: dict[str, tuple[Storage, str]], dry_run: bool = False, **options: Any) -> Any:
         """Inline the main stylesheet's imports before hashing, so that the first paint needs
