@@ -30,13 +30,18 @@ def told(one: dict[str, Any]) -> tuple[str, tuple[str, ...]]:
 
 
 @pytest.mark.parametrize("vector", VECTORS, ids=lambda one: one.name)
-def test_every_filter_evaluates_to_the_recorded_verdict(vector: Vector):
+def test_every_filter_evaluates_to_the_recorded_verdict_by_uniquely_named_steps(vector: Vector):
     cycle, _ = vector_cycle(vector.data)
-    if not len(cycle.snapshot) or {"gated", "error"} & set(vector.expected):
-        return
     cycle.run()
+    if cycle.error:
+        assert {"gated", "error"} & set(vector.expected)
+        return
     for row in sampled(vector, cycle.snapshot.names):
         name, cells = cycle.snapshot.names[row], explain_filters(cycle, row)
+        for cell in cells:
+            assert len({step.name for step in cell.steps}) == len(cell.steps), cell.plugin
+        if {"gated", "error"} & set(vector.expected):
+            continue
         assert all(cell.steps or cell.status.code is Code.SKIP for cell in cells), "a filter does not explain itself"
         found = [(cell.status.plugin, reasons) for cell in cells if cell.steps and (reasons := evaluate(cell.steps))]
         recorded = vector.expected.get("rejected", {}).get(name)
@@ -46,18 +51,6 @@ def test_every_filter_evaluates_to_the_recorded_verdict(vector: Vector):
         if recorded and "all_failures" in recorded and not any(cell.nominated for cell in cells):
             by_filters = [one for one in found if one[0]]
             assert by_filters == [told(one) for one in recorded["all_failures"]], name
-
-
-@pytest.mark.parametrize("vector", VECTORS, ids=lambda one: one.name)
-def test_names_of_steps_are_unique(vector: Vector):
-    cycle, _ = vector_cycle(vector.data)
-    cycle.run()
-    if cycle.error:
-        return
-    for row in sampled(vector, cycle.snapshot.names)[:8]:
-        for cell in explain_filters(cycle, row):
-            names = [step.name for step in cell.steps]
-            assert len(set(names)) == len(names), cell.plugin
 
 
 def by_filter(pod, node):
