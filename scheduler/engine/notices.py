@@ -14,6 +14,7 @@ ListStatus = Literal["read", "not-served", "pending", "failed", "forbidden", "no
 CustomListStatus = ListStatus | Literal["incomplete"]
 MAX_NOTICES = 20
 NOT_CHECKED = "not-checked"
+REDACTED_CODE = "redacted"
 
 _COMPLETE = ("read", "not-served")
 _LIST_MESSAGES: dict[ListStatus, str] = {

@@ -49,7 +49,7 @@ def _build_kubectl_line() -> str:
     pattern = "|".join(f"({'|'.join(plurals)}).{group}" for group, plurals in groups.items())
     served = f"$(kubectl api-resources -o name | grep -xE '{pattern}' | tr '\\n' ,)"
     names = ",".join(kind.short or kind.plural for kind in STORED_KINDS if not kind.is_optional)
-    return f"kubectl get {served}{names} -A -o json > cluster.json"
+    return f"kubectl get {served}{names} -A -o json --show-managed-fields > cluster.json"
 
 
 KUBECTL = _build_kubectl_line()

@@ -17,6 +17,7 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.notices import Coverage, Notice
 from scheduler.engine.objects import ObjectKey, key_of, kind_of, strip_nulls
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.field_sets import condense_managed_fields
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.versions import find_newest_version
 from scheduler.manifests import events, kinds
@@ -699,5 +700,6 @@ def _cleaned(item: Item, kind: str) -> Manifest:
     manifest = {"apiVersion": version, "kind": kind, **value}
     manifest["apiVersion"], manifest["kind"] = version, kind
     if "managedFields" in value["metadata"]:
-        manifest["metadata"] = {name: content for name, content in value["metadata"].items() if name != "managedFields"}
+        manifest["metadata"] = dict(value["metadata"])
+        condense_managed_fields(manifest)
     return manifest

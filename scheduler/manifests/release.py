@@ -1,15 +1,17 @@
 """Reads the manifests of a release, such as the output of `helm template`, for a what-if question."""
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
 import msgspec
 
 from scheduler.engine.analysis.what_if.question import Release
+from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.errors import Invalid
 from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import CLUSTER_SCOPED, LabelSelector, ObjectKey, select_kinds
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.kinds import get_kind, identify_manifest
 from scheduler.engine.objects.patch import strip_identity
 from scheduler.manifests import kinds
 from scheduler.manifests.check import format_validation_error, validate_manifest
@@ -17,7 +19,8 @@ from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.items import Item
 from scheduler.manifests.limits import DEFAULT
 from scheduler.manifests.reading import Entry, Reader, about
-from scheduler.manifests.sources import Source
+from scheduler.manifests.redaction import compute_digests
+from scheduler.manifests.sources import Data, Source
 from scheduler.manifests.unwrap import Action
 
 MAX_OBJECTS, MAX_REPLICAS = 5_000, 20_000
@@ -36,8 +39,11 @@ class InvalidRelease(Invalid):
         )
 
 
-def read_release(sources: list[Source], namespace: str = "default") -> Release:
-    """Read and validate a release's manifests, using `namespace` for objects without one. Raises `InvalidRelease`."""
+def read_release(sources: list[Source], namespace: str = "default", secret: bytes = b"") -> Release:
+    """Read and validate a release's manifests, using `namespace` for objects without one. Raises `InvalidRelease`.
+
+    `secret` is the key for the digests by which it is compared with workloads whose sensitive values were dropped.
+    """
     if faults := validate_manifest(
         "Namespace", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}
     ):
@@ -57,7 +63,17 @@ def read_release(sources: list[Source], namespace: str = "default") -> Release:
     if len(objects) + len(reader.others) > MAX_OBJECTS or replicas > MAX_REPLICAS:
         limits = f"expected at most {MAX_OBJECTS:,} objects with {MAX_REPLICAS:,} replicas in a release"
         raise InvalidRelease([InputProblem(name, 0, limits)])
-    return Release(objects, reader.others, reader.defaulted, reader.unknown_fields[:20])
+    workloads = {key: manifest for manifest in objects if get_kind((key := identify_manifest(manifest))[0]).is_workload}
+    digests = {format_key(key): compute_digests(manifest, secret) for key, manifest in workloads.items()}
+    unknown_fields = reader.unknown_fields[:20]
+    return Release(
+        objects,
+        reader.others,
+        reader.defaulted,
+        unknown_fields,
+        digests=digests,
+        has_chart_comments=reader.has_chart_comments,
+    )
 
 
 class _ReleaseReader(Reader):
@@ -71,6 +87,11 @@ class _ReleaseReader(Reader):
         self.others: list[Manifest] = []
         self.defaulted: list[str] = []
         self.unknown_fields: list[str] = []
+        self.has_chart_comments = False
+
+    def _items(self, name: str, data: Data) -> Iterator[Item]:
+        self.has_chart_comments |= data.find(b"# Source: ") >= 0
+        return super()._items(name, data)
 
     def _object(self, action: Action, item: Item) -> None:
         value = item.value if isinstance(item.value, dict) else {}

@@ -13,11 +13,11 @@ from typing import Any, NamedTuple, TypeVar
 import msgspec
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.objects.kinds import TABLE, get_kind
 
 MASK = "<masked>"
 MASKED_ANNOTATION = "podium.dev/masked"
-LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 _CONTAINERS = ("containers", "initContainers", "ephemeralContainers")
 _COMMAND_LINES = ("command", "args")
@@ -90,6 +90,11 @@ def remove_values(data: Data) -> Data:
         else:
             del holder[key]
     return data
+
+
+def locate_values(data: Any) -> set[tuple[int, str | int]]:
+    """Return the place of each sensitive value: the `id` of the mapping or list that holds it, and its key there."""
+    return {(id(location.holder), location.key) for location in _find_values(data)}
 
 
 def restore_values(edited: Data, stored: Data) -> Data:

@@ -4,10 +4,11 @@ from collections.abc import Mapping
 
 import msgspec
 
-from scheduler.engine.analysis.what_if.merge import LAST_APPLIED, merge_workload
+from scheduler.engine.analysis.what_if.merge import merge_workload
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import ObjectKey, merge_patch
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.manifests.limits import MIB, Limits

@@ -32,9 +32,10 @@ from scheduler.manifests.live.lists import read_live
 from scheduler.manifests.omissions import REDACTED, SKIPPED
 from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import PROGRESS_EVERY, Progress, Reader
+from scheduler.manifests.redaction import get_digest_secret, redact_manifest
 from scheduler.manifests.report import Report
 from scheduler.manifests.reschedule import reschedule_pods
-from scheduler.manifests.sensitive import has_sensitive_values, remove_values
+from scheduler.manifests.sensitive import has_sensitive_values
 from scheduler.manifests.sources import Source
 from scheduler.manifests.warnings import ImportNotices, Names, Notices, overfull
 from scheduler.models import Cluster
@@ -104,12 +105,12 @@ def cluster_import(
 
 
 def _redact_objects(reader: Reader) -> None:
-    changed = 0
+    changed, secret = 0, get_digest_secret()
 
     def redact(manifest: dict[str, Any]) -> dict[str, Any]:
         nonlocal changed
         changed += has_sensitive_values(manifest)
-        return remove_values(manifest)
+        return redact_manifest(manifest, secret)
 
     reader.rewrite("Checking for sensitive values", redact)
     reader.coverage = reader.coverage.add_notices([REDACTED] if changed else [])

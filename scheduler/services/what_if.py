@@ -24,6 +24,7 @@ from scheduler.engine.objects.base import read_field
 from scheduler.manifests.configuration import configuration_document, find_configurations
 from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.limits import MIB
+from scheduler.manifests.redaction import get_digest_secret, note_missing_values
 from scheduler.manifests.release import read_release
 from scheduler.manifests.sensitive import MASK, has_sensitive_values, is_masked, mask_values
 from scheduler.manifests.sources import Source
@@ -63,7 +64,9 @@ def parse_question(data: dict[str, Any]) -> Question:
                 f"must be no more than {MAX_TEXT_BYTES // MIB} MiB. For larger files, use the command line", name
             )
     if manifest.strip():
-        fields["release"] = read_release([Source("manifest", content=manifest.encode())], namespace or "default")
+        fields["release"] = read_release(
+            [Source("manifest", content=manifest.encode())], namespace or "default", get_digest_secret()
+        )
     if configuration.strip():
         fields["configuration"], fields["unsimulated"] = _read_configuration(configuration)
     question = Question(**fields)
@@ -99,7 +102,7 @@ def start_job(cluster: Cluster, question: Question, user: Any = None, seq: int |
     try:
         with store.reading(cluster.pk, seq) as simulation:
             omissions = (*question.unsimulated, *list_unlogged_omissions(cluster, simulation.settings))
-            question = msgspec.structs.replace(question, unsimulated=omissions)
+            question = note_missing_values(msgspec.structs.replace(question, unsimulated=omissions), simulation)
             tasks = Analysis(simulation, question).plan()
     except LookupError as error:
         raise Invalid(str(error), "seq") from None

@@ -32,6 +32,7 @@ from scheduler.management.offline_command import PENDING, USAGE_ERROR, HelpForma
 from scheduler.management.progress import show_progress
 from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.limits import DEFAULT
+from scheduler.manifests.redaction import get_digest_secret, note_missing_values
 from scheduler.manifests.release import InvalidRelease, read_release
 from scheduler.manifests.sources import STDIN, sources_of
 
@@ -120,7 +121,11 @@ def _add_question_options(parser: ArgumentParser, usage: Usage) -> None:
 
 def _add_option(parser: _ActionsContainer, option: Option, *, required: bool = False) -> None:
     settings: dict[str, Any] = {"dest": option.name, "help": option.help, "required": required}
-    settings |= {"action": "store_true"} if option.type is bool else {"metavar": option.metavar}
+    settings |= (
+        {"action": "store_true"}
+        if option.type is bool
+        else {"metavar": option.metavar or None, "choices": option.choices or None}
+    )
     if option.type == Names or option.name == "manifest":
         settings |= {"nargs": "+", "action": "extend"}
     if option.name == "manifest":
@@ -138,16 +143,18 @@ def _build_question(given: Input, options: dict[str, Any]) -> Question:
     names = (name for name in Question.__struct_fields__ if name in OPTIONS and options.get(name))
     fields = {name: OPTIONS[name].type(options[name]) for name in names}
     if options.get("manifest"):
-        fields["release"] = _read_release(options["manifest"], options["namespace"] or given.namespace)
+        secret = get_digest_secret() if given.stored else b""
+        fields["release"] = _read_release(options["manifest"], options["namespace"] or given.namespace, secret)
     if options.get("to"):
         fields["configuration"], _, notices = offline.read_configuration_file(options["to"])
         fields["unsimulated"] = format_omissions(notices)
-    return Question(options["kind"], **fields)
+    question = Question(options["kind"], **fields)
+    return note_missing_values(question, given.stored) if given.stored else question
 
 
-def _read_release(names: list[str], namespace: str) -> Release:
+def _read_release(names: list[str], namespace: str, secret: bytes) -> Release:
     try:
-        return read_release(sources_of(names, DEFAULT), namespace)
+        return read_release(sources_of(names, DEFAULT), namespace, secret)
     except FileError as error:
         raise Unreadable([error]) from None
     except InvalidRelease as error:

@@ -22,7 +22,7 @@ from scheduler.manifests.live.lists import (
 from scheduler.manifests.omissions import REDACTED
 from scheduler.manifests.reading import Progress
 from scheduler.manifests.record import FORMAT, Record
-from scheduler.manifests.sensitive import has_sensitive_values, remove_values
+from scheduler.manifests.redaction import redact_manifest
 
 
 def fetch_dump(context: Context, progress: Progress, *, redact: bool = False) -> tuple[Record, Iterator[Manifest]]:
@@ -59,4 +59,4 @@ def _list_objects(lists: Iterable[tuple[Resource, Listed]], redact: bool) -> Ite
                 if isinstance(item.get("metadata"), dict):
                     item["metadata"].pop("annotations", None)
             manifest = build_manifest(resource, listed.path, item)
-            yield remove_values(manifest) if redact and has_sensitive_values(manifest) else manifest
+            yield redact_manifest(manifest) if redact else manifest

@@ -15,6 +15,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.notices import Coverage, ListStatus
 from scheduler.engine.objects import api_kind
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.field_sets import condense_managed_fields
 from scheduler.engine.objects.kinds import STORED_KINDS, Kind
 from scheduler.engine.versions import find_newest_version, parse_version
 from scheduler.manifests.file_errors import FileError
@@ -140,7 +141,7 @@ def build_manifest(resource: Resource, path: str, item: Manifest) -> Manifest:
     """Return a list's item with its `apiVersion` and `kind`, and without managed fields. `item` is modified."""
     manifest = {"apiVersion": "/".join(path.split("/")[2:-1]), "kind": api_kind(resource.kind.name), **item}
     if isinstance(manifest.get("metadata"), dict):
-        manifest["metadata"].pop("managedFields", None)
+        condense_managed_fields(manifest)
     return manifest
 
 

@@ -1,14 +1,16 @@
 """The `apply` question: applies manifests, simulates their rollouts, and counts how many more replicas would fit."""
 
 from collections import Counter
+from collections.abc import Collection
 from contextlib import suppress
 
 from scheduler.engine.analysis.capacity import count_schedulable_replicas
 from scheduler.engine.analysis.what_if.assessment import Assessment, Outcome, summarize_damage
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.question import Question
-from scheduler.engine.analysis.what_if.release import apply_release
-from scheduler.engine.analysis.what_if.releases.rollouts import check_rollouts, explain_self_blocking
+from scheduler.engine.analysis.what_if.release import Installation
+from scheduler.engine.analysis.what_if.releases.guesses import combine_guesses, plan_guesses
+from scheduler.engine.analysis.what_if.releases.rollouts import explain_self_blocking
 from scheduler.engine.analysis.what_if.result import Result, WorkloadResult, merge_by_owner
 from scheduler.engine.analysis.what_if.solver import Solver
 from scheduler.engine.analysis.workloads import build_sample_pod, summarize_workload
@@ -21,14 +23,16 @@ _SCALABLE = select_kinds(lambda kind: kind.scales and kind.is_simulated)
 MAX_COUNTED_WORKLOADS = 50
 
 
-def simulate_apply(baseline: Baseline, question: Question, seed: int) -> Outcome:
+def simulate_apply(baseline: Baseline, question: Question, seed: int, assumed: Collection[str] = ()) -> Outcome:
+    """Try the release once. `assumed` has the guesses that are taken to be right."""
     assert question.release is not None
     run = baseline.start_run("Rolling out", seed)
     assessment = Assessment(baseline, run, question.group_by)
-    apply_release(assessment, question.release)
+    installation = Installation(assessment, question, assumed)
+    installation.start()
     run.change("pause")
     run.settle()
-    check_rollouts(assessment, question.release)
+    installation.finish()
     outcome = assessment.finish()
     result = outcome.result
     explain_self_blocking(assessment, result)
@@ -77,9 +81,13 @@ def _summarize(result: Result) -> str:
         outcome = "does not fit" if result.verdict == "fails" else "may not fit"
         return f"The release {outcome}: {summarize_damage(result)}."
     statuses = Counter(one.status for one in merge_by_owner(result.workloads))
-    parts = [f"{count(statuses[one], 'workload')} {one}" for one in ("created", "updated") if statuses[one]]
+    parts = [f"{count(statuses[one], 'workload')} {one}" for one in ("created", "updated", "removed") if statuses[one]]
     parts += [f"{count(len(result.preempted), 'pod')} preempted and replaced"] if result.preempted else []
     return f"The release fits: {', '.join(parts) or 'it changes no pods'}."
 
 
-SOLVER = Solver(lambda baseline, question, task, seeds: simulate_apply(baseline, question, task.seed))
+SOLVER = Solver(
+    lambda baseline, question, task, seeds: simulate_apply(baseline, question, task.seed, task.target),
+    plan=plan_guesses,
+    combine=combine_guesses,
+)

@@ -75,6 +75,7 @@ class Assessment:
         self.cordoned: Collection[str] = ()
         self.excused: Collection[str] = ()
         self.required: dict[ObjectKey, Status] = {}
+        self.deleted: set[ObjectKey] = set()
         self.causes: dict[ObjectKey, str] = {}
         self.failures: dict[ObjectKey, str] = {}
         self.blockers: list[Finding] = []
@@ -175,6 +176,9 @@ class Assessment:
         state = self.run.after
         result = WorkloadResult.from_summary(after, before.ready, after.ready, after.desired)
         moved = [pod for pod in disrupted if not (is_node_bound(pod) and pod.key not in self.run.victims)]
+        if key in self.deleted and not state.cluster.get(*key):
+            result.status, result.cause, result.desired = "removed", "The release deletes it.", 0
+            return result
         excused = sum(pod.key in self.excused for pod in moved)
         never_terminate = any(pod.node_name in self.lost for pod in moved)
         failure, doubt = check_job(state, key, len(moved) - excused, never_terminate=never_terminate)

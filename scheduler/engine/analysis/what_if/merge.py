@@ -1,25 +1,66 @@
-"""Works out what `kubectl apply` or `helm upgrade` would make of a workload that exists."""
+"""Works out what applying a manifest makes of an object that exists: which fields stay, and which conflict."""
 
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from typing import Any
 
 import msgspec
 
 from scheduler.engine.controllers import injection
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.field_sets import (
+    LAST_APPLIED,
+    FieldSet,
+    Manager,
+    get_merge_key,
+    get_part_name,
+    join_fields,
+    list_fields,
+    read_managers,
+    split_value,
+)
 from scheduler.engine.validation.equivalence import are_equivalent
 
-LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
+_RESTARTED = {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": ""}}}}
+_ATOMIC = (
+    "nodeSelector", "selector", "labelSelector", "fieldRef", "resourceFieldRef", "secretKeyRef", "configMapKeyRef",
+    "requiredDuringSchedulingIgnoredDuringExecution",
+)  # fmt: skip
+"""The maps that server-side apply sets as a whole."""
 
 
-def merge_workload(live: Manifest, new: Manifest) -> Manifest:
-    """Return the workload after the update. Its pod template stays the same object if nothing in it changes."""
+@dataclass(frozen=True, slots=True)
+class Ownership:
+    """How a tool updates one object. It removes the fields of `own` that its manifest lacks, unless `others` set them.
+
+    `is_forced` means that a server-side apply takes over the fields of others instead of failing.
+    """
+
+    own: FieldSet
+    others: Sequence[Manager] = ()
+    is_server_side: bool = False
+    is_forced: bool = False
+
+
+def claim_all_fields(live: Manifest) -> Ownership:
+    """Return the ownership of a tool that set everything, except the replicas and the time of the last restart."""
+    return Ownership(list_fields(live), [Manager("", list_fields({"spec": {"replicas": 0, **_RESTARTED}}))])
+
+
+def merge_workload(live: Manifest, new: Manifest, ownership: Ownership | None = None) -> Manifest:
+    """Return the workload after the update. Its pod template stays the same object if nothing in it changes.
+
+    Without an `ownership`, this is `kubectl apply` if that created the workload. Otherwise the spec is replaced.
+    """
+    if ownership is None:
+        applied = [Ownership(found.fields) for found in read_managers(live) if found.name == LAST_APPLIED]
+        ownership = applied[0] if applied else claim_all_fields(live)
     old, annotations = live.get("spec") or {}, live["metadata"].get("annotations") or {}
-    last = _read_last_applied(annotations.get(LAST_APPLIED, ""))
-    spec = dict(new.get("spec") or {})
-    if last is not None:
-        spec = _merge_three_ways(last, spec, old)
-    elif "replicas" in old:
-        spec.setdefault("replicas", old["replicas"])  # an autoscaler's count survives a manifest without one
+    own, foreign = (
+        fields.get("f:spec", {})
+        for fields in (ownership.own, join_fields([manager.fields for manager in ownership.others]))
+    )
+    spec = _merge(old, new.get("spec") or {}, own, foreign, "spec", is_server_side=ownership.is_server_side)
     if "template" in spec and "template" in old and are_equivalent(spec["template"], old["template"]):
         spec["template"] = old["template"]
     metadata = {**live["metadata"], "labels": new["metadata"].get("labels") or {}}
@@ -30,34 +71,71 @@ def merge_workload(live: Manifest, new: Manifest) -> Manifest:
     return {"apiVersion": new["apiVersion"], "kind": new["kind"], "metadata": metadata, "spec": spec}
 
 
-def _read_last_applied(text: str) -> Manifest | None:
-    try:
-        return read_field(msgspec.json.decode(text, type=Manifest).get("spec"), Manifest, {})
-    except msgspec.DecodeError:
+def _merge(live: Any, new: Any, own: FieldSet, foreign: FieldSet, name: str, *, is_server_side: bool) -> Any:
+    """Return the value of the field `name` after the update. Items that others added keep their place in a list."""
+    present, wanted = split_value(live, name), split_value(new, name)
+    if present is None or wanted is None or type(live) is not type(new) or (is_server_side and name in _ATOMIC):
+        return new
+    if not is_server_side and wanted.get("f:type", present.get("f:type")) != present.get("f:type"):
+        return new  # another strategy keeps nothing of the old one
+    merged = [
+        (
+            key,
+            _merge(
+                present.get(key),
+                value,
+                own.get(key, {}),
+                foreign.get(key, {}),
+                get_part_name(key),
+                is_server_side=is_server_side,
+            ),
+        )
+        for key, value in wanted.items()
+    ]
+    for index, (key, value) in enumerate(present.items()):
+        kept = None if key in wanted else value if key not in own else _keep_foreign(key, value, foreign, name)
+        if kept is not None:
+            merged.insert(index, (key, kept))
+    return _join_parts(merged, new)
+
+
+def _keep_foreign(key: str, value: Any, foreign: FieldSet, parent: str) -> Any:
+    """Return what others have set of a part that its tool removes, or None."""
+    if key not in foreign:
         return None
+    name = get_part_name(key)
+    if not foreign[key] or (parts := split_value(value, name)) is None:
+        return value
+    kept = [
+        (inner, found)
+        for inner, item in parts.items()
+        if (found := _keep_foreign(inner, item, foreign[key], name)) is not None
+    ]
+    if kept and not name and f"f:{get_merge_key(parent)}" not in foreign[key]:
+        return None  # others only changed an item, such as a container, that goes as a whole
+    return _join_parts(kept, value) or None
 
 
-def _merge_three_ways(last: Any, new: Any, live: Any) -> Any:
-    """Merge like `kubectl apply`: keep fields that others added to `live`, and drop those in `last` but not in
-    `new`.
+def _join_parts(parts: list[tuple[str, Any]], like: Any) -> Any:
+    return [value for _, value in parts] if isinstance(like, list) else {key[2:]: value for key, value in parts}
+
+
+def list_conflicts(live: Any, new: Any, theirs: FieldSet, name: str = "", path: str = "") -> Iterator[tuple[str, bool]]:
+    """Yield the path of each field of `theirs` to which `new` gives another value, and whether that is certain.
+
+    It is not if `live` lacks the field, because Podium does not keep its value.
     """
-    if isinstance(new, dict) and isinstance(live, dict):
-        last = last if isinstance(last, dict) else {}
-        if new.get("type", live.get("type")) != live.get("type"):  # another strategy keeps nothing of the old one
-            return new
-        kept = {key: value for key, value in live.items() if key not in last}
-        return kept | {key: _merge_three_ways(last.get(key), value, live.get(key)) for key, value in new.items()}
-    if (named := _index_by_name(new)) and (present := _index_by_name(live)):
-        return list(_merge_three_ways(_index_by_name(last), named, present).values())
-    return new
-
-
-def _index_by_name(items: Any) -> Manifest:
-    """Index a list's items by name. Return {} unless it is a list of mappings with distinct names."""
-    if not isinstance(items, list) or not all(isinstance(one, dict) and "name" in one for one in items):
-        return {}
-    named = {f"name={one['name']}": one for one in items}
-    return named if len(named) == len(items) else {}
+    present = split_value(live, name) or {}
+    for key, value in (split_value(new, name) or {}).items():
+        if key not in theirs:
+            continue
+        inner = get_part_name(key)
+        where = f"{path}.{inner}" if inner else f"{path}[{key[2:]}]"
+        is_whole = not isinstance(value, dict) or inner in _ATOMIC
+        if theirs[key]:
+            yield from list_conflicts(present.get(key), value, theirs[key], inner, where)
+        elif is_whole and not are_equivalent({inner: present.get(key)}, {inner: value}, name):
+            yield where, key in present
 
 
 def _carry_injected(text: str, old: Manifest, new: Manifest) -> str:

@@ -4,6 +4,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import join_words
 
 MAX_TEXT = 10_000
 Names = tuple[str, ...]
@@ -23,6 +24,7 @@ class Option:
     short: str = ""
     long: str = ""
     is_document: bool = False
+    choices: Names = ()
     name: str = ""
     type: Any = str
 
@@ -36,6 +38,8 @@ class Option:
             raise self.build_number_error()
         if self.type == Names and self.maximum is not None and len(value) > self.maximum:
             raise Invalid(f"must be no more than {self.maximum:,} names", self.name)
+        if self.choices and value not in self.choices:
+            raise Invalid(f"must be {join_words(self.choices, 'or')}", self.name)
         for text in [value] if self.type is str else value if self.type == Names else ():
             if "\0" in text:
                 raise Invalid("must not contain null characters", self.name)

@@ -8,11 +8,14 @@ import msgspec
 from scheduler.engine.analysis.what_if.option import Names, Option
 from scheduler.engine.errors import Invalid
 from scheduler.engine.labels.parser import parse
+from scheduler.engine.objects.digests import Digests
 from scheduler.engine.versions import normalize_version
 
 Kind = Literal["apply", "outage", "drain", "scale-up", "scale-down", "profile"]
 KINDS: tuple[Kind, ...] = get_args(Kind)
 MAX_SEEDS, MAX_SURGE, MAX_NODE_TYPES = 50, 1_000, 20
+TOOLS = ("kubectl", "kubectl-server-side", "helm3", "helm4")
+_RELEASE_OPTIONS = ("manifest", "namespace", "tool", "helm_release", "scope")
 
 
 @dataclass(frozen=True)
@@ -29,7 +32,7 @@ class Usage:
 
 
 USAGES: dict[Kind, Usage] = {
-    "apply": Usage("Will this release fit?", ("manifest", "namespace"), ("manifest",), "a manifest is required"),
+    "apply": Usage("Will this release fit?", _RELEASE_OPTIONS, ("manifest",), "a manifest is required"),
     "outage": Usage(
         "Do we survive losing these nodes?",
         ("selector", "nodes", "each", "within_budget"),
@@ -43,7 +46,7 @@ USAGES: dict[Kind, Usage] = {
         "specify exactly one of a selector or node names",
     ),
     "scale-up": Usage(
-        "How many nodes must we add?", ("manifest", "namespace", "like"), ("like",), "name at least one node to copy"
+        "How many nodes must we add?", (*_RELEASE_OPTIONS, "like"), ("like",), "name at least one node to copy"
     ),
     "scale-down": Usage("Which nodes can go?", ("selector", "nodes")),
     "profile": Usage(
@@ -62,12 +65,17 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
 
     `others`: the identity of each object of a kind that Podium does not store, with the spec of autoscalers.
     `defaulted`: `Kind/name` of the objects that named no namespace. `unknown_fields`: messages about them.
+    `digests`: those of each workload's sensitive values, by its title. `has_chart_comments`: Helm rendered the text.
+    `meets_no_values`: the stored cluster has no sensitive values at all, so they may have been dropped.
     """
 
     objects: list[dict[str, Any]] = []
     others: list[dict[str, Any]] = []
     defaulted: list[str] = []
     unknown_fields: list[str] = []
+    digests: dict[str, Digests] = {}
+    has_chart_comments: bool = False
+    meets_no_values: bool = False
 
 
 class Question(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -106,6 +114,11 @@ class Question(msgspec.Struct, frozen=True, omit_defaults=True):
     within_budget: Annotated[bool, Option("pass if every degraded workload stays within its PodDisruptionBudget")] = (
         False
     )
+    tool: Annotated[str, Option("what applies the manifests (default: as the objects show)", choices=TOOLS)] = ""
+    helm_release: Annotated[str, Option("name of the Helm release (default: as the objects show)", "NAME")] = ""
+    scope: Annotated[
+        str, Option("whole if Helm deletes the release's objects that the manifests lack", choices=("whole", "partial"))
+    ] = ""
 
     @property
     def title(self) -> str:
@@ -140,6 +153,8 @@ class Question(msgspec.Struct, frozen=True, omit_defaults=True):
             raise Invalid(usage.missing, usage.required[0])
         if len(chosen := [name for name in given if name in NODE_OPTIONS]) > 1:
             raise Invalid(f"cannot be combined with {chosen[1]}", chosen[0])
+        if self.tool.startswith("kubectl") and (self.helm_release or self.scope == "whole"):
+            raise Invalid("applies only to Helm", "helm_release" if self.helm_release else "scope")
         try:
             if self.selector and not parse(self.selector).requirements:
                 raise Invalid("must not be empty")

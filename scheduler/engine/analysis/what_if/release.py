@@ -1,127 +1,260 @@
-"""Applies a release to a run as the API server would."""
+"""Applies a release to a run as its tool would: hooks first, then its objects, then the removals and the last hooks."""
 
-from typing import Any
-
-import msgspec
+from collections.abc import Collection, Iterable
 
 from scheduler.engine.admission.admission import admit
-from scheduler.engine.analysis.what_if import merge
 from scheduler.engine.analysis.what_if.assessment import Assessment
-from scheduler.engine.analysis.what_if.question import Release
+from scheduler.engine.analysis.what_if.question import Question, Release
 from scheduler.engine.analysis.what_if.releases.autoscaling import apply_autoscalers, autoscale
-from scheduler.engine.analysis.what_if.releases.checks import (
-    check_creation,
-    check_namespace,
-    check_update,
-    refuse,
-)
+from scheduler.engine.analysis.what_if.releases.checks import check_creation, check_namespace, check_update, refuse
 from scheduler.engine.analysis.what_if.releases.custom import note_unsimulated
-from scheduler.engine.analysis.what_if.releases.rollouts import get_partition
-from scheduler.engine.analysis.what_if.result import format_key
-from scheduler.engine.analysis.workloads import (
-    WORKLOAD_KINDS,
-    find_controller,
-    summarize_workload,
-)
+from scheduler.engine.analysis.what_if.releases.dropped_values import select_templates
+from scheduler.engine.analysis.what_if.releases.rollouts import check_rollouts, get_partition
+from scheduler.engine.analysis.what_if.releases.tools import Tool, infer_tool, is_deployed_from_chart, is_from_helm
+from scheduler.engine.analysis.what_if.releases.updates import Guess, Update, is_from_server, plan_update
+from scheduler.engine.analysis.what_if.result import Finding, format_key
+from scheduler.engine.analysis.workloads import WORKLOAD_KINDS, find_controller, summarize_workload
 from scheduler.engine.controllers import injection
 from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.controllers.initialization import needs_initializing
-from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import (
-    ObjectKey,
-    decode,
-)
-from scheduler.engine.objects.base import Manifest, get_key, read_field
+from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.formatting import list_some
+from scheduler.engine.objects import KubernetesObject, ObjectKey, get_kind
+from scheduler.engine.objects.base import Manifest, get_key
+from scheduler.engine.objects.hooks import get_hook_weight, is_deleted_after_success, list_hooks
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.validation.equivalence import are_equivalent
 
-_HOOK = "helm.sh/hook"
 _FIRST_KINDS = ("Namespace", "PriorityClass", "RuntimeClass", "StorageClass", "ResourceQuota", "LimitRange")
 _POD_MAKERS = (*WORKLOAD_KINDS, "Pod")
+_AWAITED_HOOKS = ("Job", "Pod")
+_SIZE_FIELDS = {"replicas": 1, "parallelism": 1, "completions": None, "suspend": False, "paused": False}
 
 
-def apply_release(assessment: Assessment, release: Release) -> None:
-    """Create or update each object, and mark the workloads that change as required. Nothing is scheduled yet."""
-    run, new = assessment.run, []
-    manifests = sorted(release.objects, key=lambda one: (one["kind"] not in _FIRST_KINDS, one["kind"] in _POD_MAKERS))
-    for manifest in manifests:
-        key = identify_manifest(manifest)
-        hooks = set(manifest["metadata"].get("annotations", {}).get(_HOOK, "").replace(" ", "").split(",")) - {""}
-        if hooks and not any(one.endswith(("install", "upgrade")) for one in hooks):
-            assessment.assumptions.append(f"{format_key(key)} is a Helm hook that an install or upgrade does not run.")
-            continue
-        if hooks and key[0] in ("Job", "Pod") and run.after.cluster.get(*key):
-            run.change("delete", key)
-        try:
-            check_namespace(assessment, key)
-            if _apply_object(assessment, key, manifest, release) and needs_initializing(manifest):
-                new.append(key)
-        except Invalid as error:
-            refuse(assessment, key, error)
-    apply_autoscalers(assessment, release)
-    jobs = {get_key("Job", one) for one in run.after.objects("Job")}
-    run.change("initialize", body={"keys": new})
-    for one in run.after.objects("Job"):
-        if get_key("Job", one) not in jobs:
-            assessment.required[get_key("Job", one)] = "created"
-            assessment.assumptions.append(f"Job {one.namespace}/{one.name} stands for one run of its CronJob.")
-    run.check_demand(summarize_workload(run.after, key) for key in assessment.required if key[0] in MANAGED)
-    note_unsimulated(assessment, release)
+class Installation:
+    """One application of a release. Call `start`, let the run settle, then call `finish`.
 
-
-def _apply_object(assessment: Assessment, key: ObjectKey, manifest: Manifest, release: Release) -> bool:
-    """Create or update one object of the release, and return whether it needs initializing.
-
-    Raise `Invalid` if the API server would reject it.
+    `assumed` has the guesses that are taken to be right.
     """
-    run, state, kind = assessment.run, assessment.run.after, key[0]
-    admitted, live = admit(kind, manifest, build_admission_context(state)), state.cluster.get(*key)
-    if live is None:
+
+    def __init__(self, assessment: Assessment, question: Question, assumed: Collection[str] = ()) -> None:
+        assert question.release is not None
+        self._assessment, self._run, self._release = assessment, assessment.run, question.release
+        self._tool = infer_tool(self._run.after, question)
+        self._assumed = {*assumed, *([Guess.WHOLE_RELEASE] if question.scope == "whole" else [])}
+        self._methods: dict[str, None] = {}
+        self._is_stopped = False
+
+    def start(self) -> None:
+        """Run the first hooks, apply the objects, and mark the workloads that change as required."""
+        assessment, release = self._assessment, self._release
+        regular = [manifest for manifest in release.objects if not self._is_hook(manifest)]
+        self._run_hooks("pre")
+        if self._is_stopped:
+            return
+        self._apply_all(regular)
+        apply_autoscalers(assessment, release)
+        note_unsimulated(assessment, release)
+        if Guess.WHOLE_RELEASE in self._assumed:
+            self._remove_missing()
+        self._run.check_demand(
+            summarize_workload(self._run.after, key) for key in assessment.required if key[0] in MANAGED
+        )
+        self._describe_tool()
+
+    def finish(self) -> None:
+        """Run the last hooks, and check that the rollouts have finished."""
+        if not self._is_stopped:
+            self._run_hooks("post")
+        check_rollouts(self._assessment, self._release)
+
+    # --- hooks --------------------------------------------------------------------------------------------------------
+
+    def _is_hook(self, manifest: Manifest) -> bool:
+        return self._tool.runs_hooks and bool(list_hooks(manifest))
+
+    def _run_hooks(self, phase: str) -> None:
+        """Apply the hooks of a phase one by one. Each Job or Pod must be able to run, and then frees its room."""
+        events = {f"{phase}-{event}" for event in self._tool.hook_events}
+        hooks = [hook for hook in self._release.objects if self._is_hook(hook) and list_hooks(hook) & events]
+        for hook in sorted(
+            hooks, key=lambda hook: (get_hook_weight(hook), hook["kind"] in _POD_MAKERS, hook["metadata"]["name"])
+        ):
+            key = identify_manifest(hook)
+            if key[0] in _AWAITED_HOOKS:
+                self._delete(key)
+            self._apply_all([hook])
+            if key[0] in _AWAITED_HOOKS and not self._complete_hook(key):
+                self._is_stopped = True
+                self._assessment.assumptions.append(
+                    f"Helm stops at its {phase} hook {format_key(key)}, which does not run."
+                )
+                return
+        for hook in filter(is_deleted_after_success, hooks):
+            self._delete(identify_manifest(hook))
+
+    def _complete_hook(self, key: ObjectKey) -> bool:
+        """Schedule a hook's pods. If all get a node, remove the hook as if it had completed, and return True."""
+        run = self._run
+        if run.after.cluster.get(*key) is None:  # it was refused
+            return False
+        if key[0] in MANAGED:
+            run.check_demand([summarize_workload(run.after, key)])
+        run.settle()
+        summary = summarize_workload(run.after, key)
+        if run.is_exhausted or not summary.pods or summary.pending or summary.missing:
+            return False
+        self._delete(key)
+        self._assessment.assumptions.append(f"The Helm hook {format_key(key)} fits, and is assumed to complete.")
+        return True
+
+    def _delete(self, key: ObjectKey) -> None:
+        if self._run.after.cluster.get(*key):
+            self._run.change("delete", key)
+            self._assessment.required.pop(key, None)
+            self._assessment.deleted.add(key)
+
+    # --- objects ------------------------------------------------------------------------------------------------------
+
+    def _apply_all(self, manifests: Iterable[Manifest]) -> None:
+        assessment, run, new = self._assessment, self._run, []
+        for manifest in sorted(
+            manifests, key=lambda item: (item["kind"] not in _FIRST_KINDS, item["kind"] in _POD_MAKERS)
+        ):
+            key = identify_manifest(manifest)
+            try:
+                check_namespace(assessment, key)
+                if self._apply_object(key, manifest) and needs_initializing(manifest):
+                    new.append(key)
+            except Invalid as error:
+                refuse(assessment, key, error)
+        jobs = {get_key("Job", job) for job in run.after.objects("Job")}
+        run.change("initialize", body={"keys": new})
+        for key in sorted({get_key("Job", job) for job in run.after.objects("Job")} - jobs):
+            assessment.required[key] = "created"
+            assessment.assumptions.append(f"{format_key(key)} stands for one run of its CronJob.")
+
+    def _apply_object(self, key: ObjectKey, manifest: Manifest) -> bool:
+        """Create or update one object, and return whether it needs initializing. Raise `Invalid` if it is refused."""
+        state, kind = self._run.after, key[0]
+        admitted, live = admit(kind, manifest, build_admission_context(state)), state.cluster.get(*key)
+        if live is None:
+            self._create(key, admitted)
+            return True
+        is_workload = get_kind(kind).is_workload
+        update = plan_update(
+            state, key, admitted if is_workload else manifest, self._release, self._tool, self._assumed
+        )
+        if not self._is_hook(manifest) and not self._check_tool(key, live, manifest, update):
+            return False
+        if not check_update(self._assessment, key, update.old, admitted if kind == "Pod" else update.new):
+            return False
+        if kind in MANAGED:
+            self._update_workload(key, update)
+            return False
+        stored = (
+            update.stored if is_workload else admitted | {"metadata": update.old["metadata"] | admitted["metadata"]}
+        )
+        self._run.change("update", key, stored | {name: update.old[name] for name in ("status",) if name in update.old})
+        return kind == "PodDisruptionBudget" or (kind == "CronJob" and _changes_template(update))
+
+    def _create(self, key: ObjectKey, admitted: Manifest) -> None:
+        assessment = self._assessment
         check_creation(assessment, key, admitted)
-        if kind in MANAGED and (sidecars := assessment.baseline.sidecars.get(key[1])):
+        if key[0] in MANAGED and (sidecars := assessment.baseline.sidecars.get(key[1])):
             admitted["metadata"].setdefault("annotations", {})[injection.ANNOTATION] = sidecars
             assessment.assumptions.append(
                 f"New workloads in {key[1]} get the sidecars that its running pods were given."
             )
-        run.add(kind, autoscale(assessment, key, admitted, release))
-        if kind in (*MANAGED, "Pod"):
+        self._run.add(key[0], autoscale(assessment, key, admitted, self._release))
+        if key[0] in (*MANAGED, "Pod"):
             assessment.required[key] = "created"
+
+    def _update_workload(self, key: ObjectKey, update: Update) -> None:
+        assessment, state = self._assessment, self._run.after
+        if key in state.ignored_workloads:
+            assessment.unknowns.append(
+                f"{format_key(key)}: its present pod template or its pods' owner is not in the input."
+            )
+        stored = autoscale(assessment, key, update.stored, self._release)
+        if _get_size(update.old) != _get_size(stored) or _changes_template(update):
+            assessment.required[find_controller(state, key)] = "updated"
+        self._run.change("update", key, stored)
+
+    def _remove_missing(self) -> None:
+        for key in self._tool.missing:
+            try:
+                self._delete(key)
+            except Refused as error:
+                self._assessment.assumptions.append(f"{format_key(key)} stays: {error}")
+        if removed := list_some(map(format_key, self._tool.missing)):
+            self._assessment.assumptions.append(f"Helm deletes what the release no longer has: {removed}.")
+
+    # --- the tool -----------------------------------------------------------------------------------------------------
+
+    def _check_tool(self, key: ObjectKey, live: KubernetesObject, manifest: Manifest, update: Update) -> bool:
+        """Return whether the tool can update the existing object, and record why it may not."""
+        assessment, tool, subject = self._assessment, self._tool, format_key(key)
+        if key[0] == "Namespace" and not live.metadata.creation_timestamp:  # Podium's stand-in for an unlisted one
+            return True
+        refusal = ""
+        if owner := tool.find_other_owner(live):
+            refusal = f"Helm does not take it over: it exists, and belongs to {owner}."
+        elif update.conflicts:
+            refusal = f"Server-side apply fails on fields that others have set: {_list_conflicts(update.conflicts)}."
+        if refusal:
+            assessment.blockers.append(Finding(*key, refusal))
+            return False
+        if update.possible_conflicts:
+            fields = _list_conflicts(update.possible_conflicts)
+            assessment.unknowns.append(
+                f"{subject}: server-side apply fails if the release changes {fields}. --server-dry-run can tell."
+            )
+        if _may_be_helm(tool, self._release) and not is_deployed_from_chart(live, manifest):
+            assessment.unknowns.append(
+                f"{subject} exists, but not from this chart. Helm would refuse it, unlike kubectl. Pass --tool."
+            )
+        if get_kind(key[0]).is_workload:
+            self._methods[update.method] = None
+            if tool.may_be_server_side and not update.is_recorded and is_from_server(update.old):
+                assessment.not_checked.append("field conflicts (the input has no managedFields)")
         return True
-    old: Manifest = msgspec.to_builtins(live)
-    if kind in MANAGED:
-        merged = autoscale(assessment, key, merge.merge_workload(old, admitted), release)
-        check_update(assessment, key, old, merged)
-        _update_workload(assessment, key, old, merged)
-    elif check_update(assessment, key, old, admitted if kind == "Pod" else manifest):
-        admitted["metadata"] = old["metadata"] | admitted["metadata"]
-        run.change("update", key, admitted | ({"status": old["status"]} if "status" in old else {}))
-        if kind == "CronJob":
-            return not are_equivalent(_get_job_template(old), _get_job_template(admitted))
-        return kind == "PodDisruptionBudget"
-    return False
+
+    def _describe_tool(self) -> None:
+        assessment, tool = self._assessment, self._tool
+        if self._methods:
+            text = f"Objects are updated as by {list_some(self._methods)}."
+            if releases := list_some(sorted("/".join(found) for found in tool.releases)):
+                text = f"This upgrades the Helm release {releases}. {text}"
+            assessment.assumptions.append(text if tool.name else f"{text} To choose another tool, pass --tool.")
+        events = {f"{phase}-{event}" for phase in ("pre", "post") for event in tool.hook_events}
+        operation = " or ".join(tool.hook_events)
+        assessment.assumptions += [
+            f"{format_key(identify_manifest(hook))} is a Helm hook that an {operation} does not run."
+            for hook in self._release.objects
+            if self._is_hook(hook) and events.isdisjoint(list_hooks(hook))
+        ]
 
 
-def _get_job_template(cron_job: Manifest) -> Any:
-    return read_field(cron_job.get("spec"), Manifest, {}).get("jobTemplate", {}).get("spec", {}).get("template")
+def _may_be_helm(tool: Tool, release: Release) -> bool:
+    return not (tool.is_helm or tool.name) and is_from_helm(release)
 
 
-def _update_workload(assessment: Assessment, key: ObjectKey, old: Manifest, merged: Manifest) -> None:
-    state = assessment.run.after
-    if key in state.ignored_workloads:
-        assessment.unknowns.append(
-            f"{format_key(key)}: its present pod template or its pods' owner is not in the input."
-        )
-    new = msgspec.to_builtins(decode(key[0], merged))
-    fields = ["template", "replicas", "parallelism", "completions", "suspend", "paused", "topology"]
-    before, after = (
-        {"replicas": 1} | {name: one["spec"][name] for name in fields if name in one.get("spec", {})}
-        for one in (old, new)
-    )
-    if not are_equivalent(_drop_false(before), _drop_false(after)) or get_partition(old) != get_partition(new):
-        assessment.required[find_controller(state, key)] = "updated"
-    assessment.run.change("update", key, merged)
+def _get_size(workload: Manifest) -> tuple[object, ...]:
+    """Return the fields that decide how many pods a workload has, and how many of them have its current template."""
+    spec = workload.get("spec") or {}
+    return *(spec.get(name, default) for name, default in _SIZE_FIELDS.items()), get_partition(workload)
 
 
-def _drop_false(spec: Manifest) -> Manifest:
-    return {name: value for name, value in spec.items() if value is not False}
+def _changes_template(update: Update) -> bool:
+    return not are_equivalent(select_templates(update.old), select_templates(update.new))
+
+
+def _list_conflicts(conflicts: list[tuple[str, str]]) -> str:
+    return list_some(f"{path} ({manager})" for manager, path in conflicts)
+
+
+def apply_release(assessment: Assessment, release: Release) -> None:
+    """Create or update each object, and mark the workloads that change as required."""
+    Installation(assessment, Question("apply", release)).start()

@@ -12,8 +12,8 @@ from scheduler.engine.analysis.what_if.assessment import FAILING, Assessment, Ou
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.nodes import add_copies, get_node
 from scheduler.engine.analysis.what_if.question import Question
-from scheduler.engine.analysis.what_if.release import apply_release
-from scheduler.engine.analysis.what_if.releases.rollouts import check_rollouts
+from scheduler.engine.analysis.what_if.release import Installation
+from scheduler.engine.analysis.what_if.releases.updates import Guess
 from scheduler.engine.analysis.what_if.result import VERDICTS, Attempt, Candidate, Finding, Result
 from scheduler.engine.analysis.what_if.solver import Part, Solver
 from scheduler.engine.formatting import count, join_words
@@ -23,6 +23,7 @@ from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable
 
 MAX_NODES = 1_000
 """The maximum number of nodes to add of each type, as in cluster-autoscaler."""
+_CAUTIOUS_GUESSES = (Guess.FOREIGN_FIELDS, Guess.CHANGED_VALUES)
 Copies = tuple[int, ...]
 
 
@@ -113,12 +114,13 @@ class _Search:
         originals = [name for turn in turns for name in turn if name]
         names = add_copies(run, originals)
         assessment.required = {key: "recovers" for key, one in baseline.replicas.items() if one.pending}
-        if release is not None:
-            apply_release(assessment, release)
+        installation = release and Installation(assessment, self._question, _CAUTIOUS_GUESSES)
+        if installation:
+            installation.start()
         run.change("pause")
         run.settle()
-        if release is not None:
-            check_rollouts(assessment, release)
+        if installation:
+            installation.finish()
         assessment.unknowns += [
             f"{assessment.format_workload(key)}: {baseline.doubts[key]}" for key in sorted(baseline.disputed)
         ]

@@ -13,7 +13,7 @@ from scheduler.engine.simulation.simulation import Simulation
 
 
 class Task(msgspec.Struct, frozen=True):
-    """One independent run of an analysis. `target` is an outage's domain, or the nodes that a scale-up copies."""
+    """One independent run of an analysis. `target` is an outage's domain, a release's guesses or the nodes to copy."""
 
     target: tuple[str, ...] = ()
     seed: int = 0

@@ -1,0 +1,43 @@
+"""The record of a workload's sensitive values that stays when the values themselves are dropped."""
+
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Any
+from urllib.parse import quote
+
+import msgspec
+
+from scheduler.engine.objects.base import Manifest
+
+DIGESTS_ANNOTATION = "podium.dev/digests"
+
+
+class Digests(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A digest of each sensitive value of a workload, by its path. Only those with the same `key` can be compared.
+
+    Without a key, the digests are empty, and only show where the values are.
+    """
+
+    key: str = ""
+    values: dict[str, str] = {}
+
+
+def list_steps(value: Any) -> Iterator[tuple[str, str | int]]:
+    """Yield the step of a path that leads to each part of a value, and that part's key or index.
+
+    List items are addressed by name where possible, so that a path survives the insertion of another item.
+    """
+    if isinstance(value, dict):
+        yield from ((quote(str(key), safe=""), key) for key in value)
+    seen = set()
+    for index, item in enumerate(value if isinstance(value, list) else ()):
+        step = f"={quote(str(item['name']), safe='')}" if isinstance(item, dict) and "name" in item else ""
+        yield step if step and step not in seen else str(index), index
+        seen.add(step)
+
+
+def read_digests(manifest: Manifest) -> Digests | None:
+    with suppress(msgspec.DecodeError):
+        text = (manifest["metadata"].get("annotations") or {}).get(DIGESTS_ANNOTATION, "")
+        return msgspec.json.decode(text, type=Digests)
+    return None

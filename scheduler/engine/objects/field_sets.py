@@ -1,0 +1,116 @@
+"""Records which tool set which field of an object, and addresses fields by name.
+
+A `FieldSet` is a tree like the API server's FieldsV1: `f:NAME` is a field, and `k:VALUE` the list item with this merge
+key. It holds no values except those keys. Source: k8s.io/api/core/v1/types.go (patchMergeKey).
+"""
+
+from contextlib import suppress
+from typing import Any, TypeAlias
+
+import msgspec
+
+from scheduler.engine.objects.base import Manifest, read_field
+
+FieldSet: TypeAlias = dict[str, Any]
+
+MANAGERS_ANNOTATION = "podium.dev/field-managers"
+LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
+_MAX_BYTES = 64 << 10
+_MERGE_KEYS = {
+    **dict.fromkeys(("containers", "initContainers", "env", "volumes", "imagePullSecrets"), "name"),
+    **dict.fromkeys(("resourceClaims", "schedulingGates"), "name"),
+    "ports": "containerPort",
+    "volumeMounts": "mountPath",
+    "volumeDevices": "devicePath",
+    "hostAliases": "ip",
+    "topologySpreadConstraints": "topologyKey",
+}
+
+
+class Manager(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A client that has set `fields`. `is_apply` means by server-side apply."""
+
+    name: str
+    fields: FieldSet
+    is_apply: bool = False
+
+
+def get_merge_key(field: str) -> str:
+    """Return the field that identifies an item of the list with this name, or "" if the list is replaced as a whole."""
+    return _MERGE_KEYS.get(field, "")
+
+
+def split_value(value: Any, field: str) -> dict[str, Any] | None:
+    """Return the parts of a field's value by their keys in a `FieldSet`, or None if it is only set as a whole."""
+    if isinstance(value, dict):
+        return {f"f:{name}": item for name, item in value.items()}
+    key = get_merge_key(field)
+    if not (key and isinstance(value, list) and all(isinstance(item, dict) and key in item for item in value)):
+        return None
+    items = {f"k:{item[key]}": item for item in value}
+    return items if len(items) == len(value) else None
+
+
+def get_part_name(key: str) -> str:
+    """Return the field name in a `FieldSet` key, or "" for a list item."""
+    return key[2:] if key.startswith("f:") else ""
+
+
+def list_fields(value: Any, field: str = "") -> FieldSet:
+    """Return the fields that a manifest, or a part of one, sets."""
+    return {key: list_fields(item, get_part_name(key)) for key, item in (split_value(value, field) or {}).items()}
+
+
+def join_fields(sets: list[FieldSet]) -> FieldSet:
+    keys = dict.fromkeys(key for fields in sets for key in fields)
+    return {key: join_fields([fields[key] for fields in sets if key in fields]) for key in keys}
+
+
+def read_managers(manifest: Manifest) -> list[Manager]:
+    """Return the recorded managers of an object. kubectl's last-applied annotation is one, named `LAST_APPLIED`."""
+    annotations, managers = read_field(manifest["metadata"].get("annotations"), dict[str, str], {}), []
+    with suppress(msgspec.DecodeError, RecursionError):
+        managers = msgspec.json.decode(annotations.get(MANAGERS_ANNOTATION, ""), type=list[Manager])
+        managers = [Manager(found.name, _convert_fields(found.fields), found.is_apply) for found in managers]
+    with suppress(msgspec.DecodeError, RecursionError):
+        applied = list_fields(msgspec.json.decode(annotations.get(LAST_APPLIED, ""), type=Manifest))
+        managers = [*(found for found in managers if found.name != LAST_APPLIED), Manager(LAST_APPLIED, applied)]
+    return managers
+
+
+def write_managers(manifest: Manifest, managers: list[Manager]) -> None:
+    """Record an object's managers in its annotation, unless there are none or they would take too much room."""
+    text, metadata = msgspec.json.encode(managers).decode(), manifest["metadata"]
+    if managers and len(text) <= _MAX_BYTES and isinstance(annotations := metadata.get("annotations") or {}, dict):
+        metadata["annotations"] = annotations | {MANAGERS_ANNOTATION: text}
+
+
+def condense_managed_fields(manifest: Manifest) -> None:
+    """Remove `managedFields` from the metadata. An object that a release can update keeps them as an annotation."""
+    entries = read_field(manifest["metadata"].pop("managedFields", None), list[Manifest], [])
+    if manifest.get("kind") in ("Pod", "Node", "Event", "PersistentVolume") or manifest["metadata"].get(
+        "ownerReferences"
+    ):
+        return
+    with suppress(RecursionError):
+        managers = [
+            Manager(
+                str(entry.get("manager")), _convert_fields(entry.get("fieldsV1")), entry.get("operation") == "Apply"
+            )
+            for entry in entries
+            if entry.get("subresource") != "status"
+        ]
+        write_managers(manifest, managers)
+
+
+def _convert_fields(fields: Any, field: str = "") -> FieldSet:
+    """Convert FieldsV1 to a `FieldSet`. A `FieldSet` stays as it is, and whatever is malformed is dropped."""
+    converted = {}
+    for key, inner in fields.items() if isinstance(fields, dict) else ():
+        if str(key).startswith("k:{"):
+            with suppress(msgspec.DecodeError):
+                identity = msgspec.json.decode(key[2:], type=Manifest)
+                converted[f"k:{identity.get(get_merge_key(field), '')}"] = _convert_fields(inner)
+        elif str(key).startswith(("f:", "k:")) and key != "f:status":
+            converted[key] = _convert_fields(inner, get_part_name(key))
+    return converted
