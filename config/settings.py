@@ -53,6 +53,7 @@ PODIUM_ANONYMOUS_READ = env_str("PODIUM_ANONYMOUS_READ", "owner" if _local_only 
 PODIUM_METRICS_TOKEN = env_str("PODIUM_METRICS_TOKEN")  # lets Prometheus read /metrics from elsewhere
 PODIUM_MAX_UPLOAD_MIB = env_int("PODIUM_MAX_UPLOAD_MIB", 1024)
 PODIUM_EXPENSIVE_REQUESTS = env_int("PODIUM_EXPENSIVE_REQUESTS", 8, 1, 1_000)  # per web process, running or waiting
+PODIUM_OPERATORS = env_str("PODIUM_OPERATORS")  # a path; its entries extend the operator table
 PODIUM_KUBECONFIG = env_str("PODIUM_KUBECONFIG")  # a path; the import page offers its contexts
 
 INSTALLED_APPS = [

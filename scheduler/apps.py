@@ -3,6 +3,8 @@
 from typing import Any
 
 from django.apps import AppConfig
+from django.conf import settings
+from django.core.exceptions import ImproperlyConfigured
 from django.db.backends.signals import connection_created
 from django.db.models.signals import post_migrate
 
@@ -19,6 +21,19 @@ class SchedulerConfig(AppConfig):
 
         post_migrate.connect(_create_roles, sender=self)
         connection_created.connect(adapt_to_pooler)
+        if settings.PODIUM_OPERATORS:
+            _load_operators()
+
+
+def _load_operators() -> None:
+    from scheduler.engine.errors import Invalid
+    from scheduler.engine.operators.table import set_added_operators
+    from scheduler.management.operator_files import read_operators
+
+    try:
+        set_added_operators(read_operators(settings.PODIUM_OPERATORS))
+    except Invalid as error:
+        raise ImproperlyConfigured(f"PODIUM_OPERATORS: {error}") from None
 
 
 def _create_roles(**kwargs: Any) -> None:

@@ -16,6 +16,7 @@ from django.core.management.base import BaseCommand, CommandError, DjangoHelpFor
 from scheduler.engine.errors import PodiumError
 from scheduler.management import offline, plugin_files
 from scheduler.management.offline import Input, Unreadable
+from scheduler.management.operator_files import use_operators
 from scheduler.management.progress import show_progress
 from scheduler.manifests.live.kubeconfig import Context, NoKubeconfig, find_context
 from scheduler.manifests.sources import STDIN
@@ -60,9 +61,10 @@ class OfflineCommand(BaseCommand):
     def handle(self, *args: Any, **options: Any) -> None:
         try:
             self._note(plugin_files.warnings())
-            given = self.read_input(options)
-            self._note([*given.notes, given.settings.describe_version()] if self.schedules else given.notes)
-            self.answer(given, options)
+            with use_operators(options.get("operators")):
+                given = self.read_input(options)
+                self._note([*given.notes, given.settings.describe_version()] if self.schedules else given.notes)
+                self.answer(given, options)
             self.stdout.flush()
         except Unreadable as error:
             self.stderr.write(str(error))

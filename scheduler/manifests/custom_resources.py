@@ -1,17 +1,24 @@
 """Reduces a custom resource that Podium does not know to the fields that can explain its pods.
 
-Any other field may hold credentials, and Podium could not tell which.
+Any other field may hold credentials, and Podium could not tell which. A keyed digest stands for the whole spec.
 """
 
+import hmac
 import re
+import secrets
 from typing import Any, TypeAlias
 
 import msgspec
+from django.conf import settings
+from django.core.exceptions import ImproperlyConfigured
 
-from scheduler.engine.objects import kind_of
+from scheduler.engine.objects import copy_without_nulls, kind_of
 from scheduler.engine.objects.base import Manifest, read_field
-from scheduler.engine.objects.kinds import REDUCED_ANNOTATION
+from scheduler.engine.objects.kinds import SPEC_DIGESTS_ANNOTATION, REDUCED_ANNOTATION
+from scheduler.engine.operators.demand import list_read_fields
+from scheduler.engine.operators.expressions import Field
 from scheduler.manifests.check import validate_manifest
+from scheduler.manifests.sensitive import LAST_APPLIED
 
 # True keeps a whole value, and None only a scalar. A mapping selects fields, of an object or of each in a list.
 _Selection: TypeAlias = "bool | dict[str, _Selection] | None"
@@ -32,6 +39,35 @@ _PLACEMENT: dict[str, _Selection] = {
     **dict.fromkeys(("nodeSelector", "affinity", "tolerations", "topologySpreadConstraints"), True),
 }
 _CONTAINER: _Selection = {"name": None, "restartPolicy": None, "resources": {"requests": True, "limits": True}}
+_POD_CONTAINER: _Selection = {
+    **dict.fromkeys(("name", "image", "restartPolicy")),
+    "resources": {"requests": True, "limits": True},
+    "ports": dict.fromkeys(("containerPort", "hostPort", "protocol")),
+    "securityContext": True,
+}
+_CLAIM: dict[str, _Selection] = {"storageClassName": None, "accessModes": True, "resources": {"requests": True}}
+_VOLUME: dict[str, _Selection] = {"name": None, "persistentVolumeClaim": {"claimName": None}}
+_POD: dict[str, _Selection] = {
+    **_PLACEMENT,
+    **dict.fromkeys(("hostNetwork", "serviceAccountName")),
+    **dict.fromkeys(("containers", "initContainers"), _POD_CONTAINER),
+    **dict.fromkeys(("securityContext", "schedulingGates", "resourceClaims"), True),
+    "volumes": _VOLUME,
+}
+_POD_PART: _Selection = {
+    _SCALAR: None,
+    **dict.fromkeys(("requests", "limits"), True),
+    **_POD,
+    "metadata": {"name": None, "labels": True},
+    "spec": _POD | _CLAIM,
+}
+"""What is kept of a value that the operator table reads: a template, a pod spec, a claim or resources."""
+_POD_PARTS: dict[str, _Selection] = {
+    **_POD,
+    **dict.fromkeys(("labels", "requests", "limits", "nodeAffinity", "additionalPodAffinity"), True),
+    "requiredDuringSchedulingIgnoredDuringExecution": True,
+}
+_PROCESS_KEY = secrets.token_hex()
 _FIELDS: _Selection = {
     "apiVersion": None,
     "kind": None,
@@ -82,11 +118,20 @@ def is_storable(reduced: Manifest) -> bool:
     return is_named and bool(_KIND.fullmatch(kind)) and not validate_manifest(kind, reduced)
 
 
-def reduce_custom_resource(manifest: Manifest) -> Manifest:
-    """Return its identity, owners, conditions and scheduling fields, with an annotation that says so."""
+def reduce_custom_resource(manifest: Manifest, *, keeps_templates: bool = False) -> Manifest:
+    """Return its identity, owners, conditions and scheduling fields, with an annotation that says so.
+
+    `keeps_templates` keeps its pod templates whole, for a release, whose templates are compared with live ones.
+    """
+    manifest = manifest | {"metadata": read_field(manifest.get("metadata"), dict, {})}
+    fields = sorted(set(list_read_fields(manifest)))
     reduced: Manifest = _select_fields(manifest, _FIELDS)
-    reduced["metadata"] = read_field(reduced.get("metadata"), dict, {}) | {"annotations": {REDUCED_ANNOTATION: "true"}}
-    return reduced
+    for field in fields:
+        reduced = _copy_field(manifest, reduced, field, field.path, is_whole=keeps_templates)
+    metadata, given = reduced.get("metadata") or {}, read_field(manifest["metadata"].get("annotations"), dict, {})
+    digests = given.get(SPEC_DIGESTS_ANNOTATION) if REDUCED_ANNOTATION in given else _compute_digests(manifest, fields)
+    marks = {REDUCED_ANNOTATION: "true", **({SPEC_DIGESTS_ANNOTATION: str(digests)} if digests else {})}
+    return reduced | {"metadata": metadata | {"annotations": read_field(metadata.get("annotations"), dict, {}) | marks}}
 
 
 def reduce_listed_item(api_version: str, kind: str, item: Manifest) -> Manifest | None:
@@ -94,6 +139,61 @@ def reduce_listed_item(api_version: str, kind: str, item: Manifest) -> Manifest 
     manifest = reduce_custom_resource({**item, "apiVersion": api_version, "kind": kind})
     text = msgspec.json.encode(manifest)
     return manifest if len(text) <= MAX_OBJECT_BYTES and b"\\u0000" not in text and is_storable(manifest) else None
+
+
+def _copy_field(source: Any, target: Any, field: Field, path: tuple[str, ...], *, is_whole: bool) -> Any:
+    """Return `target` with what may be kept of the field at `path` of `source`. List items keep their positions."""
+    if path and isinstance(source, list):
+        items = target if isinstance(target, list) and len(target) == len(source) else [{}] * len(source)
+        return [_copy_field(*pair, field, path, is_whole=is_whole) for pair in zip(source, items, strict=True)]
+    if path:
+        if not isinstance(source, dict) or source.get(path[0]) is None:
+            return target
+        target = target if isinstance(target, dict) else {}
+        kept = _copy_field(source[path[0]], target.get(path[0]), field, path[1:], is_whole=is_whole)
+        return target if kept is None else target | {path[0]: kept}
+    if not isinstance(source, dict | list) or (is_whole and not field.is_tested):
+        return source
+    kept = None if field.is_tested else _select_fields(source, _POD_PARTS.get(field.path[-1], _POD_PART))
+    if isinstance(kept, dict) and isinstance(target, dict):
+        return target | kept
+    return kept or target or ({} if isinstance(source, dict) else [{}] * len(source))
+
+
+def _compute_digests(manifest: Manifest, fields: list[Field]) -> str:
+    """Return the digest of the resource and, if it still has all that kubectl last applied, the digest of that.
+
+    The second lacks the defaults that the API server added, as a release does.
+    """
+    try:
+        key = str(settings.SECRET_KEY)
+    except ImproperlyConfigured:
+        key = _PROCESS_KEY
+    versions = [copy_without_nulls(manifest)]
+    try:
+        text = read_field(manifest["metadata"].get("annotations"), dict, {}).get(LAST_APPLIED, "")
+        applied = copy_without_nulls(msgspec.json.decode(str(text), type=Manifest))
+        versions += [applied] if _is_subset(applied.get("spec"), versions[0].get("spec")) else []
+    except (msgspec.DecodeError, RecursionError):
+        pass
+    digests = []
+    for version in versions:
+        read = [
+            _copy_field(version, {}, field, field.path, is_whole=True)
+            for field in fields
+            if field.path[0] == "metadata"
+        ]
+        data = [SPEC_DIGESTS_ANNOTATION, manifest["kind"], manifest["metadata"].get("name"), version.get("spec"), read]
+        digests.append(hmac.new(key.encode(), msgspec.json.encode(data, order="sorted"), "sha256").hexdigest()[:32])
+    return " ".join(dict.fromkeys(digests))
+
+
+def _is_subset(part: Any, whole: Any) -> bool:
+    if isinstance(part, dict) and isinstance(whole, dict):
+        return all(_is_subset(value, whole.get(name)) for name, value in part.items())
+    if isinstance(part, list) and isinstance(whole, list):
+        return len(part) == len(whole) and all(map(_is_subset, part, whole))
+    return bool(part == whole)
 
 
 def _select_fields(value: Any, selection: _Selection) -> Any:

@@ -15,6 +15,7 @@ from scheduler.engine.objects.kinds import get_kind, identify_manifest
 from scheduler.engine.objects.patch import strip_identity
 from scheduler.manifests import kinds
 from scheduler.manifests.check import format_validation_error, validate_manifest
+from scheduler.manifests.custom_resources import is_custom_resource, reduce_custom_resource
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.items import Item
 from scheduler.manifests.limits import DEFAULT
@@ -25,7 +26,6 @@ from scheduler.manifests.unwrap import Action
 
 MAX_OBJECTS, MAX_REPLICAS = 5_000, 20_000
 _SELECTING = set(select_kinds(lambda kind: kind.has_template and "selector" in kind.immutable)) - {"Job"}
-_SCALING_FIELDS = ("scaleTargetRef", "minReplicas", "maxReplicas", "minReplicaCount", "maxReplicaCount")
 
 
 class InvalidRelease(Invalid):
@@ -105,10 +105,13 @@ class _ReleaseReader(Reader):
                 self._add_error(
                     item, f"{kind} is not served as {version}, expected {kinds.API_VERSIONS[kind]}", "apiVersion", kind
                 )
-            spec = read_field(value.get("spec"), dict[str, Any], {})
             names = {field: str(metadata.get(field, ""))[:253] for field in ("name", "namespace")}
-            scaling = {field: spec[field] for field in _SCALING_FIELDS if field in spec}
-            self.others.append({"apiVersion": version, "kind": kind, "metadata": names, "spec": scaling})
+            other: Manifest = {"apiVersion": version, "kind": kind, "metadata": names, "spec": {}}
+            if is_custom_resource(version) or not (kinds.is_never_stored(kind) or version.endswith(".k8s.io/v1")):
+                whole = value | {"apiVersion": version, "metadata": metadata | names}
+                reduced = reduce_custom_resource(whole, keeps_templates=True)
+                other |= {"metadata": reduced["metadata"], "spec": read_field(reduced.get("spec"), Manifest, {})}
+            self.others.append(other)
         super()._object(action, item)
 
     def _keep_reduced(self, action: Action, kind: str, item: Item) -> bool:

@@ -7,9 +7,17 @@ from typing import Any
 from msgspec import to_builtins
 
 from scheduler.engine.analysis.dry_run import DryRun
+from scheduler.engine.analysis.operators import plan_unapplied
 from scheduler.engine.analysis.workloads import WORKLOAD_KINDS, WorkloadSummary, summarize_workloads
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.commands import ActivatePods, AdvanceClock, ChangeProfile, DeleteObject, InitializeObjects
+from scheduler.engine.commands import (
+    ActivatePods,
+    AddObject,
+    AdvanceClock,
+    ChangeProfile,
+    DeleteObject,
+    InitializeObjects,
+)
 from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.labels import label_selector
@@ -37,7 +45,10 @@ def list_unapplied(manifests: Iterable[dict[str, Any]]) -> list[ObjectKey]:
 def initialize_unapplied(
     simulation: Simulation, keys: list[ObjectKey], *, ephemeral_claims: bool = True
 ) -> dict[ObjectKey, str]:
-    """Initialize these objects of the simulation, and delete and return those that the API server would refuse."""
+    """Initialize these objects of the simulation, and delete and return those that the API server would refuse.
+
+    Each unapplied custom resource also gets the workloads that stand in for its operator's.
+    """
     Policies(simulation, set(keys)).keep_reported_usage()
     forbidden = find_forbidden(simulation, keys)
     for key in forbidden:
@@ -47,6 +58,9 @@ def initialize_unapplied(
             key for key in keys if not isinstance(pod := simulation.cluster.get(*key), Pod) or pod.spec.resource_claims
         ]
     simulation.handle(InitializeObjects(tuple(keys)))
+    for _, stand_ins, _ in plan_unapplied(simulation):
+        for manifest in stand_ins:
+            simulation.handle(AddObject(manifest["kind"], manifest))
     return forbidden
 
 

@@ -51,6 +51,8 @@ from scheduler.engine.objects.workloads import (
 
 REDUCED_ANNOTATION = "podium.dev/reduced"
 """Marks a custom resource of which only the owners, conditions and scheduling fields were kept."""
+SPEC_DIGESTS_ANNOTATION = "podium.dev/spec-digests"
+"""Has keyed digests of the spec that a reduced custom resource had, by which a release is known to change nothing."""
 
 
 class Opaque(KubernetesObject, frozen=True):

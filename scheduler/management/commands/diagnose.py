@@ -20,6 +20,7 @@ from scheduler.management.diagnosis_text import ProblemReport
 from scheduler.management.explaining import MAX_ROLLOUT_STEPS
 from scheduler.management.offline import Input
 from scheduler.management.offline_command import USAGE_ERROR, OfflineCommand, add_fail_option, ensure_django
+from scheduler.management.operator_files import add_operators_option
 from scheduler.manifests.anonymize import NOTE, anonymise_coverage, anonymise_input
 
 
@@ -44,6 +45,7 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
         parser.add_argument(
             "--no-workloads", action="store_true", help="do not create pods for workloads that have none"
         )
+        add_operators_option(parser)
         add_fail_option(parser, problems=True)
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:

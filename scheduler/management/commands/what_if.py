@@ -29,6 +29,7 @@ from scheduler.engine.notices import format_omissions
 from scheduler.management import offline, what_if_text
 from scheduler.management.offline import Input, Unreadable
 from scheduler.management.offline_command import PENDING, USAGE_ERROR, HelpFormatter, OfflineCommand, ensure_django
+from scheduler.management.operator_files import add_operators_option
 from scheduler.management.progress import show_progress
 from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.limits import DEFAULT
@@ -57,6 +58,7 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
             one = questions.add_parser(kind, help=usage.help, description=usage.help, formatter_class=HelpFormatter)
             _add_question_options(one, usage)
             offline.add_arguments(one, formats=("table", "json", "markdown", "html"), requires_files=False)
+            add_operators_option(one)
             for name in COMMON_OPTIONS:
                 _add_option(one, OPTIONS[name])
             for flag in ("--no-color", "--force-color", "--traceback"):

@@ -17,12 +17,14 @@ from scheduler.engine.analysis.expansion import (
     find_expandable,
     settle_workloads,
 )
+from scheduler.engine.analysis.operators import describe_gaps, plan_unapplied
 from scheduler.engine.analysis.workloads import (
     WorkloadSummary,
     summarize_workloads,
 )
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.simulation.simulation import Simulation
 
 _UNFINISHED = Diagnosis(
@@ -165,6 +167,10 @@ class ProblemFinder:
             problems.append(Problem(key, 0, 1, found, 1))
         for owner, pod in list_rejected(self.evidence):
             problems.append(Problem(owner, 0, 1, self._before.diagnose(pod), 1, (pod.key,)))
+        for resource, _, gaps in plan_unapplied(self.simulation):
+            if gaps:
+                found = Diagnosis(Outcome.UNKNOWN, "Unknown: its pods are not simulated", describe_gaps(resource, gaps))
+                problems.append(Problem(identify_manifest(resource), 0, 1, found, 1))
         return sorted(problems, key=_rank)
 
     def _diagnose_workload(self, summary: WorkloadSummary, expanded: WorkloadSummary | None) -> Iterator[Problem]:

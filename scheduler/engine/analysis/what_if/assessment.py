@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from msgspec.json import encode
 from msgspec.structs import replace
 
+from scheduler.engine.analysis.operators import describe_replacements
 from scheduler.engine.analysis.what_if import unknowns
 from scheduler.engine.analysis.what_if.allocation import compare_allocation
 from scheduler.engine.analysis.what_if.baseline import Baseline
@@ -76,6 +77,7 @@ class Assessment:
         self.excused: Collection[str] = ()
         self.required: dict[ObjectKey, Status] = {}
         self.deleted: set[ObjectKey] = set()
+        self.superseded: set[ObjectKey] = set()  # workloads whose replicas another one takes over
         self.causes: dict[ObjectKey, str] = {}
         self.failures: dict[ObjectKey, str] = {}
         self.blockers: list[Finding] = []
@@ -105,6 +107,7 @@ class Assessment:
             workloads.append(self._judge(key, before, after, disrupted.get(key, []), placed.get(key, [])))
             moves += self._match_replacements(after, disrupted.get(key, []))
         self.unknowns += unknowns.doubt_storage_capacity(run)
+        self.assumptions += describe_replacements(run.disrupted.values())
         if run.is_exhausted:
             unfinished = f"The run did not end within {count(run.max_steps, 'step')} (--max-steps)."
             self.unknowns.insert(0, run.stop_reason or unfinished)
@@ -174,7 +177,9 @@ class Assessment:
         self, key: ObjectKey, before: WorkloadSummary, after: WorkloadSummary, disrupted: list[Pod], placed: list[Pod]
     ) -> WorkloadResult:
         state = self.run.after
-        result = WorkloadResult.from_summary(after, before.ready, after.ready, after.desired)
+        result = WorkloadResult.from_summary(
+            after, before.ready, after.ready, 0 if key in self.superseded else after.desired
+        )
         moved = [pod for pod in disrupted if not (is_node_bound(pod) and pod.key not in self.run.victims)]
         if key in self.deleted and not state.cluster.get(*key):
             result.status, result.cause, result.desired = "removed", "The release deletes it.", 0

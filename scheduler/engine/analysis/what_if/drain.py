@@ -13,6 +13,7 @@ from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.analysis.what_if.result import Finding
 from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.analysis.what_if.solver import Solver
+from scheduler.engine.analysis.what_if.switchover import switch_primaries
 from scheduler.engine.analysis.what_if.unknowns import doubt_pending_pod
 from scheduler.engine.analysis.workloads import count_replicas
 from scheduler.engine.clock import SECOND_US, from_rfc3339
@@ -106,6 +107,7 @@ def evict_pods(assessment: Assessment, names: Sequence[str], *, ignore_budgets: 
     found = [one.pod for name in names for one in state.cluster.pods_on(name) if not is_node_bound(one.pod)]
     waiting: list[Pod] = run.order(found, lambda pod: [pod])
     while waiting and not run.is_exhausted:
+        assessment.assumptions += switch_primaries(run, waiting)
         api = EvictionApi(state)
         waiting = [pod for old in waiting if (pod := state.pod(old.key)) and pod.uid == old.uid]
         rejections = ["" if ignore_budgets else api.evict(pod) for pod in waiting]

@@ -11,6 +11,7 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.analysis.diagnosis.root_causes import list_terms
+from scheduler.engine.analysis.operators import find_pod_operator
 from scheduler.engine.analysis.what_if.allocation import get_zone
 from scheduler.engine.analysis.what_if.assessment import Assessment, Outcome, summarize_damage
 from scheduler.engine.analysis.what_if.baseline import Baseline
@@ -28,6 +29,7 @@ from scheduler.engine.analysis.what_if.result import (
 )
 from scheduler.engine.analysis.what_if.run import Run, needs_copy
 from scheduler.engine.analysis.what_if.solver import Part, Solver, Task
+from scheduler.engine.analysis.what_if.switchover import switch_primaries
 from scheduler.engine.clock import SECOND_US, to_rfc3339
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import age, count, list_some
@@ -87,6 +89,7 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     run = baseline.start_run(f"Losing {count(len(names), 'node')}", seed)
     run.awaits_replicas = not baseline.is_large or any(baseline.state.objects("UnitedDeployment"))
     start_us = run.after.now_us
+    switchovers = switch_primaries(run, (info.pod for name in names for info in run.after.cluster.pods_on(name)), names)
     pods = {name: [one.pod for one in run.after.cluster.pods_on(name) if is_active(one.pod)] for name in names}
     timetable = _plan_evictions(run.after, {name: pods[name] for name in run.order(names, pods.__getitem__)})
     run.disrupted.update({pod.key: pod for name in names for pod in pods[name]})
@@ -94,6 +97,7 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     _play(run, names, timetable, removable, together=len(names) > MAX_SEPARATE_NODES)
     assessment = Assessment(baseline, run, question.group_by)
     assessment.lost = frozenset(names)
+    assessment.assumptions += switchovers
     _explain_unreplaced(assessment, timetable)
     check_control_plane(assessment, names)
     assessment.assumptions.append(
@@ -234,6 +238,9 @@ def _taint(run: Run, name: str, effects: list[str]) -> None:
 
 
 def _is_stateful(pod: Pod) -> bool:
+    """Return whether the pod's replacement has its name, and so must wait until the pod is gone."""
+    if operator := find_pod_operator(pod):
+        return operator.replaces == "SameName"
     return (owner := get_controller(pod)) is not None and owner.kind == "StatefulSet"
 
 
@@ -241,9 +248,9 @@ def _explain_unreplaced(assessment: Assessment, timetable: _Timetable) -> None:
     for pod in assessment.run.disrupted.values():
         if pod.node_name not in assessment.lost or is_node_bound(pod):
             continue
-        if _is_stateful(pod):
+        if _is_stateful(pod) and (owner := get_controller(pod)):
             cause = (
-                f"{pod.name} is on a lost node, and a StatefulSet does not replace a pod until it is confirmed gone."
+                f"{pod.name} is on a lost node, and a {owner.kind} does not replace a pod until it is confirmed gone."
             )
         elif is_orphan(pod):
             cause = "It is on a lost node, and no controller recreates it."

@@ -63,7 +63,7 @@ NODE_OPTIONS = ("selector", "nodes", "each")  # mutually exclusive
 class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     """Valid manifests to apply, each with its namespace.
 
-    `others`: the identity of each object of a kind that Podium does not store, with the spec of autoscalers.
+    `others`: the identity of each object of a kind that Podium has no type for, with the fields that describe pods.
     `defaulted`: `Kind/name` of the objects that named no namespace. `unknown_fields`: messages about them.
     `digests`: those of each workload's sensitive values, by its title. `has_chart_comments`: Helm rendered the text.
     `meets_no_values`: the stored cluster has no sensitive values at all, so they may have been dropped.

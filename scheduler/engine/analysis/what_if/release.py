@@ -7,7 +7,7 @@ from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.question import Question, Release
 from scheduler.engine.analysis.what_if.releases.autoscaling import apply_autoscalers, autoscale
 from scheduler.engine.analysis.what_if.releases.checks import check_creation, check_namespace, check_update, refuse
-from scheduler.engine.analysis.what_if.releases.custom import note_unsimulated
+from scheduler.engine.analysis.what_if.releases.custom import apply_custom_resources
 from scheduler.engine.analysis.what_if.releases.dropped_values import select_templates
 from scheduler.engine.analysis.what_if.releases.rollouts import check_rollouts, get_partition
 from scheduler.engine.analysis.what_if.releases.tools import Tool, infer_tool, is_deployed_from_chart, is_from_helm
@@ -55,7 +55,7 @@ class Installation:
             return
         self._apply_all(regular)
         apply_autoscalers(assessment, release)
-        note_unsimulated(assessment, release)
+        apply_custom_resources(assessment, release)
         if Guess.WHOLE_RELEASE in self._assumed:
             self._remove_missing()
         self._run.check_demand(

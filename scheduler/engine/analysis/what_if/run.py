@@ -107,6 +107,7 @@ class Run(SettlingRun):
         self.awaits_replicas = True
         self._keeps_events = keep_events
         self._latest: dict[str, Pod] = {}
+        self._evicted: dict[str, Pod] = {}  # as they were then: their labels may have changed during the run
         self._gone: list[tuple[Pod, str]] = []
         self._pinned: list[str] = []
         self._claim_users = ClaimUsers(self.after)
@@ -287,7 +288,7 @@ class Run(SettlingRun):
                     self._note_bound(key, event.at_us)
                 case ObjectDeleted(object_kind="Pod"):
                     key = f"{payload.namespace}/{payload.name}"
-                    if pod := self._latest.get(key) or self.before.pod(key):
+                    if pod := self._evicted.pop(key, None) or self._latest.get(key) or self.before.pod(key):
                         self._gone.append((pod, payload.cause))
                         if payload.cause in ("evicted", "preempted") and not pod.is_terminating:
                             self.disrupted.setdefault(key, pod)
@@ -311,6 +312,7 @@ class Run(SettlingRun):
         return list(self._latest.values())
 
     def evict(self, pod: Pod) -> None:
+        self._evicted[pod.key] = pod
         self.change("delete", get_key("Pod", pod), {"cause": "evicted", "by": pod.node_name})
 
 

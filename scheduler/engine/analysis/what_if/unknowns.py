@@ -6,6 +6,7 @@ from typing import cast
 
 from scheduler.engine.admission.rejections import RejectionCode
 from scheduler.engine.analysis.diagnosis.root_causes import find_absent_kinds, find_blockers
+from scheduler.engine.analysis.operators import find_pod_operator
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.run import Run, needs_copy
 from scheduler.engine.analysis.workloads import Obstacle
@@ -61,9 +62,9 @@ def doubt_obstacle(state: Simulation, obstacle: Obstacle | None) -> str:
 
 
 def doubt_controller(state: Simulation, pod: Pod) -> str:
-    """Return why it is unknown whether this evicted pod is replaced, or "" if its controller is simulated."""
+    """Return why it is unknown whether this evicted pod is replaced, or "" if Podium knows its controller."""
     owner = get_controller(pod)
-    if owner is None or not needs_copy(state, pod):
+    if owner is None or not needs_copy(state, pod) or find_pod_operator(pod):
         return ""
     if kind_of(owner.api_version, owner.kind) not in MANAGED:
         return f"The {owner.kind} controller is not simulated. Copies of its pods were scheduled instead."

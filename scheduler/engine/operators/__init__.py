@@ -1,0 +1,1 @@
+"""Reads which pods a custom resource asks its operator for."""

@@ -1,0 +1,93 @@
+"""Searches a resource whose kind is not in the operator table for pod templates and other signs of pods."""
+
+from dataclasses import replace
+from typing import Any
+
+from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.operators.expressions import Field
+from scheduler.engine.operators.groups import Demand, PodGroup, build_template
+from scheduler.engine.operators.table import WorkloadKind
+
+_COUNTS = ("replicas", "replicaCount", "instances", "parallelism", "minReplicas", "minReplicaCount", "size", "count")
+_VAGUE_COUNTS = ("size", "count")  # they count pods only beside a template or requests
+_SIGNS = ("image", "container", "containers", "podTemplate", "podSpec", "affinity", "tolerations")
+_POD_SPECS = ("spec", "podSpec", "template", "podTemplate")
+_MAX_DEPTH = 16
+
+
+class Discovery:
+    """The result of searching one resource: its `demand`, and the `fields` that this was read from.
+
+    A complete pod template gives a group. Requests, or a partial template, give a group that is only a lower bound,
+    and a gap, as does any other sign of pods.
+    """
+
+    def __init__(self, manifest: Manifest) -> None:
+        self.fields: list[Field] = []
+        self._groups: list[PodGroup] = []
+        self._gaps: list[str] = []
+        kind, self._name = str(manifest["kind"]).partition(".")[0], manifest["metadata"].get("name", "")
+        self._kind: WorkloadKind = "DaemonSet" if "Daemon" in kind or "Broadcast" in kind else "Deployment"
+        if not kind.endswith("Template"):  # other resources are created from it
+            self._search(manifest.get("spec"), ("spec",), 1, {})
+        groups = [replace(group, name=self._name, is_only=True) for group in self._groups[:1]]
+        self.demand = Demand(self._groups if len(self._groups) > 1 else groups, list(dict.fromkeys(self._gaps)))
+
+    def _search(self, value: Any, path: tuple[str, ...], replicas: int, parent: Manifest) -> bool:
+        """Search a value whose pods exist `replicas` times, and return whether it has a complete template."""
+        if len(path) > _MAX_DEPTH:
+            return False
+        if isinstance(value, list):
+            return sum(self._search(item, path, replicas, {}) for item in value if isinstance(item, dict)) > 0
+        if not isinstance(value, dict):
+            return False
+        if value.get("enabled") is False:
+            self.fields.append(Field((*path, "enabled")))
+            return False
+        count = next((name for name in _COUNTS if type(value.get(name)) is int), "")
+        replicas *= max(value[count], 0) if count else 1
+        seen = len(self._groups)
+        has_template = self._read_pod(value, path, replicas, parent)
+        if not has_template:
+            self.fields += [Field((*path, name), True) for name in _SIGNS if _is_sign(value, name)]
+            self._gaps += [".".join((*path, name)) for name in _SIGNS if replicas and _is_sign(value, name)]
+            inner = ((name, item) for name, item in value.items() if name not in ("containers", "initContainers"))
+            has_template = sum(self._search(item, (*path, str(name)), replicas, value) for name, item in inner) > 0
+            if has_template:
+                self._gaps = [gap for gap in self._gaps if gap not in (".".join((*path, name)) for name in _POD_SPECS)]
+        if count and (count not in _VAGUE_COUNTS or len(self._groups) > seen):
+            self.fields.append(Field((*path, count)))
+            self._gaps += [".".join((*path, count))] if replicas and not has_template else []
+        return has_template
+
+    def _read_pod(self, value: Manifest, path: tuple[str, ...], replicas: int, parent: Manifest) -> bool:
+        """Add a group if the value is a pod spec or has requests, and return whether it is a complete pod spec."""
+        containers = read_field(value.get("containers"), list[Manifest], [])
+        is_spec = len(path) > 1 and path[-1] in _POD_SPECS and "image" not in value
+        if is_spec and containers and all("image" in container for container in containers):
+            metadata = parent.get("metadata") if path[-1] == "spec" else None
+            self.fields += [Field(path), *([Field((*path[:-1], "metadata"))] if metadata else [])]
+            self._add_group({"metadata": metadata, "spec": value}, replicas)
+            return True
+        holders = [item for item in (value, *containers) if _has_requests(item)]
+        if holders:
+            self.fields += [Field((*path, "resources")), Field((*path, "containers", "resources"))]
+            self._gaps += [".".join((*path, "resources" if holders[0] is value else "containers"))] * bool(replicas)
+            bound = [{"resources": holder["resources"]} for holder in holders]
+            self._add_group({"spec": {"containers": bound, "tolerations": [{"operator": "Exists"}]}}, replicas)
+        return False
+
+    def _add_group(self, template: Manifest, replicas: int) -> None:
+        name = f"{self._name}-{len(self._groups) + 1}"
+        self._groups.append(PodGroup(name, self._kind, replicas, build_template(template, {}, {}, is_exact=False)))
+
+
+def _is_sign(value: Manifest, name: str) -> bool:
+    found = value.get(name)
+    return isinstance(found, dict) or (bool(found) and isinstance(found, str if name == "image" else list))
+
+
+def _has_requests(value: Manifest) -> bool:
+    resources = read_field(value.get("resources"), Manifest, {})
+    names = (name for part in ("requests", "limits") for name in read_field(resources.get(part), Manifest, {}))
+    return any(name in ("cpu", "memory") or "/" in name for name in names)

@@ -1,0 +1,322 @@
+"""Custom resources in releases, drains and outages."""
+
+import json
+
+import pytest
+
+from scheduler.engine.errors import Invalid
+from scheduler.engine.operators.table import parse_table, set_added_operators
+from scheduler.manifests.custom_resources import reduce_custom_resource
+from tests.engine.what_if.asking import ask, find, judged
+from tests.engine.what_if.manifests import (
+    budget,
+    deployment,
+    mounting,
+    node,
+    pod,
+    pod_spec,
+    quota,
+    running,
+    volume_and_claim,
+    workload,
+    zoned_nodes,
+)
+
+ARGO, CNPG, MONITORING = "argoproj.io/v1alpha1", "postgresql.cnpg.io/v1", "monitoring.coreos.com/v1"
+STRIMZI, OTHER = "kafka.strimzi.io/v1", "example.com/v1"
+CANARY, BLUE_GREEN = {"canary": {"maxSurge": 1, "maxUnavailable": 0}}, {"blueGreen": {"activeService": "web"}}
+
+
+def resource(version, kind, name="web", labels=None, **spec):
+    metadata = {"name": name, "namespace": "default", "labels": labels or {}}
+    return {"apiVersion": version, "kind": kind, "metadata": metadata, "spec": spec}
+
+
+def stored(manifest, **annotations):
+    metadata = manifest["metadata"] | {"uid": "live", "annotations": annotations}
+    return reduce_custom_resource(manifest | {"metadata": metadata})
+
+
+def requests(cpu):
+    return {"requests": {"cpu": str(cpu)}}
+
+
+def template(cpu, image="app:1"):
+    return {"metadata": {"labels": {"app": "web"}}, "spec": pod_spec(cpu, image)}
+
+
+def owned(manifest, owner):
+    reference = {"apiVersion": owner["apiVersion"], "kind": owner["kind"], "name": owner["metadata"]["name"]}
+    references = [reference | {"uid": "live", "controller": True}]
+    return manifest | {"metadata": manifest["metadata"] | {"ownerReferences": references}}
+
+
+def rollout(cpu, strategy, image="app:1", replicas=3):
+    return resource(ARGO, "Rollout", replicas=replicas, template=template(cpu, image), strategy=strategy)
+
+
+def running_rollout(manifest, cpu, *nodes):
+    replica_set = owned(workload("ReplicaSet", "web", len(nodes), cpu), manifest)
+    return [stored(manifest), *running(replica_set, *nodes)]
+
+
+def postgres(*nodes, cpu=1):
+    """The pods of a CloudNativePG cluster, of which the first is the primary, and their budgets."""
+    objects = []
+    for number, on in enumerate(nodes):
+        labels = {"cnpg.io/instanceRole": "replica" if number else "primary"}
+        objects += volume_and_claim(f"db-{number}", on[0])
+        objects.append(pod(f"db-{number}", on, cpu, (CNPG, "Cluster", "db"), labels, **mounting(f"db-{number}")))
+    for role in ("primary", "replica")[: 1 + (len(nodes) > 2)]:
+        objects.append(budget(role, minAvailable=1, selector={"matchLabels": {"cnpg.io/instanceRole": role}}))
+    return objects
+
+
+def ray_cluster(cpu):
+    workers = {"groupName": "small", "replicas": 9, "maxReplicas": 1, "numOfHosts": 2, "template": template(cpu)}
+    return {"headGroupSpec": {"template": template(cpu)}, "workerGroupSpecs": [workers]}
+
+
+def knative(cpu):
+    metadata = {"annotations": {"autoscaling.knative.dev/min-scale": "3"}}
+    container = {"image": "app:1", "resources": requests(cpu)}
+    return resource(
+        "serving.knative.dev/v1", "Service", template={"metadata": metadata, "spec": {"containers": [container]}}
+    )
+
+
+def elasticsearch(cpu):
+    spec = {"containers": [{"name": "elasticsearch", "resources": requests(cpu)}]}
+    spec["volumes"] = [{"name": "elasticsearch-data", "emptyDir": {}}]
+    node_sets = [{"name": name, "count": count, "podTemplate": {"spec": spec}} for name, count in (("a", 1), ("b", 2))]
+    return resource("elasticsearch.k8s.elastic.co/v1", "Elasticsearch", nodeSets=node_sets)
+
+
+THREE_PODS = {
+    "rollout": lambda cpu: rollout(cpu, CANARY),
+    "prometheus": lambda cpu: resource(MONITORING, "Prometheus", shards=3, resources=requests(cpu)),
+    "postgres": lambda cpu: resource(CNPG, "Cluster", instances=3, resources=requests(cpu)),
+    "kafka": lambda cpu: resource(STRIMZI, "KafkaNodePool", replicas=3, resources=requests(cpu)),
+    "elasticsearch": elasticsearch,
+    "ray": lambda cpu: resource("ray.io/v1", "RayCluster", **ray_cluster(cpu)),
+    "ray-service": lambda cpu: resource("ray.io/v1", "RayService", rayClusterConfig=ray_cluster(cpu)),
+    "leaders": lambda cpu: resource(
+        "leaderworkerset.x-k8s.io/v1",
+        "LeaderWorkerSet",
+        leaderWorkerTemplate={"size": 3, "workerTemplate": template(cpu)},
+    ),
+    "jobs": lambda cpu: resource(
+        "jobset.x-k8s.io/v1alpha2",
+        "JobSet",
+        replicatedJobs=[{"name": "a", "template": {"spec": {"parallelism": 3, "template": template(cpu)}}}],
+    ),
+    "knative": knative,
+    "keda": lambda cpu: resource(
+        "keda.sh/v1alpha1", "ScaledJob", minReplicaCount=3, jobTargetRef={"template": template(cpu)}
+    ),
+    "unlisted": lambda cpu: resource(
+        OTHER, "Widget", tasks=[{"replicas": n, "template": template(cpu)} for n in (1, 2)]
+    ),
+}
+
+
+@pytest.mark.parametrize("build", THREE_PODS.values(), ids=THREE_PODS)
+def test_a_new_resource_gets_its_pods(build):
+    assert judged(ask(zoned_nodes(), "apply", [build(3)]), "web") == ("ok", "created", 0, 3)
+    assert judged(ask(zoned_nodes()[:2], "apply", [build(3)]), "web") == ("fails", "degraded", 0, 2)
+
+
+@pytest.mark.parametrize("build", THREE_PODS.values(), ids=THREE_PODS)
+def test_an_unapplied_resource_in_the_input_takes_its_room(build):
+    objects = [*zoned_nodes(), reduce_custom_resource(build(3))]
+    result = ask(objects, "apply", [build(3), deployment("other", 1, 2)])
+    assert judged(result, "web") == ("fails", "unaffected", 3, 3)
+
+
+@pytest.mark.parametrize(
+    ("strategy", "spare", "verdict"),
+    [
+        (CANARY, 0, "fails"),
+        (CANARY, 1, "ok"),
+        ({"canary": {"maxUnavailable": 1}}, 0, "ok"),
+        (BLUE_GREEN, 2, "fails"),
+        (BLUE_GREEN, 3, "ok"),
+        ({"canary": {"trafficRouting": {"nginx": {}}}}, 2, "fails"),
+        ({"canary": {"steps": [{"experiment": {}}]}}, 3, "unknown"),
+    ],
+)
+def test_a_rollout_needs_room_for_its_surge(strategy, spare, verdict):
+    objects = [*zoned_nodes(), *(node(f"spare{number}") for number in range(spare))]
+    objects += running_rollout(rollout(3, strategy), 3, "a1", "b1", "c1")
+    result = ask(objects, "apply", [rollout(3, strategy, "app:2")])
+    assert (result.verdict, find(result, "web").desired) == (verdict, 3)
+    assert judged(ask(objects, "apply", [rollout(3, strategy)]), "web") == ("ok", "unaffected", 3, 3)
+
+
+@pytest.mark.parametrize(("replicas", "verdict"), [(4, "ok"), (5, "fails")])
+@pytest.mark.parametrize("is_autoscaled", [False, True])
+def test_scaling_a_rollout_replaces_no_pod(replicas, verdict, is_autoscaled):
+    objects = [*zoned_nodes(), node("spare"), *running_rollout(rollout(3, BLUE_GREEN), 3, "a1", "b1", "c1")]
+    target = {"kind": "Rollout", "name": "web"}
+    scaler = resource("keda.sh/v1alpha1", "ScaledObject", scaleTargetRef=target, minReplicaCount=replicas)
+    release = scaler if is_autoscaled else rollout(3, BLUE_GREEN, replicas=replicas)
+    assert judged(ask(objects, "apply", [release]), "web")[::3] == (verdict, 4)
+
+
+@pytest.mark.parametrize(("image", "verdict"), [("app:1", "ok"), ("app:2", "fails")])
+def test_changing_the_deployment_that_a_rollout_refers_to_rolls_it_out(image, verdict):
+    manifest = resource(ARGO, "Rollout", replicas=3, workloadRef={"kind": "Deployment", "name": "web"}, strategy=CANARY)
+    objects = [*zoned_nodes(), deployment("web", 0, 3), *running_rollout(manifest, 3, "a1", "b1", "c1")]
+    assert ask(objects, "apply", [deployment("web", 0, 3, image=image)]).verdict == verdict
+    assert ask(zoned_nodes(), "apply", [manifest]).verdict == "unknown"
+
+
+@pytest.mark.parametrize(("cpu", "verdict"), [(2.5, "ok"), (3.5, "fails")])
+def test_an_update_goes_through_the_operators_statefulset_and_keeps_its_sidecars(cpu, verdict):
+    old, new = (resource(MONITORING, "Prometheus", replicas=3, resources=requests(amount)) for amount in (2, cpu))
+    stateful_set = owned(workload("StatefulSet", "prometheus-web", 3, 2), old)
+    stateful_set["spec"]["template"]["spec"]["containers"].append({"name": "proxy", "resources": requests(1)})
+    objects = [*zoned_nodes(), stored(old), *running(stateful_set, "a1", "b1", "c1")]
+    assert ask(objects, "apply", [new]).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("instances", "cpu", "more", "expected"),
+    [
+        (3, 4, [], ("ok", "updated", 3, 3)),
+        (3, 5, [node("big", "d", 64)], ("fails", "degraded", 3, 2)),  # its volume is in another zone
+        (3, 4, [quota({"requests.cpu": "10"})], ("fails", "degraded", 3, 2)),
+        (4, 3, [], ("fails", "degraded", 3, 3)),
+        (4, 3, [node("spare")], ("ok", "updated", 3, 4)),
+    ],
+)
+def test_pods_that_an_operator_controls_directly_are_replaced_in_turn(instances, cpu, more, expected):
+    objects = [*zoned_nodes(), *postgres("a1", "b1", "c1", cpu=3), *more]
+    release = resource(CNPG, "Cluster", "db", instances=instances, resources=requests(cpu))
+    assert judged(ask(objects, "apply", [release]), "db") == expected
+
+
+def test_a_node_pool_follows_a_change_of_its_kafka():
+    labels = {"strimzi.io/cluster": "events"}
+    pool = resource(STRIMZI, "KafkaNodePool", "brokers", labels, replicas=1)
+    owner = ("core.strimzi.io/v1", "StrimziPodSet", "events-brokers")
+    broker = pod("events-brokers-0", "a1", 1, owner, labels | {"strimzi.io/pool-name": "brokers"})
+    release = [resource(STRIMZI, "Kafka", "events", kafka={"resources": requests(5)})]
+    assert ask([*zoned_nodes(), stored(pool), broker], "apply", release).verdict == "fails"
+
+
+@pytest.mark.parametrize(
+    ("spec", "verdict"),
+    [
+        ({"selector": {"istio": "gateway"}, "storage": {"size": 5, "container": "backups"}}, "ok"),
+        ({"proxy": {"enabled": False, "replicas": 2}}, "ok"),
+        ({"replicas": 2}, "unknown"),
+        ({"image": "app:1"}, "unknown"),
+        ({"replicas": 3, "resources": requests(3)}, "unknown"),
+        ({"replicas": 4, "resources": requests(3)}, "fails"),
+        ({"podTemplate": {"spec": {"containers": [{"name": "app", "resources": requests(5)}]}}}, "fails"),
+        ({"podTemplate": {"spec": {"containers": [{"name": "app"}]}}}, "unknown"),
+        ({"replicas": 2, "podTemplate": template(1)}, "ok"),
+        ({"template": template(1), "cache": {"replicas": 3}}, "unknown"),
+        ({"template": template("a lot")}, "unknown"),
+    ],
+)
+def test_an_unlisted_kind_is_judged_by_its_signs_of_pods(spec, verdict):
+    manifest = resource(OTHER, "Widget", **spec)
+    assert ask(zoned_nodes(), "apply", [manifest]).verdict == verdict
+    assert ask([*zoned_nodes(), stored(manifest)], "apply", [manifest]).verdict == "ok"
+
+
+def test_a_changed_resource_that_owns_pods_is_unknown_without_any_sign():
+    objects = [*zoned_nodes(), pod("web-1", "a1", owner=(OTHER, "Widget", "web"))]
+    assert ask(objects, "apply", [resource(OTHER, "Widget", tier="large")]).verdict == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("live", "applied", "verdict"),
+    [
+        ({"password": "a", "default": 1}, {"password": "a"}, "ok"),
+        ({"password": "edited", "default": 1}, {"password": "a"}, "unknown"),
+        ({"password": "a", "removed": 1}, {"password": "a", "removed": 1}, "unknown"),
+    ],
+)
+def test_only_a_resource_that_is_as_last_applied_counts_as_unchanged(live, applied, verdict):
+    live, applied, new = (resource(OTHER, "Widget", replicas=1, **spec) for spec in (live, applied, {"password": "a"}))
+    reduced = stored(live, **{"kubectl.kubernetes.io/last-applied-configuration": json.dumps(applied)})
+    assert ask([*zoned_nodes(), reduced], "apply", [new]).verdict == verdict
+
+
+@pytest.mark.parametrize("build", THREE_PODS.values(), ids=THREE_PODS)
+def test_a_stored_resource_has_no_value_that_may_be_secret(build):
+    def plant(value):
+        if isinstance(value, dict) and not value.keys() & {"cpu", "requests", "app"}:
+            return {name: plant(item) for name, item in value.items()} | {"password": "hunter2", "args": ["hunter2"]}
+        return list(map(plant, value)) if isinstance(value, list) else value
+
+    manifest = build(1)
+    assert "hunter2" not in json.dumps(stored(manifest | {"spec": plant(manifest["spec"])}))
+
+
+@pytest.mark.parametrize(("secured", "verdict"), [("postgres", "ok"), ("kafka", "unknown"), ("rollout", "fails")])
+def test_pod_security_is_judged_only_where_the_pod_is_known(secured, verdict):
+    metadata = {"name": "default", "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}
+    objects = [*zoned_nodes(), {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}]
+    assert ask(objects, "apply", [THREE_PODS[secured](1)]).verdict == verdict
+
+
+def test_a_users_entry_sizes_a_kind():
+    entry = b"""
+    - group: example.com
+      kinds: [Widget]
+      pods: [{replicas: $spec.workers, pod: {containers: [{name: app, resources: {requests: {cpu: $spec.cores}}}]}}]
+    """
+    previous = set_added_operators(parse_table(entry))
+    try:
+        releases = ([resource(OTHER, "Widget", workers=workers, cores=3)] for workers in (3, 4))
+        assert [ask(zoned_nodes(), "apply", release).verdict for release in releases] == ["ok", "fails"]
+    finally:
+        set_added_operators(previous)
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        ("{}", "Expected `array`"),
+        ("[", "expected"),
+        ("[{group: a.io}]", "kinds"),
+        ("[{group: a.io, kinds: [A], pods: [{replica: 1}]}]", r"\[0\].pods\[0\].*replica"),
+        ("[{group: a.io, kinds: [A], pods: [{replicas: 1}]}]", "needs `template`"),
+        ("[{group: a.io, kinds: [A], pods: [{template: $template}]}]", "is not a path"),
+        ("[{group: a.io, kinds: [A], pods: [{template: spec.template}]}]", r"must start with \$"),
+        ("[{group: a.io, kinds: [A], pods: [{template: $spec.a, replicas: spec.size}]}]", r"must start with \$"),
+    ],
+)
+def test_a_malformed_table_is_refused(text, message):
+    with pytest.raises(Invalid, match=message):
+        parse_table(text.encode())
+
+
+@pytest.mark.parametrize(
+    ("nodes", "drained", "verdict"),
+    [
+        (("a1", "b1", "c1"), ("a1",), "ok"),
+        (("a1", "b1", "c1"), ("a1", "b1"), "ok"),
+        (("a1", "a1", "c1"), ("a1",), "ok"),
+        (("a1", "b1"), ("a1",), "ok"),
+        (("a1", "b1"), ("a1", "b1"), "fails"),
+        (("a1",), ("a1",), "fails"),
+    ],
+)
+def test_a_drain_switches_the_primary_over_if_there_is_a_replica(nodes, drained, verdict):
+    assert ask([*zoned_nodes(2), *postgres(*nodes)], "drain", nodes=drained).verdict == verdict
+
+
+@pytest.mark.parametrize(("within_budget", "verdict"), [(False, "fails"), (True, "ok")])
+def test_an_operator_that_reuses_names_waits_for_a_lost_pod(within_budget, verdict):
+    result = ask([*zoned_nodes(2), *postgres("a1", "b1", "c1")], "outage", nodes=("a1",), within_budget=within_budget)
+    assert judged(result, "db") == (verdict, "degraded", 3, 2)
+
+
+def test_an_operator_that_generates_names_replaces_a_lost_pod():
+    objects = [*zoned_nodes(), pod("worker", "a1", owner=("ray.io/v1", "RayCluster", "ray"))]
+    assert judged(ask(objects, "outage", nodes=("a1",)), "ray") == ("ok", "recovers", 1, 1)
