@@ -14,7 +14,7 @@ from django.core.exceptions import ImproperlyConfigured
 
 from scheduler.engine.objects import copy_without_nulls, kind_of
 from scheduler.engine.objects.base import Manifest, read_field
-from scheduler.engine.objects.kinds import SPEC_DIGESTS_ANNOTATION, REDUCED_ANNOTATION
+from scheduler.engine.objects.kinds import REDUCED_ANNOTATION, SPEC_DIGESTS_ANNOTATION
 from scheduler.engine.operators.demand import list_read_fields
 from scheduler.engine.operators.expressions import Field
 from scheduler.manifests.check import validate_manifest
@@ -41,7 +41,7 @@ _PLACEMENT: dict[str, _Selection] = {
 _CONTAINER: _Selection = {"name": None, "restartPolicy": None, "resources": {"requests": True, "limits": True}}
 _POD_CONTAINER: _Selection = {
     **dict.fromkeys(("name", "image", "restartPolicy")),
-    "resources": {"requests": True, "limits": True},
+    "resources": {"requests": True, "limits": True, "claims": True},
     "ports": dict.fromkeys(("containerPort", "hostPort", "protocol")),
     "securityContext": True,
 }
@@ -58,6 +58,7 @@ _POD_PART: _Selection = {
     _SCALAR: None,
     **dict.fromkeys(("requests", "limits"), True),
     **_POD,
+    **_CLAIM,
     "metadata": {"name": None, "labels": True},
     "spec": _POD | _CLAIM,
 }

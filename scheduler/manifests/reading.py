@@ -18,6 +18,7 @@ from scheduler.engine.notices import Coverage, Notice
 from scheduler.engine.objects import ObjectKey, key_of, kind_of, strip_nulls
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.field_sets import condense_managed_fields
+from scheduler.engine.operators.demand import read_demand
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.versions import find_newest_version
 from scheduler.manifests import events, kinds
@@ -63,9 +64,7 @@ Progress = Callable[[str, int, int], None]
 
 DUPLICATE_KEY = "The last value of a duplicate key is used."
 PROGRESS_EVERY = 500
-UNKNOWN_KINDS = (
-    "Podium does not know or simulate these kinds. Only their owners, conditions and scheduling fields are kept."
-)
+UNKNOWN_KINDS = "Only the owners, conditions and scheduling fields of these custom resources are kept."
 UPDATE_NOT_SIMULATED = (
     "These objects already exist in the cluster. The existing version is used; the update is not simulated."
 )
@@ -459,7 +458,12 @@ class Reader:
         if known and known.manifest["apiVersion"].rpartition("/")[0] != group:  # two groups share the kind's name
             manifest["kind"] = kind = f"{kind}.{group}"
         name = kind_of(version, kind)
-        if (key_of(name, manifest) in self.entries and not action) or not is_storable(manifest):
+        if not is_storable(manifest):
+            return False
+        if (key := key_of(name, manifest)) in self.entries and not action:
+            first = self.entries[key].manifest
+            if is_unapplied(first) != is_unapplied(manifest) and read_demand(manifest) != read_demand(first):
+                self.warnings.add(UPDATE_NOT_SIMULATED, about(key), "update", is_omission=True)
             return False
         self._keep(action, kind, replace(item, value=manifest))
         self._reduced_kinds.add(name)

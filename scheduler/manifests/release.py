@@ -108,6 +108,7 @@ class _ReleaseReader(Reader):
             names = {field: str(metadata.get(field, ""))[:253] for field in ("name", "namespace")}
             other: Manifest = {"apiVersion": version, "kind": kind, "metadata": names, "spec": {}}
             if is_custom_resource(version) or not (kinds.is_never_stored(kind) or version.endswith(".k8s.io/v1")):
+                names["name"] = names["name"] or self._generate_name(str(metadata.get("generateName", "")))
                 whole = value | {"apiVersion": version, "metadata": metadata | names}
                 reduced = reduce_custom_resource(whole, keeps_templates=True)
                 other |= {"metadata": reduced["metadata"], "spec": read_field(reduced.get("spec"), Manifest, {})}

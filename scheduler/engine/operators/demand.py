@@ -27,7 +27,7 @@ def read_demand(manifest: Manifest, related: Manifest | None = None) -> Demand:
     for pods in operator.pods:
         for rendered in render([build_entry(pods)], scope) or ():
             try:
-                groups.append(_build_group(operator, pods, rendered, str(manifest["metadata"]["name"])))
+                groups.append(_build_group(operator, pods, rendered, str(manifest["metadata"].get("name"))))
             except ValueError as error:
                 gaps.append(str(error))
     return Demand(groups, gaps)

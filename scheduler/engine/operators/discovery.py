@@ -9,7 +9,7 @@ from scheduler.engine.operators.groups import Demand, PodGroup, build_template
 from scheduler.engine.operators.table import WorkloadKind
 
 _COUNTS = ("replicas", "replicaCount", "instances", "parallelism", "minReplicas", "minReplicaCount", "size", "count")
-_VAGUE_COUNTS = ("size", "count")  # they count pods only beside a template or requests
+_VAGUE_COUNTS = ("size", "count")  # below the top level, they count pods only beside a template or requests
 _SIGNS = ("image", "container", "containers", "podTemplate", "podSpec", "affinity", "tolerations")
 _POD_SPECS = ("spec", "podSpec", "template", "podTemplate")
 _MAX_DEPTH = 16
@@ -31,7 +31,7 @@ class Discovery:
         if not kind.endswith("Template"):  # other resources are created from it
             self._search(manifest.get("spec"), ("spec",), 1, {})
         groups = [replace(group, name=self._name, is_only=True) for group in self._groups[:1]]
-        self.demand = Demand(self._groups if len(self._groups) > 1 else groups, list(dict.fromkeys(self._gaps)))
+        self.demand = Demand(self._groups if len(self._groups) > 1 else groups, sorted(set(self._gaps)))
 
     def _search(self, value: Any, path: tuple[str, ...], replicas: int, parent: Manifest) -> bool:
         """Search a value whose pods exist `replicas` times, and return whether it has a complete template."""
@@ -55,7 +55,7 @@ class Discovery:
             has_template = sum(self._search(item, (*path, str(name)), replicas, value) for name, item in inner) > 0
             if has_template:
                 self._gaps = [gap for gap in self._gaps if gap not in (".".join((*path, name)) for name in _POD_SPECS)]
-        if count and (count not in _VAGUE_COUNTS or len(self._groups) > seen):
+        if count and (count not in _VAGUE_COUNTS or len(path) == 1 or len(self._groups) > seen):
             self.fields.append(Field((*path, count)))
             self._gaps += [".".join((*path, count))] if replicas and not has_template else []
         return has_template

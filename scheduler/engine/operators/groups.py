@@ -47,7 +47,7 @@ def build_template(template: Any, defaults: Manifest, labels: dict[str, str], *,
     metadata, given = (read_field(template.get(part), Manifest, {}) for part in ("metadata", "spec"))
     spec = defaults | {name: value for name, value in given.items() if value not in (None, [], {})}
     for name in CONTAINER_LISTS:
-        own = [{"name": f"container-{number}"} | item for number, item in enumerate(_list_items(given, name))]
+        own = [{"name": f"{name.lower()}-{number}"} | item for number, item in enumerate(_list_items(given, name))]
         joined: dict[str, Manifest] = {str(container["name"]): {"image": "unknown"} for container in own}
         for container in (*_list_items(defaults, name), *own):
             stated = {key: value for key, value in container.items() if value not in (None, {}, "")}

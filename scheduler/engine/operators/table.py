@@ -12,6 +12,7 @@ from scheduler.engine.operators.expressions import Field, list_fields
 
 WorkloadKind = Literal["Deployment", "StatefulSet", "DaemonSet", "Job"]
 Count = int | str
+_EXPRESSIONS = ("template", "replicas", "minReplicas", "maxReplicas", "perReplica")
 
 
 class _Entry(msgspec.Struct, frozen=True, rename="camel", forbid_unknown_fields=True, omit_defaults=True):
@@ -109,9 +110,16 @@ def parse_table(text: bytes) -> list[Operator]:
         except (Invalid, RecursionError) as error:
             raise Invalid(str(error), f"[{number}]") from None
         for index, pods in enumerate(operator.pods or ()):
-            if not pods.template and "containers" not in pods.pod:
-                raise Invalid("needs `template` or `pod.containers`", f"[{number}].pods[{index}]")
+            _check_pods(pods, f"[{number}].pods[{index}]")
     return operators
+
+
+def _check_pods(pods: Pods, path: str) -> None:
+    if not pods.template and "containers" not in pods.pod:
+        raise Invalid("needs `template` or `pod.containers`", path)
+    for name, value in build_entry(pods).items():
+        if name in _EXPRESSIONS and isinstance(value, str) and not value.startswith("$"):
+            raise Invalid("must start with $, as in $spec.replicas", f"{path}.{name}")
 
 
 def set_added_operators(operators: list[Operator]) -> list[Operator]:

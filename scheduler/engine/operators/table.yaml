@@ -5,10 +5,11 @@
   source: argoproj/argo-rollouts utils/defaults/defaults.go, utils/replicaset/canary.go, docs/migrating.md
   exact: true
   related: {kind: $spec.workloadRef.kind, name: $spec.workloadRef.name}
-  unsimulated: [spec.strategy.canary.steps.experiment, spec.strategy.canary.steps.setCanaryScale.replicas]
   pods:
   - template: $related.spec.template | $spec.template
     update:
+    - {type: Unknown, when: [spec.strategy.canary.steps.experiment]}
+    - {type: Unknown, when: [spec.strategy.canary.steps.setCanaryScale.replicas]}
     - {type: Unknown, when: [spec.strategy.canary.antiAffinity.requiredDuringSchedulingIgnoredDuringExecution]}
     - {type: Unknown, when: [spec.strategy.blueGreen.antiAffinity.requiredDuringSchedulingIgnoredDuringExecution]}
     - {type: BlueGreen, when: [spec.strategy.blueGreen]}
@@ -502,6 +503,7 @@
 
 # These kinds have fields that look like those of pods, but ask for none.
 - {group: kafka.strimzi.io, kinds: [KafkaTopic, KafkaConnector, KafkaUser], pods: []}
+- {group: postgresql.cnpg.io, kinds: [ImageCatalog, ClusterImageCatalog], pods: []}
 - {group: cert-manager.io, kinds: [Issuer, ClusterIssuer], pods: []}
 - {group: kyverno.io, kinds: [Policy, ClusterPolicy], pods: []}
 - {group: tekton.dev, kinds: [Task, Pipeline], pods: []}

@@ -18,6 +18,7 @@ from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.operators.groups import CONTAINER_LISTS, PodGroup, patch_template
+from scheduler.engine.operators.table import Update
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.validation.equivalence import are_equivalent
 
@@ -74,10 +75,13 @@ class Rollout:
     def _start(self) -> None:
         group, running, update = self.group, self.running, self.group.update
         restarts = self.is_changed and not self._has_same_template()
+        if running and restarts and update and update.type == "Unknown":
+            self._doubt("The way that its operator replaces its pods is not simulated.")
+            if group.kind == "Job":
+                return
+            self.group = replace(group, update=Update(type="Recreate"))  # the least room that any rollout needs
         if not running:
             self._create(group, "created")
-        elif restarts and update and update.type == "Unknown":
-            self._doubt("The way that its operator replaces its pods is not simulated.")
         elif restarts and (group.kind == "Job" or (update and update.type == "BlueGreen")):
             self._create(group, "updated")
             self.assessment.superseded.update(running.workloads)
