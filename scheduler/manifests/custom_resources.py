@@ -9,16 +9,16 @@ import secrets
 from typing import Any, TypeAlias
 
 import msgspec
-from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 
 from scheduler.engine.objects import copy_without_nulls, kind_of
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.objects.kinds import REDUCED_ANNOTATION, SPEC_DIGESTS_ANNOTATION
 from scheduler.engine.operators.demand import list_read_fields
 from scheduler.engine.operators.expressions import Field
 from scheduler.manifests.check import validate_manifest
-from scheduler.manifests.sensitive import LAST_APPLIED
+from scheduler.manifests.redaction import get_digest_secret
 
 # True keeps a whole value, and None only a scalar. A mapping selects fields, of an object or of each in a list.
 _Selection: TypeAlias = "bool | dict[str, _Selection] | None"
@@ -68,7 +68,7 @@ _POD_PARTS: dict[str, _Selection] = {
     **dict.fromkeys(("labels", "requests", "limits", "nodeAffinity", "additionalPodAffinity"), True),
     "requiredDuringSchedulingIgnoredDuringExecution": True,
 }
-_PROCESS_KEY = secrets.token_hex()
+_PROCESS_KEY = secrets.token_bytes()  # for a program that uses the readers without Django's settings
 _FIELDS: _Selection = {
     "apiVersion": None,
     "kind": None,
@@ -167,7 +167,7 @@ def _compute_digests(manifest: Manifest, fields: list[Field]) -> str:
     The second lacks the defaults that the API server added, as a release does.
     """
     try:
-        key = str(settings.SECRET_KEY)
+        key = get_digest_secret()
     except ImproperlyConfigured:
         key = _PROCESS_KEY
     versions = [copy_without_nulls(manifest)]
@@ -185,7 +185,7 @@ def _compute_digests(manifest: Manifest, fields: list[Field]) -> str:
             if field.path[0] == "metadata"
         ]
         data = [SPEC_DIGESTS_ANNOTATION, manifest["kind"], manifest["metadata"].get("name"), version.get("spec"), read]
-        digests.append(hmac.new(key.encode(), msgspec.json.encode(data, order="sorted"), "sha256").hexdigest()[:32])
+        digests.append(hmac.new(key, msgspec.json.encode(data, order="sorted"), "sha256").hexdigest()[:32])
     return " ".join(dict.fromkeys(digests))
 
 

@@ -94,10 +94,12 @@ def test_a_list_that_one_of_two_dumps_lacks_stays_incomplete(order):
 
 def test_only_identity_owners_conditions_and_scheduling_fields_of_an_unknown_kind_are_kept():
     kept = read(ROLLOUT, a_node("a")).entries["Rollout", "shop", "web"].manifest
+    digest = kept["metadata"]["annotations"]["podium.dev/spec-digests"]
     assert kept == {
         "apiVersion": "argoproj.io/v1alpha1",
         "kind": "Rollout",
-        "metadata": ROLLOUT["metadata"] | {"annotations": {"podium.dev/reduced": "true"}},
+        "metadata": ROLLOUT["metadata"]
+        | {"annotations": {"podium.dev/reduced": "true", "podium.dev/spec-digests": digest}},
         "spec": {
             "replicas": 3,
             "template": {"spec": {"containers": [{"name": "app", "resources": CONTAINER["resources"]}]}},

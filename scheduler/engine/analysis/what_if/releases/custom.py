@@ -12,6 +12,7 @@ from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.analysis.workloads import find_object, summarize_workload
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import list_some
+from scheduler.engine.notices import REDACTED_CODE
 from scheduler.engine.objects import KINDS, ObjectKey, api_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import REDUCED_ANNOTATION, SPEC_DIGESTS_ANNOTATION, identify_manifest
@@ -44,6 +45,8 @@ class _Resources:
             if REDUCED_ANNOTATION in found["metadata"].get("annotations", ())
         ]
         self._released = dict(self._resources)
+        notices = self._state.settings.get_coverage().notices
+        self._is_redacted = release.meets_no_values or any(notice.code == REDACTED_CODE for notice in notices)
         self._podless: set[str] = set()
 
     def plan(self) -> list[Rollout]:
@@ -72,12 +75,12 @@ class _Resources:
         return kind, "default" if find_object(self._state, (kind, "", name)) else namespace, name
 
     def _is_changed(self, key: ObjectKey, resource: Manifest | None = None) -> bool:
-        """Return whether the release changes an object's spec, or may do so."""
+        """Return whether the release may change a custom resource's spec, or a workload's template."""
         if key[0] in KINDS:
             old, new = (
                 operators.get_resource(state, key) or {} for state in (self._assessment.run.before, self._state)
             )
-            return old.get("spec") != new.get("spec")
+            return bool(old.get("spec", {}).get("template") != new.get("spec", {}).get("template"))
         digests = _get_digests(resource or self._released.get(key))
         return key in self._released and digests.isdisjoint(_get_digests(self._live.get(key)))
 
@@ -126,7 +129,11 @@ class _Resources:
                 predicted = predict_replicas(assessment, key, replicas, self._release, is_changed=is_changed)
                 replicas = replicas if predicted is None else predicted
             old = next((old for old in earlier if old.name == group.name), None)
-            rollouts.append(Rollout(assessment, resource, replace(group, replicas=replicas), old, found, is_changed))
+            rollouts.append(
+                Rollout(
+                    assessment, resource, replace(group, replicas=replicas), old, found, is_changed, self._is_redacted
+                )
+            )
         return rollouts
 
 

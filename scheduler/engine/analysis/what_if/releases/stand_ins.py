@@ -27,7 +27,10 @@ _RESTARTED = "podium.dev/restarted"
 
 @dataclass
 class Rollout:
-    """The change from `old` to `group`, whose pods so far are `running`. Without `is_changed`, it is only scaled."""
+    """The change from `old` to `group`, whose pods so far are `running`. Without `is_changed`, it is only scaled.
+
+    `is_redacted`: the cluster's templates may lack their sensitive values, so equal ones prove nothing.
+    """
 
     assessment: Assessment
     resource: Manifest
@@ -35,6 +38,7 @@ class Rollout:
     old: PodGroup | None
     running: operators.Running
     is_changed: bool
+    is_redacted: bool
     _replaces_pods: bool = False
 
     @property
@@ -74,7 +78,7 @@ class Rollout:
 
     def _start(self) -> None:
         group, running, update = self.group, self.running, self.group.update
-        restarts = self.is_changed and not self._has_same_template()
+        restarts = self.is_changed and (self.is_redacted or not self._has_same_template())
         if running and restarts and update and update.type == "Unknown":
             self._doubt("The way that its operator replaces its pods is not simulated.")
             if group.kind == "Job":

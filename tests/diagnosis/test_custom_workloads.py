@@ -1,0 +1,49 @@
+"""`diagnose` on the workloads of custom resources."""
+
+import json
+
+import pytest
+
+from tests.diagnosis.objects import build, condition, node, unschedulable, workload
+from tests.scheduler.commands import run, written
+
+TABLE = "[{group: example.com, kinds: [Widget], pods: [{pod: {containers: [{name: app, resources: $spec.size}]}}]}]"
+
+
+def widget(**spec):
+    return {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "web"}, "spec": spec}
+
+
+def template(cpu):
+    return {"spec": {"containers": [{"name": "app", "image": "app:1", "resources": {"requests": {"cpu": cpu}}}]}}
+
+
+@pytest.mark.parametrize(
+    ("spec", "status"),
+    [({"template": template("1")}, 0), ({"template": template("9")}, 3), ({"replicas": 2}, 3), ({"color": "red"}, 0)],
+)
+def test_an_unapplied_resource_passes_only_if_its_pods_are_known_to_fit(capsys, tmp_path, spec, status):
+    ran = run(capsys, "diagnose", *written(tmp_path, [node(), widget(**spec)]), "--fail-on", "pending")
+    assert (ran.status, "Widget default/web" in ran.out) == (status, bool(status))
+
+
+@pytest.mark.parametrize(("table", "cpu", "status"), [(TABLE, "1", 0), (TABLE, "9", 3), ("[{group: 1}]", "1", 1)])
+def test_a_file_extends_the_operator_table(capsys, tmp_path, table, cpu, status):
+    files = written(tmp_path, [node(), widget(replicas=2, size={"requests": {"cpu": cpu}})])
+    (tmp_path / "operators.yaml").write_text(table)
+    ran = run(capsys, "diagnose", *files, "--operators", str(tmp_path / "operators.yaml"), "--fail-on", "pending")
+    assert (ran.status, "operators.yaml: [0].group" in ran.err) == (status, status == 1)
+
+
+@pytest.mark.parametrize("flags", [(), ("-n", "shop")])
+def test_a_cluster_scoped_owner_is_one_finding_with_its_pods(capsys, tmp_path, flags):
+    owner = build("example.com/v1", "Platform", "main", status={"conditions": [condition("Ready", "False")]})
+    del owner["metadata"]["namespace"]
+    child = workload("ReplicaSet", owner=owner)
+    pod = unschedulable(owner=child, cpu="9")
+    child["metadata"]["namespace"] = pod["metadata"]["namespace"] = "shop"
+    ran = run(capsys, "diagnose", *written(tmp_path, [node(), owner, child, pod]), "-o", "json", *flags)
+    report = json.loads(ran.out)
+    assert [(row["kind"], row["namespace"], row["name"]) for row in report["problems"]] == [("Platform", "", "main")]
+    assert len(report["findings"]) == 1
+    assert "Platform objects" not in ran.out
