@@ -70,6 +70,7 @@ class Input:
     notices: list[Notice] = field(default_factory=list)
     stored: Simulation | None = None  # a stored cluster's own state, with the queue and tie-breaks that its pages use
     context: str = ""  # the kubeconfig context of a live cluster or a mirror, for suggested commands
+    live: Context | None = None  # the live cluster that was read
     observed_us: int = 0  # when a mirror last saw its cluster
 
     def find_start_us(self) -> int:
@@ -177,7 +178,18 @@ def read(
     notes = [*ignored, *(f"warning: {one}" for one in warnings)]
     if isinstance(filenames, Context):
         namespace, context = filenames.namespace, filenames.name if filenames.kubeconfig else ""
-        return Input(manifests, configuration, profiles, notes, settings, namespace, True, warnings, context=context)
+        return Input(
+            manifests,
+            configuration,
+            profiles,
+            notes,
+            settings,
+            namespace,
+            True,
+            warnings,
+            context=context,
+            live=filenames,
+        )
     return Input(manifests, configuration, profiles, notes, settings, notices=warnings)
 
 

@@ -1,6 +1,7 @@
 """Reads the manifests of a release, such as the output of `helm template`, for a what-if question."""
 
 from collections.abc import Collection, Iterable, Iterator
+from copy import deepcopy
 from typing import Any
 
 import msgspec
@@ -39,16 +40,19 @@ class InvalidRelease(Invalid):
         )
 
 
-def read_release(sources: list[Source], namespace: str = "default", secret: bytes = b"") -> Release:
+def read_release(
+    sources: list[Source], namespace: str = "default", secret: bytes = b"", originals: list[Manifest] | None = None
+) -> Release:
     """Read and validate a release's manifests, using `namespace` for objects without one. Raises `InvalidRelease`.
 
     `secret` is the key for the digests by which it is compared with workloads whose sensitive values were dropped.
+    `originals` is extended with every manifest as it was written, with its namespace.
     """
     if faults := validate_manifest(
         "Namespace", {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}
     ):
         raise Invalid(faults[0].message, "namespace")
-    reader = _ReleaseReader(namespace)
+    reader = _ReleaseReader(namespace, originals)
     try:
         reader.read(sources)
     except FileError as error:
@@ -81,9 +85,9 @@ class _ReleaseReader(Reader):
     kinds.
     """
 
-    def __init__(self, namespace: str) -> None:
+    def __init__(self, namespace: str, originals: list[Manifest] | None) -> None:
         super().__init__(DEFAULT)
-        self._namespace = namespace
+        self._namespace, self._originals = namespace, originals
         self.others: list[Manifest] = []
         self.defaulted: list[str] = []
         self.unknown_fields: list[str] = []
@@ -100,6 +104,8 @@ class _ReleaseReader(Reader):
         if metadata and kind and kind not in CLUSTER_SCOPED and not metadata.get("namespace"):
             metadata["namespace"] = self._namespace
             self.defaulted.append(f"{kind}/{metadata.get('name')}")
+        if self._originals is not None and kind and version and (metadata.get("name") or metadata.get("generateName")):
+            self._originals.append(deepcopy(value))
         if kind and kind != "Event" and kinds.why_ignored(version, kind):
             if kind in kinds.API_VERSIONS and "." not in version.partition("/")[0]:
                 self._add_error(

@@ -33,17 +33,6 @@ def is_unchanged(kind: str, old: Manifest, new: Manifest, held: KubernetesObject
     return {**old, "status": None} == {**new, "status": None} and kubelet_version(old) == kubelet_version(new)
 
 
-def build_merge_patch(old: Manifest, new: Manifest) -> Manifest:
-    """Return the JSON merge patch from one manifest to another. Neither may hold nulls."""
-    patch: Manifest = dict.fromkeys(name for name in old if name not in new)
-    for name, value in new.items():
-        before = old.get(name)
-        if value != before:
-            are_maps = isinstance(before, dict) and isinstance(value, dict)
-            patch[name] = build_merge_patch(old[name], value) if are_maps else value
-    return patch
-
-
 class EventIndex:
     """Tracks the newest Kubernetes Event for each object and reason, as an import does,
     while Events come and expire.

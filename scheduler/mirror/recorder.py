@@ -8,8 +8,9 @@ from scheduler.engine.config import DEFAULT_SCHEDULER_NAME
 from scheduler.engine.events import GapObserved, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, decode
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.patch import build_merge_patch
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.mirror.objects import build_merge_patch, is_unchanged
+from scheduler.mirror.objects import is_unchanged
 from scheduler.mirror.queues import infer_queue, record_binding
 
 CONCURRENT_US = SECOND_US  # a change this shortly before a binding may not have reached the real scheduler

@@ -54,3 +54,14 @@ def reset_pod(manifest: dict[str, Any]) -> dict[str, Any]:
 
 def strip_identity(metadata: dict[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in metadata.items() if name not in _IDENTITY_FIELDS}
+
+
+def build_merge_patch(old: dict[str, Any], new: dict[str, Any]) -> dict[str, Any]:
+    """Return the JSON merge patch from one manifest to another. Neither may hold nulls."""
+    patch: dict[str, Any] = dict.fromkeys(name for name in old if name not in new)
+    for name, value in new.items():
+        before = old.get(name)
+        if value != before:
+            are_maps = isinstance(before, dict) and isinstance(value, dict)
+            patch[name] = build_merge_patch(old[name], value) if are_maps else value
+    return patch

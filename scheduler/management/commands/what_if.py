@@ -8,6 +8,7 @@ from typing import Any
 
 import msgspec
 from django.core.management.base import CommandError, CommandParser
+from msgspec.structs import replace
 
 from scheduler.engine.analysis.expansion import initialize_unapplied
 from scheduler.engine.analysis.fixes.kubectl import add_context
@@ -26,6 +27,8 @@ from scheduler.engine.analysis.what_if.result import Finding
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import join_words
 from scheduler.engine.notices import format_omissions
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.management import offline, what_if_text
 from scheduler.management.offline import Input, Unreadable
 from scheduler.management.offline_command import PENDING, USAGE_ERROR, HelpFormatter, OfflineCommand, ensure_django
@@ -33,6 +36,7 @@ from scheduler.management.operator_files import add_operators_option
 from scheduler.management.progress import show_progress
 from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.limits import DEFAULT
+from scheduler.manifests.reading import Progress
 from scheduler.manifests.redaction import get_digest_secret, note_missing_values
 from scheduler.manifests.release import InvalidRelease, read_release
 from scheduler.manifests.sources import STDIN, sources_of
@@ -57,6 +61,11 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
         for kind, usage in USAGES.items():
             one = questions.add_parser(kind, help=usage.help, description=usage.help, formatter_class=HelpFormatter)
             _add_question_options(one, usage)
+            if "manifest" in usage.options:
+                one.add_argument(
+                    "--server-dry-run", action="store_true",
+                    help="also send the manifests and sample pods to the live cluster with dryRun=All",
+                )  # fmt: skip
             offline.add_arguments(one, formats=("table", "json", "markdown", "html"), requires_files=False)
             add_operators_option(one)
             for name in COMMON_OPTIONS:
@@ -72,6 +81,10 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
             raise CommandError(f"Specify at least one of {flags}.", returncode=USAGE_ERROR)
         if STDIN in (options["filename"] or ()) and STDIN in (options.get("manifest") or ()):
             raise CommandError("Only one of -f and --manifest can read standard input.", returncode=USAGE_ERROR)
+        if options.get("server_dry_run") and (options["filename"] or options["cluster"] or not options["manifest"]):
+            raise CommandError(
+                "--server-dry-run needs --manifest and a live cluster, not -f or --cluster.", returncode=USAGE_ERROR
+            )
         for name, option in OPTIONS.items():
             if option.type is int and (options.get(name) or 0) < 0:
                 raise CommandError(_format_error(option.build_number_error()), returncode=USAGE_ERROR)
@@ -80,8 +93,9 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
             sys.exit(PENDING)
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:
+        originals: list[Manifest] | None = [] if options.get("server_dry_run") else None
         try:
-            question = _build_question(given, options)
+            question = _build_question(given, options, originals)
             question.validate()
         except Invalid as error:
             raise Unreadable([f"error: {_format_error(error)}"]) from None
@@ -90,6 +104,8 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
         gc.freeze()  # the cluster stays until the end, and the collector would scan it again and again
         try:
             with show_progress(self.stderr) as progress:
+                if originals:
+                    question = _ask_server(given, simulation, question, originals, progress)
                 result = Analysis(simulation, question, progress).answer()
         except Invalid as error:
             raise Unreadable([f"error: {_format_error(error)}"]) from None
@@ -137,7 +153,7 @@ def _add_option(parser: _ActionsContainer, option: Option, *, required: bool = F
     parser.add_argument(*filter(None, (option.short, option.flag)), **settings)
 
 
-def _build_question(given: Input, options: dict[str, Any]) -> Question:
+def _build_question(given: Input, options: dict[str, Any], originals: list[Manifest] | None) -> Question:
     """Build the what-if question from the command-line options. Raises `Invalid` or `Unreadable`."""
     for name in NODE_OPTIONS:
         if options.get(name) == "":  # such as an unset shell variable, which must not select every node
@@ -146,7 +162,9 @@ def _build_question(given: Input, options: dict[str, Any]) -> Question:
     fields = {name: OPTIONS[name].type(options[name]) for name in names}
     if options.get("manifest"):
         secret = get_digest_secret() if given.stored else b""
-        fields["release"] = _read_release(options["manifest"], options["namespace"] or given.namespace, secret)
+        fields["release"] = _read_release(
+            options["manifest"], options["namespace"] or given.namespace, secret, originals
+        )
     if options.get("to"):
         fields["configuration"], _, notices = offline.read_configuration_file(options["to"])
         fields["unsimulated"] = format_omissions(notices)
@@ -154,9 +172,21 @@ def _build_question(given: Input, options: dict[str, Any]) -> Question:
     return note_missing_values(question, given.stored) if given.stored else question
 
 
-def _read_release(names: list[str], namespace: str, secret: bytes) -> Release:
+def _ask_server(
+    given: Input, state: Simulation, question: Question, manifests: list[Manifest], progress: Progress
+) -> Question:
+    """Return the question with the live cluster's answers to a dry run of the manifests."""
+    from scheduler.manifests.live.dry_run import fetch_answers  # imports the Kubernetes client, which is slow
+
+    assert given.live is not None
+    assert question.release is not None
+    answers = fetch_answers(given.live, state, question, manifests, progress)
+    return replace(question, release=replace(question.release, server_answers=answers))
+
+
+def _read_release(names: list[str], namespace: str, secret: bytes, originals: list[Manifest] | None) -> Release:
     try:
-        return read_release(sources_of(names, DEFAULT), namespace, secret)
+        return read_release(sources_of(names, DEFAULT), namespace, secret, originals)
     except FileError as error:
         raise Unreadable([error]) from None
     except InvalidRelease as error:

@@ -1,4 +1,4 @@
-"""GET requests to an API server, retried as kubectl retries them.
+"""GET requests and dry runs to an API server, retried as kubectl retries them.
 
 What the libraries raise and log may quote credentials: none of it is passed on.
 """
@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
 from http import HTTPStatus
-from typing import Any
+from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
 from urllib3 import BaseHTTPResponse, Timeout, exceptions
@@ -40,6 +40,14 @@ CONNECTION_LOST = "The connection to the API server was lost."
 
 Waiting = Callable[[], None]
 """A callback that is called several times a second during a request. It can raise to abort the wait."""
+
+
+class Write(NamedTuple):
+    """A request that would change an object. It is only ever sent as a dry run."""
+
+    method: str
+    content_type: str
+    body: bytes
 
 
 class _Call(threading.Thread):
@@ -104,8 +112,8 @@ def _describe_failure(error: Exception) -> str:
 
 
 class Api:
-    """A read-only, thread-safe client for a Kubernetes API server. Failures raise `Refused`. Redirects are not
-    followed.
+    """A thread-safe client for a Kubernetes API server, which changes nothing there. Failures raise `Refused`.
+    Redirects are not followed.
 
     The constructor's `waiting` is called during every login, including those that a later request causes.
     """
@@ -126,8 +134,11 @@ class Api:
         login.
         """
         response, body = self._request(path, query, waiting, retries, seconds)
-        if len(body) > self.limits.value_bytes:
-            raise Refused(self._describe_size(path))
+        return response.status, body
+
+    def try_write(self, path: str, write: Write, query: dict[str, str], waiting: Waiting) -> tuple[int, bytes]:
+        """Send a request with `dryRun=All`, which the server checks but does not store. Return the status and body."""
+        response, body = self._request(path, query | {"dryRun": "All"}, waiting, MAX_RETRIES, write=write)
         return response.status, body
 
     @contextmanager
@@ -187,14 +198,20 @@ class Api:
         return connection
 
     def _request(
-        self, path: str, query: dict[str, str], waiting: Waiting, retries: int, seconds: float = 0
+        self,
+        path: str,
+        query: dict[str, str],
+        waiting: Waiting,
+        retries: int,
+        seconds: float = 0,
+        write: Write | None = None,
     ) -> tuple[BaseHTTPResponse, bytes]:
         has_reloaded = False
         for retries_left in range(retries, -1, -1):
             if (connection := self._connection).credential.is_expired:
                 self._renew(connection, self._login_waiting, is_rejected=False)
                 connection = self._connection
-            call = _Call(partial(self._send, connection, path, query))
+            call = _Call(partial(self._send, connection, path, query, write))
             response, body = call.outcome("The API server", seconds or self.limits.answer_seconds, waiting)
             if response.status == HTTPStatus.UNAUTHORIZED and not has_reloaded:
                 self._renew(connection, self._login_waiting, is_rejected=True)
@@ -203,17 +220,23 @@ class Api:
                 _sleep(delay, waiting)
             else:
                 break
+        if len(body) > self.limits.value_bytes:
+            raise Refused(self._describe_size(path))
         return response, body
 
-    def _send(self, connection: Connection, path: str, query: dict[str, str]) -> tuple[BaseHTTPResponse, bytes]:
-        """Send one GET request and return the response and its body. The body of a successful watch is left unread."""
+    def _send(
+        self, connection: Connection, path: str, query: dict[str, str], write: Write | None
+    ) -> tuple[BaseHTTPResponse, bytes]:
+        """Send one request and return the response and its body. The body of a successful watch is left unread."""
         is_watch = "watch" in query
+        headers = {} if is_watch else {"Accept-Encoding": "gzip"}
         # The read timeout ends a thread that was left behind, and a watch whose server is gone.
         seconds = int(query["timeoutSeconds"]) + CONNECT_SECONDS if is_watch else self.limits.answer_seconds + 1
         response = connection.pool.urlopen(
-            "GET",
+            write.method if write else "GET",
             connection.server + path + (f"?{urlencode(query)}" if query else ""),
-            headers=connection.headers | ({} if is_watch else {"Accept-Encoding": "gzip"}),
+            body=write.body if write else None,
+            headers=connection.headers | headers | ({"Content-Type": write.content_type} if write else {}),
             timeout=Timeout(connect=CONNECT_SECONDS, read=seconds),
             retries=False,
             redirect=False,

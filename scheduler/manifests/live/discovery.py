@@ -1,6 +1,7 @@
 """Asks an API server's discovery which API groups and custom resources it serves."""
 
 import re
+from contextlib import suppress
 from dataclasses import dataclass
 from http import HTTPStatus
 from typing import TYPE_CHECKING, TypeVar
@@ -39,6 +40,7 @@ class _Resource(msgspec.Struct):
     name: str
     kind: str = ""
     verbs: list[str] | None = None
+    namespaced: bool = True
 
 
 class _Resources(msgspec.Struct):
@@ -105,6 +107,19 @@ def fetch_custom_kinds(api: "Api", api_version: str, waiting: "Waiting") -> list
         if resource.kind and _SEGMENT.fullmatch(resource.name) and "list" in (resource.verbs or ())
     )
     return [kind for kind in kinds if kind.resource not in _STORED and not is_never_stored(kind.name)]
+
+
+def fetch_resource_paths(api: "Api", api_version: str, waiting: "Waiting") -> dict[str, tuple[str, bool]]:
+    """Return the plural of each kind in an API version, and whether it is namespaced. Raises `Refused`."""
+    if api_version.count("/") > 1 or not all(map(_SEGMENT.fullmatch, api_version.split("/"))):
+        return {}
+    status, body = api.get(f"/{'apis' if '/' in api_version else 'api'}/{api_version}", {}, waiting, RETRIES)
+    if status == HTTPStatus.NOT_FOUND:
+        return {}
+    with suppress(msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        resources = msgspec.json.decode(body, type=_Resources).resources or []
+        return {found.kind: (found.name, found.namespaced) for found in resources if _SEGMENT.fullmatch(found.name)}
+    raise Refused(f"The API server answered {status} when asked for the kinds of {api_version}.")
 
 
 def _fetch_document(api: "Api", path: str, type_: type[_Document], waiting: "Waiting") -> _Document | None:

@@ -2,11 +2,12 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, cast
 
 import msgspec
 
 from scheduler.engine.controllers import injection
+from scheduler.engine.objects import copy_without_nulls
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.field_sets import (
     LAST_APPLIED,
@@ -22,6 +23,7 @@ from scheduler.engine.objects.field_sets import (
 from scheduler.engine.validation.equivalence import are_equivalent
 
 _RESTARTED = {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": ""}}}}
+_STRATEGIES = ("strategy", "updateStrategy")
 _ATOMIC = (
     "nodeSelector", "selector", "labelSelector", "fieldRef", "resourceFieldRef", "secretKeyRef", "configMapKeyRef",
     "requiredDuringSchedulingIgnoredDuringExecution",
@@ -33,13 +35,15 @@ _ATOMIC = (
 class Ownership:
     """How a tool updates one object. It removes the fields of `own` that its manifest lacks, unless `others` set them.
 
-    `is_forced` means that a server-side apply takes over the fields of others instead of failing.
+    `is_forced` means that a server-side apply takes over the fields of others instead of failing. `applier` is
+    the manager's name if the tool has applied the object server-side before.
     """
 
     own: FieldSet
     others: Sequence[Manager] = ()
     is_server_side: bool = False
     is_forced: bool = False
+    applier: str = ""
 
 
 def claim_all_fields(live: Manifest) -> Ownership:
@@ -56,11 +60,7 @@ def merge_workload(live: Manifest, new: Manifest, ownership: Ownership | None = 
         applied = [Ownership(found.fields) for found in read_managers(live) if found.name == LAST_APPLIED]
         ownership = applied[0] if applied else claim_all_fields(live)
     old, annotations = live.get("spec") or {}, live["metadata"].get("annotations") or {}
-    own, foreign = (
-        fields.get("f:spec", {})
-        for fields in (ownership.own, join_fields([manager.fields for manager in ownership.others]))
-    )
-    spec = _merge(old, new.get("spec") or {}, own, foreign, "spec", is_server_side=ownership.is_server_side)
+    spec = merge_object({"spec": old}, {"spec": new.get("spec") or {}}, ownership)["spec"]
     if "template" in spec and "template" in old and are_equivalent(spec["template"], old["template"]):
         spec["template"] = old["template"]
     metadata = {**live["metadata"], "labels": new["metadata"].get("labels") or {}}
@@ -71,12 +71,23 @@ def merge_workload(live: Manifest, new: Manifest, ownership: Ownership | None = 
     return {"apiVersion": new["apiVersion"], "kind": new["kind"], "metadata": metadata, "spec": spec}
 
 
+def merge_object(live: Manifest, new: Manifest, ownership: Ownership) -> Manifest:
+    """Return an object of any kind after the update. A null in `new` removes its field."""
+    foreign = join_fields([manager.fields for manager in ownership.others])
+    merged = _merge(live, new, ownership.own, foreign, "", is_server_side=ownership.is_server_side)
+    return cast(Manifest, copy_without_nulls(merged))
+
+
 def _merge(live: Any, new: Any, own: FieldSet, foreign: FieldSet, name: str, *, is_server_side: bool) -> Any:
     """Return the value of the field `name` after the update. Items that others added keep their place in a list."""
     present, wanted = split_value(live, name), split_value(new, name)
     if present is None or wanted is None or type(live) is not type(new) or (is_server_side and name in _ATOMIC):
         return new
-    if not is_server_side and wanted.get("f:type", present.get("f:type")) != present.get("f:type"):
+    if (
+        not is_server_side
+        and name in _STRATEGIES
+        and wanted.get("f:type", present.get("f:type")) != present.get("f:type")
+    ):
         return new  # another strategy keeps nothing of the old one
     merged = [
         (

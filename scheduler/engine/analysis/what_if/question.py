@@ -8,6 +8,7 @@ import msgspec
 from scheduler.engine.analysis.what_if.option import Names, Option
 from scheduler.engine.errors import Invalid
 from scheduler.engine.labels.parser import parse
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.digests import Digests
 from scheduler.engine.versions import normalize_version
 
@@ -60,6 +61,21 @@ COMMON_OPTIONS = ("group_by", "seeds", "max_steps")
 NODE_OPTIONS = ("selector", "nodes", "each")  # mutually exclusive
 
 
+class ServerAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
+    """What a dry run on the API server showed about one object of a release.
+
+    `refusal` and `doubt` are sentences, and `unchecked` is a noun phrase. For a workload, `spec` is the one that would
+    be stored, and `injected` has what admission added to its pod, if one was accepted.
+    """
+
+    key: ObjectKey
+    refusal: str = ""
+    doubt: str = ""
+    unchecked: str = ""
+    spec: dict[str, Any] | None = None
+    injected: dict[str, Any] | None = None
+
+
 class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     """Valid manifests to apply, each with its namespace.
 
@@ -67,6 +83,7 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     `defaulted`: `Kind/name` of the objects that named no namespace. `unknown_fields`: messages about them.
     `digests`: those of each workload's sensitive values, by its title. `has_chart_comments`: Helm rendered the text.
     `meets_no_values`: the stored cluster has no sensitive values at all, so they may have been dropped.
+    `server_answers`: the outcome of a dry run for each object, by its title.
     """
 
     objects: list[dict[str, Any]] = []
@@ -76,6 +93,12 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     digests: dict[str, Digests] = {}
     has_chart_comments: bool = False
     meets_no_values: bool = False
+    server_answers: dict[str, ServerAnswer] = {}
+
+    @property
+    def server_checked(self) -> bool:
+        """Whether an API server has tried every object and a pod of each changed template."""
+        return bool(self.server_answers) and not any(answer.unchecked for answer in self.server_answers.values())
 
 
 class Question(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -2,6 +2,8 @@
 
 from collections.abc import Collection, Iterable
 
+from msgspec.json import encode
+
 from scheduler.engine.admission.admission import admit
 from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.question import Question, Release
@@ -19,7 +21,7 @@ from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import list_some
-from scheduler.engine.objects import KubernetesObject, ObjectKey, get_kind
+from scheduler.engine.objects import KubernetesObject, ObjectKey, get_kind, merge_patch
 from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.hooks import get_hook_weight, is_deleted_after_success, list_hooks
 from scheduler.engine.objects.kinds import identify_manifest
@@ -50,6 +52,7 @@ class Installation:
         """Run the first hooks, apply the objects, and mark the workloads that change as required."""
         assessment, release = self._assessment, self._release
         regular = [manifest for manifest in release.objects if not self._is_hook(manifest)]
+        self._record_server_answers()
         self._run_hooks("pre")
         if self._is_stopped:
             return
@@ -76,8 +79,9 @@ class Installation:
 
     def _run_hooks(self, phase: str) -> None:
         """Apply the hooks of a phase one by one. Each Job or Pod must be able to run, and then frees its room."""
-        events = {f"{phase}-{event}" for event in self._tool.hook_events}
-        hooks = [hook for hook in self._release.objects if self._is_hook(hook) and list_hooks(hook) & events]
+        hooks = [
+            hook for hook in self._release.objects if self._is_hook(hook) and self._tool.is_hook_run(hook, (phase,))
+        ]
         for hook in sorted(
             hooks, key=lambda hook: (get_hook_weight(hook), hook["kind"] in _POD_MAKERS, hook["metadata"]["name"])
         ):
@@ -103,6 +107,8 @@ class Installation:
             run.check_demand([summarize_workload(run.after, key)])
         run.settle()
         summary = summarize_workload(run.after, key)
+        if not (summary.pods or summary.missing):
+            self._assessment.failures[key] = "This hook starts no pod, so it never completes."
         if run.is_exhausted or not summary.pods or summary.pending or summary.missing:
             return False
         self._delete(key)
@@ -138,6 +144,11 @@ class Installation:
     def _apply_object(self, key: ObjectKey, manifest: Manifest) -> bool:
         """Create or update one object, and return whether it needs initializing. Raise `Invalid` if it is refused."""
         state, kind = self._run.after, key[0]
+        answer = self._release.server_answers.get(format_key(key))
+        if answer and answer.refusal:
+            return False
+        if answer and answer.spec is not None and not state.cluster.get(*key):
+            manifest = manifest | {"spec": answer.spec}
         admitted, live = admit(kind, manifest, build_admission_context(state)), state.cluster.get(*key)
         if live is None:
             self._create(key, admitted)
@@ -156,18 +167,23 @@ class Installation:
         stored = (
             update.stored if is_workload else admitted | {"metadata": update.old["metadata"] | admitted["metadata"]}
         )
-        self._run.change("update", key, stored | {name: update.old[name] for name in ("status",) if name in update.old})
+        status = {"status": update.old["status"]} if "status" in update.old else {}
+        self._run.change("update", key, self._add_injected(key, stored) | status)
         return kind == "PodDisruptionBudget" or (kind == "CronJob" and _changes_template(update))
 
     def _create(self, key: ObjectKey, admitted: Manifest) -> None:
         assessment = self._assessment
         check_creation(assessment, key, admitted)
-        if key[0] in MANAGED and (sidecars := assessment.baseline.sidecars.get(key[1])):
+        if (
+            key[0] in MANAGED
+            and self._get_injected(key) is None
+            and (sidecars := assessment.baseline.sidecars.get(key[1]))
+        ):
             admitted["metadata"].setdefault("annotations", {})[injection.ANNOTATION] = sidecars
             assessment.assumptions.append(
                 f"New workloads in {key[1]} get the sidecars that its running pods were given."
             )
-        self._run.add(key[0], autoscale(assessment, key, admitted, self._release))
+        self._run.add(key[0], self._add_injected(key, autoscale(assessment, key, admitted, self._release)))
         if key[0] in (*MANAGED, "Pod"):
             assessment.required[key] = "created"
 
@@ -180,7 +196,7 @@ class Installation:
         stored = autoscale(assessment, key, update.stored, self._release)
         if _get_size(update.old) != _get_size(stored) or _changes_template(update):
             assessment.required[find_controller(state, key)] = "updated"
-        self._run.change("update", key, stored)
+        self._run.change("update", key, self._add_injected(key, stored))
 
     def _remove_missing(self) -> None:
         for key in self._tool.missing:
@@ -191,6 +207,29 @@ class Installation:
         if removed := list_some(map(format_key, self._tool.missing)):
             self._assessment.assumptions.append(f"Helm deletes what the release no longer has: {removed}.")
 
+    # --- the server's dry run -----------------------------------------------------------------------------------------
+
+    def _record_server_answers(self) -> None:
+        assessment, answers = self._assessment, self._release.server_answers.values()
+        assessment.blockers += [Finding(*answer.key, answer.refusal) for answer in answers if answer.refusal]
+        assessment.unknowns += [f"{format_key(answer.key)}: {answer.doubt}" for answer in answers if answer.doubt]
+        assessment.not_checked += [f"a dry run of {answer.unchecked}" for answer in answers if answer.unchecked]
+        if answers:
+            assessment.assumptions.append(
+                "The API server tried each object by itself, and sample pods under the user's identity, "
+                "not a controller's. Quotas are simulated."
+            )
+
+    def _get_injected(self, key: ObjectKey) -> Manifest | None:
+        answer = self._release.server_answers.get(format_key(key))
+        return answer.injected if answer else None
+
+    def _add_injected(self, key: ObjectKey, workload: Manifest) -> Manifest:
+        """Return the workload with what admission added to its dry-run pod, in place of what older pods were given."""
+        if (injected := self._get_injected(key)) is None:
+            return workload
+        return merge_patch(workload, {"metadata": {"annotations": {injection.ANNOTATION: encode(injected).decode()}}})
+
     # --- the tool -----------------------------------------------------------------------------------------------------
 
     def _check_tool(self, key: ObjectKey, live: KubernetesObject, manifest: Manifest, update: Update) -> bool:
@@ -198,10 +237,8 @@ class Installation:
         assessment, tool, subject = self._assessment, self._tool, format_key(key)
         if key[0] == "Namespace" and not live.metadata.creation_timestamp:  # Podium's stand-in for an unlisted one
             return True
-        refusal = ""
-        if owner := tool.find_other_owner(live):
-            refusal = f"Helm does not take it over: it exists, and belongs to {owner}."
-        elif update.conflicts:
+        refusal = tool.check_adoption(live)
+        if update.conflicts and not refusal:
             refusal = f"Server-side apply fails on fields that others have set: {_list_conflicts(update.conflicts)}."
         if refusal:
             assessment.blockers.append(Finding(*key, refusal))
@@ -228,12 +265,11 @@ class Installation:
             if releases := list_some(sorted("/".join(found) for found in tool.releases)):
                 text = f"This upgrades the Helm release {releases}. {text}"
             assessment.assumptions.append(text if tool.name else f"{text} To choose another tool, pass --tool.")
-        events = {f"{phase}-{event}" for phase in ("pre", "post") for event in tool.hook_events}
         operation = " or ".join(tool.hook_events)
         assessment.assumptions += [
             f"{format_key(identify_manifest(hook))} is a Helm hook that an {operation} does not run."
             for hook in self._release.objects
-            if self._is_hook(hook) and events.isdisjoint(list_hooks(hook))
+            if self._is_hook(hook) and not tool.is_hook_run(hook)
         ]
 
 

@@ -43,18 +43,19 @@ def conform_templates(live: Manifest, merged: Manifest, *, is_changed: bool) -> 
         return merged | {"spec": spec | {name: old[name] for name in _TEMPLATES if name in old and name in spec}}
     merged = deepcopy(merged)
     merged["metadata"]["annotations"].pop(DIGESTS_ANNOTATION, None)
-    for template in _find_templates(merged["spec"]):
+    for template in find_templates(merged["spec"]):
         metadata = template.setdefault("metadata", {})
         metadata["annotations"] = (metadata.get("annotations") or {}) | {_CHANGED_ANNOTATION: "true"}
     return merged
 
 
-def _find_templates(value: Any) -> Iterator[Manifest]:
+def find_templates(value: Any) -> Iterator[Manifest]:
+    """Yield the pod templates in a workload's spec."""
     if isinstance(value, dict):
         if isinstance(value.get("spec"), dict) and "containers" in value["spec"]:
             yield value
         else:
-            yield from (template for item in value.values() for template in _find_templates(item))
+            yield from (template for item in value.values() for template in find_templates(item))
 
 
 def select_templates(manifest: Manifest) -> Manifest:

@@ -49,6 +49,9 @@ class Tool:
         """Whether it may apply server-side to an object whose managers are not recorded."""
         return self.name in ("helm4", "kubectl-server-side") or (self.is_helm and not self.name)
 
+    def is_hook_run(self, hook: Manifest, phases: tuple[str, ...] = ("pre", "post")) -> bool:
+        return any(f"{phase}-{event}" in list_hooks(hook) for phase in phases for event in self.hook_events)
+
     def find_ownership(self, live: Manifest) -> tuple[str, Ownership | None]:
         """Return how the tool updates this object, in words, and what it owns there. That is None if not recorded."""
         managers = read_managers(live)
@@ -76,17 +79,19 @@ class Tool:
             return f"{appliers[0].name} with server-side apply", _divide(managers, appliers[:1], True, True)
         return "kubectl apply", None
 
-    def find_other_owner(self, live: KubernetesObject) -> str:
-        """Return who has an existing object if Helm would refuse to take it over, or else ""."""
+    def check_adoption(self, live: KubernetesObject) -> str:
+        """Return why Helm would refuse to take over an existing object, or ""."""
         owner = get_helm_release(live)
         if not self.is_helm or owner in self.releases:
             return ""
-        return f"the Helm release {'/'.join(owner)}" if owner else "no Helm release"
+        holder = f"the Helm release {'/'.join(owner)}" if owner else "no Helm release"
+        return f"Helm does not take it over: it exists, and belongs to {holder}."
 
 
 def _divide(managers: list[Manager], own: list[Manager], is_server_side: bool, is_forced: bool) -> Ownership:
     others = [manager for manager in managers if manager not in own]
-    return Ownership(join_fields([manager.fields for manager in own]), others, is_server_side, is_forced)
+    applier = next((manager.name for manager in own if manager.is_apply and is_server_side), "")
+    return Ownership(join_fields([manager.fields for manager in own]), others, is_server_side, is_forced, applier)
 
 
 def get_helm_release(value: KubernetesObject) -> HelmRelease | None:

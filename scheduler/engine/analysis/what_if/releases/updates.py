@@ -19,7 +19,7 @@ from scheduler.engine.notices import REDACTED_CODE
 from scheduler.engine.objects import ObjectKey, api_kind, get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.digests import Digests, read_digests
-from scheduler.engine.objects.field_sets import MANAGERS_ANNOTATION
+from scheduler.engine.objects.field_sets import MANAGERS_ANNOTATION, list_fields
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.equivalence import are_equivalent
 
@@ -64,7 +64,10 @@ def plan_update(
     live = {"kind": api_kind(key[0]), **msgspec.to_builtins(state.cluster.get(*key))}
     method, ownership = tool.find_ownership(live)
     old, new, stored, guesses = live, manifest, manifest, set[Guess]()
-    if get_kind(key[0]).is_workload:
+    answer = release.server_answers.get(format_key(key))
+    if answer and answer.spec is not None:
+        new = stored = merge_workload(live, manifest | {"spec": answer.spec}, Ownership(list_fields(live)))
+    elif get_kind(key[0]).is_workload:
         digests, wanted = _find_digests(state, live, release), release.digests.get(format_key(key), Digests())
         is_blind = digests is not None and not (digests.key and digests.key == wanted.key)
         if digests is not None:
@@ -85,7 +88,8 @@ def plan_update(
         for manager in (ownership.others if ownership and ownership.is_server_side and not ownership.is_forced else ())
         for path, is_certain in list_conflicts(old, manifest, manager.fields)
     ]
-    certain, possible = ([item[:2] for item in found if item[2] is wanted] for wanted in (True, False))
+    certain = [(manager, path) for manager, path, is_certain in found if is_certain]
+    possible = [(manager, path) for manager, path, is_certain in found if not (is_certain or answer)]
     return Update(old, new, stored, method, ownership is not None, certain, possible, frozenset(guesses))
 
 
