@@ -122,7 +122,7 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
             if status == "read" or kind.is_sample or (status == "not-served" and kind.is_optional):
                 continue
             if kind.is_supplementary and status != "pending":
-                unchecked.append(kind)
+                unchecked += [] if kind.is_for_admission else [kind]
             else:
                 resources.setdefault(status, []).append(kind.resource)
         missing = (

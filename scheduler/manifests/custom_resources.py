@@ -21,7 +21,7 @@ from scheduler.manifests.check import validate_manifest
 from scheduler.manifests.redaction import get_digest_secret
 
 # True keeps a whole value, and None only a scalar. A mapping selects fields, of an object or of each in a list.
-_Selection: TypeAlias = "bool | dict[str, _Selection] | None"
+Selection: TypeAlias = "bool | dict[str, Selection] | None"
 
 MAX_OBJECT_BYTES = 64 << 10  # of a listed object, once reduced
 _KIND = re.compile(r"[A-Za-z][A-Za-z0-9.-]{0,62}")
@@ -32,29 +32,29 @@ _BUILT_IN = re.compile(
 )
 """Kubernetes' own groups under k8s.io. Others there, such as autoscaling.k8s.io, come from add-ons."""
 _SCALAR = ""  # in a mapping: keep the value too if it is a scalar
-_AMOUNTS: _Selection = dict.fromkeys(("cpu", "memory", "ephemeral-storage", "pods", "nodes", "nvidia.com/gpu"))
-_REFERENCE: dict[str, _Selection] = dict.fromkeys(("apiVersion", "kind", "name"))
-_PLACEMENT: dict[str, _Selection] = {
+_AMOUNTS: Selection = dict.fromkeys(("cpu", "memory", "ephemeral-storage", "pods", "nodes", "nvidia.com/gpu"))
+_REFERENCE: dict[str, Selection] = dict.fromkeys(("apiVersion", "kind", "name"))
+_PLACEMENT: dict[str, Selection] = {
     **dict.fromkeys(("schedulerName", "priorityClassName", "priority", "runtimeClassName")),
     **dict.fromkeys(("nodeSelector", "affinity", "tolerations", "topologySpreadConstraints"), True),
 }
-_CONTAINER: _Selection = {"name": None, "restartPolicy": None, "resources": {"requests": True, "limits": True}}
-_POD_CONTAINER: _Selection = {
+_CONTAINER: Selection = {"name": None, "restartPolicy": None, "resources": {"requests": True, "limits": True}}
+_POD_CONTAINER: Selection = {
     **dict.fromkeys(("name", "image", "restartPolicy")),
     "resources": {"requests": True, "limits": True, "claims": True},
     "ports": dict.fromkeys(("containerPort", "hostPort", "protocol")),
     "securityContext": True,
 }
-_CLAIM: dict[str, _Selection] = {"storageClassName": None, "accessModes": True, "resources": {"requests": True}}
-_VOLUME: dict[str, _Selection] = {"name": None, "persistentVolumeClaim": {"claimName": None}}
-_POD: dict[str, _Selection] = {
+_CLAIM: dict[str, Selection] = {"storageClassName": None, "accessModes": True, "resources": {"requests": True}}
+_VOLUME: dict[str, Selection] = {"name": None, "persistentVolumeClaim": {"claimName": None}}
+_POD: dict[str, Selection] = {
     **_PLACEMENT,
     **dict.fromkeys(("hostNetwork", "serviceAccountName")),
     **dict.fromkeys(("containers", "initContainers"), _POD_CONTAINER),
     **dict.fromkeys(("securityContext", "schedulingGates", "resourceClaims"), True),
     "volumes": _VOLUME,
 }
-_POD_PART: _Selection = {
+_POD_PART: Selection = {
     _SCALAR: None,
     **dict.fromkeys(("requests", "limits"), True),
     **_POD,
@@ -63,13 +63,13 @@ _POD_PART: _Selection = {
     "spec": _POD | _CLAIM,
 }
 """What is kept of a value that the operator table reads: a template, a pod spec, a claim or resources."""
-_POD_PARTS: dict[str, _Selection] = {
+_POD_PARTS: dict[str, Selection] = {
     **_POD,
     **dict.fromkeys(("labels", "requests", "limits", "nodeAffinity", "additionalPodAffinity"), True),
     "requiredDuringSchedulingIgnoredDuringExecution": True,
 }
 _PROCESS_KEY = secrets.token_bytes()  # for a program that uses the readers without Django's settings
-_FIELDS: _Selection = {
+_FIELDS: Selection = {
     "apiVersion": None,
     "kind": None,
     "metadata": {
@@ -126,7 +126,7 @@ def reduce_custom_resource(manifest: Manifest, *, keeps_templates: bool = False)
     """
     manifest = manifest | {"metadata": read_field(manifest.get("metadata"), dict, {})}
     fields = sorted(set(list_read_fields(manifest)))
-    reduced: Manifest = _select_fields(manifest, _FIELDS)
+    reduced: Manifest = select_fields(manifest, _FIELDS)
     for field in fields:
         reduced = _copy_field(manifest, reduced, field, field.path, is_whole=keeps_templates)
     metadata, given = reduced.get("metadata") or {}, read_field(manifest["metadata"].get("annotations"), dict, {})
@@ -155,7 +155,7 @@ def _copy_field(source: Any, target: Any, field: Field, path: tuple[str, ...], *
         return target if kept is None else target | {path[0]: kept}
     if not isinstance(source, dict | list) or (is_whole and not field.is_tested):
         return source
-    kept = None if field.is_tested else _select_fields(source, _POD_PARTS.get(field.path[-1], _POD_PART))
+    kept = None if field.is_tested else select_fields(source, _POD_PARTS.get(field.path[-1], _POD_PART))
     if isinstance(kept, dict) and isinstance(target, dict):
         return target | kept
     return kept or target or ({} if isinstance(source, dict) else [{}] * len(source))
@@ -197,12 +197,12 @@ def _is_subset(part: Any, whole: Any) -> bool:
     return bool(part == whole)
 
 
-def _select_fields(value: Any, selection: _Selection) -> Any:
+def select_fields(value: Any, selection: Selection) -> Any:
     if not isinstance(selection, dict):
         return value if selection or not isinstance(value, dict | list) else None
     if isinstance(value, list):
-        return [kept for item in value if isinstance(item, dict) and (kept := _select_fields(item, selection))] or None
+        return [kept for item in value if isinstance(item, dict) and (kept := select_fields(item, selection))] or None
     if not isinstance(value, dict):
         return value if _SCALAR in selection else None
-    fields = ((name, _select_fields(inner, selection[name])) for name, inner in value.items() if name in selection)
+    fields = ((name, select_fields(inner, selection[name])) for name, inner in value.items() if name in selection)
     return {name: kept for name, kept in fields if kept is not None} or None

@@ -22,6 +22,7 @@ from scheduler.engine.operators.demand import read_demand
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.versions import find_newest_version
 from scheduler.manifests import events, kinds
+from scheduler.manifests.admission_objects import reduce_admission_object
 from scheduler.manifests.archives import is_archive, read_archive
 from scheduler.manifests.check import (
     class_needed,
@@ -486,7 +487,7 @@ class Reader:
             self.entries[key] = self._put_aside("Event", event, item)
 
     def _keep(self, action: Action, kind: str, item: Item) -> None:
-        manifest = _cleaned(item, kind)
+        manifest = reduce_admission_object(_cleaned(item, kind))
         if not manifest["metadata"].get("name"):
             manifest["metadata"]["name"] = self._generate_name(manifest["metadata"]["generateName"])
         kind = kind_of(manifest["apiVersion"], kind)

@@ -12,7 +12,7 @@ metadata:
 rules:
 - apiGroups: [""]
   resources: [nodes, pods, namespaces, persistentvolumes, persistentvolumeclaims, services, replicationcontrollers, limitranges,
-    resourcequotas, events]
+    resourcequotas, events, serviceaccounts]
   verbs: [get, list, watch]
 - {apiGroups: [apps], resources: [deployments, replicasets, statefulsets, daemonsets, controllerrevisions], verbs: [get, list, watch]}
 - {apiGroups: [batch], resources: [jobs, cronjobs], verbs: [get, list, watch]}
@@ -23,6 +23,10 @@ rules:
   resources: [storageclasses, csinodes, csidrivers, csistoragecapacities, volumeattachments]
   verbs: [get, list, watch]
 - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [get, list, watch]}
+- apiGroups: [admissionregistration.k8s.io]
+  resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations, validatingadmissionpolicies,
+    validatingadmissionpolicybindings]
+  verbs: [get, list, watch]
 - apiGroups: [apps.kruise.io]
   resources: [uniteddeployments, statefulsets, clonesets, workloadspreads]
   verbs: [get, list, watch]

@@ -1,4 +1,4 @@
-"""Typed LimitRange, RuntimeClass and ResourceQuota objects, which the API server consults when it admits a pod."""
+"""The typed objects that the API server consults when it admits a request, such as quotas and webhooks."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from typing import Any
 
 from scheduler.engine.objects.base import KubernetesObject, ResourceList, Value
 from scheduler.engine.objects.pods import Toleration
+from scheduler.engine.objects.selectors import LabelSelector
 
 
 class LimitRangeItem(Value, frozen=True):
@@ -39,6 +40,7 @@ class Scheduling(Value, frozen=True):
 class RuntimeClass(KubernetesObject, frozen=True):
     overhead: Overhead | None = None
     scheduling: Scheduling | None = None
+    handler: Any = None
 
 
 class ScopeRequirement(Value, frozen=True):
@@ -60,3 +62,83 @@ class ResourceQuotaSpec(Value, frozen=True):
 class ResourceQuota(KubernetesObject, frozen=True):
     spec: Any = None
     status: Any = None
+
+
+class ServiceAccount(KubernetesObject, frozen=True):
+    pass
+
+
+class ResourceRule(Value, frozen=True):
+    operations: tuple[str, ...] = ()
+    api_groups: tuple[str, ...] = ()
+    api_versions: tuple[str, ...] = ()
+    resources: tuple[str, ...] = ()
+    resource_names: tuple[str, ...] = ()
+    scope: str = "*"
+
+
+class Expression(Value, frozen=True):
+    """A policy's CEL validation or variable, or a match condition."""
+
+    expression: str = ""
+    name: str = ""
+    message: str = ""
+
+
+class RequestFilter(Value, frozen=True):
+    namespace_selector: LabelSelector = LabelSelector()
+    object_selector: LabelSelector = LabelSelector()
+    match_policy: str = "Equivalent"
+
+
+class ServiceReference(Value, frozen=True):
+    namespace: str = ""
+    name: str = ""
+
+
+class ClientConfig(Value, frozen=True):
+    service: ServiceReference | None = None  # None if the webhook has a URL
+
+
+class Webhook(RequestFilter, frozen=True):
+    name: str = ""
+    client_config: ClientConfig = ClientConfig()
+    rules: tuple[ResourceRule, ...] = ()
+    match_conditions: tuple[Expression, ...] = ()
+    failure_policy: str = "Fail"
+
+
+class MutatingWebhookConfiguration(KubernetesObject, frozen=True):
+    webhooks: Any = None
+
+
+class ValidatingWebhookConfiguration(KubernetesObject, frozen=True):
+    webhooks: Any = None
+
+
+class MatchResources(RequestFilter, frozen=True):
+    resource_rules: tuple[ResourceRule, ...] = ()
+    exclude_resource_rules: tuple[ResourceRule, ...] = ()
+
+
+class PolicySpec(Value, frozen=True):
+    match_constraints: MatchResources = MatchResources()
+    match_conditions: tuple[Expression, ...] = ()
+    variables: tuple[Expression, ...] = ()
+    validations: tuple[Expression, ...] = ()
+    failure_policy: str = "Fail"
+    param_kind: Any = None
+
+
+class PolicyBindingSpec(Value, frozen=True):
+    policy_name: str = ""
+    validation_actions: tuple[str, ...] = ()
+    match_resources: MatchResources = MatchResources()
+
+
+class ValidatingAdmissionPolicy(KubernetesObject, frozen=True):
+    spec: Any = None
+
+
+class ValidatingAdmissionPolicyBinding(KubernetesObject, frozen=True):
+    spec: Any = None

@@ -9,7 +9,16 @@ from typing import Any
 
 import msgspec
 
-from scheduler.engine.objects.admission_policies import LimitRange, ResourceQuota, RuntimeClass
+from scheduler.engine.objects.admission_policies import (
+    LimitRange,
+    MutatingWebhookConfiguration,
+    ResourceQuota,
+    RuntimeClass,
+    ServiceAccount,
+    ValidatingAdmissionPolicy,
+    ValidatingAdmissionPolicyBinding,
+    ValidatingWebhookConfiguration,
+)
 from scheduler.engine.objects.autoscaling import HorizontalPodAutoscaler, PodMetrics
 from scheduler.engine.objects.base import KubernetesObject, ObjectKey
 from scheduler.engine.objects.events import Event
@@ -84,6 +93,7 @@ class Kind:
     is_optional: bool = False  # a cluster need not serve it
     is_supplementary: bool = False  # older roles and dumps lack it, so its absence alone never gives `unknown`
     pod_annotation: str = ""  # shows that a pod uses a supplementary kind
+    is_for_admission: bool = False  # stored in part, and only a what-if verdict says that the input lacks it
     is_sample: bool = False  # a measurement, which cannot be watched and changes no verdict
     is_stored: bool = True  # otherwise it is not listed, and an import reduces it like an unknown kind
     sensitive: tuple[str, ...] = ()  # fields of its spec, besides those of every pod template
@@ -116,6 +126,8 @@ _DRA: dict[str, Any] = {"versions": ("v1", "v1beta2", "v1beta1", "v1alpha3"), "i
 _CRD: dict[str, Any] = {"versions": ("v1beta1", "v1alpha1"), "is_optional": True}
 _SIMULATED: dict[str, Any] = {"is_workload": True, "is_simulated": True}
 _POD_OWNER: dict[str, Any] = {**_SIMULATED, "owns_pods": True, "has_template": True}
+_ADMISSION: dict[str, Any] = {"is_supplementary": True, "is_for_admission": True}
+_REGISTERED: dict[str, Any] = {**_ADMISSION, "group": "admissionregistration.k8s.io", "is_namespaced": False}
 _STATEFUL = ("selector", "serviceName", "podManagementPolicy")
 
 TABLE = (
@@ -179,6 +191,13 @@ TABLE = (
     _build_kind(
         PodMetrics, "metrics.k8s.io", "pods", versions=("v1beta1",), is_optional=True, is_supplementary=True,
         is_sample=True,
+    ),
+    _build_kind(ServiceAccount, "", "serviceaccounts", "sa", **_ADMISSION),
+    _build_kind(MutatingWebhookConfiguration, plural="mutatingwebhookconfigurations", **_REGISTERED),
+    _build_kind(ValidatingWebhookConfiguration, plural="validatingwebhookconfigurations", **_REGISTERED),
+    _build_kind(ValidatingAdmissionPolicy, plural="validatingadmissionpolicies", **_REGISTERED, is_optional=True),
+    _build_kind(
+        ValidatingAdmissionPolicyBinding, plural="validatingadmissionpolicybindings", **_REGISTERED, is_optional=True,
     ),
     Kind("EC2NodeClass", "karpenter.k8s.aws", "ec2nodeclasses", is_stored=False, sensitive=("userData",)),
 )  # fmt: skip

@@ -82,6 +82,9 @@ class StorageClass(KubernetesObject, frozen=True):
     provisioner: str = ""
     volume_binding_mode: str | None = None
     allowed_topologies: list[TopologySelectorTerm] | None = None
+    parameters: Any = None
+    reclaim_policy: Any = None
+    allow_volume_expansion: Any = None
 
 
 class VolumeNodeResources(Value, frozen=True):
@@ -106,6 +109,7 @@ class CSINode(KubernetesObject, frozen=True):
 class CSIDriverSpec(Value, frozen=True):
     storage_capacity: bool | None = None
     attach_required: Any = None
+    volume_lifecycle_modes: Any = None
 
 
 class CSIDriver(KubernetesObject, frozen=True):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import msgspec
 from msgspec.structs import force_setattr
 
 from scheduler.engine.objects.base import KubernetesObject, Value, read_field
@@ -24,8 +25,17 @@ class ServiceSpec(Value, frozen=True):
     selector: dict[str, str] | None = None
 
 
+class AddressedServiceSpec(ServiceSpec, frozen=True):
+    type: Any = None
+    cluster_ip: Any = msgspec.field(default=None, name="clusterIP")
+    ports: Any = None
+    health_check_node_port: Any = None
+    load_balancer_class: Any = None
+    allocate_load_balancer_node_ports: Any = None
+
+
 class Service(KubernetesObject, frozen=True):
-    spec: ServiceSpec = ServiceSpec()
+    spec: AddressedServiceSpec = AddressedServiceSpec()
 
 
 class WorkloadSpec(Value, frozen=True):
@@ -54,6 +64,7 @@ class WorkloadSpec(Value, frozen=True):
     service_name: Any = None
     managed_by: Any = None
     completion_mode: Any = None
+    success_policy: Any = None
 
 
 class Workload(KubernetesObject, frozen=True):

@@ -10,7 +10,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.notices import Coverage, build_omission
 from scheduler.engine.objects import KINDS
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.kinds import STORED_KINDS
+from scheduler.engine.objects.kinds import STORED_KINDS, select_kinds
 from scheduler.manifests.anonymize.names import Names
 from scheduler.manifests.anonymize.objects import Anonymiser
 from scheduler.manifests.reading import PROGRESS_EVERY, Reader
@@ -23,7 +23,7 @@ NOTE = (
 UNREAD = "no algorithm reads it, so anonymising leaves it out"
 WITHHELD = "left out as invalid; the reason could hold names"
 ANONYMOUS_OMISSION = build_omission("anonymised", "Part of the original input is not simulated.")
-_DROPPED = ("Event", "PodMetrics")
+_DROPPED = ("Event", "PodMetrics", *select_kinds(lambda kind: kind.is_for_admission))
 _NAMING_ARGUMENTS = re.compile(rb'"(key|topologyKey)":|"ignoredResource\w+":\["|"name":"[^"]*/')
 
 

@@ -78,6 +78,10 @@ class KindSelector:
                 self.selected.append(kind.resource)
                 yield kind
 
+    def list_served(self) -> tuple[str, ...]:
+        """Return what `kubectl api-versions` prints, or nothing if discovery failed."""
+        return tuple(sorted(["v1", *self.api_versions])) if self.api_versions else ()
+
     def list_remaining(self) -> list[CustomKind]:
         """Return the discovered kinds that `select` left out, those with a status subresource first."""
         kinds = (kind for kinds in self._kinds.values() for kind in kinds if kind.resource not in self.selected)

@@ -41,8 +41,7 @@ def fetch_dump(context: Context, progress: Progress, *, redact: bool = False) ->
                 custom_lists.note_references(page)
         version = read_version(*api.get("/version", {}, partial(progress, "Reading the version", len(resources), 0)))
         custom = custom_lists.fetch()
-    served = custom_lists.selector.api_versions
-    api_versions = tuple(sorted(["v1", *served])) if served else ()
+    api_versions = custom_lists.selector.list_served()
     statuses = {resource.name: listed.outcome for resource, listed in lists.items()}
     coverage = Coverage(statuses, (REDACTED,) if redact else (), api_versions, format_now(), custom)
     objects = chain(_list_objects(lists.items(), redact), custom_lists.read_items())

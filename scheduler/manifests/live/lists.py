@@ -18,6 +18,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import condense_managed_fields
 from scheduler.engine.objects.kinds import STORED_KINDS, Kind
 from scheduler.engine.versions import find_newest_version, parse_version
+from scheduler.manifests.admission_objects import reduce_admission_object
 from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.live.custom_lists import MAX_KIND_BYTES, MAX_KIND_OBJECTS, CustomLists
 from scheduler.manifests.live.kubeconfig import Context
@@ -128,7 +129,7 @@ def read_live(context: Context, reader: Reader) -> None:
         reader.server_version = read_version(*api.get("/version", {}, partial(reader.report_progress, "the version")))
         custom = custom_lists.fetch(reader.limits.objects - reader.items)
     reader.read_reduced(custom_lists.read_items())
-    reader.coverage = Coverage(outcomes, read_at=format_now(), custom=custom)
+    reader.coverage = Coverage(outcomes, (), custom_lists.selector.list_served(), format_now(), custom)
     reader.report.warnings += reader.coverage.list_notices()
 
 
@@ -142,7 +143,7 @@ def build_manifest(resource: Resource, path: str, item: Manifest) -> Manifest:
     manifest = {"apiVersion": "/".join(path.split("/")[2:-1]), "kind": api_kind(resource.kind.name), **item}
     if isinstance(manifest.get("metadata"), dict):
         condense_managed_fields(manifest)
-    return manifest
+    return reduce_admission_object(manifest)
 
 
 def describe_status(name: str, status: int) -> str:
