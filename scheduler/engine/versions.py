@@ -52,6 +52,8 @@ class Behavior(msgspec.Struct, frozen=True):
     activates_preemptor_without_victims: bool = True
     extended_affinity_hints: bool = False
     placement_extension_points: bool = False
+    # API server
+    relaxed_service_names: bool = False
 
 
 _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
@@ -79,9 +81,24 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "extended_resources_from_devices": True,
         "extended_affinity_hints": True,
         "placement_extension_points": True,
+        "relaxed_service_names": True,
     },
 }
 """The changes to `Behavior`, by the (minor, patch) release that introduced them."""
+LIMITED_APIS = {
+    **dict.fromkeys(("apps/v1beta1", "apps/v1beta2"), range(16)),
+    **dict.fromkeys(("extensions/v1beta1", "networking.k8s.io/v1beta1", "scheduling.k8s.io/v1beta1"), range(22)),
+    **dict.fromkeys(("admissionregistration.k8s.io/v1beta1", "apiextensions.k8s.io/v1beta1"), range(22)),
+    **dict.fromkeys(("apiregistration.k8s.io/v1beta1", "rbac.authorization.k8s.io/v1beta1"), range(22)),
+    **dict.fromkeys(("coordination.k8s.io/v1beta1", "storage.k8s.io/v1beta1"), range(22)),
+    **dict.fromkeys(("autoscaling/v2beta1", "batch/v1beta1", "policy/v1beta1"), range(25)),
+    **dict.fromkeys(("discovery.k8s.io/v1beta1", "node.k8s.io/v1beta1"), range(25)),
+    **dict.fromkeys(("autoscaling/v2beta2", "flowcontrol.apiserver.k8s.io/v1beta1"), range(26)),
+    "flowcontrol.apiserver.k8s.io/v1beta2": range(29),
+    "flowcontrol.apiserver.k8s.io/v1beta3": range(32),
+    "resource.k8s.io/v1": range(34, 1000),
+}
+"""The minor versions that serve Kubernetes' long-standing kinds in these API versions."""
 _NEWER_DIFFERENCES = (
     "Known differences from 1.37: VolumeBinding scores free storage, a node that lacks a CSI driver can be rejected, "
     "resized pods and image volumes are counted differently, gated pods keep nominations, and messages are reworded."
@@ -93,6 +110,11 @@ def parse_version(text: str) -> tuple[int, int]:
     if (match := _VERSION.fullmatch(text.strip())) is None:
         raise Invalid(f"{text[:40]!r} is not a Kubernetes version such as 1.36 or 1.36.3")
     return int(match[1]), int(match[2]) if match[2] else RECORDED_PATCHES.get(int(match[1]), 0)
+
+
+def is_api_served(api_version: str, version: str) -> bool:
+    """Return False if `LIMITED_APIS` rules out the API version for this Kubernetes version."""
+    return api_version not in LIMITED_APIS or parse_version(version)[0] in LIMITED_APIS[api_version]
 
 
 def normalize_version(text: str) -> str:

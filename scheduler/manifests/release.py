@@ -10,10 +10,12 @@ from scheduler.engine.analysis.what_if.question import Release
 from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.errors import Invalid
 from scheduler.engine.labels import label_selector
-from scheduler.engine.objects import CLUSTER_SCOPED, LabelSelector, ObjectKey, select_kinds
+from scheduler.engine.objects import CLUSTER_SCOPED, LabelSelector, ObjectKey, merge_patch, select_kinds
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.kinds import get_kind, identify_manifest
 from scheduler.engine.objects.patch import strip_identity
+from scheduler.engine.validation.api_versions import NAMESPACED
+from scheduler.engine.validation.creation import validate_new_object
 from scheduler.manifests import kinds
 from scheduler.manifests.check import format_validation_error, validate_manifest
 from scheduler.manifests.custom_resources import is_custom_resource, reduce_custom_resource
@@ -118,7 +120,12 @@ class _ReleaseReader(Reader):
                 whole = value | {"apiVersion": version, "metadata": metadata | names}
                 reduced = reduce_custom_resource(whole, keeps_templates=True)
                 other |= {"metadata": reduced["metadata"], "spec": read_field(reduced.get("spec"), Manifest, {})}
-            self.others.append(other)
+            elif kind == "CustomResourceDefinition":
+                other["spec"] = {"group": names["name"].partition(".")[2]}
+            elif NAMESPACED.get(kind) == version and not item.faults:
+                for error in validate_new_object(kind, value):
+                    self._add_error(item, str(error), error.path, f"{kind} {names['name']}")
+            self.others.append(other | {"metadata": merge_patch(_select_metadata(metadata), other["metadata"])})
         super()._object(action, item)
 
     def _keep_reduced(self, action: Action, kind: str, item: Item) -> bool:
@@ -140,6 +147,13 @@ class _ReleaseReader(Reader):
         for violation in () if entry.is_wrong else _check_template(entry.kind, entry.manifest):
             self._add_error(entry, format_validation_error(violation), violation.path, about(key))
         super()._judge(key, entry, {*classes, entry.needs_class})
+
+
+def _select_metadata(metadata: Manifest) -> Manifest:
+    """Return the labels and Helm's annotations, which decide when an object is sent and which webhooks see it."""
+    labels, annotations = (read_field(metadata.get(field), Manifest, {}) for field in ("labels", "annotations"))
+    helm = {key: str(text) for key, text in annotations.items() if key.startswith("helm.sh/")}
+    return {"labels": {key: str(text or "") for key, text in labels.items()}, "annotations": helm}
 
 
 def _check_template(kind: str, manifest: Manifest) -> list[Invalid]:

@@ -6,6 +6,7 @@ import json
 import pytest
 
 from scheduler import services
+from scheduler.engine.objects.kinds import STORED_KINDS
 from scheduler.engine.settings import Settings
 from scheduler.models import Cluster, Event
 from scheduler.models.mirror import Mirror
@@ -93,7 +94,8 @@ def test_a_forbidden_list_follows_a_mirror_into_branches_exports_and_dumps(
     assert "poddisruptionbudgets.policy" in admin_client.get("/c/branch/problems/").content.decode()
     assert run(capsys, "import_cluster", "hidden", "-f", download, "--anonymise").status == 0
     lists = json.loads(download.read_text())["podium"]["coverage"]["lists"]
-    del lists["events"]  # anonymising drops them
+    for name in ("events", *(kind.resource for kind in STORED_KINDS if kind.is_for_admission)):
+        del lists[name]  # anonymising drops them
     assert json.loads(run(capsys, "export_cluster", "hidden", "-o", "json").out)["podium"]["coverage"]["lists"] == lists
 
 

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from scheduler.engine.objects.kinds import STORED_KINDS
 from scheduler.manifests.demo import demo_manifests, rollout_manifests
 from scheduler.manifests.fields import kinds, refused_fields, type_of, unknown_fields
 from scheduler.manifests.kinds import API_VERSIONS, STORED
@@ -85,6 +86,7 @@ def test_the_table_has_every_kind_that_is_stored() -> None:
     unread |= {
         ("autoscaling", "HorizontalPodAutoscaler"),
         ("metrics.k8s.io", "PodMetrics"),
+        *((kind.group, kind.name) for kind in STORED_KINDS if kind.is_for_admission),
     }  # the scheduler ignores them
     assert {(version.rpartition("/")[0], kind) for version, kind in kinds()} - {("", "PodTemplate")} == STORED - unread
 

@@ -11,6 +11,8 @@ class RejectionCode(StrEnum):
     LIMIT_RANGE = "limit-range"
     NO_PRIORITY_CLASS = "no-priority-class"
     POD_SECURITY = "pod-security"
+    WEBHOOK_DOWN = "webhook-down"
+    WEBHOOK_MAY_MATCH = "webhook-may-match"
     OTHER = "other"
 
 

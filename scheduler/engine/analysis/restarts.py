@@ -25,7 +25,7 @@ from scheduler.engine.state.owners import MANAGED, controller_of
 
 MAX_WORKLOADS, MAX_PODS = 60, 20
 """How many workloads are restarted on a copy of the cluster, and how many pods of each."""
-_POLICY_KINDS = ("Namespace", "LimitRange", "ResourceQuota")
+_POLICY_KINDS = ("Namespace", "LimitRange", "ResourceQuota", "ServiceAccount")
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,9 +81,7 @@ class _Change:
         }
 
     def check_admission(self) -> Iterator[Stranded]:
-        """Yield the workloads whose pods a changed namespace, LimitRange or quota refuses, however much room there
-        is.
-        """
+        """Yield the workloads whose pods a changed policy or ServiceAccount refuses, however much room there is."""
         for namespace in sorted({key[1] or key[2] for key in self.keys if key[0] in _POLICY_KINDS}):
             pods = filter(is_active, cast(list[Pod], self.after.list_namespace("Pod", namespace)))
             for key in dict.fromkeys(filter(None, map(controller_of, pods))):

@@ -28,6 +28,7 @@ from scheduler.engine.objects import (
     key_of,
 )
 from scheduler.engine.objects.base import Manifest, get_key, namespace_of, read_field
+from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.objects import add, create_resource_claims
 from scheduler.engine.state.pod_security import check_pod_security
 from scheduler.engine.state.policies import Policies
@@ -137,6 +138,7 @@ def admit_pod(state: SimulationState, policies: Policies, manifest: Manifest) ->
         admitted = admit("Pod", manifest, build_admission_context(state))
     except Invalid as error:
         raise Rejected(f"Pod {name!r} is invalid: {error}", code=get_rejection_code(error)) from error
+    check_dependencies(state, admitted)
     _check_policies(state, policies, admitted)
     return admitted
 

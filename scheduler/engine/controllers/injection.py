@@ -1,5 +1,7 @@
 """Detects what admission webhooks added to a workload's pods, such as sidecars, and adds it to its new pods too."""
 
+import re
+
 import msgspec
 
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, PodSpec, Workload
@@ -13,6 +15,8 @@ ANNOTATION = "podium.dev/injected"
 
 _CONTAINERS = ("containers", "initContainers")
 _WHOLE_FIELDS = ("affinity", "topologySpreadConstraints", "overhead")
+_LIMIT_RANGER = "kubernetes.io/limit-ranger"
+_DEFAULTED = re.compile(r"([^:;]+) (request|limit) for (?:init )?container ([^\s;]+)")
 
 
 def find_injected(pod: Pod, expected: Pod) -> Manifest:
@@ -40,6 +44,39 @@ def find_injected(pod: Pod, expected: Pod) -> Manifest:
             if known.keys() <= found.keys():
                 injected[field] = [one for name, one in found.items() if one != known.get(name)]
     return {field: value for field, value in injected.items() if value}
+
+
+def is_resized(pod: Pod) -> bool:
+    """Return whether a pod's spec has changed since its creation, other than by a VerticalPodAutoscaler."""
+    return (pod.metadata.generation or 1) > 1 and not any(key.startswith("vpa") for key in pod.annotations)
+
+
+def reset_resources(pod: Pod, expected: Pod, *, knows_limit_ranges: bool) -> Pod:
+    """Return the pod with the amounts of `expected` where its own come from a resize or an earlier LimitRange.
+
+    A replacement inherits neither, so they must not be taken for a webhook's work.
+    """
+    defaulted = _DEFAULTED.findall(pod.annotations.get(_LIMIT_RANGER, "")) if knows_limit_ranges else []
+    if not defaulted and not is_resized(pod):
+        return pod
+    spec, stated = msgspec.to_builtins(pod.spec), msgspec.to_builtins(expected.spec)
+    own = {
+        container["name"]: container.get("resources", {})
+        for field in _CONTAINERS
+        for container in stated.get(field, ())
+    }
+    for container in (container for field in _CONTAINERS for container in spec.get(field, ())):
+        if (resources := own.get(container["name"])) is None:
+            continue
+        if is_resized(pod):
+            container["resources"] = resources
+            continue
+        for names, side, _ in (entry for entry in defaulted if entry[2] == container["name"]):
+            reset = set(names.replace(",", " ").split())
+            amounts = container.setdefault("resources", {}).get(f"{side}s", {})
+            kept = {name: amount for name, amount in amounts.items() if name not in reset}
+            container["resources"][f"{side}s"] = resources.get(f"{side}s", {}) | kept
+    return msgspec.structs.replace(pod, spec=msgspec.convert(spec, PodSpec))
 
 
 def select_sidecars(injected: Manifest, expected: Pod) -> Manifest:

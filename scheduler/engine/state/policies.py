@@ -18,6 +18,7 @@ from scheduler.engine.values.requests import add_requests
 
 CONSUMERS = ("Pod", "PersistentVolumeClaim")
 GRACE_US = 30 * SECOND_US  # the default terminationGracePeriodSeconds
+QUOTA_RELEASE_US = GRACE_US + 300 * SECOND_US  # a quota notices the end of a grace period only at its next resync
 
 
 class Policies:
@@ -93,9 +94,13 @@ class Policies:
         return quotas
 
     def _is_stuck(self, one: Consumer) -> bool:
-        """Return whether the object is a pod still terminating after its grace period, as on an unreachable node."""
+        """Return whether the object is a pod that has been terminating for too long to count, as on a lost node."""
         deleted = one.metadata.deletion_timestamp
-        return isinstance(one, Pod) and deleted is not None and from_rfc3339(deleted) + GRACE_US < self._state.now_us
+        return (
+            isinstance(one, Pod)
+            and deleted is not None
+            and from_rfc3339(deleted) + QUOTA_RELEASE_US < self._state.now_us
+        )
 
 
 def find_forbidden(state: SimulationState, unapplied: Iterable[ObjectKey]) -> dict[ObjectKey, str]:

@@ -16,11 +16,15 @@ def load(objects, configuration=None):
     return simulation
 
 
+def read(manifests):
+    text = json.dumps({"apiVersion": "v1", "kind": "List", "items": manifests})
+    return read_release([Source("release.json", content=text.encode())])
+
+
 def ask(objects, kind, manifest=None, config=None, **fields):
     """Tries one seed, unless `seeds` says otherwise. Also checks that the source is not changed."""
     if manifest is not None:
-        text = json.dumps({"apiVersion": "v1", "kind": "List", "items": manifest})
-        fields["release"] = read_release([Source("release.json", content=text.encode())])
+        fields["release"] = read(manifest)
     simulation = load(objects, config)
     before = simulation.seq, dict(simulation.pods), list(simulation.objects("Node"))
     result = Analysis(simulation, Question(kind, **{"seeds": 1, **fields})).answer()

@@ -179,15 +179,16 @@ def test_a_change_to_an_immutable_field_is_refused():
     assert "spec.selector: field is immutable" in ask(full_node(), "apply", [changed]).blockers[0].cause
 
 
-def test_a_rollout_that_must_move_a_disk_while_the_old_pod_runs_is_unknown():
+@pytest.mark.parametrize(("fields", "verdict"), [({}, "fails"), (rolling(1, 1), "ok")])
+def test_a_rollout_can_move_a_disk_only_if_the_old_pod_goes_first(fields, verdict):
     disk = {"csi": {"driver": "disk.example.com", "volumeHandle": "1"}}
     objects = [
         *zoned_nodes(),
         *volume_and_claim("data", "abc", disk),
         *running(deployment("web", 1, "3", **mounting("data")), "a1"),
     ]
-    result = ask(objects, "apply", [deployment("web", 1, "3", image="app:2", **mounting("data"))])
-    assert (result.verdict, "Multi-Attach" in result.unknowns[0]) == ("unknown", True)
+    result = ask(objects, "apply", [deployment("web", 1, "3", image="app:2", fields=fields, **mounting("data"))])
+    assert (result.verdict, "Multi-Attach" in find(result, "web").cause) == (verdict, verdict == "fails")
 
 
 def test_pods_that_the_cluster_refuses_for_an_unknown_reason_are_not_assumed_to_run():

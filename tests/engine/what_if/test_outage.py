@@ -66,7 +66,7 @@ def test_a_statefulset_pod_is_not_replaced_and_a_daemonset_pod_does_not_matter()
     [
         ("a", None, ("fails", "down", 1, 0)),
         ("ab", None, ("ok", "recovers", 1, 1)),
-        ("ab", {"csi": {"driver": "disk.example.com", "volumeHandle": "1"}}, ("unknown", "unknown", 1, 1)),
+        ("ab", {"csi": {"driver": "disk.example.com", "volumeHandle": "1"}}, ("fails", "down", 1, 0)),
     ],
 )
 def test_a_volume_decides_where_a_pod_can_recover(zones, source, expected):

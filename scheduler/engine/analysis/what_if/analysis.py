@@ -38,8 +38,7 @@ SOLVERS: dict[Kind, Solver] = {
 }
 SEEDS, LARGE_SEEDS = 5, 3
 _ALWAYS_ASSUMED = (
-    "New pods become ready, and no pod finishes meanwhile. Admission webhooks and policies accept them, and volumes "
-    "that wait for their first consumer are provisioned."
+    "New pods become ready, and no pod finishes meanwhile. Volumes that wait for their first consumer are provisioned."
 )
 
 

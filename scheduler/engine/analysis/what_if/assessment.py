@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from scheduler.engine.analysis.operators import describe_replacements
 from scheduler.engine.analysis.what_if import unknowns
+from scheduler.engine.analysis.what_if.admission.pods import list_unchecked, review_new_pods
 from scheduler.engine.analysis.what_if.allocation import compare_allocation
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.result import (
@@ -67,7 +68,8 @@ class Assessment:
     `lost`: nodes whose pods stopped. `excused`: pods that need no replacement. `required`: workloads that must run
     completely, whatever they did before, each with its status if it does. `causes`: failure reasons that the analysis
     already knows. `failures`: workloads that fail although their counts are right. `not_checked`: short noun phrases
-    for the line under the verdict.
+    for the line under the verdict. `webhooks`: the names of those that are assumed to accept a request.
+    `server_judged`: the objects, with their pods, on which a dry run on the API server has decided.
     """
 
     def __init__(self, baseline: Baseline, run: Run, group_by: str = "") -> None:
@@ -84,13 +86,20 @@ class Assessment:
         self.unknowns: list[str] = []
         self.assumptions: list[str] = []
         self.not_checked: list[str] = []
+        self.server_judged: set[ObjectKey] = set()
+        self.webhooks: list[str] = []
         self.counts: dict[ObjectKey, WorkloadSummary] = {}
         self._doubted = 0
+        self._admission_doubts: dict[ObjectKey, str] = {}
         self._rejected: dict[str, str] = {}
 
     def find_controller(self, pod: Pod) -> ObjectKey:
         """Return the key under which a pod of the run is counted, even if the run has deleted its owners."""
         return find_pod_controller(self.run.after, pod, self.run.before)
+
+    def may_be_refused(self, pod: Pod) -> bool:
+        """Return whether `finish` found that this new pod would, or might, not be admitted or started."""
+        return pod.key in self._rejected or self.find_controller(pod) in self._admission_doubts
 
     def format_workload(self, controller: ObjectKey) -> str:
         return format_key(find_top_owner(self.run.after, controller, self.run.before))
@@ -99,6 +108,7 @@ class Assessment:
         run, state = self.run, self.run.after
         snapshot = state.cluster.peek_snapshot()  # held, so that all checks share it
         self._rejected = self._find_rejected_pods()
+        self._review_admission()
         disrupted, placed = self._group(run.disrupted.values()), self._group(run.list_placed())
         self._count_changed_workloads(disrupted)
         workloads, moves = [], []
@@ -164,7 +174,9 @@ class Assessment:
         run, found = self.run, {}
         down = {node.name for node in list_nodes(run.after) if is_down(node)}
         for pod in run.list_placed():
-            if pod.node_name in down:
+            if cause := run.explain_attaching(pod):
+                found[pod.key] = cause
+            elif pod.node_name in down:
                 found[pod.key] = f"{pod.key} is assigned to {pod.node_name}, which is not ready."
             elif pod.node_name in self.cordoned and not is_node_bound(pod):
                 why = "tolerates the cordon" if pod.key in run.bound else "has spec.nodeName"
@@ -172,6 +184,31 @@ class Assessment:
             elif pod.key not in run.bound and (reason := _check_kubelet_admission(run.after, pod)):
                 found[pod.key] = f"spec.nodeName bypasses the scheduler, and {pod.node_name} {reason}."
         return found
+
+    def _review_admission(self) -> None:
+        """Discount the new pods that a policy or webhook would refuse, and note what is taken for granted."""
+        run = self.run
+        for pods, review in review_new_pods(run):
+            key, cause = self.find_controller(pods[-1]), f"The API server refuses its pods: {review.refusal}."
+            if find_top_owner(run.after, key) in self.server_judged or key in self.deleted:
+                continue
+            self.webhooks += review.webhooks
+            if review.refusal and self.required.get(key) == "updated":
+                self.failures[key] = cause  # its old pods would stay
+            elif review.refusal:
+                self._rejected |= dict.fromkeys((pod.key for pod in pods), cause)
+            elif review.doubt:
+                self._admission_doubts[key] = review.doubt
+        if self.webhooks:
+            names = list_some(sorted(set(self.webhooks)), 10)
+            self.assumptions.append(
+                f"These admission webhooks are assumed to answer, and to accept everything: {names}."
+            )
+            self.not_checked.append("what admission webhooks answer")
+        if run.bound or self.required:
+            self.not_checked.append("whether new pods start (images, ConfigMaps, Secrets)")
+        if (run.bound or self.not_checked) and not self.server_judged:
+            self.not_checked += list_unchecked(run.before)
 
     def _judge(
         self, key: ObjectKey, before: WorkloadSummary, after: WorkloadSummary, disrupted: list[Pod], placed: list[Pod]
@@ -201,7 +238,7 @@ class Assessment:
             return result
         doubts = [doubt, *(unknowns.doubt_controller(state, pod) for pod in moved[:1] if not excused)]
         if placed or key in self.required:
-            doubts += [self.baseline.doubts.get(key, "")]
+            doubts += [self.baseline.doubts.get(key, ""), self._admission_doubts.get(key, "")]
             samples = placed if self.run.shared_claims else placed[-1:]
             doubts += [text for pod in samples for text in unknowns.doubt_placement(self.run, pod)]
         if doubt := next(filter(None, doubts), ""):
@@ -241,7 +278,9 @@ class Assessment:
             return ""
         result.cause = describe_shortfall(state, key, after)
         if not after.pending:
-            return unknowns.doubt_obstacle(state, find_creation_obstacle(state, key, after)) or self._doubt_ignored(key)
+            obstacle = find_creation_obstacle(state, key, after)
+            doubt = unknowns.doubt_obstacle(state, obstacle) or unknowns.doubt_new_webhook(self.run, obstacle)
+            return doubt or self._doubt_ignored(key)
         self._doubted += 1
         pod = _choose_pending(state, after)
         if self._doubted > MAX_DOUBTED and has_matching_profile(state, pod):

@@ -31,12 +31,15 @@ from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import disruption
+from scheduler.engine.state.listing import is_listed
 from scheduler.engine.state.owners import MANAGED, controller_of, is_orphan
 from scheduler.engine.state.policies import Policies
 
 LARGE_PODS = 2_000
 """Above this, work is batched: cycles take no virtual time, and nodes are drained or evicted in groups."""
 BASE_STEPS, STEPS_PER_POD = 50_000, 20
+RESTORED = "podium.dev/restored"
+"""Marks a PriorityClass that the input lacks, and that was rebuilt from its pods."""
 _LIMITING_KINDS = ("PodDisruptionBudget", "ResourceQuota", "LimitRange", "CSINode")
 
 
@@ -121,7 +124,8 @@ class Baseline:
         samples: dict[ObjectKey, Pod] = {}
         for pod in filter(is_active, list(state.pods.values())):
             if owner := controller_of(pod):
-                samples[owner] = pod if pod.node_name else samples.get(owner, pod)
+                is_typical = pod.node_name and not injection.is_resized(pod)
+                samples[owner] = pod if is_typical else samples.get(owner, pod)
                 if disruption.is_ready(state, pod) and not _has_ready_condition(pod):
                     mark_ready(state, pod)  # controllers would take it for unavailable, and replace it at once
         self._restore_priority_classes()
@@ -135,12 +139,14 @@ class Baseline:
         run.change("configure", body={"configuration": state.configuration, "settings": settings})
 
     def _restore_priority_classes(self) -> None:
-        """Create the PriorityClasses that pods use but the input lacks, so that replacement pods pass admission."""
+        """Create the PriorityClasses that pods use, unless the input shows that they have been deleted."""
+        if is_listed(self.state, "PriorityClass"):
+            return
         classes = {pod.spec.priority_class_name: pod for pod in self.state.pods.values()}
         for name, pod in classes.items():
             if name and name not in SYSTEM_PRIORITIES and self.state.cluster.get("PriorityClass", "", name) is None:
                 manifest: dict[str, Any] = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass"}
-                manifest |= {"metadata": {"name": name}, "value": pod.priority}
+                manifest |= {"metadata": {"name": name, "annotations": {RESTORED: "true"}}, "value": pod.priority}
                 policy = pod.spec.preemption_policy
                 self.run.add("PriorityClass", manifest | ({"preemptionPolicy": policy} if policy else {}))
                 self.assumptions.append(f"PriorityClass {name} is not in the input. Its pods' priority is used.")
@@ -155,6 +161,12 @@ class Baseline:
             if (expected := build_sample_pod(state, owner)) is None:
                 continue
             top = find_controller(state, owner)
+            if injection.is_resized(pod) and injection.requests_more(pod, expected):
+                self.assumptions.append(f"{pod.key} was resized in place. A replacement gets its template's requests.")
+            knows_ranges = bool(state.list_namespace("LimitRange", owner[1])) or is_listed(
+                state, "LimitRange", owner[1]
+            )
+            pod = injection.reset_resources(pod, expected, knows_limit_ranges=knows_ranges)
             found = injection.find_injected(pod, expected)
             if owner[0] == "DaemonSet":
                 found.pop("affinity", None)

@@ -57,6 +57,7 @@ class _BudgetCheck:
         return pod.key not in run.bound_us or not (
             pod.key not in run.bound
             or assessment.baseline.doubts.get(assessment.find_controller(pod))
+            or assessment.may_be_refused(pod)
             or unknowns.doubt_controller(run.after, pod)
             or any(unknowns.doubt_placement(run, pod))
         )

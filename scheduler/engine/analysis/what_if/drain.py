@@ -150,6 +150,10 @@ def _doubt_eviction(baseline: Baseline, api: EvictionApi, pod: Pod) -> Iterator[
         if doubt := baseline.budget_doubts.get(get_key(disruption.KIND, budget)):
             yield doubt
         if (reports := list_waiting_containers(pod)) and reports[0].reason.endswith("BackOff"):
+            covered = disruption.PodIndex(baseline.state).select(budget)
+            is_always_allowed = budget.spec.unhealthy_pod_eviction_policy == "AlwaysAllow"
+            if is_always_allowed and not any(disruption.is_ready(baseline.state, other) for other in covered):
+                continue
             yield (
                 f"{pod.key} is in {reports[0].reason}. If its replacement is too, PodDisruptionBudget {budget.name} "
                 "allows fewer evictions than simulated."

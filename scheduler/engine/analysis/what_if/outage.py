@@ -27,7 +27,7 @@ from scheduler.engine.analysis.what_if.result import (
     WorkloadResult,
     merge_by_owner,
 )
-from scheduler.engine.analysis.what_if.run import Run, needs_copy
+from scheduler.engine.analysis.what_if.run import NOT_READY, Run, needs_copy
 from scheduler.engine.analysis.what_if.solver import Part, Solver, Task
 from scheduler.engine.analysis.what_if.switchover import switch_primaries
 from scheduler.engine.clock import SECOND_US, to_rfc3339
@@ -41,7 +41,7 @@ from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.owners import controller_of, is_orphan
-from scheduler.engine.state.policies import GRACE_US
+from scheduler.engine.state.policies import QUOTA_RELEASE_US
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.taints import NO_EXECUTE, NO_SCHEDULE, tolerates
 from scheduler.engine.volumes.zones import OLD_REGION, REGION
@@ -55,7 +55,6 @@ MAX_WAIT_SECONDS = 30 * 86_400
 MAX_SEPARATE_NODES = 20
 _EXCLUDED = "node.kubernetes.io/exclude-disruption"
 _BUDGETS_HOLD = "Each stays within its disruption budget, which --within-budget accepts."
-_NOT_READY = {"conditions": [{"type": "PodScheduled", "status": "True"}, {"type": "Ready", "status": "False"}]}
 
 
 @dataclass
@@ -207,13 +206,13 @@ def _play(run: Run, names: list[str], timetable: _Timetable, removable: set[str]
             seconds = timetable.evictions[key] - timetable.taints[pod.node_name] + taints[pod.node_name]
             moments[seconds][1].append(pod)
         if not together or key not in timetable.evictions:
-            run.change("patch", get_key("Pod", pod), {"status": _NOT_READY})
+            run.change("patch", get_key("Pod", pod), {"status": NOT_READY})
     run.change("pause")
     for seconds, (tainted, evicted) in sorted(moments.items()):
         run.wait_until(start_us + seconds * SECOND_US)
         for name in tainted:
             _taint(run, name, [NO_SCHEDULE, NO_EXECUTE])
-        fields: dict[str, Any] = {"metadata": {"deletionTimestamp": to_rfc3339(run.after.now_us)}, "status": _NOT_READY}
+        fields: dict[str, Any] = {"metadata": {"deletionTimestamp": to_rfc3339(run.after.now_us)}, "status": NOT_READY}
         for pod in evicted:
             if (current := run.after.pod(pod.key)) is None or current.uid != pod.uid:
                 continue
@@ -224,8 +223,8 @@ def _play(run: Run, names: list[str], timetable: _Timetable, removable: set[str]
                 if needs_copy(run.after, pod) and not _is_stateful(pod):
                     run.replace_pod(pod, f"{pod.name[:240]}-replacement")
     run.settle()
-    if len(run.after.work.failures):  # a quota stops counting a terminating pod after its grace period
-        run.wait_until(run.after.now_us + 2 * GRACE_US)
+    if len(run.after.work.failures):  # a quota stops counting a terminating pod only much later
+        run.wait_until(run.after.now_us + QUOTA_RELEASE_US + SECOND_US)
         run.settle()
 
 

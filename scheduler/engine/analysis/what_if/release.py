@@ -70,7 +70,7 @@ class Installation:
         """Run the last hooks, and check that the rollouts have finished."""
         if not self._is_stopped:
             self._run_hooks("post")
-        check_rollouts(self._assessment, self._release)
+        check_rollouts(self._assessment, self._release, self._tool)
 
     # --- hooks --------------------------------------------------------------------------------------------------------
 
@@ -214,6 +214,7 @@ class Installation:
         assessment.blockers += [Finding(*answer.key, answer.refusal) for answer in answers if answer.refusal]
         assessment.unknowns += [f"{format_key(answer.key)}: {answer.doubt}" for answer in answers if answer.doubt]
         assessment.not_checked += [f"a dry run of {answer.unchecked}" for answer in answers if answer.unchecked]
+        assessment.server_judged = {answer.key for answer in answers if not (answer.doubt or answer.unchecked)}
         if answers:
             assessment.assumptions.append(
                 "The API server tried each object by itself, and sample pods under the user's identity, "

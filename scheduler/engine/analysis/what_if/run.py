@@ -4,7 +4,7 @@ import zlib
 from collections.abc import Callable, Iterable
 from functools import cached_property
 from operator import attrgetter
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal, TypeAlias, cast
 
 import msgspec
 
@@ -26,10 +26,10 @@ from scheduler.engine.commands import (
 from scheduler.engine.controllers.creation import MAX_PODS
 from scheduler.engine.controllers.dispatch import mark_ready
 from scheduler.engine.controllers.initialization import build_add_commands
-from scheduler.engine.controllers.volumes import CLAIM
+from scheduler.engine.controllers.volumes import CLAIM, VOLUME
 from scheduler.engine.events import CycleFinished, Event, ObjectAdded, ObjectDeleted
 from scheduler.engine.formatting import count
-from scheduler.engine.objects import ObjectKey, Pod, key_of, merge_patch
+from scheduler.engine.objects import ObjectKey, PersistentVolume, PersistentVolumeClaim, Pod, key_of, merge_patch
 from scheduler.engine.objects.base import get_key, namespace_of
 from scheduler.engine.objects.kinds import Kind
 from scheduler.engine.objects.patch import reset_pod
@@ -39,7 +39,8 @@ from scheduler.engine.queue.heap import Heap
 from scheduler.engine.simulation.driver import Budget, Decide, Driver, RunOutcome, Wait
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import objects
-from scheduler.engine.state.attachments import ClaimUsers
+from scheduler.engine.state.attachments import ClaimUsers, SharedClaim, describe_conflict
+from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.parts import Departures
 from scheduler.engine.state.pod_security import keep_security_defaults
@@ -53,6 +54,7 @@ Action = Literal["add", "update", "patch", "delete", "recreate", "initialize", "
 
 SMALLEST_FIRST, LARGEST_FIRST = 1, 2
 """The seeds that order pods by size. Higher ones shuffle them, and seed 0 is the plain simulation."""
+NOT_READY = {"conditions": [{"type": "PodScheduled", "status": "True"}, {"type": "Ready", "status": "False"}]}
 _OWNER_LEVELS = 3  # UnitedDeployment, Deployment, ReplicaSet
 _REPORT_EVERY = 200
 _NO_KEY = ("", "", "")
@@ -78,8 +80,9 @@ class Run(SettlingRun):
     """A dry run for a what-if analysis, which applies changes, runs until the cluster settles, and records its steps.
 
     `disrupted`: pods that were evicted, preempted or lost, as they were. `victims`: the preemptor of each. `bound_us`:
-    when each pod got its node. `shared_claims`: by pod and claim, a pod on another node that kept its volume attached
-    when the first was bound. `events` is filled only with `keep_events`. Without `awaits_replicas`, a ReplicaSet's
+    when each pod got its node. `shared_claims`: by pod and claim, a pod on another node that may have kept its volume
+    attached when the first was bound; where that is certain, the pod stays unready instead.
+    `events` is filled only with `keep_events`. Without `awaits_replicas`, a ReplicaSet's
     pod counts as ready once it is bound, and its controllers are not notified. `stop_reason`: why the run was not
     started, if `check_demand` stopped it.
     """
@@ -110,6 +113,7 @@ class Run(SettlingRun):
         self._evicted: dict[str, Pod] = {}  # as they were then: their labels may have changed during the run
         self._gone: list[tuple[Pod, str]] = []
         self._pinned: list[str] = []
+        self._attaching: dict[str, SharedClaim] = {}
         self._claim_users = ClaimUsers(self.after)
         keep_security_defaults(self.after)
         self.after.seed += seed
@@ -263,6 +267,8 @@ class Run(SettlingRun):
         while self._pinned:
             if pod := state.pod(self._pinned.pop()):
                 mark_ready(state, pod)
+        if self._attaching:
+            self._attach_volumes()
         while self._gone:
             pod, cause = self._gone.pop(0)
             for name, is_ephemeral in iter_claim_names(pod) if cause != "rescheduled" else ():
@@ -271,6 +277,38 @@ class Run(SettlingRun):
             is_replaced = cause == "preempted" or (cause == "evicted" and not is_node_bound(pod))
             if is_replaced and needs_copy(state, pod) and not pod.is_terminating and pod.key not in state.pods:
                 self.replace_pod(pod, pod.name)
+
+    def _attach_volumes(self) -> None:
+        """Keep each pod unready while its volume is attached to another node, and start it once that is free."""
+        state = self.after
+        for key, shared in list(self._attaching.items()):
+            pod, other = state.pod(key), state.pod(shared.other.key)
+            if pod is None or pod.uid != shared.pod.uid:
+                del self._attaching[key]
+            elif other is not None and other.uid == shared.other.uid:
+                if is_ready(state, pod) or state.work.readying.get_due_us(key) is not None:
+                    objects.patch(state, "Pod", pod, {"status": NOT_READY})
+            elif conflicts := self._find_conflicts(pod):
+                self._attaching[key] = conflicts[0]
+            else:
+                del self._attaching[key]
+                mark_ready(state, pod)
+
+    def _find_conflicts(self, pod: Pod) -> list[SharedClaim]:
+        found = self._claim_users.find_shared(pod)
+        return [shared for shared in found if shared.is_conflict and shared.other.key not in self._attaching]
+
+    def _is_certain(self, shared: SharedClaim) -> bool:
+        """Return whether the input shows that the volume needs attaching, and that its user is not about to end."""
+        claim = cast(PersistentVolumeClaim, self.after.cluster.get(CLAIM, namespace_of(shared.pod), shared.claim))
+        volume = cast(PersistentVolume, self.after.cluster.get(VOLUME, "", claim.spec.volume_name or ""))
+        driver = self.after.cluster.get("CSIDriver", "", str((volume.spec.csi or {}).get("driver")))
+        is_ending = (other := self.before.pod(shared.other.key)) is not None and other.is_terminating
+        return not is_ending and bool(driver or self.before.cluster.get(VOLUME, "", volume.name))
+
+    def explain_attaching(self, pod: Pod) -> str:
+        """Return why the pod still waits for its volume, or ""."""
+        return describe_conflict(shared.claim, shared.other.key) if (shared := self._attaching.get(pod.key)) else ""
 
     def _record(self, events: Iterable[Event]) -> None:
         events = list(events)
@@ -304,8 +342,11 @@ class Run(SettlingRun):
             self.after.work.readying.remove(key)
         if pod.spec.volumes:
             self._claim_users.add(pod)
-            conflicts = (shared for shared in self._claim_users.find_shared(pod) if shared.is_conflict)
-            self.shared_claims |= {(key, shared.claim): shared.other.key for shared in conflicts}
+            for shared in self._find_conflicts(pod):
+                if self._is_certain(shared):
+                    self._attaching[key] = shared
+                else:
+                    self.shared_claims[key, shared.claim] = shared.other.key
 
     def list_placed(self) -> list[Pod]:
         """Return each pod that got a node during the run, as it was then, even if it has been deleted since."""

@@ -7,7 +7,7 @@ from typing import cast
 from scheduler.engine.admission.rejections import RejectionCode
 from scheduler.engine.analysis.diagnosis.root_causes import find_absent_kinds, find_blockers
 from scheduler.engine.analysis.operators import find_pod_operator
-from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.baseline import RESTORED, Baseline
 from scheduler.engine.analysis.what_if.run import Run, needs_copy
 from scheduler.engine.analysis.workloads import Obstacle
 from scheduler.engine.formatting import join_words, list_some
@@ -20,8 +20,11 @@ from scheduler.engine.objects import (
 )
 from scheduler.engine.objects.base import get_controller, namespace_of, read_field
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.attachments import describe_conflict
+from scheduler.engine.state.listing import is_listed
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.state.owners import MANAGED, controller_of
+from scheduler.engine.state.webhooks import explain_failing_call, list_webhooks
 from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.volumes.claims import iter_claim_names
 
@@ -56,9 +59,22 @@ def doubt_features(state: Simulation, pod: Pod) -> str:
 
 def doubt_obstacle(state: Simulation, obstacle: Obstacle | None) -> str:
     """Return why pods that cannot be created here may well be created in the cluster, or ""."""
-    if obstacle and obstacle.code is RejectionCode.NO_PRIORITY_CLASS and not any(state.objects("PriorityClass")):
-        return "The input has no PriorityClass objects, and its pods name one."
-    return ""
+    if obstacle and obstacle.code is RejectionCode.WEBHOOK_MAY_MATCH:
+        return f"Its pods are refused {obstacle.cause}."
+    if obstacle is None or obstacle.code is not RejectionCode.NO_PRIORITY_CLASS or is_listed(state, "PriorityClass"):
+        return ""
+    has_classes = any(RESTORED not in found.annotations for found in state.objects("PriorityClass"))
+    return "" if has_classes else "The input has no PriorityClass objects, and its pods name one."
+
+
+def doubt_new_webhook(run: Run, obstacle: Obstacle | None) -> str:
+    """Return why pods that only a webhook from the same release holds back may well be created, or ""."""
+    if obstacle is None or obstacle.code is not RejectionCode.WEBHOOK_DOWN:
+        return ""
+    failing = [key for key, webhook in list_webhooks(run.after) if explain_failing_call(run.after, webhook)]
+    if any(run.before.cluster.get(*key) for key in failing):
+        return ""
+    return f"Its pods start only if they are created before the release's webhook is registered: {obstacle.cause}."
 
 
 def doubt_controller(state: Simulation, pod: Pod) -> str:
@@ -90,10 +106,7 @@ def doubt_placement(run: Run, pod: Pod) -> Iterator[str]:
         yield f"Pods in its namespace use a {unchecked.name}, which is not in the input and may change its pods."
     for name, _ in iter_claim_names(pod, ephemeral=False) if run.shared_claims else ():
         if other := run.shared_claims.get((pod.key, name)):
-            yield (
-                f"Its ReadWriteOnce claim {name} is still attached to the node of {other}. The new pod is scheduled, "
-                "but cannot start until that pod is gone (Multi-Attach error)."
-            )
+            yield describe_conflict(name, other)
 
 
 def doubt_storage_capacity(run: Run) -> Iterator[str]:

@@ -36,7 +36,7 @@ def evaluate_selector(expression: str, device: PublishedDevice) -> bool | str:
 
     Raises NotSimulated.
     """
-    used = _compile(expression)[1]
+    used = compile_expression(expression)[1]
     fields = [
         {name: value for name, value in values.items() if used is None or name.partition("/")[2] in used}
         for values in (device.attributes, device.capacity)
@@ -47,7 +47,7 @@ def evaluate_selector(expression: str, device: PublishedDevice) -> bool | str:
 
 
 @lru_cache(maxsize=256)
-def _compile(expression: str) -> tuple[Any, set[str] | None]:
+def compile_expression(expression: str) -> tuple[Any, set[str] | None]:
     """Parse a CEL selector. Return its syntax tree and the device fields that it reads, or None if they are unknown.
 
     Devices that are equal in those fields share a cached result.
@@ -73,7 +73,7 @@ def _compile(expression: str) -> tuple[Any, set[str] | None]:
 
 @lru_cache(maxsize=4096)
 def _evaluate(expression: str, device: str) -> bool | str:
-    evaluator = _BoundedEvaluator(_compile(expression)[0], Activation(functions=_FUNCTIONS), [MAX_COST])
+    evaluator = BoundedEvaluator(compile_expression(expression)[0], Activation(functions=OPERATIONS), [MAX_COST])
     try:
         result = evaluator.evaluate({"device": _build_device(*json.loads(device))})
     except NotSimulated:
@@ -112,7 +112,7 @@ def _read_attribute(attribute: Any) -> Any:
     return parse_version(value) if kind == "version" else json_to_cel(value)
 
 
-class _BoundedEvaluator(Evaluator):
+class BoundedEvaluator(Evaluator):
     """A CEL evaluator that enforces a cost limit and supports the `cel.bind` macro.
 
     Each operand costs in proportion to its size. Nested evaluators share `budget`.
@@ -123,7 +123,7 @@ class _BoundedEvaluator(Evaluator):
         self.budget = budget
 
     def sub_evaluator(self, ast: Any) -> Evaluator:
-        return _BoundedEvaluator(ast, self.activation, self.budget)
+        return BoundedEvaluator(ast, self.activation, self.budget)
 
     def member(self, tree: Any) -> Any:
         value = super().member(tree)
@@ -185,7 +185,7 @@ def _combine(deciding: bool, left: Any, right: Any) -> Any:
     return next((one for one in (left, right) if isinstance(one, CELEvalError)), CELEvalError("no such overload"))
 
 
-_FUNCTIONS: dict[str, Any] = {
+OPERATIONS: dict[str, Any] = {
     **{name: partial(_call, function) for name, function in FUNCTIONS.items()},
     "_==_": partial(_call, _are_equal),
     "_!=_": partial(_call, lambda left, right: not _are_equal(left, right)),

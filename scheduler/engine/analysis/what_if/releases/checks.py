@@ -1,39 +1,39 @@
 """Checks the objects of a release as the API server would, as far as the input allows."""
 
-from collections import Counter
-from collections.abc import Iterator
 from typing import cast
 
 import msgspec
 
 from scheduler.engine.admission.admission import admit
-from scheduler.engine.admission.quota import Consumer, Quota
+from scheduler.engine.admission.quota import Consumer
+from scheduler.engine.admission.requests import Request
 from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.question import Release
+from scheduler.engine.analysis.what_if.releases.claims import resize_claim
+from scheduler.engine.analysis.what_if.releases.contents import Contents
+from scheduler.engine.analysis.what_if.releases.quotas import check_object_quotas
+from scheduler.engine.analysis.what_if.releases.reviews import check_webhook_backends, review_object, review_others
+from scheduler.engine.analysis.what_if.releases.services import check_addresses
+from scheduler.engine.analysis.what_if.releases.starts import check_starts
+from scheduler.engine.analysis.what_if.releases.targets import check_api_versions, check_namespaces
+from scheduler.engine.analysis.what_if.releases.tools import Tool
 from scheduler.engine.analysis.what_if.result import Finding, format_key
 from scheduler.engine.analysis.what_if.unknowns import doubt_obstacle
-from scheduler.engine.analysis.workloads import (
-    Obstacle,
-)
+from scheduler.engine.analysis.workloads import Obstacle
 from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.errors import Invalid, aggregate
 from scheduler.engine.formatting import list_some
-from scheduler.engine.objects import (
-    GROUPS,
-    ObjectKey,
-    api_kind,
-    decode,
-)
-from scheduler.engine.objects.admission_policies import ResourceQuota
+from scheduler.engine.objects import ObjectKey, api_kind, decode, get_kind
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.hooks import list_hooks
+from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.policies import CONSUMERS, Policies
-from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.validation import validate_update
+from scheduler.engine.validation.creation import validate_new_object
 from scheduler.engine.validation.equivalence import are_equivalent
+from scheduler.engine.validation.immutable import find_forbidden_changes
+from scheduler.engine.validation.rules import invalid_value
 from scheduler.engine.validation.updates import validate_immutable_fields
-from scheduler.engine.values.quantity import parse
-
-_SHORT_QUOTAS = {"Service": "services", "ConfigMap": "configmaps", "Secret": "secrets"}
 
 
 def refuse(assessment: Assessment, key: ObjectKey, error: Invalid) -> None:
@@ -41,6 +41,77 @@ def refuse(assessment: Assessment, key: ObjectKey, error: Invalid) -> None:
         assessment.unknowns.append(f"{format_key(key)}: {doubt}")
     else:
         assessment.blockers.append(Finding(*key, f"The API server refuses it: {error}."))
+
+
+def check_release(assessment: Assessment, release: Release, tool: Tool) -> None:
+    """Check what concerns a release as a whole, once its run has settled."""
+    contents = Contents.from_release(assessment.run.before, release, tool)
+    if not release.server_answers:
+        assessment.not_checked.append("the API server's full validation and your permissions (--server-dry-run)")
+    check_api_versions(assessment, contents)
+    check_namespaces(assessment, contents)
+    check_object_quotas(assessment, contents)
+    review_others(assessment, contents)
+    check_webhook_backends(assessment, contents)
+    check_starts(assessment, contents)
+
+
+def check_namespace(assessment: Assessment, key: ObjectKey) -> None:
+    """Create the object's namespace if the input lacks it. `check_release` judges whether it would be there."""
+    run = assessment.run
+    if key[1] and run.after.cluster.get("Namespace", "", key[1]) is None:
+        namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": key[1]}}
+        run.add("Namespace", admit("Namespace", namespace, build_admission_context(run.after)))
+
+
+def check_creation(assessment: Assessment, key: ObjectKey, admitted: Manifest) -> None:
+    """Raise `Invalid` if the API server would refuse to create the object."""
+    state = assessment.run.after
+    namespace = state.cluster.get("Namespace", "", key[1])
+    if namespace is not None and namespace.metadata.deletion_timestamp:
+        raise Invalid(f"namespace {key[1]} is being terminated")
+    if errors := validate_new_object(key[0], admitted):
+        raise Invalid(aggregate(errors))
+    if key[0] == "Service":
+        if key[2][0].isdigit() and not state.settings.behavior.relaxed_service_names:
+            raise invalid_value("metadata.name", key[2], "a DNS-1035 label must start with a letter")
+        check_addresses(assessment, key, admitted)
+    if key[0] == "Pod":
+        check_dependencies(state, admitted)
+    review_object(assessment, key, Request(admitted))
+    if key[0] == "Job" and list_hooks(admitted):  # it is gone before the run's pods are reviewed
+        template = admitted["spec"]["template"]
+        metadata = template.get("metadata", {}) | {"namespace": key[1], "name": f"{key[2]}-0"}
+        pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": template["spec"]}
+        review_object(assessment, key, Request(admit("Pod", pod, build_admission_context(state))))
+    if key[0] in CONSUMERS and (error := Policies(state).admit(cast(Consumer, decode(key[0], admitted)))):
+        raise Invalid(error)
+
+
+def check_update(assessment: Assessment, key: ObjectKey, old: Manifest, new: Manifest) -> bool:
+    """Return whether the caller should store the update. Raise `Invalid` if the API server would refuse it."""
+    kind = key[0]
+    known = msgspec.to_builtins(decode(kind, new))
+    if kind == "UnitedDeployment" and (update_errors := validate_update(old, new)):
+        raise Invalid(aggregate(update_errors))
+    accepted = {str(error) for error in validate_new_object(kind, old)}
+    errors = [error for error in validate_new_object(kind, new) if str(error) not in accepted]
+    if errors := [*errors, *validate_immutable_fields(kind, old, new), *find_forbidden_changes(kind, old, known)]:
+        raise Invalid(aggregate(errors))
+    if kind == "Service":
+        check_addresses(assessment, key, new)
+    labels = known["metadata"].get("labels", {}).items()
+    is_same = are_equivalent(old.get("spec"), known.get("spec")) and labels <= old["metadata"].get("labels", {}).items()
+    metadata = new["metadata"] | {"namespace": key[1]}
+    sent = {"apiVersion": get_kind(kind).api_version, **new, "kind": api_kind(kind), "metadata": metadata}
+    review_object(assessment, key, Request(sent, "UPDATE", old), "if it is sent unchanged" if is_same else "")
+    if kind == "PersistentVolumeClaim":
+        resize_claim(assessment, key, old, new)
+    elif kind in ("Pod", "PersistentVolume", "Node", "ResourceClaim"):
+        _check_unchanged(assessment, key, old, known)
+    else:
+        return True
+    return False
 
 
 def _check_unchanged(assessment: Assessment, key: ObjectKey, old: Manifest, new: Manifest) -> None:
@@ -54,67 +125,5 @@ def _check_unchanged(assessment: Assessment, key: ObjectKey, old: Manifest, new:
         assessment.unknowns.append(
             f"{format_key(key)} exists, and the change to its {list_some(changed)} is not simulated."
         )
-
-
-def check_object_quotas(assessment: Assessment, release: Release) -> None:
-    """Report the object count quotas that the release exceeds. Admission already checks those of pods and claims."""
-    run = assessment.run
-    added = Counter(key[:2] for key in run.after.changes.objects if run.after.cluster.get(*key))
-    added.subtract(key[:2] for key in run.after.changes.objects if run.before.cluster.get(*key))
-    for (kind, namespace), number in sorted((+added).items()):
-        if kind not in CONSUMERS and kind in GROUPS:
-            present = len(run.before.list_namespace(kind, namespace))
-            for quota, text in _find_exceeded(run.after, namespace, GROUPS[kind][0], api_kind(kind), present, number):
-                assessment.blockers.append(Finding("ResourceQuota", namespace, quota, f"The release exceeds {text}."))
-    others = Counter(
-        (one["apiVersion"].rpartition("/")[0], one["kind"], one["metadata"]["namespace"]) for one in release.others
-    )
-    for (group, kind, namespace), number in others.items():
-        for quota, text in _find_exceeded(run.after, namespace, group, kind, 0, number):
-            assessment.unknowns.append(f"If each {kind} is new, the release exceeds quota {quota}: {text}.")
-
-
-def _find_exceeded(
-    state: SimulationState, namespace: str, group: str, kind: str, present: int, added: int
-) -> Iterator[tuple[str, str]]:
-    plural = f"{kind.lower()}{'es' if kind.endswith('s') else 's'}".replace("cys", "cies")
-    names = {f"count/{plural}{f'.{group}' if group else ''}", _SHORT_QUOTAS.get(kind, "")}
-    for quota in (Quota(cast(ResourceQuota, one)) for one in state.list_namespace("ResourceQuota", namespace)):
-        for name in sorted(names & quota.hard.keys()):
-            used = max(parse(quota.reported.get(name)), parse(present))
-            if used + parse(added) > parse(quota.hard[name]):
-                yield quota.name, f"{name}, which is limited to {quota.hard[name]}"
-
-
-def check_namespace(assessment: Assessment, key: ObjectKey) -> None:
-    """Create the object's namespace if the input lacks it."""
-    run = assessment.run
-    if key[1] and run.after.cluster.get("Namespace", "", key[1]) is None:
-        namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": key[1]}}
-        run.add("Namespace", admit("Namespace", namespace, build_admission_context(run.after)))
-        assessment.assumptions.append(f"Namespace {key[1]} is not in the input, and is assumed to be created.")
-
-
-def check_creation(assessment: Assessment, key: ObjectKey, admitted: Manifest) -> None:
-    """Raise `Invalid` if the API server would refuse to create the object."""
-    state = assessment.run.after
-    namespace = state.cluster.get("Namespace", "", key[1])
-    if namespace is not None and namespace.metadata.deletion_timestamp:
-        raise Invalid(f"namespace {key[1]} is being terminated")
-    if key[0] in CONSUMERS and (error := Policies(state).admit(cast(Consumer, decode(key[0], admitted)))):
-        raise Invalid(error)
-
-
-def check_update(assessment: Assessment, key: ObjectKey, old: Manifest, new: Manifest) -> bool:
-    """Return whether the update is simulated. Raise `Invalid` if the API server would refuse it."""
-    kind = key[0]
-    if kind == "UnitedDeployment" and (update_errors := validate_update(old, new)):
-        raise Invalid(aggregate(update_errors))
-    if errors := validate_immutable_fields(kind, old, new):
-        raise Invalid(aggregate(errors))
-    if kind == "PriorityClass" and old.get("value", 0) != new.get("value", 0):
-        raise Invalid("may not be changed in an update", "value")
-    if kind in ("Pod", "PersistentVolumeClaim", "PersistentVolume", "Node", "ResourceClaim"):
-        _check_unchanged(assessment, key, old, msgspec.to_builtins(decode(kind, new)))
-        return False
-    return True
+    elif key[0] == "Pod":
+        assessment.not_checked.append("changes to the commands and variables of existing Pods")

@@ -7,11 +7,10 @@ from scheduler.engine.analysis.rescaling import find_rescalings
 from scheduler.engine.analysis.restarts import find_stranded
 from scheduler.engine.analysis.what_if.assessment import Assessment, describe_shortfall, find_creation_obstacle
 from scheduler.engine.analysis.what_if.question import Release
-from scheduler.engine.analysis.what_if.releases.checks import (
-    check_object_quotas,
-)
+from scheduler.engine.analysis.what_if.releases.checks import check_release
+from scheduler.engine.analysis.what_if.releases.tools import Tool
 from scheduler.engine.analysis.what_if.result import Result, format_key
-from scheduler.engine.analysis.what_if.unknowns import doubt_obstacle
+from scheduler.engine.analysis.what_if.unknowns import doubt_new_webhook, doubt_obstacle
 from scheduler.engine.analysis.workloads import (
     Obstacle,
     WorkloadSummary,
@@ -31,8 +30,8 @@ from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.workloads.amounts import resolve_int_or_percent
 
 
-def check_rollouts(assessment: Assessment, release: Release) -> None:
-    """Fail the workloads whose old pods are still there, and the objects that exceed a quota on their number."""
+def check_rollouts(assessment: Assessment, release: Release, tool: Tool | None = None) -> None:
+    """Fail the workloads whose old pods are still there, and check the release as a whole."""
     state = assessment.run.after
     for key in [key for key in assessment.required if key[0] in MANAGED and state.cluster.get(*key)]:
         summary = summarize_workload(state, key)
@@ -44,11 +43,12 @@ def check_rollouts(assessment: Assessment, release: Release) -> None:
             if not summary.pending and _count_outdated(member, workload) > 0:
                 summary.desired = max(summary.desired, len(summary.pods) + 1)
                 cause, obstacle = _explain_stall(state, summary)
-                if doubt := doubt_obstacle(state, obstacle):
+                cause = next(filter(None, (assessment.run.explain_attaching(pod) for pod in summary.pods)), cause)
+                if doubt := doubt_obstacle(state, obstacle) or doubt_new_webhook(assessment.run, obstacle):
                     assessment.unknowns.append(f"{assessment.format_workload(key)}: {doubt}")
                 else:
                     assessment.failures[key] = f"The rollout does not finish. {cause}"
-    check_object_quotas(assessment, release)
+    check_release(assessment, release, tool or Tool())
     _check_later_effects(assessment)
 
 

@@ -1,0 +1,83 @@
+"""Matches a request to the API server against the rules and selectors of webhooks and admission policies.
+
+Source: v1.34.1 staging/src/k8s.io/apiserver/pkg/admission/plugin/webhook/predicates.
+"""
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from typing import Literal
+
+from scheduler.engine.errors import Invalid
+from scheduler.engine.labels import label_selector
+from scheduler.engine.objects import get_kind, kind_of
+from scheduler.engine.objects.admission_policies import RequestFilter, ResourceRule
+from scheduler.engine.objects.base import Manifest, read_field
+
+
+@dataclass(frozen=True)
+class Request:
+    """A request to create or update an object. If `is_partial`, only its identity and labels are known."""
+
+    manifest: Manifest
+    operation: Literal["CREATE", "UPDATE"] = "CREATE"
+    old: Manifest | None = None
+    is_partial: bool = False
+
+    @property
+    def namespace(self) -> str:
+        return str(self.manifest["metadata"].get("namespace") or "")
+
+    @property
+    def name(self) -> str:
+        return str(self.manifest["metadata"].get("name") or "")
+
+    @property
+    def resource(self) -> tuple[str, str, str]:
+        """The group, version and plural name."""
+        group, _, version = self.manifest["apiVersion"].rpartition("/")
+        return group, version, guess_plural(self.manifest["apiVersion"], self.manifest["kind"])
+
+    def matches(self, selectors: RequestFilter, rules: Iterable[ResourceRule], labels: Mapping[str, str]) -> bool:
+        """Return whether a rule and both selectors select the request. `labels` are those of its namespace."""
+        if not any(self.matches_rule(rule, selectors.match_policy) for rule in rules):
+            return False
+        versions = [_get_labels(manifest) for manifest in (self.manifest, self.old) if manifest]
+        is_namespace = self.manifest["kind"] == "Namespace"
+        try:
+            by_object, by_namespace = map(label_selector, (selectors.object_selector, selectors.namespace_selector))
+        except Invalid:
+            return False
+        in_namespace = not (is_namespace or self.namespace) or by_namespace.matches(
+            versions[0] if is_namespace else labels
+        )
+        return in_namespace and any(map(by_object.matches, versions))
+
+    def matches_rule(self, rule: ResourceRule, match_policy: str) -> bool:
+        group, version, plural = self.resource
+        return (
+            not {"*", "*/*", plural, f"{plural}/*"}.isdisjoint(rule.resources)
+            and not {"*", self.operation}.isdisjoint(rule.operations)
+            and not {"*", group}.isdisjoint(rule.api_groups)
+            and (not {"*", version}.isdisjoint(rule.api_versions) or (match_policy != "Exact" and _has_versions(group)))
+            and rule.scope in ("*", "Namespaced" if self.namespace else "Cluster")
+            and (not rule.resource_names or self.name in rule.resource_names)
+        )
+
+
+def guess_plural(api_version: str, kind: str) -> str:
+    """Return the name of a kind's resource: from the table of kinds, or else by the rules of English."""
+    if plural := get_kind(kind_of(api_version, kind)).plural:
+        return plural
+    name = kind.lower()
+    if name.endswith("y") and name[-2:-1] not in "aeiou":
+        return f"{name[:-1]}ies"
+    return name if name == "endpoints" else f"{name}{'es' if name.endswith(('s', 'x', 'ch', 'sh')) else 's'}"
+
+
+def _has_versions(group: str) -> bool:
+    """Return whether a group may serve one resource in several versions, which are then equivalent."""
+    return group not in ("", "apps", "batch", "policy", "networking.k8s.io")
+
+
+def _get_labels(manifest: Manifest) -> dict[str, str]:
+    return read_field(manifest.get("metadata", {}).get("labels"), dict[str, str], {})

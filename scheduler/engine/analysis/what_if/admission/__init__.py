@@ -1,0 +1,1 @@
+"""What admission webhooks and policies make of the objects and pods of a what-if run."""

@@ -1,0 +1,49 @@
+"""Describes the objects that an install or upgrade sends to the API server."""
+
+from collections import Counter
+from dataclasses import dataclass
+from typing import Self
+
+from scheduler.engine.analysis.what_if.question import Release
+from scheduler.engine.analysis.what_if.releases.tools import Tool, is_from_helm
+from scheduler.engine.objects import get_kind
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.hooks import list_hooks
+from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.validation.api_versions import is_cluster_scoped
+
+
+@dataclass(frozen=True)
+class Contents:
+    """A release's `objects` and `others`, without the hooks that do not run and with no namespace where none applies.
+
+    `is_install`: it has workloads and none of them exists, so its other objects are taken to be new too.
+    `homes`: the namespaces that may be the one given to Helm. It is empty for another tool.
+    """
+
+    objects: list[Manifest]
+    others: list[Manifest]
+    is_helm: bool
+    is_install: bool
+    homes: set[str]
+
+    @classmethod
+    def from_release(cls, state: SimulationState, release: Release, tool: Tool) -> Self:
+        def is_sent(manifest: Manifest) -> bool:
+            return not (tool.runs_hooks and list_hooks(manifest)) or tool.is_hook_run(manifest)
+
+        objects, others = list(filter(is_sent, release.objects)), list(map(_scope, filter(is_sent, release.others)))
+        keys = list(map(identify_manifest, objects))
+        workloads = [key for key in keys if get_kind(key[0]).is_workload]
+        is_install = bool(workloads) and not tool.releases and not any(state.cluster.get(*key) for key in workloads)
+        is_helm = tool.is_helm or (not tool.name and is_from_helm(release))
+        used = Counter(filter(None, (*(key[1] for key in keys), *(found["metadata"]["namespace"] for found in others))))
+        homes = {key[1] for key in keys if tool.runs_hooks and f"{key[0]}/{key[2]}" in release.defaulted}
+        return cls(objects, others, is_helm, is_install, homes or {name for name, _ in used.most_common(1) if is_helm})
+
+
+def _scope(manifest: Manifest) -> Manifest:
+    if not is_cluster_scoped(manifest["kind"]):
+        return manifest
+    return manifest | {"metadata": manifest["metadata"] | {"namespace": ""}}

@@ -1,0 +1,107 @@
+"""Finds the workloads of a release whose pods get a node but would not become ready there."""
+
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from scheduler.engine.analysis.diagnosis.reported import list_waiting_containers
+from scheduler.engine.analysis.what_if.assessment import Assessment
+from scheduler.engine.analysis.what_if.releases.contents import Contents
+from scheduler.engine.analysis.workloads import has_current_template, summarize_workload
+from scheduler.engine.objects import ObjectKey, Workload, copy_without_nulls
+from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.owners import MANAGED, controller_of
+from scheduler.engine.validation.equivalence import are_equivalent
+from scheduler.engine.validation.templates import TemplateSpec
+
+_PULL_FAILURES = ("ImagePullBackOff", "ErrImagePull", "ErrImageNeverPull", "InvalidImageName")
+_FAILURES = (
+    *_PULL_FAILURES,
+    "CrashLoopBackOff",
+    "CreateContainerConfigError",
+    "CreateContainerError",
+    "RunContainerError",
+)
+_PLACEMENT = dict.fromkeys(
+    ("nodeSelector", "affinity", "tolerations", "topologySpreadConstraints", "priorityClassName")
+)
+_IMAGE = re.compile(r"([\w.:\[\]-]+/)?[a-z0-9][a-z0-9._/-]*(?<!/)(:\w[\w.-]{0,127})?(@\w+:[0-9a-f]{32,})?", re.ASCII)
+
+
+def check_starts(assessment: Assessment, contents: Contents) -> None:
+    """Fail the changed workloads whose template cannot start, or is the one with which their pods already fail."""
+    configuration = {found["metadata"]["name"] for found in contents.others if found["kind"] in ("ConfigMap", "Secret")}
+    for key in filter(assessment.required.__contains__, map(identify_manifest, contents.objects)):
+        workload = assessment.run.after.cluster.get(*key)
+        if key[0] not in MANAGED or not isinstance(workload, Workload) or workload.spec.replicas == 0:
+            continue
+        spec, title = _get_pod_spec(workload), assessment.format_workload(key)
+        if cause := next(_find_defects(read_field(spec, TemplateSpec, TemplateSpec())), ""):
+            assessment.failures.setdefault(key, f"Its pods would not become ready: {cause}.")
+        elif failure := _find_repeated_failure(assessment.run.before, key, spec):
+            cause, is_everywhere = failure
+            if is_everywhere and configuration.isdisjoint(_list_names(spec)):
+                assessment.failures.setdefault(key, f"{cause}, and the release does not change the cause.")
+            else:
+                cure = "The release's ConfigMaps or Secrets may cure it" if is_everywhere else "New pods may fail too"
+                assessment.unknowns.append(f"{title}: {cause}. {cure}.")
+
+
+def _find_defects(spec: TemplateSpec) -> Iterator[str]:
+    for container in (*spec.init_containers, *spec.containers):
+        if container.image and not _IMAGE.fullmatch(container.image):
+            yield f'"{container.image[:200]}" is not a valid image name'
+        own, shared = container.security_context, spec.security_context
+        is_root = (shared.run_as_user if own.run_as_user is None else own.run_as_user) == 0
+        if is_root and (shared.run_as_non_root if own.run_as_non_root is None else own.run_as_non_root):
+            yield f"container {container.name} has runAsNonRoot and runAsUser 0"
+        for probe in (container.readiness_probe, container.startup_probe):
+            port = probe.endpoint.port if probe and probe.endpoint else 0
+            if isinstance(port, str) and all(declared.name != port for declared in container.ports):
+                yield f"container {container.name} has no port {port} for its probe"
+
+
+def _find_repeated_failure(before: Simulation, key: ObjectKey, spec: Manifest) -> tuple[str, bool] | None:
+    """Describe a pod that fails with what `spec` keeps, and return whether no pod that has the same is ready."""
+    if before.cluster.get(*key) is None:
+        return None
+    failing, ready = {}, set[str]()
+    for pod in summarize_workload(before, key).pods:
+        maker = before.cluster.get(*owner) if (owner := controller_of(pod)) else None
+        if owner is None or not isinstance(maker, Workload) or not has_current_template(owner, maker, pod):
+            continue
+        old = _get_pod_spec(maker)
+        is_same = are_equivalent(old | _PLACEMENT, spec | _PLACEMENT)
+        if is_same and is_ready(before, pod):
+            ready.add(pod.key)
+        for report in list_waiting_containers(pod):
+            keeps_image = report.reason in _PULL_FAILURES and _get_pull(old, report.container) == _get_pull(
+                spec, report.container
+            )
+            if report.reason in _FAILURES and (is_same or keeps_image):
+                failing[pod.key] = f"{pod.key} is in {report.reason}"
+    return (failing[min(failing)], not ready) if failing else None
+
+
+def _get_pod_spec(workload: Workload) -> Manifest:
+    return read_field(copy_without_nulls(workload.spec.template or {}).get("spec"), Manifest, {})
+
+
+def _get_pull(spec: Manifest, name: str) -> tuple[Any, ...]:
+    """Return what decides whether a container's image can be pulled."""
+    typed = read_field(spec, TemplateSpec, TemplateSpec())
+    containers = (found for found in (*typed.init_containers, *typed.containers) if found.name == name)
+    pulls = [(found.image, found.image_pull_policy == "Never") for found in containers]
+    return pulls, typed.image_pull_secrets, typed.service_account_name
+
+
+def _list_names(value: Any, field: str = "") -> Iterator[str]:
+    """Yield the names of the ConfigMaps and Secrets that a pod spec refers to."""
+    for item in value if isinstance(value, list) else [value]:
+        for name, inner in item.items() if isinstance(item, dict) else ():
+            if name in ("name", "secretName") and isinstance(inner, str) and re.search("configMap|[sS]ecret", field):
+                yield inner
+            yield from _list_names(inner, name)

@@ -1,0 +1,86 @@
+"""Checks that the cluster has what a release's objects are sent to: their API versions and their namespaces."""
+
+from scheduler.engine.analysis.what_if.assessment import Assessment
+from scheduler.engine.analysis.what_if.releases.contents import Contents
+from scheduler.engine.analysis.what_if.result import Finding
+from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.hooks import list_hooks
+from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.state.listing import is_listed
+from scheduler.engine.validation.api_versions import NAMESPACED, is_built_in, is_served
+from scheduler.engine.versions import DEFAULT_VERSION
+
+_DEFINITION = "CustomResourceDefinition"
+
+
+def check_api_versions(assessment: Assessment, contents: Contents) -> None:
+    """Report each kind that the API server would not know, by its first object."""
+    settings = assessment.run.before.settings
+    served, version = settings.get_coverage().api_versions, settings.kube_version or DEFAULT_VERSION
+    judged = {blocker.key for blocker in assessment.blockers} | assessment.server_judged
+    manifests = [found for found in (*contents.objects, *contents.others) if identify_manifest(found) not in judged]
+    for (api_version, kind), manifest in sorted(
+        {(found["apiVersion"], found["kind"]): found for found in reversed(manifests)}.items()
+    ):
+        doubt: str | None = ""
+        if is_built_in(api_version):
+            is_known = is_served(api_version, kind, version)
+            if is_known is not False and (api_version in served if served else is_known):
+                continue
+            if is_known is None and not served:
+                doubt = f"Kubernetes serves {api_version} only if it is switched on."
+        elif not served:
+            assessment.not_checked.append("whether CRDs are installed")
+            continue
+        elif api_version in served or (doubt := _doubt_definition(contents, manifest)) is None:
+            continue
+        if doubt:
+            assessment.unknowns.append(f"{kind} {manifest['metadata']['name']}: {doubt}")
+        else:
+            cause = f'The API server has no matches for kind "{kind}" in version "{api_version}".'
+            assessment.blockers.append(Finding(*identify_manifest(manifest), cause))
+
+
+def _doubt_definition(contents: Contents, manifest: Manifest) -> str | None:
+    """Judge a custom resource whose CRD is not installed: None if it will be in time, "" if not, or else a doubt.
+
+    Helm installs a chart's crds/ directory first, and looks up the kinds of all templates before it creates any.
+    """
+    group = manifest["apiVersion"].partition("/")[0]
+    definitions = [found for found in contents.others if found["kind"] == _DEFINITION]
+    own = [found for found in definitions if read_field(found["metadata"]["name"], str, "").partition(".")[2] == group]
+    if not own:
+        is_complete = not contents.is_helm or not all(map(_is_templated, definitions))
+        return "" if is_complete else "Its CRD is not installed. If the chart has it, render with --include-crds."
+    if not contents.is_helm:
+        return (
+            "Its CRD is in the same release. That works from a chart's crds/ directory, but not in one kubectl apply."
+        )
+    if list_hooks(manifest) or not all(map(_is_templated, own)):
+        return None
+    return "Its CRD is in the same release, and looks like a template. Helm needs it in crds/, or installed before."
+
+
+def _is_templated(manifest: Manifest) -> bool:
+    labels = manifest["metadata"].get("labels") or {}
+    return "helm.sh/chart" in labels or labels.get("app.kubernetes.io/managed-by") == "Helm"
+
+
+def check_namespaces(assessment: Assessment, contents: Contents) -> None:
+    """Report the namespaces that the release uses, and that neither it nor the cluster has."""
+    state = assessment.run.before
+    namespaced = [found for found in contents.others if found["kind"] in NAMESPACED]
+    keys = list(map(identify_manifest, (*contents.objects, *namespaced)))
+    for name in sorted({key[1] for key in keys} - {""}):
+        if ("Namespace", "", name) in keys or name == "default" or state.cluster.get("Namespace", "", name):
+            continue
+        if not is_listed(state, "Namespace"):
+            assessment.assumptions.append(f"Namespace {name} is not in the input, and is assumed to be created.")
+            assessment.not_checked.append("namespaces")
+        elif name in contents.homes:
+            assessment.unknowns.append(
+                f"Namespace {name} does not exist. If helm --create-namespace creates it, add it to the manifests: "
+                f"kubectl create namespace {name} --dry-run=client -o yaml"
+            )
+        else:
+            assessment.blockers.append(Finding("Namespace", "", name, "It does not exist, and is not in the release."))

@@ -1,0 +1,35 @@
+"""Checks what a new pod needs to be admitted: its ServiceAccount, its RuntimeClass, and webhooks that answer."""
+
+from scheduler.engine.admission.rejections import Rejected, RejectionCode
+from scheduler.engine.admission.requests import Request
+from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.state.listing import is_missing
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.webhooks import explain_failing_call, find_webhooks, get_namespace_labels, meets_conditions
+
+
+def check_dependencies(state: SimulationState, pod: Manifest) -> None:
+    """Raise Rejected if the API server would refuse the pod because one of these is known to be absent."""
+    request, spec = Request({"apiVersion": "v1", "kind": "Pod", **pod}), pod["spec"]
+    account, runtime = get_service_account(spec), read_field(spec.get("runtimeClassName"), str, "")
+    detail = ""
+    if account and is_missing(state, "ServiceAccount", request.namespace, account):
+        detail = f'error looking up service account {request.namespace}/{account}: serviceaccount "{account}" not found'
+    elif runtime and is_missing(state, "RuntimeClass", "", runtime):
+        detail = f'pod rejected: RuntimeClass "{runtime}" not found'
+    if detail:
+        raise Rejected(f'pods "{request.name}" is forbidden: {detail}', detail=detail)
+    labels, doubted = get_namespace_labels(state, request.namespace), ""
+    for _, webhook in find_webhooks(state, request, labels):
+        if error := explain_failing_call(state, webhook):
+            if is_called := meets_conditions(webhook, request, labels):
+                raise Rejected(f"Internal error occurred: {error}", code=RejectionCode.WEBHOOK_DOWN, detail=error)
+            doubted = error if is_called is None else doubted
+    if doubted:
+        raise Rejected(f"if the webhook's matchConditions hold: {doubted}", code=RejectionCode.WEBHOOK_MAY_MATCH)
+
+
+def get_service_account(spec: Manifest) -> str:
+    """Return the ServiceAccount that a pod spec names, or "" for `default`, which every namespace is given."""
+    name = read_field(spec.get("serviceAccountName") or spec.get("serviceAccount"), str, "")
+    return "" if name == "default" else name

@@ -1,0 +1,188 @@
+"""Evaluates the CEL expressions of admission policies and webhooks. cel-python is slow to load: import this lazily."""
+
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass
+from functools import reduce
+from typing import Any, Literal, NoReturn
+
+from celpy import celtypes
+from celpy.adapter import json_to_cel
+from celpy.evaluation import Activation, CELEvalError
+
+from scheduler.engine.admission.requests import Request
+from scheduler.engine.errors import NotSimulated
+from scheduler.engine.objects import copy_without_nulls, get_kind
+from scheduler.engine.objects.admission_policies import Expression
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.plugins.dynamic_resources.cel import OPERATIONS, BoundedEvaluator, compile_expression
+from scheduler.engine.plugins.dynamic_resources.cel_functions import OptionalValue
+
+Answer = Literal["true", "false", "error", "undecided"]
+MAX_COST = 5_000
+_OPTIONAL_INDEX = re.compile(r"""\[\?('[^'\\]*'|"[^"\\]*")\]""")
+_DEFAULTED = frozenset(
+    """
+    imagePullPolicy terminationMessagePath terminationMessagePolicy dnsPolicy restartPolicy schedulerName protocol
+    terminationGracePeriodSeconds enableServiceLinks serviceAccountName tolerations preemptionPolicy strategy
+    updateStrategy rollingUpdate maxSurge maxUnavailable revisionHistoryLimit progressDeadlineSeconds backoffLimit
+    podManagementPolicy completions parallelism concurrencyPolicy suspend sessionAffinity clusterIP targetPort nodePort
+    externalTrafficPolicy timeoutSeconds periodSeconds successThreshold failureThreshold scheme defaultMode uid
+    """.split()  # noqa: SIM905
+)
+"""Fields that the API server may fill in before a policy sees the object."""
+
+
+class _Partial(celtypes.MapType):
+    """A map that may have more keys than Podium knows, so it cannot be searched or measured."""
+
+    def __iter__(self) -> NoReturn:
+        raise NotSimulated("an object that is known in part")
+
+    __len__ = __iter__
+
+
+@dataclass
+class _Doubt:
+    is_raised: bool = False
+
+
+class Evaluation:
+    """Evaluates expressions about one request. Whatever depends on data that Podium lacks is `undecided`."""
+
+    def __init__(self, request: Request, labels: dict[str, str], variables: Iterable[Expression] = ()) -> None:
+        group, version, plural = request.resource
+        attributes = {
+            "operation": request.operation,
+            "name": request.name,
+            "namespace": request.namespace,
+            "kind": {"group": group, "version": version, "kind": request.manifest["kind"]},
+            "resource": {"group": group, "version": version, "resource": plural},
+        }
+        self._doubt = _Doubt()
+        self._names: dict[str, Any] = {
+            "object": _convert_partial(request.manifest)
+            if request.is_partial
+            else _convert(_fill_in(request.manifest)),
+            "oldObject": _convert_partial(request.old or {}) if request.operation == "UPDATE" else None,
+            "request": _Partial(_convert(attributes)),
+            "namespaceObject": _convert_partial({"metadata": {"name": request.namespace, "labels": labels}}),
+            "params": _Partial(),
+            "variables": celtypes.MapType(),
+        }
+        for variable in variables:
+            self._names["variables"][celtypes.StringType(variable.name)] = self._compute(variable.expression)
+        self._has_doubtful_variables = self._doubt.is_raised
+
+    def decide(self, expression: str) -> Answer:
+        self._doubt.is_raised = self._has_doubtful_variables
+        result = self._compute(expression)
+        if isinstance(result, (bool, celtypes.BoolType)):
+            return "true" if result else "false"
+        return "error" if isinstance(result, _MissingFieldError) and not self._doubt.is_raised else "undecided"
+
+    def _compute(self, expression: str) -> Any:
+        try:
+            tree = compile_expression(_OPTIONAL_INDEX.sub(r"._optional(\1)", expression))[0]
+            evaluator = _Evaluator(tree, Activation(functions=OPERATIONS), [MAX_COST], self._doubt)
+            return evaluator.evaluate(self._names)
+        except _MissingFieldError as error:
+            return error
+        except Exception:  # the library lets Python's own errors through
+            self._doubt.is_raised = True
+            return CELEvalError("not simulated")
+
+
+def _fill_in(manifest: Manifest) -> Manifest:
+    """Return a copy with the defaults that decide common policies. The others are in `_DEFAULTED`."""
+    manifest = copy_without_nulls(manifest)
+    if get_kind(manifest["kind"]).scales and "spec" in manifest:
+        manifest["spec"].setdefault("replicas", 1)
+    holder = manifest
+    for field in ("spec", "jobTemplate", "spec", "template", "spec"):
+        holder = holder[field] if isinstance(holder.get(field), dict) else holder
+    if "containers" in holder:
+        holder.setdefault("securityContext", {})
+        for container in (*holder["containers"], *holder.get("initContainers", ())):
+            container.setdefault("resources", {})
+        if manifest["kind"] == "Pod" and holder.get("automountServiceAccountToken") is not False:
+            holder.setdefault("volumes", []).append({"name": "kube-api-access", "projected": {}})
+    return manifest
+
+
+def _convert(data: Manifest) -> Any:
+    return json_to_cel(data)
+
+
+def _convert_partial(manifest: Manifest) -> _Partial:
+    """Return an object of which only the given top-level and metadata fields, and those of its spec, are known."""
+    known = {name: value for name, value in manifest.items() if name in ("apiVersion", "kind", "metadata", "spec")}
+    spec = {name: value for name, value in (known.get("spec") or {}).items() if not isinstance(value, dict | list)}
+    metadata = {
+        name: value for name, value in known.get("metadata", {}).items() if name in ("name", "namespace", "labels")
+    }
+    converted = _Partial(_convert(known | {"spec": {}, "metadata": {}}))
+    for name, fields in (("metadata", metadata), ("spec", spec)):
+        converted[celtypes.StringType(name)] = _Partial(_convert(fields))
+    return converted
+
+
+class _MissingFieldError(CELEvalError):
+    """The error of selecting a field that the object certainly lacks."""
+
+
+class _Evaluator(BoundedEvaluator):
+    """Tells a missing field from one that is not known, also in `has()` and optional selection."""
+
+    def __init__(self, ast: Any, activation: Activation, budget: list[int], doubt: _Doubt) -> None:
+        super().__init__(ast, activation, budget)
+        self._doubt = doubt
+
+    def sub_evaluator(self, ast: Any) -> "_Evaluator":
+        return _Evaluator(ast, self.activation, self.budget, self._doubt)
+
+    def member_dot(self, tree: Any) -> Any:
+        return self._select(self.visit(tree.children[0]), str(tree.children[1]))
+
+    def member_index(self, tree: Any) -> Any:
+        holder, index = self.visit_children(tree)
+        if isinstance(holder, list) and isinstance(index, int) and 0 <= index < len(holder):
+            return holder[index]
+        return index if isinstance(index, CELEvalError) else self._select(holder, index)
+
+    def macro_has_eval(self, exprlist: Any) -> Any:
+        while exprlist.data != "member_dot":
+            (exprlist,) = exprlist.children
+        found = self._select_optional(self.visit(exprlist.children[0]), str(exprlist.children[1]))
+        return celtypes.BoolType(found.value is not None) if isinstance(found, OptionalValue) else found
+
+    def member_dot_arg(self, tree: Any) -> Any:
+        if (name := tree.children[1]) == "_optional":
+            return self._select_optional(self.visit(tree.children[0]), self.visit(tree.children[2].children[0]))
+        if name not in ("all", "exists"):
+            return super().member_dot_arg(tree)
+        if isinstance(items := self.visit(tree.children[0]), CELEvalError):
+            return items
+        combine = OPERATIONS["_&&_" if name == "all" else "_||_"]
+        return reduce(combine, map(self.build_ss_macro_eval(tree), items), celtypes.BoolType(name == "all"))
+
+    def _select(self, holder: Any, key: Any) -> Any:
+        found = self._select_optional(holder, key)
+        if isinstance(holder, OptionalValue) or not isinstance(found, OptionalValue):
+            return found
+        return _MissingFieldError("no such key") if found.value is None else found.value
+
+    def _select_optional(self, holder: Any, key: Any) -> OptionalValue | CELEvalError:
+        if isinstance(holder, OptionalValue):
+            return holder if holder.value is None else self._select_optional(holder.value, key)
+        if isinstance(holder, CELEvalError):
+            return holder
+        if isinstance(holder, dict) and (key in holder or not (isinstance(holder, _Partial) or key in _DEFAULTED)):
+            value = dict.get(holder, key)
+            return value if isinstance(value, CELEvalError) else OptionalValue(value)
+        self._doubt.is_raised = True
+        return CELEvalError("not known")
+
+    def _charge(self, value: Any) -> None:
+        """Charge for a list's length but not for a map's, because every expression starts from the whole object."""
+        super()._charge(None if isinstance(value, dict | OptionalValue) else value)

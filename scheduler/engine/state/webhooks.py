@@ -1,0 +1,80 @@
+"""Finds the admission webhooks that a request needs, and whether a pod is there to answer them."""
+
+from collections.abc import Iterator
+from typing import NamedTuple, cast
+
+from scheduler.engine.admission.admission import NAMESPACE_NAME_LABEL
+from scheduler.engine.admission.requests import Request
+from scheduler.engine.labels import map_selector
+from scheduler.engine.objects import Node, ObjectKey, Pod, Service
+from scheduler.engine.objects.admission_policies import Webhook
+from scheduler.engine.objects.base import read_field
+from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.listing import is_missing
+from scheduler.engine.state.state import SimulationState
+
+MUTATING = "MutatingWebhookConfiguration"
+WEBHOOK_KINDS = (MUTATING, "ValidatingWebhookConfiguration")
+
+
+class Registration(NamedTuple):
+    """A webhook, and the key of the configuration that has it."""
+
+    key: ObjectKey
+    webhook: Webhook
+
+
+def list_webhooks(state: SimulationState) -> Iterator[Registration]:
+    for kind in WEBHOOK_KINDS:
+        for configuration in state.objects(kind):
+            for webhook in read_field(getattr(configuration, "webhooks", None), list[Webhook], []):
+                yield Registration((kind, "", configuration.name), webhook)
+
+
+def find_webhooks(state: SimulationState, request: Request, labels: dict[str, str]) -> list[Registration]:
+    """Return the webhooks whose rules and selectors match a request in a namespace with these labels."""
+    if request.resource[0] == "admissionregistration.k8s.io":  # exempt, so that a broken webhook can be removed
+        return []
+    return [found for found in list_webhooks(state) if request.matches(found.webhook, found.webhook.rules, labels)]
+
+
+def meets_conditions(webhook: Webhook, request: Request, labels: dict[str, str]) -> bool | None:
+    """Return whether no match condition exempts the request, or None if one cannot be evaluated."""
+    if not webhook.match_conditions:
+        return True
+    from scheduler.engine.state.expressions import Evaluation
+
+    evaluation = Evaluation(request, labels)
+    answers = {evaluation.decide(condition.expression) for condition in webhook.match_conditions}
+    return False if "false" in answers else None if "undecided" in answers else True
+
+
+def get_namespace_labels(state: SimulationState, name: str) -> dict[str, str]:
+    namespace = state.cluster.get("Namespace", "", name)
+    return {**(namespace.labels if namespace else {}), NAMESPACE_NAME_LABEL: name}
+
+
+def explain_failing_call(state: SimulationState, webhook: Webhook) -> str:
+    """Return the API server's error if the webhook must answer and cannot, or "".
+
+    One with a URL, or with a Service that selects no pods by label, is taken to be reachable.
+    """
+    reference = webhook.client_config.service
+    if reference is None or webhook.failure_policy != "Fail":
+        return ""
+    service = state.cluster.get("Service", reference.namespace, reference.name)
+    if is_missing(state, "Service", reference.namespace, reference.name):
+        return f'failed calling webhook "{webhook.name}": service "{reference.name}" not found'
+    if not isinstance(service, Service) or not service.spec.selector or service.spec.type == "ExternalName":
+        return ""
+    selector = map_selector(service.spec.selector)
+    pods = cast(list[Pod], state.list_namespace("Pod", reference.namespace))
+    if any(selector.matches(pod.labels) and _is_serving(state, pod) for pod in pods):
+        return ""
+    return f'failed calling webhook "{webhook.name}": no endpoints available for service "{reference.name}"'
+
+
+def _is_serving(state: SimulationState, pod: Pod) -> bool:
+    node = state.cluster.get("Node", "", pod.node_name)
+    return is_ready(state, pod) and not (isinstance(node, Node) and is_down(node))

@@ -1,0 +1,232 @@
+"""Validates what the API server requires of a new manifest, although scheduling does not depend on it.
+
+An import accepts objects that break these rules, because they may be written by hand. A release may not.
+Source: kubernetes v1.34.1 pkg/apis/{core,apps,batch,policy,autoscaling,networking}/validation.
+"""
+
+import re
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import msgspec
+
+from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import ObjectMeta, copy_without_nulls
+from scheduler.engine.objects.base import Manifest, Value
+from scheduler.engine.validation.metadata import validate_labels
+from scheduler.engine.validation.rules import check_syntax, forbidden, invalid_value, one_of, required, wrong_type
+from scheduler.engine.validation.services import ServiceFields, validate_service
+from scheduler.engine.validation.templates import TemplateSpec, validate_pod_spec
+from scheduler.engine.validation.workload_specs import Amount, RollingUpdate, Strategy
+from scheduler.engine.values import syntax
+
+_NAME_LENGTHS = {"CronJob": 52, "Job": 63, "StatefulSet": 52}  # the rest of a label's 63 characters is a suffix
+_STRATEGIES = {"Deployment": "Recreate", "StatefulSet": "OnDelete", "DaemonSet": "OnDelete"}
+_CRON_RANGES = ((0, 59), (0, 23), (1, 31), (1, 12), (0, 6))
+_BASE64 = re.compile(r"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
+_DATA_KEY = re.compile(r"[-._a-zA-Z0-9]{1,253}")
+_MAX_DATA_BYTES = 1 << 20
+
+
+class _Template(Value, frozen=True):
+    spec: TemplateSpec = TemplateSpec()
+
+
+class _ClaimSpec(Value, frozen=True):
+    access_modes: tuple[str, ...] = ()
+    resources: dict[str, dict[str, Any]] = {}
+
+
+class _Claim(Value, frozen=True):
+    metadata: ObjectMeta = ObjectMeta()
+    spec: _ClaimSpec = _ClaimSpec()
+
+
+class _WorkloadSpec(Value, frozen=True):
+    template: _Template = _Template()
+    strategy: Strategy = Strategy()
+    update_strategy: Strategy = Strategy()
+    volume_claim_templates: tuple[_Claim, ...] = ()
+    pod_management_policy: str = ""
+    min_ready_seconds: int = 0
+    progress_deadline_seconds: int = 600
+
+
+class _JobTemplate(Value, frozen=True):
+    spec: _WorkloadSpec = _WorkloadSpec()
+
+
+class _CronJobSpec(Value, frozen=True):
+    schedule: str = ""
+    concurrency_policy: str = ""
+    job_template: _JobTemplate = _JobTemplate()
+
+
+class _BudgetSpec(Value, frozen=True):
+    min_available: Amount = None
+    max_unavailable: Amount = None
+
+
+class _AutoscalerSpec(Value, frozen=True):
+    min_replicas: int = 1
+    max_replicas: int = 0
+
+
+class _Data(Value, frozen=True):
+    data: dict[str, str] = {}
+    string_data: dict[str, str] = {}
+
+
+class _IngressPaths(Value, frozen=True):
+    paths: tuple[dict[str, Any], ...] = ()
+
+
+class _IngressRule(Value, frozen=True):
+    host: str = ""
+    http: _IngressPaths = _IngressPaths()
+
+
+class _IngressSpec(Value, frozen=True):
+    rules: tuple[_IngressRule, ...] = ()
+
+
+def validate_new_object(kind: str, manifest: Manifest) -> list[Invalid]:
+    """Return the errors that `validate` leaves out. `kind` may also be ConfigMap, Secret or Ingress."""
+    manifest = copy_without_nulls(manifest)
+    try:
+        metadata = msgspec.convert(manifest.get("metadata", {}), ObjectMeta)
+    except msgspec.ValidationError as error:
+        return [wrong_type(error).prefix_path("metadata")]
+    errors = list(validate_labels("metadata.labels", metadata.labels))
+    if len(metadata.name) > (limit := _NAME_LENGTHS.get(kind, len(metadata.name))):
+        errors.append(invalid_value("metadata.name", metadata.name, f"must be no more than {limit} characters"))
+    if kind in ("StatefulSet", "ConfigMap", "Secret", "Ingress"):
+        rule = syntax.check_dns_label if kind == "StatefulSet" else syntax.check_dns_subdomain
+        errors += check_syntax("metadata.name", metadata.name, rule) if metadata.name else ()
+    if kind not in _RULES:
+        return errors
+    schema, validate = _RULES[kind]
+    try:
+        found = list(validate(kind, msgspec.convert(manifest if schema is _Data else manifest.get("spec", {}), schema)))
+    except msgspec.ValidationError as error:
+        found = [wrong_type(error)]
+    return errors + (found if schema is _Data else [error.prefix_path("spec") for error in found])
+
+
+def _validate_workload(kind: str, spec: _WorkloadSpec) -> Iterator[Invalid]:
+    pod, claims = spec.template.spec, spec.volume_claim_templates
+    for error in validate_pod_spec(pod, [claim.metadata.name for claim in claims]):
+        yield error.prefix_path("template.spec")
+    policies = ("OnFailure", "Never") if kind == "Job" else ("Always",)
+    yield from one_of("template.spec.restartPolicy", pod.restart_policy or "Always", policies)
+    if kind != "Job" and pod.active_deadline_seconds is not None:
+        yield forbidden("template.spec.activeDeadlineSeconds", f"activeDeadlineSeconds in {kind} is not Supported")
+    yield from one_of("podManagementPolicy", spec.pod_management_policy, ("OrderedReady", "Parallel"))
+    for index, claim in enumerate(claims):
+        for error in _validate_claim(kind, claim.spec):
+            yield error.prefix_path(f"volumeClaimTemplates[{index}].spec")
+    if kind == "Deployment" and spec.progress_deadline_seconds <= spec.min_ready_seconds:
+        detail = "must be greater than minReadySeconds"
+        yield invalid_value("progressDeadlineSeconds", spec.progress_deadline_seconds, detail)
+    if kind in _STRATEGIES:
+        path, strategy = (
+            ("strategy", spec.strategy) if kind == "Deployment" else ("updateStrategy", spec.update_strategy)
+        )
+        yield from (error.prefix_path(path) for error in _validate_strategy(kind, strategy))
+
+
+def _validate_strategy(kind: str, strategy: Strategy) -> Iterator[Invalid]:
+    yield from one_of("type", strategy.type, ("RollingUpdate", _STRATEGIES[kind]))
+    if strategy.type == _STRATEGIES[kind]:
+        if strategy.rolling_update is not None and kind != "DaemonSet":
+            yield forbidden("rollingUpdate", f"may not be specified when strategy `type` is '{strategy.type}'")
+        return
+    rolling = strategy.rolling_update or RollingUpdate()
+    yield from _validate_amount("rollingUpdate.maxSurge", rolling.max_surge, is_bounded=kind == "DaemonSet")
+    yield from _validate_amount("rollingUpdate.maxUnavailable", rolling.max_unavailable)
+    has_surge = kind == "Deployment" if rolling.max_surge is None else rolling.max_surge not in (0, "0%")
+    has_unavailable = rolling.max_unavailable not in (0, "0%")
+    if kind != "StatefulSet" and not has_surge and not has_unavailable:
+        yield invalid_value(
+            "rollingUpdate.maxUnavailable", rolling.max_unavailable, "may not be 0 when `maxSurge` is 0"
+        )
+    elif kind == "DaemonSet" and has_surge and has_unavailable:
+        yield invalid_value(
+            "rollingUpdate.maxSurge", rolling.max_surge, "may not be set when maxUnavailable is non-zero"
+        )
+
+
+def _validate_amount(path: str, amount: Amount, *, is_bounded: bool = True) -> Iterator[Invalid]:
+    if isinstance(amount, str) and not re.fullmatch(r"[0-9]{1,9}%", amount):
+        yield invalid_value(path, amount, "must be an integer or a percentage, such as '5%'")
+    elif isinstance(amount, str) and is_bounded and int(amount[:-1]) > 100:
+        yield invalid_value(path, amount, "must not be greater than 100%")
+
+
+def _validate_cron_job(kind: str, spec: _CronJobSpec) -> Iterator[Invalid]:
+    fields = spec.schedule.split()
+    is_in_range = len(fields) == len(_CRON_RANGES) and all(
+        low <= int(number) <= high
+        for text, (low, high) in zip(fields, _CRON_RANGES, strict=True)
+        for number in re.findall(r"(?<![/0-9])[0-9]{1,9}", text)
+    )
+    if not (is_in_range or spec.schedule.startswith("@")):
+        yield invalid_value("schedule", spec.schedule, "expected 5 fields: minute, hour, day, month and weekday (0-6)")
+    yield from one_of("concurrencyPolicy", spec.concurrency_policy, ("Allow", "Forbid", "Replace"))
+    yield from (error.prefix_path("jobTemplate.spec") for error in _validate_workload("Job", spec.job_template.spec))
+
+
+def _validate_claim(kind: str, spec: _ClaimSpec) -> Iterator[Invalid]:
+    if not spec.access_modes:
+        yield required("accessModes", "at least 1 access mode is required")
+    for mode in spec.access_modes:
+        yield from one_of("accessModes", mode, ("ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"))
+    if "storage" not in spec.resources.get("requests", {}):
+        yield required("resources[storage]")
+
+
+def _validate_budget(kind: str, spec: _BudgetSpec) -> Iterator[Invalid]:
+    if spec.min_available is not None and spec.max_unavailable is not None:
+        yield forbidden("maxUnavailable", "minAvailable and maxUnavailable cannot be both set")
+    yield from _validate_amount("minAvailable", spec.min_available)
+    yield from _validate_amount("maxUnavailable", spec.max_unavailable)
+
+
+def _validate_autoscaler(kind: str, spec: _AutoscalerSpec) -> Iterator[Invalid]:
+    if spec.max_replicas < max(spec.min_replicas, 1):
+        yield invalid_value("maxReplicas", spec.max_replicas, "must be greater than or equal to `minReplicas` and 1")
+
+
+def _validate_data(kind: str, given: _Data) -> Iterator[Invalid]:
+    """Yield the errors of a ConfigMap's or Secret's data, without quoting a value."""
+    for key in (*given.data, *given.string_data):
+        if not _DATA_KEY.fullmatch(key):
+            yield invalid_value("data", key, "a key must consist of alphanumeric characters, '-', '_' or '.'")
+    for key, text in given.data.items() if kind == "Secret" else ():
+        if not _BASE64.fullmatch(re.sub(r"[\r\n]", "", text)):
+            yield Invalid("illegal base64 data", f"data[{key}]")
+    size = sum(map(len, given.data.values())) * (0.75 if kind == "Secret" else 1)
+    if size + sum(map(len, given.string_data.values())) > _MAX_DATA_BYTES:
+        yield Invalid(f"Too long: may not be more than {_MAX_DATA_BYTES} bytes", "data")
+
+
+def _validate_ingress(kind: str, spec: _IngressSpec) -> Iterator[Invalid]:
+    for number, rule in enumerate(spec.rules):
+        if rule.host:
+            yield from check_syntax(f"rules[{number}].host", rule.host.removeprefix("*."), syntax.check_dns_subdomain)
+        for index, path in enumerate(rule.http.paths):
+            if not path.get("pathType"):
+                yield required(f"rules[{number}].http.paths[{index}].pathType", "pathType must be specified")
+
+
+_RULES: dict[str, tuple[type[Value], Callable[[str, Any], Iterator[Invalid]]]] = {
+    **dict.fromkeys((*_STRATEGIES, "ReplicaSet", "Job"), (_WorkloadSpec, _validate_workload)),
+    **dict.fromkeys(("ConfigMap", "Secret"), (_Data, _validate_data)),
+    "CronJob": (_CronJobSpec, _validate_cron_job),
+    "HorizontalPodAutoscaler": (_AutoscalerSpec, _validate_autoscaler),
+    "Ingress": (_IngressSpec, _validate_ingress),
+    "PersistentVolumeClaim": (_ClaimSpec, _validate_claim),
+    "Pod": (TemplateSpec, lambda kind, spec: validate_pod_spec(spec)),
+    "PodDisruptionBudget": (_BudgetSpec, _validate_budget),
+    "Service": (ServiceFields, lambda kind, spec: validate_service(spec)),
+}
