@@ -1,0 +1,30 @@
+"""Compare the updates that what-if predicts with real kubectl and Helm: python -m scripts.check_updates BIN_DIR."""
+
+import argparse
+import sys
+import tempfile
+from pathlib import Path
+
+from tests.cluster.control_plane import ControlPlane
+from tests.cluster.update_check import check_update
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("binaries", type=Path, help="directory with etcd, kubectl, helm and the server binaries")
+    parser.add_argument("--seed", type=int, default=0, help="the first seed")
+    parser.add_argument("--count", type=int, default=200)
+    arguments = parser.parse_args()
+    wrong = 0
+    with tempfile.TemporaryDirectory() as folder, ControlPlane(arguments.binaries.absolute(), Path(folder)) as plane:
+        plane.start_api_server()
+        for seed in range(arguments.seed, arguments.seed + arguments.count):
+            if difference := check_update(plane, seed):
+                wrong += 1
+                print(difference, flush=True)
+    print(f"{arguments.count - wrong} of {arguments.count} updates were predicted exactly.")
+    return bool(wrong)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
