@@ -5,9 +5,9 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from scheduler.engine.analysis.diagnosis.causes import Remedy
+from scheduler.engine.analysis.diagnosis.causes import Remedy, format_key
 from scheduler.engine.analysis.diagnosis.findings import Audit, Finding, audit_problems
-from scheduler.engine.analysis.diagnosis.pods import Diagnosis
+from scheduler.engine.analysis.diagnosis.pods import Diagnosis, Outcome
 from scheduler.engine.analysis.diagnosis.problems import Problem
 from scheduler.engine.analysis.diagnosis.suggestions import convert_fix, leads_with_search
 from scheduler.engine.analysis.fixes.kubectl import add_context
@@ -115,9 +115,11 @@ class ProblemReport:
         ]
 
     def _list_scope(self) -> list[tuple[str, str]]:
-        """Return what was checked, what the input lacks, and what no diagnosis covers."""
+        """Return the pending workloads that fit, what was checked, and what was not."""
         audit = self._audit
+        fitting = (row.workload for row in audit.problems if row.diagnosis.outcome is Outcome.SCHEDULABLE)
         scope = [
+            ("Can be scheduled", strip_markup(list_some(dict.fromkeys(map(format_key, fitting))))),
             ("Checked", audit.describe_checked()),
             ("Not in the input", "; ".join(audit.lacking)),
             ("Never checked", audit.NEVER_CHECKED),

@@ -10,6 +10,7 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.admission.admission import admit_all
+from scheduler.engine.admission.new_pods import is_unapplied
 from scheduler.engine.analysis.expansion import list_unapplied
 from scheduler.engine.config import InvalidConfiguration
 from scheduler.engine.config.adapt import adapt_document
@@ -17,6 +18,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.notices import Notice
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.hooks import list_hooks
 from scheduler.engine.plugins import get_enabled_plugins
 from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import Settings, set_version
@@ -144,6 +146,7 @@ def read(
     except FileError as error:
         raise Unreadable([error]) from None
     reader.check()
+    _leave_out_idle_hooks(reader)
     problems = reader.report.faults
     errors = [*map(str, problems), *([f"error: and {problems.omitted_count:,} more"] if problems.omitted_count else [])]
     if errors and not (skip_invalid and reader.entries):
@@ -191,6 +194,17 @@ def read(
             live=filenames,
         )
     return Input(manifests, configuration, profiles, notes, settings, notices=warnings)
+
+
+def _leave_out_idle_hooks(reader: Reader) -> None:
+    """Skip the unapplied Jobs and pods that Helm creates only for a test, a rollback or a deletion."""
+    for key, entry in list(reader.entries.items()):
+        if (key[0] == "Job" or (key[0] == "Pod" and entry.needs_initializing)) and is_unapplied(
+            manifest := entry.manifest
+        ):
+            hooks = list_hooks(manifest)
+            if hooks and not any(hook.endswith(("install", "upgrade")) for hook in hooks):
+                reader.leave_out(key, "a Helm hook that an install or upgrade does not run")
 
 
 def read_stored(name: str, config: Path | None, kube_version: str = "") -> Input:

@@ -21,7 +21,7 @@ from scheduler.engine.objects.field_sets import condense_managed_fields
 from scheduler.engine.operators.demand import read_demand
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.versions import find_newest_version
-from scheduler.manifests import events, kinds
+from scheduler.manifests import bundles, events, kinds
 from scheduler.manifests.admission_objects import reduce_admission_object
 from scheduler.manifests.archives import is_archive, read_archive
 from scheduler.manifests.check import (
@@ -43,6 +43,7 @@ from scheduler.manifests.describe import (
 )
 from scheduler.manifests.fields import Unknown, unknown_fields
 from scheduler.manifests.file_errors import FileError, InputProblem, InputProblems
+from scheduler.manifests.helm_output import HelmOutput, read_helm_output
 from scheduler.manifests.items import DuplicateKey, Item, Line, type_name
 from scheduler.manifests.json_reader import read_json
 from scheduler.manifests.json_scan import Found
@@ -69,6 +70,7 @@ UNKNOWN_KINDS = "Only the owners, conditions and scheduling fields of these cust
 UPDATE_NOT_SIMULATED = (
     "These objects already exist in the cluster. The existing version is used; the update is not simulated."
 )
+_UNRENDERED = "a kustomization must be rendered first: pipe the output of kubectl kustomize DIRECTORY instead"
 _UNRELATED = "not a Kubernetes manifest"
 _NAME_ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
 _MANIFEST_START = re.compile(rb"(?:\s++|#[^\n]*+|-++)*+(?:\[?\s*+\{|(?:apiVersion|kind|metadata|items|spec):)")
@@ -129,6 +131,8 @@ class Reader:
         self._generated: Counter[str] = Counter()
         self._reduced_kinds: set[str] = set()
         self._warned_kinds: set[str] = set()
+        self.helm_outputs: list[HelmOutput] = []
+        self._read_files: list[str] = []
 
     def read(self, sources: Iterable[Source]) -> None:
         given = list(sources)
@@ -137,6 +141,8 @@ class Reader:
             self.report.files.append(source.name)
             self._read_source(source)
         self._add_described()
+        namespaces = (name for kind, _, name in self.entries if kind == "Namespace")
+        self.coverage = self.coverage.add_notices(bundles.find_missing_namespaces(self._read_files, namespaces))
 
     def read_page(self, name: str, data: bytes) -> None:
         """Read one page of an API server's list response, without line numbers. Raises `FileError`."""
@@ -234,11 +240,14 @@ class Reader:
     def _read(self, source: Source) -> None:
         def inspect_head(head: bytes, size: int) -> None:
             self.report_progress(source.name)
-            if source.discovered:
+            if source.discovered and not _is_kustomization_file(source.name):
                 _check_discovered(source.name, head)
             if not is_archive(head) and begins_as(head) == "yaml":
                 self._bound_yaml(source.name, size)
 
+        self._read_files.append(source.name)
+        if source.discovered and bundles.is_failure_record(source.name):
+            self.warnings.add(bundles.LIST_FAILED, source.name, "partial-dump", is_omission=True)
         if source.skipped:
             raise _SkippedFileError(source.skipped)
         with opened(source, self.budget, inspect_head) as raw:
@@ -252,8 +261,14 @@ class Reader:
 
     def _read_text(self, name: str, data: Data) -> Iterator[Item]:
         pasted = None
+        if bundles.is_cluster_info(name, data):
+            self.warnings.add(bundles.CLUSTER_INFO, name, "partial-dump", is_omission=True)
         if len(data) <= self.limits.yaml_bytes:
             data = normalize_text(data[:])
+            if helm := read_helm_output(data):
+                self.helm_outputs.append(helm._replace(text=b""))
+                yield from (_set_namespace(item, helm.namespace) for item in self._items(name, helm.text))
+                return
             pasted = split_pasted_text(data)
         if pasted is None:
             yield from self._items(name, data)
@@ -350,10 +365,23 @@ class Reader:
             self._described.append(item)
             return
         for action, inner in unwrap_item(item):
-            if discovered and not action and _is_unrelated(inner):
+            inner = inner if _kind(inner) else self._infer_kind(inner)
+            if _is_kustomization(inner) and self._is_unrendered(inner.value):
+                self._add_error(inner, _UNRENDERED, "", "")
+            elif (discovered and not action and _is_unrelated(inner)) or _is_kustomization(inner):
                 self.report.ignored[item.file, _UNRELATED] = 1
             else:
                 self._object(action, inner)
+
+    def _infer_kind(self, item: Item) -> Item:
+        """Give an object that has no kind, as client-go writes the items of a list, the one that its path names."""
+        is_listed = isinstance(item.value, dict) and "metadata" in item.value and "apiVersion" not in item.value
+        kind = bundles.infer_kind(item.file) if is_listed else None
+        return replace(item, default_kind=kind.name, default_api_version=kind.api_version) if kind else item
+
+    def _is_unrendered(self, kustomization: Manifest) -> bool:
+        """Return whether the files would mislead as they are, because the kustomization does more than list them."""
+        return bool(kustomization.keys() - {"apiVersion", "kind", "metadata", "resources"})
 
     def _collect_warnings(self, item: Item) -> None:
         for line, message in item.warnings:
@@ -598,7 +626,27 @@ def _is_unrelated(item: Item) -> bool:
     if item.faults or item.default_kind:
         return False
     keys = item.value.keys() if isinstance(item.value, dict) else set()
+    if keys and not {"apiVersion", "kind"} & keys:
+        return not bundles.may_affect_scheduling(item.value)
     return not ({"metadata", "spec"} & keys or {"apiVersion", "kind"} <= keys)
+
+
+def _is_kustomization_file(name: str) -> bool:
+    return name.endswith(("kustomization.yaml", "kustomization.yml", "/Kustomization"))
+
+
+def _is_kustomization(item: Item) -> bool:
+    if not isinstance(item.value, dict):
+        return False
+    version = _api_version(item)
+    is_named = _kind(item) in ("", "Kustomization") and not version and _is_kustomization_file(item.file)
+    return is_named or version.startswith("kustomize.config.k8s.io/")
+
+
+def _set_namespace(item: Item, namespace: str) -> Item:
+    if isinstance(item.value, dict) and isinstance(metadata := item.value.get("metadata"), dict):
+        metadata["namespace"] = metadata.get("namespace") or namespace
+    return item
 
 
 def _choose_existing(first: Entry, second: Entry) -> Entry | None:

@@ -14,7 +14,7 @@ from scheduler.engine.objects import CLUSTER_SCOPED, LabelSelector, ObjectKey, m
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.kinds import get_kind, identify_manifest
 from scheduler.engine.objects.patch import strip_identity
-from scheduler.engine.validation.api_versions import NAMESPACED
+from scheduler.engine.validation.api_versions import NAMESPACED, describe_unknown_kind
 from scheduler.engine.validation.creation import validate_new_object
 from scheduler.manifests import kinds
 from scheduler.manifests.check import format_validation_error, validate_manifest
@@ -79,6 +79,7 @@ def read_release(
         unknown_fields,
         digests=digests,
         has_chart_comments=reader.has_chart_comments,
+        helm_name=reader.helm_outputs[0].name if len(reader.helm_outputs) == reader.sources == 1 else "",
     )
 
 
@@ -94,6 +95,12 @@ class _ReleaseReader(Reader):
         self.defaulted: list[str] = []
         self.unknown_fields: list[str] = []
         self.has_chart_comments = False
+
+    def _infer_kind(self, item: Item) -> Item:
+        return item  # kubectl needs the kind
+
+    def _is_unrendered(self, kustomization: Manifest) -> bool:
+        return True
 
     def _items(self, name: str, data: Data) -> Iterator[Item]:
         self.has_chart_comments |= data.find(b"# Source: ") >= 0
@@ -113,6 +120,8 @@ class _ReleaseReader(Reader):
                 self._add_error(
                     item, f"{kind} is not served as {version}, expected {kinds.API_VERSIONS[kind]}", "apiVersion", kind
                 )
+            elif message := describe_unknown_kind(version, kind):
+                self._add_error(item, message, "kind", kind)
             names = {field: str(metadata.get(field, ""))[:253] for field in ("name", "namespace")}
             other: Manifest = {"apiVersion": version, "kind": kind, "metadata": names, "spec": {}}
             if is_custom_resource(version) or not (kinds.is_never_stored(kind) or version.endswith(".k8s.io/v1")):

@@ -1,7 +1,9 @@
 """Knows in which API versions Kubernetes serves its own kinds."""
 
+from difflib import get_close_matches
+
 from scheduler.engine.objects import api_kind
-from scheduler.engine.objects.kinds import STORED_KINDS
+from scheduler.engine.objects.kinds import GROUPS, STORED_KINDS
 from scheduler.engine.versions import LIMITED_APIS, is_api_served
 
 NAMESPACED = {
@@ -25,12 +27,26 @@ _CURRENT = {
     **_CLUSTER_SCOPED,
     **{api_kind(kind.name): kind.api_version for kind in STORED_KINDS if not kind.is_optional},
 }
+_RARE = ("Binding", "ComponentStatus", "Eviction", "List", "PodCertificateRequest", *map(api_kind, GROUPS))
 _GROUPS = {version.rpartition("/")[0] for version in (*_CURRENT.values(), *LIMITED_APIS)}
 
 
 def is_built_in(api_version: str) -> bool:
     group = api_version.rpartition("/")[0]
     return "." not in group or group in _GROUPS
+
+
+def describe_unknown_kind(api_version: str, kind: str) -> str:
+    """Return the error for a kind that only Kubernetes itself could serve, but does not, or else ""."""
+    if kind in _CURRENT or kind in _RARE or not is_built_in(api_version):
+        return ""
+    names = {name.lower(): name for name in _CURRENT}
+    meant = [names[name] for name in get_close_matches(kind.lower(), names, 1, 0.85)]
+    if not meant and "." in api_version:  # these groups gain kinds
+        return ""
+    return f'{api_version or "Kubernetes"} has no kind "{kind[:100]}"' + "".join(
+        f", did you mean {name}?" for name in meant
+    )
 
 
 def is_cluster_scoped(kind: str) -> bool:

@@ -272,7 +272,8 @@ class Audit:
             return f"{count(len(problems), 'problem')}{_describe_extent(problems)}.{rest}"
         rest += f" {count(notes, 'note')} may explain what you see." if notes else ""
         if self.is_incomplete:
-            return f"The input is incomplete, so problems cannot be ruled out. None shows in what it has.{rest}"
+            lack = "has no nodes" if self.checked.get("node") == 0 else "is incomplete"
+            return f"The input {lack}, so problems cannot be ruled out. None shows in what it has.{rest}"
         if waiting or notes:
             return f"Nothing that was checked is stuck{' so far' if waiting else ''}.{rest}"
         return f"No problems found in what was checked.{rest}"

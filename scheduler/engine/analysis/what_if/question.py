@@ -83,7 +83,8 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     `defaulted`: `Kind/name` of the objects that named no namespace. `unknown_fields`: messages about them.
     `digests`: those of each workload's sensitive values, by its title. `has_chart_comments`: Helm rendered the text.
     `meets_no_values`: the stored cluster has no sensitive values at all, so they may have been dropped.
-    `server_answers`: the outcome of a dry run for each object, by its title.
+    `server_answers`: the outcome of a dry run for each object, by its title. `helm_name`: the release's name,
+    if the text was Helm's report of a whole release.
     """
 
     objects: list[dict[str, Any]] = []
@@ -93,6 +94,7 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     digests: dict[str, Digests] = {}
     has_chart_comments: bool = False
     meets_no_values: bool = False
+    helm_name: str = ""
     server_answers: dict[str, ServerAnswer] = {}
 
     @property
@@ -142,6 +144,11 @@ class Question(msgspec.Struct, frozen=True, omit_defaults=True):
     scope: Annotated[
         str, Option("whole if Helm deletes the release's objects that the manifests lack", choices=("whole", "partial"))
     ] = ""
+
+    @property
+    def release_scope(self) -> str:
+        """The `scope` that was given or, for Helm's report of a release, "whole"."""
+        return self.scope or ("whole" if self.release and self.release.helm_name else "")
 
     @property
     def title(self) -> str:

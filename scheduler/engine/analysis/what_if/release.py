@@ -44,7 +44,7 @@ class Installation:
         assert question.release is not None
         self._assessment, self._run, self._release = assessment, assessment.run, question.release
         self._tool = infer_tool(self._run.after, question)
-        self._assumed = {*assumed, *([Guess.WHOLE_RELEASE] if question.scope == "whole" else [])}
+        self._assumed = {*assumed, *([Guess.WHOLE_RELEASE] if question.release_scope == "whole" else [])}
         self._methods: dict[str, None] = {}
         self._is_stopped = False
 

@@ -37,7 +37,7 @@ def find_guesses(state: Simulation, question: Question) -> dict[Guess, list[Obje
     """Return the guesses that would change what the release does, each with the objects that it concerns."""
     assert question.release is not None
     tool, guesses = infer_tool(state, question), defaultdict[Guess, list[ObjectKey]](list)
-    if tool.missing and not question.scope:
+    if tool.missing and not question.release_scope:
         guesses[Guess.WHOLE_RELEASE] = list(tool.missing)
     for manifest in question.release.objects:
         key = identify_manifest(manifest)

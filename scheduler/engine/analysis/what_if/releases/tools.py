@@ -111,12 +111,12 @@ def infer_tool(state: SimulationState, question: Question) -> Tool:
     installed = _list_installed(state)
     namespaces = {key[1] for key in manifests} | {other["metadata"].get("namespace") for other in release.others}
     nearby = {found for found in installed if found[0] in namespaces or not installed[found].keys().isdisjoint(matches)}
-    if question.helm_release:
-        releases = {found for found in nearby if found[1] == question.helm_release}
+    if helm_name := question.helm_release or release.helm_name:
+        releases = {found for found in nearby if found[1] == helm_name}
     else:
         releases = _match_releases(regular, matches, {found: installed[found] for found in nearby})
     has_foreign = any(map(get_helm_release, matches.values()))
-    is_helm = bool(name or question.helm_release or releases or has_foreign) or (not matches and is_from_helm(release))
+    is_helm = bool(name or helm_name or releases or has_foreign) or (not matches and is_from_helm(release))
     missing = (
         key
         for found in releases
