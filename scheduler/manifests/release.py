@@ -14,7 +14,7 @@ from scheduler.engine.objects import CLUSTER_SCOPED, LabelSelector, ObjectKey, m
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.kinds import get_kind, identify_manifest
 from scheduler.engine.objects.patch import strip_identity
-from scheduler.engine.validation.api_versions import NAMESPACED, describe_unknown_kind
+from scheduler.engine.validation.api_versions import describe_unknown_kind, is_built_in
 from scheduler.engine.validation.creation import validate_new_object
 from scheduler.manifests import kinds
 from scheduler.manifests.check import format_validation_error, validate_manifest
@@ -131,7 +131,7 @@ class _ReleaseReader(Reader):
                 other |= {"metadata": reduced["metadata"], "spec": read_field(reduced.get("spec"), Manifest, {})}
             elif kind == "CustomResourceDefinition":
                 other["spec"] = {"group": names["name"].partition(".")[2]}
-            elif NAMESPACED.get(kind) == version and not item.faults:
+            if is_built_in(version) and version.rpartition("/")[2] == "v1" and not item.faults:
                 for error in validate_new_object(kind, value):
                     self._add_error(item, str(error), error.path, f"{kind} {names['name']}")
             self.others.append(other | {"metadata": merge_patch(_select_metadata(metadata), other["metadata"])})

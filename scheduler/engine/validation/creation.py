@@ -11,8 +11,8 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import ObjectMeta, copy_without_nulls
-from scheduler.engine.objects.base import Manifest, Value
+from scheduler.engine.objects import LabelSelector, ObjectMeta, copy_without_nulls
+from scheduler.engine.objects.base import Manifest, Value, read_field
 from scheduler.engine.validation.metadata import validate_labels
 from scheduler.engine.validation.rules import check_syntax, forbidden, invalid_value, one_of, required, wrong_type
 from scheduler.engine.validation.services import ServiceFields, validate_service
@@ -23,6 +23,10 @@ from scheduler.engine.values import syntax
 _NAME_LENGTHS = {"CronJob": 52, "Job": 63, "StatefulSet": 52}  # the rest of a label's 63 characters is a suffix
 _STRATEGIES = {"Deployment": "Recreate", "StatefulSet": "OnDelete", "DaemonSet": "OnDelete"}
 _CRON_RANGES = ((0, 59), (0, 23), (1, 31), (1, 12), (0, 6))
+_CRON_WORDS = re.compile(
+    r"([\s\d*?/,-]|jan|feb|ma[ry]|apr|ju[nl]|aug|sep|oct|nov|dec|sun|mon|tue|wed|thu|fri|sat)*", re.I
+)
+_CRON_DESCRIPTOR = re.compile(r"@(yearly|annually|monthly|weekly|daily|midnight|hourly|every .+)")
 _BASE64 = re.compile(r"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
 _DATA_KEY = re.compile(r"[-._a-zA-Z0-9]{1,253}")
 _MAX_DATA_BYTES = 1 << 20
@@ -47,6 +51,8 @@ class _WorkloadSpec(Value, frozen=True):
     strategy: Strategy = Strategy()
     update_strategy: Strategy = Strategy()
     volume_claim_templates: tuple[_Claim, ...] = ()
+    selector: LabelSelector = LabelSelector()
+    manual_selector: bool = False
     pod_management_policy: str = ""
     min_ready_seconds: int = 0
     progress_deadline_seconds: int = 600
@@ -91,7 +97,7 @@ class _IngressSpec(Value, frozen=True):
 
 
 def validate_new_object(kind: str, manifest: Manifest) -> list[Invalid]:
-    """Return the errors that `validate` leaves out. `kind` may also be ConfigMap, Secret or Ingress."""
+    """Return the errors that `validate` leaves out. `kind` may also be a built-in one that is not stored."""
     manifest = copy_without_nulls(manifest)
     try:
         metadata = msgspec.convert(manifest.get("metadata", {}), ObjectMeta)
@@ -121,6 +127,9 @@ def _validate_workload(kind: str, spec: _WorkloadSpec) -> Iterator[Invalid]:
     yield from one_of("template.spec.restartPolicy", pod.restart_policy or "Always", policies)
     if kind != "Job" and pod.active_deadline_seconds is not None:
         yield forbidden("template.spec.activeDeadlineSeconds", f"activeDeadlineSeconds in {kind} is not Supported")
+    is_chosen = any(not label.endswith(("controller-uid", "job-name")) for label in spec.selector.match_labels or ())
+    if kind == "Job" and is_chosen and not spec.manual_selector:
+        yield forbidden("selector", "`selector` not auto-generated, and `manualSelector` is not true")
     yield from one_of("podManagementPolicy", spec.pod_management_policy, ("OrderedReady", "Parallel"))
     for index, claim in enumerate(claims):
         for error in _validate_claim(kind, claim.spec):
@@ -170,7 +179,7 @@ def _validate_cron_job(kind: str, spec: _CronJobSpec) -> Iterator[Invalid]:
         for text, (low, high) in zip(fields, _CRON_RANGES, strict=True)
         for number in re.findall(r"(?<![/0-9])[0-9]{1,9}", text)
     )
-    if not (is_in_range or spec.schedule.startswith("@")):
+    if not (is_in_range and _CRON_WORDS.fullmatch(spec.schedule)) and not _CRON_DESCRIPTOR.fullmatch(spec.schedule):
         yield invalid_value("schedule", spec.schedule, "expected 5 fields: minute, hour, day, month and weekday (0-6)")
     yield from one_of("concurrencyPolicy", spec.concurrency_policy, ("Allow", "Forbid", "Replace"))
     yield from (error.prefix_path("jobTemplate.spec") for error in _validate_workload("Job", spec.job_template.spec))
@@ -217,6 +226,8 @@ def _validate_ingress(kind: str, spec: _IngressSpec) -> Iterator[Invalid]:
         for index, path in enumerate(rule.http.paths):
             if not path.get("pathType"):
                 yield required(f"rules[{number}].http.paths[{index}].pathType", "pathType must be specified")
+            if read_field(path.get("backend"), dict, {}).keys().isdisjoint(("service", "resource")):
+                yield required(f"rules[{number}].http.paths[{index}].backend.service")
 
 
 _RULES: dict[str, tuple[type[Value], Callable[[str, Any], Iterator[Invalid]]]] = {

@@ -7,6 +7,7 @@ import msgspec
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest, Value, read_field
 from scheduler.engine.objects.nulls import copy_without_nulls
+from scheduler.engine.validation.metadata import validate_labels
 from scheduler.engine.validation.rules import check_syntax, forbidden, invalid_value, one_of, required, unique
 from scheduler.engine.validation.templates import validate_port
 from scheduler.engine.values import syntax
@@ -26,7 +27,12 @@ class ServiceFields(Value, frozen=True):
     ports: tuple[ServicePort, ...] = ()
     health_check_node_port: int = 0
     load_balancer_class: str = ""
-    allocate_load_balancer_node_ports: bool = True
+    load_balancer_source_ranges: tuple[str, ...] = ()
+    allocate_load_balancer_node_ports: bool | None = None
+    external_traffic_policy: str = ""
+    external_ips: tuple[str, ...] = msgspec.field(default=(), name="externalIPs")
+    external_name: str = ""
+    selector: dict[str, str] = {}
 
     @property
     def has_node_ports(self) -> bool:
@@ -47,6 +53,18 @@ def validate_service(spec: ServiceFields) -> Iterator[Invalid]:
         yield required("ports")
     if spec.cluster_ip == "None" and spec.has_node_ports:
         yield invalid_value("clusterIP", "None", f"may not be set to 'None' for {spec.type} services")
+    if spec.type == "ExternalName" and not spec.external_name:
+        yield required("externalName")
+    if spec.external_traffic_policy and not (spec.has_node_ports or spec.external_ips):
+        yield forbidden("externalTrafficPolicy", "may only be set for externally-accessible services")
+    for path, is_set in (
+        ("loadBalancerClass", spec.load_balancer_class),
+        ("loadBalancerSourceRanges", spec.load_balancer_source_ranges),
+        ("allocateLoadBalancerNodePorts", spec.allocate_load_balancer_node_ports is not None),
+    ):
+        if is_set and spec.type != "LoadBalancer":
+            yield forbidden(path, "may only be used when `type` is 'LoadBalancer'")
+    yield from validate_labels("selector", spec.selector)
     yield from unique("ports", [port.name for port in spec.ports if port.name], ".name")
     yield from unique("ports", [f"{port.port}/{port.protocol or 'TCP'}" for port in spec.ports])
     yield from unique(

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Collection, Iterator
-from typing import Any
+from typing import Any, Literal
 
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Value, read_field
@@ -23,6 +23,7 @@ _FIELD_PATH = re.compile(
     r"metadata\.(name|namespace|uid|(labels|annotations)\['.+'\])|spec\.(nodeName|host|serviceAccountName)|"
     r"status\.(host|pod)IPs?"
 )
+_PATH_TYPES = ("BlockDevice", "CharDevice", "Directory", "DirectoryOrCreate", "File", "FileOrCreate", "Socket")
 _SOURCE_NAMES = {"configMap": "name", "secret": "secretName", "persistentVolumeClaim": "claimName", "hostPath": "path"}
 
 
@@ -31,6 +32,7 @@ class _Mount(Value, frozen=True):
     mount_path: str = ""
     sub_path: str = ""
     read_only: bool = False
+    mount_propagation: str = ""
 
 
 class _Port(Value, frozen=True):
@@ -51,6 +53,7 @@ class _Variable(Value, frozen=True):
 
 class _Endpoint(Value, frozen=True):
     port: int | str = 0
+    scheme: str = ""
 
 
 class Probe(Value, frozen=True):
@@ -69,6 +72,10 @@ class Probe(Value, frozen=True):
         return self.http_get or self.tcp_socket or self.grpc
 
 
+class _Profile(Value, frozen=True):
+    type: Literal["Localhost", "RuntimeDefault", "Unconfined"]
+
+
 class _Security(Value, frozen=True):
     privileged: bool = False
     allow_privilege_escalation: bool = True
@@ -76,6 +83,7 @@ class _Security(Value, frozen=True):
     run_as_user: int | None = None
     run_as_group: int | None = None
     fs_group: int | None = None
+    seccomp_profile: _Profile | None = None
 
 
 class TemplateContainer(Value, frozen=True):
@@ -83,8 +91,9 @@ class TemplateContainer(Value, frozen=True):
     image: str = ""
     image_pull_policy: str = ""
     restart_policy: str = ""
-    command: tuple[str, ...] = ()
-    args: tuple[str, ...] = ()
+    command: tuple[str | None, ...] = ()
+    args: tuple[str | None, ...] = ()
+    env_from: tuple[dict[str, _Reference | str], ...] = ()
     env: tuple[_Variable, ...] = ()
     ports: tuple[_Port, ...] = ()
     volume_mounts: tuple[_Mount, ...] = ()
@@ -114,11 +123,7 @@ def validate_pod_spec(spec: TemplateSpec, claims: Collection[str] = ()) -> Itera
     yield from unique("volumes", names, ".name")
     for index, volume in enumerate(spec.volumes):
         yield from check_syntax(f"volumes[{index}].name", names[index], syntax.check_dns_label)
-        if len(sources := [field for field in volume if field != "name"]) > 1:
-            yield forbidden(f"volumes[{index}].{sources[1]}", "may not specify more than 1 volume type")
-        for source, field in _SOURCE_NAMES.items():
-            if source in volume and not read_field(volume[source], dict, {}).get(field):
-                yield required(f"volumes[{index}].{source}.{field}")
+        yield from (error.prefix_path(f"volumes[{index}]") for error in _validate_volume(volume))
     for field, containers in (("containers", spec.containers), ("initContainers", spec.init_containers)):
         for index, container in enumerate(containers):
             is_probed = field == "containers" or container.restart_policy == "Always"
@@ -139,6 +144,19 @@ def validate_port(path: str, port: int | str) -> Iterator[Invalid]:
         yield invalid_value(path, port, "must be at most 15 of a-z, 0-9 and inner hyphens, with at least one letter")
 
 
+def _validate_volume(volume: dict[str, Any]) -> Iterator[Invalid]:
+    sources = {name: read_field(source, dict, {}) for name, source in volume.items() if name != "name"}
+    if len(sources) > 1:
+        yield forbidden(max(sources), "may not specify more than 1 volume type")
+    for name, source in sources.items():
+        if name in _SOURCE_NAMES and not source.get(_SOURCE_NAMES[name]):
+            yield required(f"{name}.{_SOURCE_NAMES[name]}")
+        if read_field(mode := source.get("defaultMode", 0), int, -1) not in range(0o1000):
+            yield invalid_value(f"{name}.defaultMode", mode, "must be a number between 0 and 0777 (octal)")
+        if name == "hostPath":
+            yield from one_of("hostPath.type", str(source.get("type", "")), _PATH_TYPES)
+
+
 def _validate_container(container: TemplateContainer, volumes: Collection[str]) -> Iterator[Invalid]:
     if not container.image:
         yield required("image")
@@ -154,12 +172,17 @@ def _validate_container(container: TemplateContainer, volumes: Collection[str]) 
             yield Invalid(f"Not found: {syntax.quote_value(mount.name)}", f"volumeMounts[{index}].name")
         if not mount.mount_path:
             yield required(f"volumeMounts[{index}].mountPath")
+        if mount.mount_propagation == "Bidirectional" and not container.security_context.privileged:
+            yield forbidden(f"volumeMounts[{index}].mountPropagation", "Bidirectional needs a privileged container")
         if mount.sub_path.startswith("/") or ".." in mount.sub_path.split("/"):
             yield invalid_value(
                 f"volumeMounts[{index}].subPath", mount.sub_path, "must be a relative path without '..'"
             )
     for index, variable in enumerate(container.env):
         yield from (error.prefix_path(f"env[{index}]") for error in _validate_variable(variable))
+    for index, sources in enumerate(container.env_from):
+        unnamed = (field for field, source in sources.items() if isinstance(source, _Reference) and not source.name)
+        yield from (required(f"envFrom[{index}].{field}.name") for field in unnamed)
     if container.security_context.privileged and not container.security_context.allow_privilege_escalation:
         yield forbidden("securityContext", "cannot set `allowPrivilegeEscalation` to false and `privileged` to true")
 
@@ -187,5 +210,6 @@ def _validate_probes(container: TemplateContainer, is_probed: bool) -> Iterator[
             yield forbidden(path, "must specify exactly 1 handler type")
         elif probe.endpoint is not None:
             yield from validate_port(f"{path}.port", probe.endpoint.port)
+            yield from one_of(f"{path}.scheme", probe.endpoint.scheme, ("HTTP", "HTTPS"))
         if path != "readinessProbe" and probe.success_threshold > 1:
             yield invalid_value(f"{path}.successThreshold", probe.success_threshold, "must be 1")

@@ -153,6 +153,8 @@ def test_api_versions_must_be_served(release, served, verdict):
         (deployment("web", 1, fields=rolling(0, "0%")), "maxUnavailable"),
         (deployment("web", 1, restartPolicy="Never"), "restartPolicy"),
         (workload("StatefulSet", "a" * 53, 1), "metadata.name"),
+        (deployment("web", 1, volumes=[{"name": "a", "configMap": {"name": "a", "defaultMode": 755}}]), "defaultMode"),
+        (service("web", externalTrafficPolicy="Local"), "externalTrafficPolicy"),
         (service("web", 30001), "nodePort"),
         (service("web", 80, type="NodePort"), "nodePort"),
         (budget("web", minAvailable=1, maxUnavailable=1), "maxUnavailable"),

@@ -58,7 +58,7 @@ def _list_names(api_version: str, kind: str) -> list[str]:
 def _measure(kind: str, found: KubernetesObject) -> Counter[str]:
     usage = Counter(_list_names(get_kind(kind).api_version, api_kind(kind)))
     if kind == "Service" and (service := read_service(msgspec.to_builtins(found))).has_node_ports:
-        allocates = service.type == "NodePort" or service.allocate_load_balancer_node_ports
+        allocates = service.type == "NodePort" or service.allocate_load_balancer_node_ports is not False
         usage["services.nodeports"] = sum(allocates or bool(port.node_port) for port in service.ports)
         usage["services.loadbalancers"] = int(service.type == "LoadBalancer")
     return usage
