@@ -1,10 +1,14 @@
 """Finds changes to the immutable fields of kinds other than workloads, which `updates` covers."""
 
 from collections.abc import Iterator
+from contextlib import suppress
 from typing import Any
+
+import msgspec
 
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.engine.validation.services import read_service
 
@@ -55,6 +59,30 @@ def find_forbidden_changes(kind: str, live: Manifest, new: Manifest) -> Iterator
         is_balanced = old.type == service.type == "LoadBalancer"
         if is_balanced and service.load_balancer_class not in ("", old.load_balancer_class):
             yield Invalid("may not change once set", "spec.loadBalancerClass")
+
+
+def find_pod_changes(live: Manifest, new: Manifest) -> Iterator[Invalid]:
+    """Yield an error for each field that a Pod's manifest sets to another value, although only images may change.
+
+    Commands and variables are compared only if the last-applied annotation has them.
+    """
+    old, spec, applied = live.get("spec", {}), new.get("spec", {}), {}
+    with suppress(msgspec.DecodeError, RecursionError):
+        text = live["metadata"].get("annotations", {}).get(LAST_APPLIED, "")
+        applied = read_field(msgspec.json.decode(text, type=Manifest).get("spec"), Manifest, {})
+    if not spec.get("nodeSelector", {}).items() <= old.get("nodeSelector", {}).items():
+        yield Invalid("field is immutable", "spec.nodeSelector")
+    running, stated = (
+        {str(found.get("name")): found for found in read_field(source.get("containers"), list[Manifest], [])}
+        for source in (old, applied)
+    )
+    for index, container in enumerate(spec.get("containers", ())):
+        name, requests = container.get("name"), container.get("resources", {}).get("requests", {})
+        present = running.get(name, {}).get("resources", {}).get("requests", {})
+        is_same = name in running and are_equivalent(present | requests, present, "requests")
+        fields = ("command", "args", "env", "envFrom") if name in stated else ()
+        if not is_same or not all(are_equivalent(stated[name].get(key), container.get(key), key) for key in fields):
+            yield Invalid("pod updates may not change fields other than the image", f"spec.containers[{index}]")
 
 
 def _get_field(manifest: Manifest, path: str, default: Any) -> Any:

@@ -1,5 +1,6 @@
 """What the input shows of the API server's answer to a release, and to replacement pods."""
 
+import json
 import uuid
 
 import pytest
@@ -8,6 +9,7 @@ from scheduler.engine.analysis.what_if.analysis import Analysis
 from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.notices import Coverage
 from scheduler.engine.objects import merge_patch
+from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.state.listing import is_listed
 from scheduler.manifests.admission_objects import reduce_admission_object
 from scheduler.manifests.release import InvalidRelease
@@ -16,6 +18,8 @@ from tests.engine.what_if.manifests import (
     budget,
     deployment,
     node,
+    pod,
+    pod_spec,
     priority_class,
     quota,
     rolling,
@@ -170,6 +174,7 @@ def test_a_config_map_with_a_number_is_an_error():
         read([build("ConfigMap", "web", data={"port": 80})])
 
 
+APPLIED_POD = pod("web", "n1", annotations={LAST_APPLIED: json.dumps(pod("web"))})
 STORAGE = build("StorageClass", "fast", "storage.k8s.io/v1", "", provisioner="disk", parameters={"type": "a"})
 
 
@@ -179,6 +184,9 @@ STORAGE = build("StorageClass", "fast", "storage.k8s.io/v1", "", provisioner="di
         (STORAGE, {"parameters": {"type": "b"}}, "fails"),
         (STORAGE, {"allowVolumeExpansion": True, "reclaimPolicy": "Delete"}, "ok"),
         (priority_class("high", 1), {"preemptionPolicy": "Never"}, "fails"),
+        (APPLIED_POD, {}, "ok"),
+        (APPLIED_POD, {"spec": pod_spec("2")}, "fails"),
+        (APPLIED_POD, {"spec": {"containers": [pod_spec()["containers"][0] | {"args": ["a"]}]}}, "fails"),
         (service("web", clusterIP="10.0.0.5"), {"spec": {"clusterIP": "None"}}, "fails"),
         (service("web", clusterIP="10.0.0.5"), {"spec": {"clusterIP": None}}, "ok"),
     ],

@@ -37,7 +37,8 @@ def doubt_pending_pod(baseline: Baseline, state: Simulation, pod: Pod) -> str:
         return f"It waits for the removal of the scheduling gate {list_some(one.name for one in gates)}."
     if unsupported := doubt_features(state, pod):
         return unsupported
-    if kinds := [kind for kind in find_absent_kinds(state, pod) if kind not in ("Node", "CSINode")]:
+    absent = (kind for kind in find_absent_kinds(state, pod) if kind not in ("Node", "CSINode"))
+    if kinds := [kind for kind in absent if not is_listed(state, kind)]:
         return f"The input has no {join_words(kinds, 'or')} objects, and its pods need them."
     for name, _ in iter_claim_names(pod, ephemeral=False):
         users = (one for one in baseline.source.list_namespace("Pod", namespace_of(pod)) if cast(Pod, one).node_name)

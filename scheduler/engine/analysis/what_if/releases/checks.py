@@ -25,13 +25,14 @@ from scheduler.engine.errors import Invalid, aggregate
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import ObjectKey, api_kind, decode, get_kind
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.objects.hooks import list_hooks
 from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.policies import CONSUMERS, Policies
 from scheduler.engine.uniteddeployment.validation import validate_update
 from scheduler.engine.validation.creation import validate_new_object
 from scheduler.engine.validation.equivalence import are_equivalent
-from scheduler.engine.validation.immutable import find_forbidden_changes
+from scheduler.engine.validation.immutable import find_forbidden_changes, find_pod_changes
 from scheduler.engine.validation.rules import invalid_value
 from scheduler.engine.validation.updates import validate_immutable_fields
 
@@ -96,6 +97,7 @@ def check_update(assessment: Assessment, key: ObjectKey, old: Manifest, new: Man
         raise Invalid(aggregate(update_errors))
     accepted = {str(error) for error in validate_new_object(kind, old)}
     errors = [error for error in validate_new_object(kind, new) if str(error) not in accepted]
+    errors += find_pod_changes(old, new) if kind == "Pod" else ()
     if errors := [*errors, *validate_immutable_fields(kind, old, new), *find_forbidden_changes(kind, old, known)]:
         raise Invalid(aggregate(errors))
     if kind == "Service":
@@ -125,5 +127,5 @@ def _check_unchanged(assessment: Assessment, key: ObjectKey, old: Manifest, new:
         assessment.unknowns.append(
             f"{format_key(key)} exists, and the change to its {list_some(changed)} is not simulated."
         )
-    elif key[0] == "Pod":
+    elif key[0] == "Pod" and LAST_APPLIED not in old["metadata"].get("annotations", ()):
         assessment.not_checked.append("changes to the commands and variables of existing Pods")

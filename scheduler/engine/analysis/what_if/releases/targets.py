@@ -38,6 +38,8 @@ def check_api_versions(assessment: Assessment, contents: Contents) -> None:
             assessment.unknowns.append(f"{kind} {manifest['metadata']['name']}: {doubt}")
         else:
             cause = f'The API server has no matches for kind "{kind}" in version "{api_version}".'
+            if contents.is_helm and is_built_in(api_version):
+                cause += " If the chart chooses the version by the cluster's, render it with --api-versions."
             assessment.blockers.append(Finding(*identify_manifest(manifest), cause))
 
 
@@ -51,7 +53,7 @@ def _doubt_definition(contents: Contents, manifest: Manifest) -> str | None:
     own = [found for found in definitions if read_field(found["metadata"]["name"], str, "").partition(".")[2] == group]
     if not own:
         is_complete = not contents.is_helm or not all(map(_is_templated, definitions))
-        return "" if is_complete else "Its CRD is not installed. If the chart has it, render with --include-crds."
+        return "" if is_complete else "Its CRD is not installed. This fails unless the chart has it (--include-crds)."
     if not contents.is_helm:
         return (
             "Its CRD is in the same release. That works from a chart's crds/ directory, but not in one kubectl apply."
