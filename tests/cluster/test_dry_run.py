@@ -5,6 +5,7 @@ import json
 import pytest
 
 from tests.cluster.control_plane import ControlPlane
+from tests.cluster.update_check import check_update
 from tests.engine.what_if.manifests import deployment, node, priority_class, workload
 from tests.scheduler.commands import run
 
@@ -139,7 +140,11 @@ def test_every_write_is_a_dry_run(plane, capsys):
     writes = [entry for entry in entries if "impersonatedUser" in entry and entry["verb"] not in ("get", "list")]
     assert {entry["verb"] for entry in writes} == {"create", "patch"}
     assert all("dryRun=All" in entry["requestURI"] for entry in writes)
-    assert plane.kubectl("get", "pods,secrets,jobs,deployment.apps", "-A", "-o", "name").split() == [
-        "deployment.apps/applied",
-        "deployment.apps/probed",
-    ]
+    assert plane.kubectl("get", "pods,jobs", "-A", "-o", "name") == ""
+    assert plane.kubectl("get", "deployment/web", "secret/s", "--ignore-not-found") == ""
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_update_is_predicted_for_each_tool(plane, seed):
+    """A sample of scripts/check_updates.py."""
+    assert check_update(plane, seed)[1] == ""

@@ -104,7 +104,7 @@ def predict(live, manifest, *, redact):
 
 
 def check_update(plane, seed):
-    """Return a description of the case if Podium's prediction is wrong, or else ""."""
+    """Return what really happened, and a description of the case if Podium's prediction is wrong, or else ""."""
     draw = random.Random(seed)
     name, tool = f"web-{seed}", list(TOOLS)[seed % len(TOOLS)]
     first, by_hand = draw.sample(CHANGES, 4), draw.sample(CHANGES, draw.randint(0, 2))
@@ -120,6 +120,7 @@ def check_update(plane, seed):
         after = plane.request("GET", path)["spec"]
         real = ("applied", after["template"] != before["spec"]["template"], after["replicas"])
         is_equal = are_equivalent(template, after["template"])
+    outcome = "refused" if real == ("refused",) else "rollout" if real[1] else "no rollout"
     if plain == redacted == real and is_equal:
-        return ""
-    return f"{seed} {tool}: {first}, by hand {by_hand}, then {second}: {plain}, redacted {redacted}, really {real}"
+        return outcome, ""
+    return outcome, f"{seed} {tool}: {first}, by hand {by_hand}, then {second}: {plain}, redacted {redacted}, really {real}"

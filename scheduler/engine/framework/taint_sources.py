@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.framework.failures import Party
@@ -27,7 +27,8 @@ class TaintSource:
     """What a well-known taint means. `meaning` follows "The taint on `node`".
 
     A temporary taint marks a node that is failing, starting or leaving. `agents` are words in the name of the DaemonSet
-    whose pod removes it. A node that `is_leaving` will not take pods again.
+    whose pod removes it. A node that `is_leaving` will not take pods again. `is_guess` means that only one word
+    of the taint suggests this, as in `dedicated=upgrade`.
     """
 
     meaning: str
@@ -35,6 +36,7 @@ class TaintSource:
     agents: tuple[str, ...] = ()
     is_leaving: bool = False
     remover: str = ""  # the autoscaler that is removing the node
+    is_guess: bool = False
 
 
 _CONDITION = TaintSource("comes from a node condition", True)
@@ -88,6 +90,7 @@ _LEAVING_WORDS = frozenset({"terminating", "termination", "decommission", "decom
 _MAINTENANCE_WORDS = frozenset(
     {"maintenance", "drain", "draining", "reboot", "shutdown", "upgrade", "upgrading", "unhealthy", "unschedulable"}
 )
+_STATE_WORDS = frozenset({"node", "status", "state", "mode", "in", "under", "pending", "progress", "required", "spot"})
 _GENERIC_WORDS = frozenset({"node", "io", "com", "k8s", "aws", "csi", "kubernetes", "sh", "cni"})
 NETWORK_AGENTS = ("cilium", "calico", "flannel", "aws-node", "weave", "canal", "kindnet", "antrea", "cni", "ovn")
 
@@ -104,7 +107,8 @@ def identify_taint(taint: Taint) -> TaintSource | None:
         return TaintSource("is a start-up taint, which an agent on the node removes once it is ready", True, (*agents,))
     words = {*name.lower().split("-"), (taint.value or "").lower()}
     if words & (_LEAVING_WORDS | _MAINTENANCE_WORDS):
-        return _TERMINATING if words & _LEAVING_WORDS else _MAINTENANCE
+        is_guess = bool({*name.lower().split("-")} - _LEAVING_WORDS - _MAINTENANCE_WORDS - _STATE_WORDS)
+        return replace(_TERMINATING if words & _LEAVING_WORDS else _MAINTENANCE, is_guess=is_guess)
     return _SPOT if words & {"spot", "preemptible"} else _GPU if "gpu" in words else None
 
 
@@ -112,6 +116,12 @@ def is_temporary_taint(taint: Taint) -> bool:
     """Return whether the taint marks a node as failing, starting or leaving. No fix tolerates such a taint."""
     source = identify_taint(taint)
     return source is not None and source.is_temporary
+
+
+def is_surely_temporary(taint: Taint) -> bool:
+    """Return whether a new node of the same pool would lack the taint, or lose it soon."""
+    source = identify_taint(taint)
+    return source is not None and source.is_temporary and not source.is_guess
 
 
 def is_control_plane_taint(taint: Taint) -> bool:

@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.framework.node_labels import HOST_LABEL_NAMES, HOSTNAME
-from scheduler.engine.framework.taint_sources import is_temporary_taint
+from scheduler.engine.framework.taint_sources import is_surely_temporary
 from scheduler.engine.objects import Pod, Taint
 from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.patch import merge_patch, reset_pod
@@ -50,7 +50,7 @@ def copy_node_manifest(manifest: Manifest, name: str) -> Manifest:
     metadata = {"name": name, "labels": labels | dict.fromkeys(renamed, _shorten(name, _MAX_LABEL))}
     if annotations := old.get("annotations"):
         metadata["annotations"] = annotations
-    taints = [taint for taint in spec.get("taints") or () if not is_temporary_taint(msgspec.convert(taint, Taint))]
+    taints = [taint for taint in spec.get("taints") or () if not is_surely_temporary(msgspec.convert(taint, Taint))]
     return {
         "apiVersion": "v1",
         "kind": "Node",

@@ -206,3 +206,9 @@ def test_scale_down_takes_a_cordoned_node_before_an_emptier_one():
     objects = [node("n1", cpu=5), node("n2", unschedulable=True), node("n3", cpu=3), pod("anchor", "n3")]
     objects += [*running(deployment("small", 1, "2"), "n1"), *running(deployment("large", 1, "2100m"), "n2")]
     assert ask(objects, "scale-down").nodes_removed == ["n2"]
+
+
+@pytest.mark.parametrize(("key", "value", "verdict"), [("node-maintenance", "", "ok"), ("dedicated", "upgrade", "fails")])
+def test_copy_keeps_a_taint_that_may_be_a_reservation(key, value, verdict):
+    tainted = node("n1", taints=[{"key": key, "value": value, "effect": "NoSchedule"}])
+    assert ask([tainted, pod("waiting")], "scale-up", like=("n1",)).verdict == verdict
