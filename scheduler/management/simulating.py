@@ -11,6 +11,7 @@ from scheduler.engine.analysis.diagnosis.pods import Diagnoser, Diagnosis
 from scheduler.engine.analysis.diagnosis.reported import add_creation_events, is_pending
 from scheduler.engine.analysis.dry_run import DryRun
 from scheduler.engine.analysis.expansion import (
+    add_stand_ins,
     expand_workloads,
     find_expandable,
     initialize_unapplied,
@@ -151,6 +152,7 @@ def _apply_new_objects(run: Run, given: Input, workloads: bool) -> None:
     """
     simulation, keys = run.simulation, given.list_unapplied()
     run.unapplied = set(keys)
+    add_stand_ins(simulation)
     if any(simulation.objects(kind) for kind in (*WORKLOAD_KINDS, "ResourceQuota", "LimitRange")):
         complete = DryRun(simulation, [AddObject("Pod", manifest) for manifest in run.arriving.values()]).after
         forbidden = initialize_unapplied(complete, keys)

@@ -130,7 +130,8 @@ def reduce_custom_resource(manifest: Manifest, *, keeps_templates: bool = False)
     for field in fields:
         reduced = _copy_field(manifest, reduced, field, field.path, is_whole=keeps_templates)
     metadata, given = reduced.get("metadata") or {}, read_field(manifest["metadata"].get("annotations"), dict, {})
-    digests = given.get(SPEC_DIGESTS_ANNOTATION) if REDUCED_ANNOTATION in given else _compute_digests(manifest, fields)
+    lacks_spec = REDUCED_ANNOTATION in given and not keeps_templates
+    digests = given.get(SPEC_DIGESTS_ANNOTATION) if lacks_spec else _compute_digests(manifest, fields)
     marks = {REDUCED_ANNOTATION: "true", **({SPEC_DIGESTS_ANNOTATION: str(digests)} if digests else {})}
     return reduced | {"metadata": metadata | {"annotations": read_field(metadata.get("annotations"), dict, {}) | marks}}
 

@@ -27,6 +27,12 @@ def test_an_unapplied_resource_passes_only_if_its_pods_are_known_to_fit(capsys, 
     assert (ran.status, "Widget default/web" in ran.out) == (status, bool(status))
 
 
+@pytest.mark.parametrize("command", ["explain", "simulate"])
+def test_other_commands_create_its_pods_too(capsys, tmp_path, command):
+    ran = run(capsys, command, *written(tmp_path, [node(), widget(replicas=2, template=template("3"))]))
+    assert "Widget default/web: 1 of 2 replicas scheduled" in ran.out
+
+
 @pytest.mark.parametrize(("table", "cpu", "status"), [(TABLE, "1", 0), (TABLE, "9", 3), ("[{group: 1}]", "1", 1)])
 def test_a_file_extends_the_operator_table(capsys, tmp_path, table, cpu, status):
     files = written(tmp_path, [node(), widget(replicas=2, size={"requests": {"cpu": cpu}})])

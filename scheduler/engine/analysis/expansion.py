@@ -47,7 +47,7 @@ def initialize_unapplied(
 ) -> dict[ObjectKey, str]:
     """Initialize these objects of the simulation, and delete and return those that the API server would refuse.
 
-    Each unapplied custom resource also gets the workloads that stand in for its operator's.
+    Each unapplied custom resource also gets its stand-ins.
     """
     Policies(simulation, set(keys)).keep_reported_usage()
     forbidden = find_forbidden(simulation, keys)
@@ -58,10 +58,15 @@ def initialize_unapplied(
             key for key in keys if not isinstance(pod := simulation.cluster.get(*key), Pod) or pod.spec.resource_claims
         ]
     simulation.handle(InitializeObjects(tuple(keys)))
+    add_stand_ins(simulation)
+    return forbidden
+
+
+def add_stand_ins(simulation: Simulation) -> None:
+    """Add the workloads that stand in for those that operators would create for the unapplied custom resources."""
     for _, stand_ins, _ in plan_unapplied(simulation):
         for manifest in stand_ins:
             simulation.handle(AddObject(manifest["kind"], manifest))
-    return forbidden
 
 
 def is_expandable(simulation: Simulation, summary: WorkloadSummary) -> bool:

@@ -95,7 +95,8 @@ def find_running(state: SimulationState, key: ObjectKey, groups: list[PodGroup])
 
     for member, workload in _list_operated_workloads(state, key[1]):
         metadata = read_field((workload.spec.template or {}).get("metadata"), Manifest, {})
-        is_named = any(owner.name == key[2] for owner in workload.metadata.owner_references or ())
+        owners = workload.metadata.owner_references or ()
+        is_named = any((owner.kind, owner.name) == (api_kind(key[0]), key[2]) for owner in owners)
         running = match(member, read_field(metadata.get("labels"), dict, {}), is_named=is_named)
         if running is not None:
             running.workloads[member] = workload
@@ -129,7 +130,8 @@ def _is_simulated(state: SimulationState, key: ObjectKey) -> bool:
 def build_stand_in(state: SimulationState, resource: Manifest, group: PodGroup) -> Manifest:
     """Return a built-in workload, owned by the resource, that creates the group's pods. Raises Invalid."""
     key = identify_manifest(resource)
-    name, selector = group.name[:48].rstrip("-."), {STAND_IN_LABEL: digest(key, group.name)}
+    selector = {STAND_IN_LABEL: digest(key, group.name)}
+    name = group.name.lower() if len(group.name) <= 48 else f"{group.name[:38].lower()}{selector[STAND_IN_LABEL]}"
     while state.cluster.get(group.kind, key[1], name) or any(state.pod(f"{key[1]}/{name}-{n}") for n in (0, 1)):
         name += "-new"
     template = complete_template(state, key[1], group)

@@ -1,5 +1,6 @@
 """Searches a resource whose kind is not in the operator table for pod templates and other signs of pods."""
 
+import re
 from dataclasses import replace
 from typing import Any
 
@@ -7,10 +8,12 @@ from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.operators.expressions import Field
 from scheduler.engine.operators.groups import Demand, PodGroup, build_template
 from scheduler.engine.operators.table import WorkloadKind
+from scheduler.engine.values.integers import parse_whole_number
 
 _COUNTS = ("replicas", "replicaCount", "instances", "parallelism", "minReplicas", "minReplicaCount", "size", "count")
 _VAGUE_COUNTS = ("size", "count")  # below the top level, they count pods only beside a template or requests
-_SIGNS = ("image", "container", "containers", "podTemplate", "podSpec", "affinity", "tolerations")
+_OTHER_COUNT = re.compile(r"(?!max).*(replicas|instances|workers|nodes|shards|members|servers|clustersize|nodecount)")
+_SIGNS = ("container", "containers", "podTemplate", "podSpec", "affinity", "tolerations")
 _POD_SPECS = ("spec", "podSpec", "template", "podTemplate")
 _MAX_DEPTH = 16
 
@@ -49,8 +52,9 @@ class Discovery:
         seen = len(self._groups)
         has_template = self._read_pod(value, path, replicas, parent)
         if not has_template:
-            self.fields += [Field((*path, name), True) for name in _SIGNS if _is_sign(value, name)]
-            self._gaps += [".".join((*path, name)) for name in _SIGNS if replicas and _is_sign(value, name)]
+            signs = [(*path, str(name)) for name in value if name != count and _is_sign(str(name), value[name])]
+            self.fields += [Field(sign, True) for sign in signs]
+            self._gaps += [".".join(sign) for sign in signs if replicas]
             inner = ((name, item) for name, item in value.items() if name not in ("containers", "initContainers"))
             has_template = sum(self._search(item, (*path, str(name)), replicas, value) for name, item in inner) > 0
             if has_template:
@@ -82,9 +86,13 @@ class Discovery:
         self._groups.append(PodGroup(name, self._kind, replicas, build_template(template, {}, {}, is_exact=False)))
 
 
-def _is_sign(value: Manifest, name: str) -> bool:
-    found = value.get(name)
-    return isinstance(found, dict) or (bool(found) and isinstance(found, str if name == "image" else list))
+def _is_sign(name: str, value: Any) -> bool:
+    if name.lower().endswith(("image", "imagename")):
+        return isinstance(value, dict) or (isinstance(value, str) and bool(value))
+    if name in _SIGNS:
+        return isinstance(value, dict) or (isinstance(value, list) and bool(value))
+    is_count = bool(_OTHER_COUNT.fullmatch(name.lower())) and name != "minReplicas"
+    return is_count and bool(parse_whole_number(str(value)))
 
 
 def _has_requests(value: Manifest) -> bool:

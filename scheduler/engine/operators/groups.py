@@ -7,6 +7,7 @@ from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.operators.table import Update, WorkloadKind
 
 CONTAINER_LISTS = ("containers", "initContainers")
+_NO_IMAGE = "unknown"  # the operator chooses it
 _NAMED_LISTS = (*CONTAINER_LISTS, "volumes")
 
 
@@ -48,10 +49,10 @@ def build_template(template: Any, defaults: Manifest, labels: dict[str, str], *,
     spec = defaults | {name: value for name, value in given.items() if value not in (None, [], {})}
     for name in CONTAINER_LISTS:
         own = [{"name": f"{name.lower()}-{number}"} | item for number, item in enumerate(_list_items(given, name))]
-        joined: dict[str, Manifest] = {str(container["name"]): {"image": "unknown"} for container in own}
+        joined: dict[str, Manifest] = {str(container["name"]): {"image": _NO_IMAGE} for container in own}
         for container in (*_list_items(defaults, name), *own):
             stated = {key: value for key, value in container.items() if value not in (None, {}, "")}
-            joined.setdefault(str(container.get("name")), {"image": "unknown"}).update(stated)
+            joined.setdefault(str(container.get("name")), {"image": _NO_IMAGE}).update(stated)
         for container in () if is_exact else joined.values():
             container.pop("volumeMounts", None)  # they may name volumes that the operator adds
         spec |= {name: list(joined.values())} if joined else {}
@@ -90,7 +91,8 @@ def _patch_items(live: list[Manifest], old: list[Manifest], new: list[Manifest],
     for name, item in after.items():
         if item != before.get(name):
             kept = {key: value for key, value in present.get(name, {}).items() if key != "resources"}
-            present[name] = kept | item if "image" in item else item
+            image = {"image": kept["image"]} if "image" in kept and item.get("image") == _NO_IMAGE else {}
+            present[name] = kept | item | image if "image" in item else item
     return list(present.values())
 
 

@@ -16,7 +16,8 @@ from scheduler.services.branch import cluster_branch
 from scheduler.services.restrictions import restrict_cluster
 from scheduler.services.tasks import run_what_if_task
 from tests.dashboard.roles import ApiClient, create_user, log_in
-from tests.engine.what_if.manifests import ZONE, deployment, running, zoned_nodes
+from tests.engine.what_if.custom_resources import CANARY, CNPG, resource, rollout, running_rollout
+from tests.engine.what_if.manifests import ZONE, deployment, pod, running, zoned_nodes
 
 pytestmark = pytest.mark.django_db
 DRAIN = {"kind": "drain", "nodes": ["a1"], "seeds": 1}
@@ -187,6 +188,19 @@ def test_a_branch_plays_the_rollout_that_a_dropped_value_caused(mirror):
     assert state.pods.keys().isdisjoint(store.state_at(mirror.pk).pods)
     with pytest.raises(Refused, match="dropped the sensitive values of Deployment default/web"):
         what_if.open_branch(finish(start(branch, RELEASE)))
+
+
+def test_a_branch_plays_the_rollout_of_a_custom_resource():
+    live = running_rollout(rollout(1, CANARY), 1, "a1", "b1", "c1")
+    shop = services.cluster_create("shop", [*zoned_nodes(), *live, pod("db-1", "a1", owner=(CNPG, "Cluster", "db"))])
+    changed = [rollout(1, CANARY, "app:2"), resource(CNPG, "Cluster", "db", password="canary-secret")]
+    release = {"apiVersion": "v1", "kind": "List", "items": changed}
+    job = finish(start(shop, {"kind": "apply", "manifest": json.dumps(release), "seeds": 1}))
+    assert (job.verdict, "canary-secret" in dump_jobs()) == ("ok", False)
+    state = store.state_at(what_if.open_branch(job).pk)
+    Driver(state, wait=wait_for_any_timer).run_until(budget=Budget(steps=200))
+    images = [pod.spec.containers[0].image for pod in state.pods.values() if pod.name.startswith("web")]
+    assert images == ["app:2"] * 3
 
 
 def test_a_job_of_a_mirrors_branch_drops_its_values_too(mirror):

@@ -4,72 +4,41 @@ import json
 
 import pytest
 
+from scheduler.engine.analysis.what_if.analysis import Analysis
+from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.errors import Invalid
 from scheduler.engine.operators.table import parse_table, set_added_operators
 from scheduler.manifests.custom_resources import reduce_custom_resource
-from tests.engine.what_if.asking import ask, find, judged
+from scheduler.manifests.redaction import note_missing_values
+from scheduler.manifests.release import read_release
+from scheduler.manifests.sources import Source
+from tests.engine.what_if.asking import ask, find, judged, load
+from tests.engine.what_if.custom_resources import (
+    ARGO,
+    BLUE_GREEN,
+    CANARY,
+    CNPG,
+    MONITORING,
+    OTHER,
+    STRIMZI,
+    owned,
+    postgres,
+    requests,
+    resource,
+    rollout,
+    running_rollout,
+    stored,
+    template,
+)
 from tests.engine.what_if.manifests import (
-    budget,
     deployment,
-    mounting,
     node,
     pod,
-    pod_spec,
     quota,
     running,
-    volume_and_claim,
     workload,
     zoned_nodes,
 )
-
-ARGO, CNPG, MONITORING = "argoproj.io/v1alpha1", "postgresql.cnpg.io/v1", "monitoring.coreos.com/v1"
-STRIMZI, OTHER = "kafka.strimzi.io/v1", "example.com/v1"
-CANARY, BLUE_GREEN = {"canary": {"maxSurge": 1, "maxUnavailable": 0}}, {"blueGreen": {"activeService": "web"}}
-
-
-def resource(version, kind, name="web", labels=None, **spec):
-    metadata = {"name": name, "namespace": "default", "labels": labels or {}}
-    return {"apiVersion": version, "kind": kind, "metadata": metadata, "spec": spec}
-
-
-def stored(manifest, **annotations):
-    metadata = manifest["metadata"] | {"uid": "live", "annotations": annotations}
-    return reduce_custom_resource(manifest | {"metadata": metadata})
-
-
-def requests(cpu):
-    return {"requests": {"cpu": str(cpu)}}
-
-
-def template(cpu, image="app:1"):
-    return {"metadata": {"labels": {"app": "web"}}, "spec": pod_spec(cpu, image)}
-
-
-def owned(manifest, owner):
-    reference = {"apiVersion": owner["apiVersion"], "kind": owner["kind"], "name": owner["metadata"]["name"]}
-    references = [reference | {"uid": "live", "controller": True}]
-    return manifest | {"metadata": manifest["metadata"] | {"ownerReferences": references}}
-
-
-def rollout(cpu, strategy, image="app:1", replicas=3):
-    return resource(ARGO, "Rollout", replicas=replicas, template=template(cpu, image), strategy=strategy)
-
-
-def running_rollout(manifest, cpu, *nodes):
-    replica_set = owned(workload("ReplicaSet", "web", len(nodes), cpu), manifest)
-    return [stored(manifest), *running(replica_set, *nodes)]
-
-
-def postgres(*nodes, cpu=1):
-    """The pods of a CloudNativePG cluster, of which the first is the primary, and their budgets."""
-    objects = []
-    for number, on in enumerate(nodes):
-        labels = {"cnpg.io/instanceRole": "replica" if number else "primary"}
-        objects += volume_and_claim(f"db-{number}", on[0])
-        objects.append(pod(f"db-{number}", on, cpu, (CNPG, "Cluster", "db"), labels, **mounting(f"db-{number}")))
-    for role in ("primary", "replica")[: 1 + (len(nodes) > 2)]:
-        objects.append(budget(role, minAvailable=1, selector={"matchLabels": {"cnpg.io/instanceRole": role}}))
-    return objects
 
 
 def ray_cluster(cpu):
@@ -212,6 +181,10 @@ def test_a_node_pool_follows_a_change_of_its_kafka():
         ({"proxy": {"enabled": False, "replicas": 2}}, "ok"),
         ({"replicas": 2}, "unknown"),
         ({"image": "app:1"}, "unknown"),
+        ({"numberOfInstances": 2}, "unknown"),
+        ({"size": 3}, "unknown"),
+        ({"template": template(1), "numNodes": 50}, "unknown"),
+        ({"template": template(1), "replicas": "50"}, "unknown"),
         ({"replicas": 3, "resources": requests(3)}, "unknown"),
         ({"replicas": 4, "resources": requests(3)}, "fails"),
         ({"podTemplate": {"spec": {"containers": [{"name": "app", "resources": requests(5)}]}}}, "fails"),
@@ -320,3 +293,12 @@ def test_an_operator_that_reuses_names_waits_for_a_lost_pod(within_budget, verdi
 def test_an_operator_that_generates_names_replaces_a_lost_pod():
     objects = [*zoned_nodes(), pod("worker", "a1", owner=("ray.io/v1", "RayCluster", "ray"))]
     assert judged(ask(objects, "outage", nodes=("a1",)), "ray") == ("ok", "recovers", 1, 1)
+
+
+def test_equal_templates_prove_nothing_once_sensitive_values_are_dropped():
+    old = rollout(3, CANARY)
+    old["spec"]["template"]["spec"]["containers"][0]["args"] = ["--debug"]
+    simulation = load([*zoned_nodes(), *running_rollout(old, 3, "a1", "b1", "c1")])
+    release = read_release([Source("release.json", content=json.dumps(rollout(3, CANARY)).encode())])
+    question = note_missing_values(Question("apply", release, seeds=1), simulation)
+    assert Analysis(simulation, question).answer().verdict == "fails"

@@ -56,14 +56,17 @@ class Rollout:
     def replace_pods(self) -> None:
         """Replace the pods that the operator controls directly, one at a time, until one does not get a node."""
         assessment, run = self.assessment, self.assessment.run
-        for pod in self.running.pods[: self.group.replicas] if self._replaces_pods else ():
+        if not (self._replaces_pods and self.running.pods):
+            return
+        run.settle()  # added replicas start first, and so do not take the place of a pod that restarts
+        for pod in self.running.pods[: self.group.replicas]:
             if run.is_exhausted or run.after.pod(pod.key) is None:
                 continue
             controller, manifest = (
                 assessment.find_controller(pod),
                 reset_pod(run.after.get_manifest(get_key("Pod", pod))),
             )
-            manifest |= patch_template(manifest, self.old, self.group)
+            manifest |= {"apiVersion": "v1", **patch_template(manifest, self.old, self.group)}
             manifest["metadata"]["uid"] = f"{pod.uid}-{run.after.seq}"
             assessment.required[controller] = "updated"
             run.change("delete", get_key("Pod", pod), {"cause": "rescheduled"})
@@ -132,14 +135,16 @@ class Rollout:
         elif not self.running and (sidecars := assessment.baseline.sidecars.get(self.key[1])):
             manifest["metadata"]["annotations"] = {injection.ANNOTATION: sidecars}
         assessment.run.add(group.kind, admit(group.kind, manifest, build_admission_context(state)))
-        assessment.required[identify_manifest(manifest)] = status
-        return identify_manifest(manifest)
+        key = identify_manifest(manifest)
+        assessment.required[key] = status
+        assessment.assumptions.append(f"{format_key(key)} stands in for new pods of {format_key(self.key)}.")
+        return key
 
     def _update(self, key: ObjectKey, workload: Workload, fields: Manifest, *, restarts: bool) -> None:
         run, update = self.assessment.run, self.group.update
         if key in run.after.ignored_workloads:
             self._doubt(f"The pod template of {format_key(key)} is not in the input.")
-        manifest = {"kind": key[0], **run.after.get_manifest(key)}
+        manifest = run.after.get_manifest(key)
         spec, metadata = manifest["spec"] | fields, manifest["metadata"]
         if restarts:
             template = spec["template"] = patch_template(workload.spec.template or {}, self.old, self.group)
