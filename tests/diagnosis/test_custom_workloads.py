@@ -19,12 +19,19 @@ def template(cpu):
 
 
 @pytest.mark.parametrize(
-    ("spec", "status"),
-    [({"template": template("1")}, 0), ({"template": template("9")}, 3), ({"replicas": 2}, 3), ({"color": "red"}, 0)],
+    ("spec", "gate", "status"),
+    [
+        ({"replicas": 2, "template": template("1")}, "problems", 0),
+        ({"template": template("9")}, "pending", 3),
+        ({"replicas": 2}, "pending", 3),
+        ({"color": "red"}, "pending", 0),
+    ],
 )
-def test_an_unapplied_resource_passes_only_if_its_pods_are_known_to_fit(capsys, tmp_path, spec, status):
-    ran = run(capsys, "diagnose", *written(tmp_path, [node(), widget(**spec)]), "--fail-on", "pending")
-    assert (ran.status, "Widget default/web" in ran.out) == (status, bool(status))
+def test_an_unapplied_resource_passes_only_if_its_pods_are_known_to_fit(capsys, tmp_path, spec, gate, status):
+    ran = run(capsys, "diagnose", *written(tmp_path, [node(), widget(**spec)]), "--fail-on", gate, "-o", "json")
+    report = json.loads(ran.out)
+    assert (ran.status, len(report["findings"])) == (status, bool(status))
+    assert [row["kind"] for row in report["problems"]] == (["Widget"] if "color" not in spec else [])
 
 
 @pytest.mark.parametrize("command", ["explain", "simulate"])
@@ -46,9 +53,9 @@ def test_a_cluster_scoped_owner_is_one_finding_with_its_pods(capsys, tmp_path, f
     owner = build("example.com/v1", "Platform", "main", status={"conditions": [condition("Ready", "False")]})
     del owner["metadata"]["namespace"]
     child = workload("ReplicaSet", owner=owner)
-    pod = unschedulable(owner=child, cpu="9")
-    child["metadata"]["namespace"] = pod["metadata"]["namespace"] = "shop"
-    ran = run(capsys, "diagnose", *written(tmp_path, [node(), owner, child, pod]), "-o", "json", *flags)
+    pending = unschedulable(owner=child, cpu="9")
+    child["metadata"]["namespace"] = pending["metadata"]["namespace"] = "shop"
+    ran = run(capsys, "diagnose", *written(tmp_path, [node(), owner, child, pending]), "-o", "json", *flags)
     report = json.loads(ran.out)
     assert [(row["kind"], row["namespace"], row["name"]) for row in report["problems"]] == [("Platform", "", "main")]
     assert len(report["findings"]) == 1

@@ -184,6 +184,8 @@ def _quote_condition(evidence: Evidence, cause: RootCause, failing: list[Report]
 def _describe_missing_replicas(evidence: Evidence, key: ObjectKey, value: Opaque) -> str:
     """Describe the replicas that a workload asks for but does not have ready, or return "" if it lacks none."""
     spec, status = (read_field(part, dict[str, Any], {}) for part in (value.spec, value.status))
+    if not (status or value.uid or value.metadata.creation_timestamp):  # it is unapplied, so its pods are simulated
+        return ""
     desired = read_field(spec.get("replicas"), int, 0)
     summary = evidence.workloads.get((key[0], key[1] or "default", key[2]))
     counts = [read_field(status.get(field), int, 0) for field in ("readyReplicas", "availableReplicas")]
