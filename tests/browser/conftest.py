@@ -22,13 +22,13 @@ from playwright.sync_api import Browser, BrowserContext, Error, Locator, Page, e
 
 from scheduler.management.commands.web import UVICORN
 from tests.browser.looks import keep
+from tests.browser.pages import PATIENCE_MS, SharedPage, create_page
 from tests.services import redis_socket, redis_url, start_worker
 
 __all__ = ["redis_socket", "redis_url", "start_worker"]
 
 # Playwright's synchronous interface runs an event loop of its own in this thread.
 os.environ["DJANGO_ALLOW_ASYNC_UNSAFE"] = "true"
-PATIENCE_MS = 15_000
 LONGEST = ["test_looks", "test_nodes", "test_admin_looks", "test_admin", "test_uniteddeployment", "test_topology"]
 Result = TypeVar("Result")
 PASSWORD = "only-for-tests-1"
@@ -75,8 +75,8 @@ def application(static_root: Path) -> Any:
 class Site:
     """The running server. `url` has no slash at its end."""
 
-    def __init__(self, application: Any) -> None:
-        self.listener = socket.create_server(("127.0.0.1", 0))
+    def __init__(self, application: Any, listener: socket.socket) -> None:
+        self.listener = listener.dup()
         self.url = f"http://127.0.0.1:{self.listener.getsockname()[1]}"
         self.server = uvicorn.Server(uvicorn.Config(application, **UVICORN))
         self.thread = threading.Thread(target=self.server.run, kwargs={"sockets": [self.listener]}, daemon=True)
@@ -99,10 +99,17 @@ class Site:
         self.listener.close()
 
 
+@pytest.fixture(scope="session")
+def listener() -> Iterator[socket.socket]:
+    """One port for all tests, because Chromium keeps compiled scripts by their URL."""
+    with socket.create_server(("127.0.0.1", 0)) as listening:
+        yield listening
+
+
 @pytest.fixture
-def site(transactional_db: None, redis_url: str, application: Any, static_root: Path, settings: Any) -> Iterator[Site]:
+def site(transactional_db, redis_url, application, listener, static_root, settings) -> Iterator[Site]:
     settings.STATIC_ROOT = static_root
-    running = Site(application).start()
+    running = Site(application, listener).start()
     yield running
     running.stop()
 
@@ -113,26 +120,36 @@ def chromium() -> Iterator[Browser]:
     names = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome", "google-chrome-stable")
     found = next(filter(None, map(shutil.which, names)), None)
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=found, args=["--no-sandbox"])
+        # Under the debugging protocol, V8 would parse scripts a second time to find their source positions.
+        flags = ["--no-sandbox", "--js-flags=--no-enable-lazy-source-positions"]
+        browser = playwright.chromium.launch(executable_path=found, args=flags)
         yield browser
         browser.close()
+
+
+@pytest.fixture(scope="session")
+def shared_page(chromium: Browser) -> SharedPage:
+    return SharedPage(chromium)
 
 
 class Visitor:
     """A browser of its own (cookies, storage) with one page; what its console complains about is kept."""
 
-    def __init__(self, chromium: Browser, site: Site, *, tour: bool = False, **options: Any) -> None:
-        """`tour`: as somebody who was never here; everybody else has seen the tour of the board."""
+    def __init__(self, page: Page, site: Site) -> None:
         self.site = site
-        self.context: BrowserContext = chromium.new_context(viewport={"width": 1440, "height": 900}, **options)
-        if not tour:
-            self.context.add_init_script("try { localStorage.setItem('podium-tour', 'seen') } catch {}")
-        self.context.set_default_timeout(PATIENCE_MS)
-        self.page: Page = self.context.new_page()
+        self.context: BrowserContext = page.context
+        self.page = page
         self.complaints: list[str] = []
-        self.page.on("pageerror", lambda fault: self.complaints.append(f"error: {fault}"))
-        self.page.on("console", self._note)
-        self.page.on("response", self._check)
+        self.listeners = {"pageerror": self._note_error, "console": self._note, "response": self._check}
+        for event, listener in self.listeners.items():
+            page.on(event, listener)
+
+    def stop_listening(self) -> None:
+        for event, listener in self.listeners.items():
+            self.page.remove_listener(event, listener)
+
+    def _note_error(self, fault: Error) -> None:
+        self.complaints.append(f"error: {fault}")
 
     def _note(self, message: Any) -> None:
         if message.type in ("error", "warning"):
@@ -165,12 +182,21 @@ class Visitor:
 
 
 @pytest.fixture
-def visit(chromium: Browser, site: Site, request: pytest.FixtureRequest) -> Iterator[Any]:
-    """`visit()` gives a new Visitor. At the end a picture is kept, and none may have had anything to complain about."""
+def visit(chromium: Browser, shared_page: SharedPage, site: Site, request: pytest.FixtureRequest) -> Iterator[Any]:
+    """`visit()` gives a new Visitor. At the end a picture is kept, and none may have had anything to complain about.
+
+    The first visitor without options (those of `create_page`) gets the shared page.
+    """
     visitors: list[Visitor] = []
+    borrowed: Page | None = None
 
     def make(**options: Any) -> Visitor:
-        visitors.append(Visitor(chromium, site, **options))
+        nonlocal borrowed
+        if options or borrowed:
+            page = create_page(chromium, **options)
+        else:
+            page = borrowed = shared_page.borrow()
+        visitors.append(Visitor(page, site))
         return visitors[-1]
 
     yield make
@@ -178,7 +204,11 @@ def visit(chromium: Browser, site: Site, request: pytest.FixtureRequest) -> Iter
         with suppress(Error):
             keep(visitors[-1].page, request.node.name)
     for visitor in visitors:
-        visitor.context.close()
+        visitor.stop_listening()
+        if visitor.page is borrowed:
+            shared_page.give_back(borrowed, site.url)
+        else:
+            visitor.context.close()
     assert [complaint for visitor in visitors for complaint in visitor.complaints] == []
 
 

@@ -1,0 +1,69 @@
+"""Browser pages for tests: new ones, and one that is reset and used again.
+
+A page in a new renderer process compiles plotly.js and Podium's scripts anew, which triples the cost of the first load.
+"""
+
+from typing import Any
+
+from playwright.sync_api import Browser, Error, Page
+
+from tests.browser.looks import DESK
+
+PATIENCE_MS = 15_000
+GLOBALS = "() => Object.getOwnPropertyNames(globalThis).filter((name) => name.startsWith('__'))"
+
+
+def create_page(chromium: Browser, *, tour: bool = False, **options: Any) -> Page:
+    """Return a page in a new context. Unless `tour` is set, its user has seen the tour of the board."""
+    context = chromium.new_context(viewport=DESK, **options)
+    if not tour:
+        context.add_init_script("try { localStorage.setItem('podium-tour', 'seen') } catch {}")
+    context.set_default_timeout(PATIENCE_MS)
+    return context.new_page()
+
+
+class SharedPage:
+    """One page that tests borrow in turn. Only compiled scripts and the HTTP cache outlive a test.
+
+    The cache is safe: static files have hashed names, and an ETag holds its cluster's id, which no later test gets.
+    """
+
+    def __init__(self, chromium: Browser) -> None:
+        self.chromium = chromium
+        self.idle: Page | None = None
+
+    def borrow(self) -> Page:
+        page, self.idle = self.idle or create_page(self.chromium), None
+        return page
+
+    def give_back(self, page: Page, url: str) -> None:
+        """Keep the page for the next test, or close its context if it cannot be reset. `url` is the running site."""
+        try:
+            self.idle = page if _reset_page(page, url) else None
+        except Error:  # closed or crashed
+            self.idle = None
+        if not self.idle:
+            page.context.close()
+
+
+def _reset_page(page: Page, url: str) -> bool:
+    """Undo what a test did. Return False if it left a second page, or a fake clock or WebSocket, which stays."""
+    context = page.context
+    page.unroute_all(behavior="ignoreErrors")
+    context.unroute_all(behavior="ignoreErrors")
+    page.goto(f"{url}/api/v1/none")  # has no scripts; about:blank would get another process
+    if context.pages != [page] or page.evaluate(GLOBALS):
+        return False
+    page.evaluate("() => { localStorage.clear(); sessionStorage.clear(); }")
+    context.clear_cookies()
+    context.clear_permissions()
+    context.set_offline(False)
+    devtools = context.new_cdp_session(page)
+    devtools.send("Page.resetNavigationHistory")
+    devtools.detach()
+    page.mouse.move(-1, -1)
+    page.mouse.up()
+    page.set_viewport_size(DESK)
+    unset = "no-preference"
+    page.emulate_media(media="null", color_scheme="light", reduced_motion=unset, forced_colors="none", contrast=unset)
+    return True
