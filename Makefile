@@ -63,8 +63,9 @@ $(VENV)/.runtime: requirements.txt $(BIN)/python
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check -r requirements.txt
 	@touch $@
 
+# Most installed modules are never imported; Python compiles the others when they are.
 $(VENV)/.dev: requirements-dev.txt requirements.txt $(BIN)/python
-	$(BIN)/python -m pip install --quiet --disable-pip-version-check -r requirements-dev.txt
+	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile -r requirements-dev.txt
 	@touch $@ $(VENV)/.runtime
 
 $(VENV)/.browser: $(VENV)/.dev scripts/browser.sh
