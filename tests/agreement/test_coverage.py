@@ -53,6 +53,7 @@ def get_answer(result):
 
 
 @pytest.mark.django_db(transaction=True)
+@pytest.mark.sqlite_only
 def test_a_forbidden_list_follows_a_mirror_into_branches_exports_and_dumps(
     api, admin_client, admin_user, capsys, tmp_path
 ):

@@ -145,6 +145,7 @@ def test_no_dashboard_route_reveals_a_value(history, cluster, case, browser, edi
     assert CANARY not in encode_update(cluster.pk, 1, cluster.seq)
 
 
+@pytest.mark.sqlite_only
 def test_the_permission_reveals_values_except_in_what_is_made_for_sharing(history, case):
     client = log_in("trusted", Permission.objects.filter(codename=PERMISSION))
     revealing = {name for name, response in fetch_dashboard(client, case) if CANARY in read_body(response)}

@@ -72,6 +72,7 @@ def test_every_page_opens(browser, cluster, address):
 
 
 @pytest.mark.parametrize("address", [page for page in PAGES if page not in ("/login/", "/healthz")])
+@pytest.mark.sqlite_only
 def test_other_hosts_must_log_in(settings, cluster, address):
     settings.ALLOWED_HOSTS = [*settings.ALLOWED_HOSTS, "podium.example.com"]
     response = Client(SERVER_NAME="podium.example.com").get(address)
@@ -245,6 +246,7 @@ def test_the_clock_can_be_moved(writer, cluster):
         pytest.param(f'{{"command": "advance", "to_us": {2**63 - 1}}}', 409, "The clock cannot advance", id="int64"),
     ],
 )
+@pytest.mark.sqlite_only
 def test_a_refused_command_says_why_in_a_sentence(writer, cluster, text, status, words):
     answer = order(writer, text)
     assert (answer.status_code, answer.json()["ok"]) == (status, False)

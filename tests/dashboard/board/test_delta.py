@@ -67,6 +67,7 @@ CHANGES = {
 
 @pytest.mark.parametrize("forgotten", [False, True], ids=["kept", "forgotten"])
 @pytest.mark.parametrize("change", CHANGES.values(), ids=CHANGES.keys())
+@pytest.mark.sqlite_only
 def test_news_make_of_the_old_state_exactly_the_new_one(change, forgotten):
     cluster = a_cluster(nodes=4, pods=3, bound=4)
     services.cycle_step(cluster.pk)

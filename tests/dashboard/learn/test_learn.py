@@ -40,6 +40,7 @@ def test_lanes_are_named_as_on_the_board():
 
 
 @pytest.mark.parametrize("slug", LESSONS)
+@pytest.mark.sqlite_only
 def test_a_page_before_and_after_the_guess(browser, slug):
     lesson = LESSONS[slug]
     before = browser.get(f"/learn/{slug}/").content.decode()

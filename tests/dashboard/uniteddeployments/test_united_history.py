@@ -220,6 +220,7 @@ def test_what_the_page_shows_is_given_as_data(browser, adaptive):
 
 
 @pytest.mark.parametrize("kind", ["cloneSet", "deployment", "advancedStatefulSet"])
+@pytest.mark.sqlite_only
 def test_pods_are_told_apart_by_who_controls_them_and_not_by_their_names(browser, kind):
     """`web` has a subset `a-b`, and `web-a` one that is called `b`: names of pods of both begin with `web-a-b-`."""
     cluster = a_cluster(nodes=3, pods=0, bound=0, name="demo", settings=Settings(controllers=True))

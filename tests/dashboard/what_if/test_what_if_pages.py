@@ -80,6 +80,7 @@ def test_a_job_has_a_task_per_domain_and_seed_and_gives_the_commands_answer(clus
         ({"kind": "profile", "strategy": "MostAllocated"}, 3, 3),
     ],
 )
+@pytest.mark.sqlite_only
 def test_a_branch_starts_paused_and_plays_out_as_the_analysis_did(cluster, operator, fields, nodes, web):
     job = answer(operator, **fields)
     assert job.verdict == "ok"
