@@ -123,4 +123,7 @@ def check_update(plane, seed):
     outcome = "refused" if real == ("refused",) else "rollout" if real[1] else "no rollout"
     if plain == redacted == real and is_equal:
         return outcome, ""
-    return outcome, f"{seed} {tool}: {first}, by hand {by_hand}, then {second}: {plain}, redacted {redacted}, really {real}"
+    return (
+        outcome,
+        f"{seed} {tool}: {first}, by hand {by_hand}, then {second}: {plain}, redacted {redacted}, really {real}",
+    )

@@ -208,7 +208,9 @@ def test_scale_down_takes_a_cordoned_node_before_an_emptier_one():
     assert ask(objects, "scale-down").nodes_removed == ["n2"]
 
 
-@pytest.mark.parametrize(("key", "value", "verdict"), [("node-maintenance", "", "ok"), ("dedicated", "upgrade", "fails")])
+@pytest.mark.parametrize(
+    ("key", "value", "verdict"), [("node-maintenance", "", "ok"), ("dedicated", "upgrade", "fails")]
+)
 def test_copy_keeps_a_taint_that_may_be_a_reservation(key, value, verdict):
     tainted = node("n1", taints=[{"key": key, "value": value, "effect": "NoSchedule"}])
     assert ask([tainted, pod("waiting")], "scale-up", like=("n1",)).verdict == verdict

@@ -74,7 +74,9 @@ def try_on_drain(
         "fails": f"The drain still fails: {summarize_damage(result)}.",
         "unknown": f"Nothing blocks the drain, but its outcome is unknown: {next(iter(result.unknowns), '')}",
     }
-    return replace(remedy, result=text[result.verdict], works=None if result.verdict == "unknown" else result.verdict == "ok")
+    return replace(
+        remedy, result=text[result.verdict], works=None if result.verdict == "unknown" else result.verdict == "ok"
+    )
 
 
 def suggest_drain_fixes(baseline: Baseline, question: Question, result: Result, seed: int) -> list[SuggestedFix]:
