@@ -234,6 +234,8 @@ def test_a_crashing_template_fails_unless_the_release_may_cure_it():
 @pytest.mark.parametrize("fields", [{"image": "app:"}, {"readinessProbe": {"tcpSocket": {"port": "http"}}}])
 def test_a_template_that_cannot_start_fails(fields):
     assert ask(NODES, "apply", [with_container(deployment("web", 1), **fields)]).verdict == "fails"
+    hook = merge_patch(workload("Job", "migrate"), {"metadata": {"annotations": {"helm.sh/hook": "pre-install"}}})
+    assert ask(NODES, "apply", [with_container(hook, **fields)]).verdict == "fails"
 
 
 SPARES_ITSELF = {"matchExpressions": [{"key": "app", "operator": "NotIn", "values": ["gate"]}]}
@@ -256,6 +258,13 @@ SPARES_ITSELF = {"matchExpressions": [{"key": "app", "operator": "NotIn", "value
 def test_a_webhook_that_loses_its_last_backend_refuses_replacements(question, backends, fields, verdict):
     workloads = running(deployment("gate", len(backends)), *backends) + running(deployment("web", 1), "n1")
     assert ask(NODES + workloads + webhook(**fields), question, nodes=("n1",)).verdict == verdict
+
+
+def test_a_crashing_backend_is_not_cured_by_its_eviction():
+    workloads = with_pods(running(deployment("gate", 1), "n1"), {"status": CRASHING}) + running(
+        deployment("web", 1), "n1"
+    )
+    assert ask(NODES + workloads + webhook(objectSelector=SPARES_ITSELF), "drain", nodes=("n1",)).verdict == "unknown"
 
 
 def test_a_release_meets_the_webhooks_that_exist():

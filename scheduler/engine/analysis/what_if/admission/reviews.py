@@ -45,8 +45,11 @@ def review_request(run: Run, request: Request, *, is_retried: bool = False) -> R
     labels = get_namespace_labels(run.after, request.namespace)
     registrations = find_webhooks(state, request, labels)
     for _, webhook in registrations:
-        if not (error := explain_failing_call(run.before, webhook) and explain_failing_call(state, webhook)):
+        earlier = explain_failing_call(run.before, webhook)
+        if not (error := earlier and explain_failing_call(state, webhook)):
             review.webhooks.append(webhook.name)
+            if earlier and run.disrupted:
+                review.doubt = f"It is refused unless the webhook's replaced pods become ready, unlike now: {earlier}."
         elif is_called := meets_conditions(webhook, request, labels):
             review.refusal = error
         elif is_called is None:

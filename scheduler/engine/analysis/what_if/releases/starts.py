@@ -7,9 +7,11 @@ from typing import Any
 from scheduler.engine.analysis.diagnosis.reported import list_waiting_containers
 from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.releases.contents import Contents
+from scheduler.engine.analysis.what_if.result import Finding
 from scheduler.engine.analysis.workloads import has_current_template, summarize_workload
 from scheduler.engine.objects import ObjectKey, Workload, copy_without_nulls
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.hooks import list_hooks
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import is_ready
@@ -34,12 +36,15 @@ _IMAGE = re.compile(r"([\w.:\[\]-]+/)?[a-z0-9][a-z0-9._/-]*(?<!/)(:\w[\w.-]{0,12
 def check_starts(assessment: Assessment, contents: Contents) -> None:
     """Fail the changed workloads whose template cannot start, or is the one with which their pods already fail."""
     configuration = {found["metadata"]["name"] for found in contents.others if found["kind"] in ("ConfigMap", "Secret")}
+    for hook in (found for found in contents.objects if found["kind"] == "Job" and list_hooks(found)):
+        if identify_manifest(hook) in assessment.deleted and (cause := _find_defect(hook["spec"]["template"]["spec"])):
+            assessment.blockers.append(Finding(*identify_manifest(hook), f"This hook never completes: {cause}."))
     for key in filter(assessment.required.__contains__, map(identify_manifest, contents.objects)):
         workload = assessment.run.after.cluster.get(*key)
         if key[0] not in MANAGED or not isinstance(workload, Workload) or workload.spec.replicas == 0:
             continue
         spec, title = _get_pod_spec(workload), assessment.format_workload(key)
-        if cause := next(_find_defects(read_field(spec, TemplateSpec, TemplateSpec())), ""):
+        if cause := _find_defect(spec):
             assessment.failures.setdefault(key, f"Its pods would not become ready: {cause}.")
         elif failure := _find_repeated_failure(assessment.run.before, key, spec):
             cause, is_everywhere = failure
@@ -50,18 +55,21 @@ def check_starts(assessment: Assessment, contents: Contents) -> None:
                 assessment.unknowns.append(f"{title}: {cause}. {cure}.")
 
 
-def _find_defects(spec: TemplateSpec) -> Iterator[str]:
+def _find_defect(pod_spec: Manifest) -> str:
+    """Return why a kubelet could not start a pod with this spec, or ""."""
+    spec = read_field(pod_spec, TemplateSpec, TemplateSpec())
     for container in (*spec.init_containers, *spec.containers):
         if container.image and not _IMAGE.fullmatch(container.image):
-            yield f'"{container.image[:200]}" is not a valid image name'
+            return f'"{container.image[:200]}" is not a valid image name'
         own, shared = container.security_context, spec.security_context
         is_root = (shared.run_as_user if own.run_as_user is None else own.run_as_user) == 0
         if is_root and (shared.run_as_non_root if own.run_as_non_root is None else own.run_as_non_root):
-            yield f"container {container.name} has runAsNonRoot and runAsUser 0"
+            return f"container {container.name} has runAsNonRoot and runAsUser 0"
         for probe in (container.readiness_probe, container.startup_probe):
             port = probe.endpoint.port if probe and probe.endpoint else 0
             if isinstance(port, str) and all(declared.name != port for declared in container.ports):
-                yield f"container {container.name} has no port {port} for its probe"
+                return f"container {container.name} has no port {port} for its probe"
+    return ""
 
 
 def _find_repeated_failure(before: Simulation, key: ObjectKey, spec: Manifest) -> tuple[str, bool] | None:
