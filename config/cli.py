@@ -2,6 +2,7 @@
 
 import atexit
 import gc
+import io
 import os
 import sys
 from collections.abc import Callable
@@ -161,6 +162,8 @@ def run_command(argv: list[str]) -> None:
     os.environ["_PODIUM_WEB"] = str(name == "web")
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy would start a thread per core, and none is used
     gc.set_threshold(GC_THRESHOLD)
+    if isinstance(sys.stdout, io.TextIOWrapper) and sys.stdout.encoding.lower() != "utf-8":
+        sys.stdout.reconfigure(errors="backslashreplace")  # a locale may lack the characters of a name or a table
     if name not in THREADED_COMMANDS:
         atexit.register(gc.freeze)  # skips the final collection
     try:

@@ -1,5 +1,6 @@
 """Reads the manifests of a release, such as the output of `helm template`, for a what-if question."""
 
+import json
 from collections.abc import Collection, Iterable, Iterator
 from copy import deepcopy
 from typing import Any
@@ -16,6 +17,7 @@ from scheduler.engine.objects.kinds import get_kind, identify_manifest
 from scheduler.engine.objects.patch import strip_identity
 from scheduler.engine.validation.api_versions import describe_unknown_kind, is_built_in
 from scheduler.engine.validation.creation import validate_new_object
+from scheduler.engine.validation.metadata import MAX_ANNOTATIONS
 from scheduler.manifests import kinds
 from scheduler.manifests.check import format_validation_error, validate_manifest
 from scheduler.manifests.custom_resources import is_custom_resource, reduce_custom_resource
@@ -80,6 +82,8 @@ def read_release(
         digests=digests,
         has_chart_comments=reader.has_chart_comments,
         helm_name=reader.helm_outputs[0].name if len(reader.helm_outputs) == reader.sources == 1 else "",
+        config_keys=reader.config_keys,
+        oversized=reader.oversized,
     )
 
 
@@ -94,6 +98,8 @@ class _ReleaseReader(Reader):
         self.others: list[Manifest] = []
         self.defaulted: list[str] = []
         self.unknown_fields: list[str] = []
+        self.config_keys: dict[str, list[str]] = {}
+        self.oversized: list[ObjectKey] = []
         self.has_chart_comments = False
 
     def _infer_kind(self, item: Item) -> Item:
@@ -115,6 +121,8 @@ class _ReleaseReader(Reader):
             self.defaulted.append(f"{kind}/{metadata.get('name')}")
         if self._originals is not None and kind and version and (metadata.get("name") or metadata.get("generateName")):
             self._originals.append(deepcopy(value))
+        if kind and version and isinstance(metadata.get("name"), str):
+            self._record_contents(value)
         if kind and kind != "Event" and kinds.why_ignored(version, kind):
             if kind in kinds.API_VERSIONS and "." not in version.partition("/")[0]:
                 self._add_error(
@@ -136,6 +144,15 @@ class _ReleaseReader(Reader):
                     self._add_error(item, str(error), error.path, f"{kind} {names['name']}")
             self.others.append(other | {"metadata": merge_patch(_select_metadata(metadata), other["metadata"])})
         super()._object(action, item)
+
+    def _record_contents(self, manifest: Manifest) -> None:
+        """Record what is checked about the parts of an object that are not kept."""
+        key = identify_manifest(manifest)
+        if key[0] in ("ConfigMap", "Secret") and manifest.get("type") != "kubernetes.io/service-account-token":
+            fields = (read_field(manifest.get(field), dict, {}) for field in ("data", "stringData", "binaryData"))
+            self.config_keys[format_key(key)] = [str(name) for field in fields for name in field]
+        if len(json.dumps(manifest, separators=(",", ":"), skipkeys=True, default=str)) > MAX_ANNOTATIONS:
+            self.oversized.append(key)
 
     def _keep_reduced(self, action: Action, kind: str, item: Item) -> bool:
         """Return False, so that unknown custom resources are not stored. A release lists them in `others` instead."""

@@ -19,6 +19,11 @@ def is_deleted_after_success(manifest: Manifest) -> bool:
     return "hook-succeeded" in _read_words(manifest, f"{_HOOK}-delete-policy")
 
 
+def is_deleted_before_creation(manifest: Manifest) -> bool:
+    policies = _read_words(manifest, f"{_HOOK}-delete-policy")
+    return not policies or "before-hook-creation" in policies
+
+
 def get_hook_weight(manifest: Manifest) -> int:
     try:
         return int(min(_read_words(manifest, f"{_HOOK}-weight")))

@@ -14,7 +14,7 @@ _NAME_RULES = {
     "PodDisruptionBudget": syntax.check_path_segment,
     "Service": syntax.check_dns_label,
 }
-_MAX_ANNOTATIONS = 256 * 1024
+MAX_ANNOTATIONS = 256 * 1024
 
 
 def validate_metadata(kind: str, meta: ObjectMeta) -> Iterator[Invalid]:
@@ -41,5 +41,5 @@ def _annotations(path: str, given: dict[str, str]) -> Iterator[Invalid]:
     for key in given:
         if messages := syntax.check_qualified_name(key.lower()):
             yield invalid_value(path, key, "; ".join(messages))
-    if sum(len(key) + len(value) for key, value in given.items()) > _MAX_ANNOTATIONS:
-        yield Invalid(f"Too long: may not be more than {_MAX_ANNOTATIONS} bytes", path)
+    if sum(len(key) + len(value) for key, value in given.items()) > MAX_ANNOTATIONS:
+        yield Invalid(f"Too long: may not be more than {MAX_ANNOTATIONS} bytes", path)

@@ -14,7 +14,7 @@ from scheduler.engine.admission.rejections import RejectionCode, decode_rejectio
 from scheduler.engine.analysis.what_if.merge import Ownership, merge_object
 from scheduler.engine.analysis.what_if.question import Question, ServerAnswer
 from scheduler.engine.analysis.what_if.releases.dropped_values import find_templates
-from scheduler.engine.analysis.what_if.releases.tools import infer_tool, is_from_helm
+from scheduler.engine.analysis.what_if.releases.tools import infer_tool
 from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.controllers.injection import find_injected
@@ -22,7 +22,6 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects import ObjectKey, Opaque, Pod, get_kind, kind_of, merge_patch, strip_nulls
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.field_sets import condense_managed_fields
-from scheduler.engine.objects.hooks import list_hooks
 from scheduler.engine.objects.patch import build_merge_patch, strip_identity
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.custom_resources import is_custom_resource
@@ -87,9 +86,7 @@ def fetch_answers(
 
 class _DryRun:
     def __init__(self, api: Api, state: Simulation, question: Question, manifests: list[Manifest]) -> None:
-        assert question.release is not None
         self._api, self._state, self._tool = api, state, infer_tool(state, question)
-        self._may_lack_crds = is_from_helm(question.release) and self._tool.runs_hooks and not self._tool.releases
         self._paths: dict[str, dict[str, tuple[str, bool]]] = {}
         self._waiting: Waiting = lambda: None
         self._names = {(item["kind"], item["metadata"].get("name")) for item in manifests}
@@ -104,7 +101,7 @@ class _DryRun:
         """Return the answer for one object, or None for a hook that does not run."""
         self._waiting, version, kind = waiting, manifest["apiVersion"], manifest["kind"]
         waiting()
-        is_hook = self._tool.runs_hooks and bool(list_hooks(manifest))
+        is_hook = self._tool.is_hook(manifest)
         if is_hook and not self._tool.is_hook_run(manifest):
             return None
         metadata = strip_identity(manifest["metadata"])
@@ -137,12 +134,11 @@ class _DryRun:
         return self._paths[version].get(kind)
 
     def _describe_unserved(self, key: ObjectKey, version: str, kind: str) -> ServerAnswer:
-        if (version.rpartition("/")[0], kind) in self._defined:
-            return ServerAnswer(key, unchecked="objects whose CustomResourceDefinition is in the release")
-        text = f"The API server has no kind {kind} in {version}."
-        if self._may_lack_crds and is_custom_resource(version):
-            return ServerAnswer(key, doubt=f"{text} If the chart has it in crds/, render it with --include-crds.")
-        return ServerAnswer(key, refusal=text)
+        served = self._state.settings.get_coverage().api_versions
+        is_judged_by_release = is_custom_resource(version) and served and version not in served
+        if is_judged_by_release or (version.rpartition("/")[0], kind) in self._defined:
+            return ServerAnswer(key, unchecked="objects whose CustomResourceDefinition is not installed")
+        return ServerAnswer(key, refusal=f"The API server has no kind {kind} in {version}.")
 
     def _update(self, path: str, live: Manifest, sent: Manifest) -> _Reply:
         """Send the update as the tool would: as a server-side apply, or as a patch to the result of its merge."""

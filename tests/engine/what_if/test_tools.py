@@ -183,6 +183,75 @@ def test_hooks_run_one_by_one_before_or_after_the_release(hooks, tool, verdict):
     assert ask(NODES, "apply", [*hooks, deployment("web", 1, cpu=4)], tool=tool).verdict == verdict
 
 
+def configuration(kind="ConfigMap", name="conf", events="", policy="", **data):
+    annotations = {"helm.sh/hook": events, "helm.sh/hook-delete-policy": policy} if events else {}
+    metadata = {"name": name, "annotations": annotations}
+    return {"apiVersion": "v1", "kind": kind, "metadata": metadata} | ({"data": data} if data else {})
+
+
+def using(manifest, key="", name="conf", **fields):
+    source = {"name": name, **fields}
+    variable = {"name": "A", "valueFrom": {"configMapKeyRef": source | {"key": key}}}
+    get_container(manifest).update({"env": [variable]} if key else {"envFrom": [{"configMapRef": source}]})
+    return manifest
+
+
+def with_account(manifest):
+    return merge_patch(manifest, {"spec": {"template": {"spec": {"serviceAccountName": "conf"}}}})
+
+
+@pytest.mark.parametrize(
+    ("release", "verdict", "text"),
+    [
+        ([using(deployment("web", 1), "a"), configuration(a="1")], "ok", ""),
+        ([using(deployment("web", 1), "b"), configuration(a="1")], "fails", "needs the key b"),
+        ([using(deployment("web", 1), "b", optional=True), configuration(a="1")], "ok", ""),
+        ([using(deployment("web", 1), "b"), configuration(a="1"), hook("j", "post-install")], "unknown", "key b"),
+        ([using(deployment("web", 1), "b"), configuration()], "ok", ""),
+        ([using(deployment("web", 1))], "ok", "assumed to exist: ConfigMap default/conf"),
+        ([using(deployment("web", 1)), configuration(events="pre-install")], "ok", ""),
+        (
+            [using(deployment("web", 1)), configuration(events="pre-install", policy="hook-succeeded")],
+            "fails",
+            "deleted",
+        ),
+        ([using(hook("job", "pre-install")), configuration()], "fails", "only after this hook"),
+        ([using(hook("job", "post-install")), configuration()], "ok", ""),
+        ([using(hook("job", "pre-install")), configuration(events="pre-install", policy="hook-succeeded")], "ok", ""),
+        ([using(hook("a-job", "pre-install")), configuration(events="pre-install")], "fails", "only after this hook"),
+        ([using(hook("a-job", "pre-install", weight=1)), configuration(events="pre-install")], "ok", ""),
+        ([with_account(hook("job", "pre-install")), configuration("ServiceAccount")], "fails", "ServiceAccount"),
+    ],
+)
+def test_pods_need_their_configuration_when_they_start(release, verdict, text):
+    result = ask(NODES, "apply", release)
+
+    assert result.verdict == verdict
+    assert text in str(result)
+
+
+def test_upgrade_hook_finds_the_configuration_of_the_installed_release():
+    web = deployment("web", 1)
+    release = [web, using(hook("job", "pre-upgrade")), configuration()]
+
+    assert ask([*NODES, install(web)], "apply", release).verdict == "ok"
+
+
+@pytest.mark.parametrize(
+    ("policy", "tool", "verdict"),
+    [("", "helm3", "ok"), ("hook-succeeded", "helm3", "fails"), ("hook-succeeded", "", "unknown")],
+)
+def test_hook_that_is_left_from_its_last_run(policy, tool, verdict):
+    job = merge_patch(hook("job", "pre-install"), {"metadata": {"annotations": {"helm.sh/hook-delete-policy": policy}}})
+
+    assert ask([*NODES, job], "apply", [job], tool=tool).verdict == verdict
+
+
+@pytest.mark.parametrize(("tool", "verdict"), [("kubectl", "fails"), ("", "unknown"), ("kubectl-server-side", "ok")])
+def test_large_object_needs_server_side_apply(tool, verdict):
+    assert ask(NODES, "apply", [configuration(a="x" * 300_000)], tool=tool).verdict == verdict
+
+
 def test_option_for_helm_is_refused_with_kubectl():
     with pytest.raises(Invalid, match="scope: applies only to Helm"):
         ask(NODES, "apply", [deployment("web", 1)], tool="kubectl", scope="whole")

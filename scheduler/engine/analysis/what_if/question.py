@@ -84,7 +84,8 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     `digests`: those of each workload's sensitive values, by its title. `has_chart_comments`: Helm rendered the text.
     `meets_no_values`: the stored cluster has no sensitive values at all, so they may have been dropped.
     `server_answers`: the outcome of a dry run for each object, by its title. `helm_name`: the release's name,
-    if the text was Helm's report of a whole release.
+    if the text was Helm's report of a whole release. `config_keys`: the keys of each ConfigMap and Secret, by its
+    title. `oversized`: the objects that are larger than an object's annotations may be.
     """
 
     objects: list[dict[str, Any]] = []
@@ -96,11 +97,8 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     meets_no_values: bool = False
     helm_name: str = ""
     server_answers: dict[str, ServerAnswer] = {}
-
-    @property
-    def server_checked(self) -> bool:
-        """Whether an API server has tried every object and a pod of each changed template."""
-        return bool(self.server_answers) and not any(answer.unchecked for answer in self.server_answers.values())
+    config_keys: dict[str, list[str]] = {}
+    oversized: list[ObjectKey] = []
 
 
 class Question(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -2,8 +2,6 @@
 
 from collections.abc import Collection, Iterable
 
-from msgspec.json import encode
-
 from scheduler.engine.admission.admission import admit
 from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.question import Question, Release
@@ -12,18 +10,25 @@ from scheduler.engine.analysis.what_if.releases.checks import check_creation, ch
 from scheduler.engine.analysis.what_if.releases.custom import apply_custom_resources
 from scheduler.engine.analysis.what_if.releases.dropped_values import select_templates
 from scheduler.engine.analysis.what_if.releases.rollouts import check_rollouts, get_partition
-from scheduler.engine.analysis.what_if.releases.tools import Tool, infer_tool, is_deployed_from_chart, is_from_helm
-from scheduler.engine.analysis.what_if.releases.updates import Guess, Update, is_from_server, plan_update
-from scheduler.engine.analysis.what_if.result import Finding, format_key
+from scheduler.engine.analysis.what_if.releases.server_answers import add_injected, get_injected, record_server_answers
+from scheduler.engine.analysis.what_if.releases.tool_checks import (
+    check_leftover_hook,
+    check_sizes,
+    check_takeover,
+    describe_tool,
+)
+from scheduler.engine.analysis.what_if.releases.tools import infer_tool
+from scheduler.engine.analysis.what_if.releases.updates import Guess, Update, plan_update
+from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.analysis.workloads import WORKLOAD_KINDS, find_controller, summarize_workload
 from scheduler.engine.controllers import injection
 from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import list_some
-from scheduler.engine.objects import KubernetesObject, ObjectKey, get_kind, merge_patch
+from scheduler.engine.objects import ObjectKey, get_kind
 from scheduler.engine.objects.base import Manifest, get_key
-from scheduler.engine.objects.hooks import get_hook_weight, is_deleted_after_success, list_hooks
+from scheduler.engine.objects.hooks import is_deleted_after_success
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.validation.equivalence import are_equivalent
@@ -51,8 +56,8 @@ class Installation:
     def start(self) -> None:
         """Run the first hooks, apply the objects, and mark the workloads that change as required."""
         assessment, release = self._assessment, self._release
-        regular = [manifest for manifest in release.objects if not self._is_hook(manifest)]
-        self._record_server_answers()
+        regular = [manifest for manifest in release.objects if not self._tool.is_hook(manifest)]
+        record_server_answers(assessment, release)
         self._run_hooks("pre")
         if self._is_stopped:
             return
@@ -64,7 +69,8 @@ class Installation:
         self._run.check_demand(
             summarize_workload(self._run.after, key) for key in assessment.required if key[0] in MANAGED
         )
-        self._describe_tool()
+        check_sizes(assessment, release, self._tool)
+        describe_tool(assessment, release, self._tool, self._methods)
 
     def finish(self) -> None:
         """Run the last hooks, and check that the rollouts have finished."""
@@ -74,18 +80,16 @@ class Installation:
 
     # --- hooks --------------------------------------------------------------------------------------------------------
 
-    def _is_hook(self, manifest: Manifest) -> bool:
-        return self._tool.runs_hooks and bool(list_hooks(manifest))
-
     def _run_hooks(self, phase: str) -> None:
         """Apply the hooks of a phase one by one. Each Job or Pod must be able to run, and then frees its room."""
         hooks = [
-            hook for hook in self._release.objects if self._is_hook(hook) and self._tool.is_hook_run(hook, (phase,))
+            hook
+            for hook in self._release.objects
+            if self._tool.is_hook(hook) and self._tool.is_hook_run(hook, (phase,))
         ]
-        for hook in sorted(
-            hooks, key=lambda hook: (get_hook_weight(hook), hook["kind"] in _POD_MAKERS, hook["metadata"]["name"])
-        ):
+        for hook in sorted(hooks, key=self._tool.rank_hook):
             key = identify_manifest(hook)
+            check_leftover_hook(self._assessment, self._tool, hook)
             if key[0] in _AWAITED_HOOKS:
                 self._delete(key)
             self._apply_all([hook])
@@ -157,8 +161,12 @@ class Installation:
         update = plan_update(
             state, key, admitted if is_workload else manifest, self._release, self._tool, self._assumed
         )
-        if not self._is_hook(manifest) and not self._check_tool(key, live, manifest, update):
+        if not self._tool.is_hook(manifest) and not check_takeover(
+            self._assessment, self._release, self._tool, manifest, update
+        ):
             return False
+        if is_workload:
+            self._methods[update.method] = None
         if not check_update(self._assessment, key, update.old, admitted if kind == "Pod" else update.new):
             return False
         if kind in MANAGED:
@@ -168,7 +176,7 @@ class Installation:
             update.stored if is_workload else admitted | {"metadata": update.old["metadata"] | admitted["metadata"]}
         )
         status = {"status": update.old["status"]} if "status" in update.old else {}
-        self._run.change("update", key, self._add_injected(key, stored) | status)
+        self._run.change("update", key, add_injected(self._release, key, stored) | status)
         return kind == "PodDisruptionBudget" or (kind == "CronJob" and _changes_template(update))
 
     def _create(self, key: ObjectKey, admitted: Manifest) -> None:
@@ -176,14 +184,14 @@ class Installation:
         check_creation(assessment, key, admitted)
         if (
             key[0] in MANAGED
-            and self._get_injected(key) is None
+            and get_injected(self._release, key) is None
             and (sidecars := assessment.baseline.sidecars.get(key[1]))
         ):
             admitted["metadata"].setdefault("annotations", {})[injection.ANNOTATION] = sidecars
             assessment.assumptions.append(
                 f"New workloads in {key[1]} get the sidecars that its running pods were given."
             )
-        self._run.add(key[0], self._add_injected(key, autoscale(assessment, key, admitted, self._release)))
+        self._run.add(key[0], add_injected(self._release, key, autoscale(assessment, key, admitted, self._release)))
         if key[0] in (*MANAGED, "Pod"):
             assessment.required[key] = "created"
 
@@ -196,7 +204,7 @@ class Installation:
         stored = autoscale(assessment, key, update.stored, self._release)
         if _get_size(update.old) != _get_size(stored) or _changes_template(update):
             assessment.required[find_controller(state, key)] = "updated"
-        self._run.change("update", key, self._add_injected(key, stored))
+        self._run.change("update", key, add_injected(self._release, key, stored))
 
     def _remove_missing(self) -> None:
         for key in self._tool.missing:
@@ -207,76 +215,6 @@ class Installation:
         if removed := list_some(map(format_key, self._tool.missing)):
             self._assessment.assumptions.append(f"Helm deletes what the release no longer has: {removed}.")
 
-    # --- the server's dry run -----------------------------------------------------------------------------------------
-
-    def _record_server_answers(self) -> None:
-        assessment, answers = self._assessment, self._release.server_answers.values()
-        assessment.blockers += [Finding(*answer.key, answer.refusal) for answer in answers if answer.refusal]
-        assessment.unknowns += [f"{format_key(answer.key)}: {answer.doubt}" for answer in answers if answer.doubt]
-        assessment.not_checked += [f"a dry run of {answer.unchecked}" for answer in answers if answer.unchecked]
-        assessment.server_judged = {answer.key for answer in answers if not (answer.doubt or answer.unchecked)}
-        if answers:
-            assessment.assumptions.append(
-                "The API server tried each object by itself, and sample pods under the user's identity, "
-                "not a controller's. Quotas are simulated."
-            )
-
-    def _get_injected(self, key: ObjectKey) -> Manifest | None:
-        answer = self._release.server_answers.get(format_key(key))
-        return answer.injected if answer else None
-
-    def _add_injected(self, key: ObjectKey, workload: Manifest) -> Manifest:
-        """Return the workload with what admission added to its dry-run pod, in place of what older pods were given."""
-        if (injected := self._get_injected(key)) is None:
-            return workload
-        return merge_patch(workload, {"metadata": {"annotations": {injection.ANNOTATION: encode(injected).decode()}}})
-
-    # --- the tool -----------------------------------------------------------------------------------------------------
-
-    def _check_tool(self, key: ObjectKey, live: KubernetesObject, manifest: Manifest, update: Update) -> bool:
-        """Return whether the tool can update the existing object, and record why it may not."""
-        assessment, tool, subject = self._assessment, self._tool, format_key(key)
-        if key[0] == "Namespace" and not live.metadata.creation_timestamp:  # Podium's stand-in for an unlisted one
-            return True
-        refusal = tool.check_adoption(live)
-        if update.conflicts and not refusal:
-            refusal = f"Server-side apply fails on fields that others have set: {_list_conflicts(update.conflicts)}."
-        if refusal:
-            assessment.blockers.append(Finding(*key, refusal))
-            return False
-        if update.possible_conflicts:
-            fields = _list_conflicts(update.possible_conflicts)
-            assessment.unknowns.append(
-                f"{subject}: server-side apply fails if the release changes {fields}. --server-dry-run can tell."
-            )
-        if _may_be_helm(tool, self._release) and not is_deployed_from_chart(live, manifest):
-            assessment.unknowns.append(
-                f"{subject} exists, but not from this chart. Helm would refuse it, unlike kubectl. Pass --tool."
-            )
-        if get_kind(key[0]).is_workload:
-            self._methods[update.method] = None
-            if tool.may_be_server_side and not update.is_recorded and is_from_server(update.old):
-                assessment.not_checked.append("field conflicts (the input has no managedFields)")
-        return True
-
-    def _describe_tool(self) -> None:
-        assessment, tool = self._assessment, self._tool
-        if self._methods:
-            text = f"Objects are updated as by {list_some(self._methods)}."
-            if releases := list_some(sorted("/".join(found) for found in tool.releases)):
-                text = f"This upgrades the Helm release {releases}. {text}"
-            assessment.assumptions.append(text if tool.name else f"{text} To choose another tool, pass --tool.")
-        operation = " or ".join(tool.hook_events)
-        assessment.assumptions += [
-            f"{format_key(identify_manifest(hook))} is a Helm hook that an {operation} does not run."
-            for hook in self._release.objects
-            if self._is_hook(hook) and not tool.is_hook_run(hook)
-        ]
-
-
-def _may_be_helm(tool: Tool, release: Release) -> bool:
-    return not (tool.is_helm or tool.name) and is_from_helm(release)
-
 
 def _get_size(workload: Manifest) -> tuple[object, ...]:
     """Return the fields that decide how many pods a workload has, and how many of them have its current template."""
@@ -286,10 +224,6 @@ def _get_size(workload: Manifest) -> tuple[object, ...]:
 
 def _changes_template(update: Update) -> bool:
     return not are_equivalent(select_templates(update.old), select_templates(update.new))
-
-
-def _list_conflicts(conflicts: list[tuple[str, str]]) -> str:
-    return list_some(f"{path} ({manager})" for manager, path in conflicts)
 
 
 def apply_release(assessment: Assessment, release: Release) -> None:

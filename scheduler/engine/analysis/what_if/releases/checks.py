@@ -12,6 +12,7 @@ from scheduler.engine.analysis.what_if.question import Release
 from scheduler.engine.analysis.what_if.releases.claims import resize_claim
 from scheduler.engine.analysis.what_if.releases.contents import Contents
 from scheduler.engine.analysis.what_if.releases.quotas import check_object_quotas
+from scheduler.engine.analysis.what_if.releases.references import check_references
 from scheduler.engine.analysis.what_if.releases.reviews import check_webhook_backends, review_object, review_others
 from scheduler.engine.analysis.what_if.releases.services import check_addresses
 from scheduler.engine.analysis.what_if.releases.starts import check_starts
@@ -55,6 +56,7 @@ def check_release(assessment: Assessment, release: Release, tool: Tool) -> None:
     review_others(assessment, contents)
     check_webhook_backends(assessment, contents)
     check_starts(assessment, contents)
+    check_references(assessment, contents, release, tool)
 
 
 def check_namespace(assessment: Assessment, key: ObjectKey) -> None:

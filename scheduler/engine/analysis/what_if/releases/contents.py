@@ -8,7 +8,6 @@ from scheduler.engine.analysis.what_if.question import Release
 from scheduler.engine.analysis.what_if.releases.tools import Tool, is_from_helm
 from scheduler.engine.objects import get_kind
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.hooks import list_hooks
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.api_versions import is_cluster_scoped
@@ -31,7 +30,7 @@ class Contents:
     @classmethod
     def from_release(cls, state: SimulationState, release: Release, tool: Tool) -> Self:
         def is_sent(manifest: Manifest) -> bool:
-            return not (tool.runs_hooks and list_hooks(manifest)) or tool.is_hook_run(manifest)
+            return not tool.is_hook(manifest) or tool.is_hook_run(manifest)
 
         objects, others = list(filter(is_sent, release.objects)), list(map(_scope, filter(is_sent, release.others)))
         keys = list(map(identify_manifest, objects))

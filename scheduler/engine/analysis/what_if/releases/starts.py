@@ -1,12 +1,12 @@
 """Finds the workloads of a release whose pods get a node but would not become ready there."""
 
 import re
-from collections.abc import Iterator
 from typing import Any
 
 from scheduler.engine.analysis.diagnosis.reported import list_waiting_containers
 from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.releases.contents import Contents
+from scheduler.engine.analysis.what_if.releases.references import list_references
 from scheduler.engine.analysis.what_if.result import Finding
 from scheduler.engine.analysis.workloads import has_current_template, summarize_workload
 from scheduler.engine.objects import ObjectKey, Workload, copy_without_nulls
@@ -48,7 +48,7 @@ def check_starts(assessment: Assessment, contents: Contents) -> None:
             assessment.failures.setdefault(key, f"Its pods would not become ready: {cause}.")
         elif failure := _find_repeated_failure(assessment.run.before, key, spec):
             cause, is_everywhere = failure
-            if is_everywhere and configuration.isdisjoint(_list_names(spec)):
+            if is_everywhere and configuration.isdisjoint(found.name for found in list_references(spec)):
                 assessment.failures.setdefault(key, f"{cause}, and the release does not change the cause.")
             else:
                 cure = "The release's ConfigMaps or Secrets may cure it" if is_everywhere else "New pods may fail too"
@@ -104,12 +104,3 @@ def _get_pull(spec: Manifest, name: str) -> tuple[Any, ...]:
     containers = (found for found in (*typed.init_containers, *typed.containers) if found.name == name)
     pulls = [(found.image, found.image_pull_policy == "Never") for found in containers]
     return pulls, typed.image_pull_secrets, typed.service_account_name
-
-
-def _list_names(value: Any, field: str = "") -> Iterator[str]:
-    """Yield the names of the ConfigMaps and Secrets that a pod spec refers to."""
-    for item in value if isinstance(value, list) else [value]:
-        for name, inner in item.items() if isinstance(item, dict) else ():
-            if name in ("name", "secretName") and isinstance(inner, str) and re.search("configMap|[sS]ecret", field):
-                yield inner
-            yield from _list_names(inner, name)

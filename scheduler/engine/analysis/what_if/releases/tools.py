@@ -8,10 +8,11 @@ from typing import TypeAlias
 
 from scheduler.engine.analysis.what_if.merge import Ownership
 from scheduler.engine.analysis.what_if.question import Question, Release
+from scheduler.engine.analysis.workloads import WORKLOAD_KINDS
 from scheduler.engine.objects import KubernetesObject, ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import LAST_APPLIED, Manager, join_fields, read_managers
-from scheduler.engine.objects.hooks import list_hooks
+from scheduler.engine.objects.hooks import get_hook_weight, list_hooks
 from scheduler.engine.objects.kinds import identify, identify_manifest
 from scheduler.engine.state.state import SimulationState
 
@@ -48,6 +49,14 @@ class Tool:
     def may_be_server_side(self) -> bool:
         """Whether it may apply server-side to an object whose managers are not recorded."""
         return self.name in ("helm4", "kubectl-server-side") or (self.is_helm and not self.name)
+
+    def is_hook(self, manifest: Manifest) -> bool:
+        return self.runs_hooks and bool(list_hooks(manifest))
+
+    def rank_hook(self, hook: Manifest) -> tuple[int, str, bool, str]:
+        """Return a hook's sort key. Among equal weights Helm goes by name first, and other tools by kind."""
+        name, is_late = hook["metadata"]["name"], hook["kind"] in (*WORKLOAD_KINDS, "Pod")
+        return get_hook_weight(hook), name if self.is_helm else "", is_late, name
 
     def is_hook_run(self, hook: Manifest, phases: tuple[str, ...] = ("pre", "post")) -> bool:
         return any(f"{phase}-{event}" in list_hooks(hook) for phase in phases for event in self.hook_events)
@@ -128,7 +137,8 @@ def infer_tool(state: SimulationState, question: Question) -> Tool:
 
 def is_from_helm(release: Release) -> bool:
     return release.has_chart_comments or any(
-        list_hooks(manifest) or _get_label(manifest, _MANAGED_BY) == "Helm" for manifest in release.objects
+        list_hooks(manifest) or _get_label(manifest, _MANAGED_BY) == "Helm"
+        for manifest in (*release.objects, *release.others)
     )
 
 

@@ -1,0 +1,111 @@
+"""Checks that the ConfigMaps, Secrets and ServiceAccounts that a release's pods need are there when they start."""
+
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+import msgspec
+
+from scheduler.engine.analysis.what_if.assessment import Assessment
+from scheduler.engine.analysis.what_if.question import Release
+from scheduler.engine.analysis.what_if.releases.contents import Contents
+from scheduler.engine.analysis.what_if.releases.dropped_values import find_templates
+from scheduler.engine.analysis.what_if.releases.tools import Tool
+from scheduler.engine.analysis.what_if.result import Finding, format_key
+from scheduler.engine.formatting import list_some
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.hooks import is_deleted_after_success
+from scheduler.engine.objects.kinds import identify_manifest
+
+_KINDS_BY_FIELD = {
+    **dict.fromkeys(("configMap", "configMapRef", "configMapKeyRef"), "ConfigMap"),
+    **dict.fromkeys(("secret", "secretRef", "secretKeyRef", "imagePullSecrets"), "Secret"),
+}
+
+
+class Reference(NamedTuple):
+    """A pod's use of another object. `key` is "" if it uses the object as a whole."""
+
+    kind: str
+    name: str
+    key: str = ""
+    is_optional: bool = False
+
+
+def list_references(value: Any, field: str = "") -> Iterator[Reference]:
+    """Yield a pod spec's references to ConfigMaps and Secrets."""
+    for item in value if isinstance(value, list) else [value]:
+        if not isinstance(item, dict):
+            continue
+        if kind := _KINDS_BY_FIELD.get(field):
+            name = read_field(item.get("secretName") or item.get("name"), str, "")
+            is_optional = item.get("optional") is True or field == "imagePullSecrets"
+            for part in read_field(item.get("items"), list[Manifest], []) or [item]:
+                yield Reference(kind, name, read_field(part.get("key"), str, ""), is_optional)
+        else:
+            for name, inner in item.items():
+                yield from list_references(inner, name)
+
+
+def check_references(assessment: Assessment, contents: Contents, release: Release, tool: Tool) -> None:
+    """Report the pods that need an object or a key that the release creates too late, deletes or leaves out."""
+    cluster = assessment.run.before.cluster
+    sources = {identify_manifest(found): found for found in (*contents.objects, *contents.others)}
+    has_jobs = any(found["kind"] in ("Job", "CronJob") for found in contents.objects)  # which may write to a Secret
+    reported = {blocker.key for blocker in assessment.blockers} | assessment.failures.keys()
+    outside: set[str] = set()
+    for manifest in contents.objects:
+        key = identify_manifest(manifest)
+        known = _list_required(key[0], msgspec.to_builtins(cluster.get(*key)) or {})
+        for reference in () if key in reported else _list_required(key[0], manifest):
+            target = reference.kind, key[1], reference.name
+            title, keys = format_key(target), release.config_keys.get(format_key(target))
+            is_new = contents.is_install and not cluster.get(*target)
+            if target not in sources:
+                outside.update([title] if reference not in known and target[0] != "ServiceAccount" else [])
+            elif cause := _explain_absence(manifest, sources[target], tool, is_new):
+                _report(assessment, key, f"It needs {title}, {cause}.", is_certain=tool.is_helm)
+            elif keys and reference.key and reference.key not in keys:
+                cause = f"It needs the key {reference.key}, which the release's {title} lacks."
+                _report(assessment, key, cause, is_certain=reference not in known and not has_jobs)
+    if outside:
+        names = list_some(sorted(outside), 10)
+        assessment.assumptions.append(
+            f"Pods need these, which are not in the release and are assumed to exist: {names}."
+        )
+
+
+def _list_required(kind: str, manifest: Manifest) -> list[Reference]:
+    """Return the references without which an object's pods do not start."""
+    spec = read_field(manifest.get("spec"), Manifest, {})
+    if spec.get("replicas") == 0 or spec.get("suspend") is True:
+        return []
+    specs = [spec] if kind == "Pod" else [template["spec"] for template in find_templates(spec)]
+    accounts = (Reference("ServiceAccount", read_field(found.get("serviceAccountName"), str, "")) for found in specs)
+    return sorted({found for found in (*list_references(specs), *accounts) if found.name and not found.is_optional})
+
+
+def _explain_absence(user: Manifest, source: Manifest, tool: Tool, is_new: bool) -> str:
+    """Return why the order of hooks leaves `source` missing while the pods of `user` start, or ""."""
+    needed, created = _list_stages(user, tool), _list_stages(source, tool)
+    is_deleted = tool.is_hook(source) and is_deleted_after_success(source)
+    if is_deleted and any(min(created) < stage and stage not in created for stage in needed):
+        return "a hook that Helm has deleted by then"
+    is_awaited = tool.is_hook(user) and user["kind"] in ("Job", "Pod")
+    is_later = (min(created), tool.rank_hook(source)) > (min(needed), tool.rank_hook(user))
+    is_missing = is_awaited and is_later and (is_new or is_deleted)
+    return "which Helm creates only after this hook completes" if is_missing else ""
+
+
+def _list_stages(manifest: Manifest, tool: Tool) -> set[int]:
+    """Return when an object is applied: 0 with the first hooks, 1 with the regular objects, 2 with the last hooks."""
+    if not tool.is_hook(manifest):
+        return {1}
+    return {stage for stage, phase in ((0, "pre"), (2, "post")) if tool.is_hook_run(manifest, (phase,))}
+
+
+def _report(assessment: Assessment, key: ObjectKey, cause: str, *, is_certain: bool) -> None:
+    if is_certain:
+        assessment.blockers.append(Finding(*key, cause))
+    else:
+        assessment.unknowns.append(f"{format_key(key)}: {cause}")

@@ -1,0 +1,83 @@
+"""Checks whether the tool that applies a release can send each object, and says which tool was assumed."""
+
+from collections.abc import Iterable
+
+from scheduler.engine.analysis.what_if.assessment import Assessment
+from scheduler.engine.analysis.what_if.question import Release
+from scheduler.engine.analysis.what_if.releases.tools import Tool, is_deployed_from_chart, is_from_helm
+from scheduler.engine.analysis.what_if.releases.updates import Update, is_from_server
+from scheduler.engine.analysis.what_if.result import Finding, format_key
+from scheduler.engine.formatting import list_some
+from scheduler.engine.objects import get_kind
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.hooks import is_deleted_before_creation
+from scheduler.engine.objects.kinds import identify_manifest
+
+
+def check_takeover(assessment: Assessment, release: Release, tool: Tool, manifest: Manifest, update: Update) -> bool:
+    """Return whether the tool can update the existing object, and record why it may not."""
+    key = identify_manifest(manifest)
+    live, subject = assessment.run.after.cluster.get(*key), format_key(key)
+    assert live is not None
+    if key[0] == "Namespace" and not live.metadata.creation_timestamp:  # Podium's stand-in for an unlisted one
+        return True
+    refusal = tool.check_adoption(live)
+    if update.conflicts and not refusal:
+        refusal = f"Server-side apply fails on fields that others have set: {_list_conflicts(update.conflicts)}."
+    if refusal:
+        assessment.blockers.append(Finding(*key, refusal))
+        return False
+    if update.possible_conflicts:
+        fields = _list_conflicts(update.possible_conflicts)
+        assessment.unknowns.append(
+            f"{subject}: server-side apply fails if the release changes {fields}. --server-dry-run can tell."
+        )
+    if not (tool.is_helm or tool.name) and is_from_helm(release) and not is_deployed_from_chart(live, manifest):
+        assessment.unknowns.append(
+            f"{subject} exists, but not from this chart. Helm would refuse it, unlike kubectl. Pass --tool."
+        )
+    is_unrecorded = tool.may_be_server_side and not update.is_recorded and is_from_server(update.old)
+    if get_kind(key[0]).is_workload and is_unrecorded:
+        assessment.not_checked.append("field conflicts (the input has no managedFields)")
+    return True
+
+
+def _list_conflicts(conflicts: list[tuple[str, str]]) -> str:
+    return list_some(f"{path} ({manager})" for manager, path in conflicts)
+
+
+def check_leftover_hook(assessment: Assessment, tool: Tool, hook: Manifest) -> None:
+    """Report a hook whose last run is still in the cluster, and that Helm does not delete first."""
+    key = identify_manifest(hook)
+    if not assessment.run.before.cluster.get(*key) or is_deleted_before_creation(hook):
+        return
+    cause = "This hook exists, and its hook-delete-policy lacks before-hook-creation"
+    if tool.name == "helm3":
+        assessment.blockers.append(Finding(*key, f"{cause}."))
+    else:
+        assessment.unknowns.append(f"{format_key(key)}: {cause}. Helm 3 fails on it, and others may not run it again.")
+
+
+def check_sizes(assessment: Assessment, release: Release, tool: Tool) -> None:
+    """Report the objects that do not fit in the annotation in which kubectl's client-side apply records them."""
+    cause = "It is too large for kubectl's last-applied annotation, and needs kubectl apply --server-side."
+    for key in release.oversized:
+        if tool.name == "kubectl":
+            assessment.blockers.append(Finding(*key, cause))
+        elif not (tool.name or tool.is_helm or is_from_helm(release)):
+            assessment.unknowns.append(f"{format_key(key)}: {cause} Pass --tool.")
+
+
+def describe_tool(assessment: Assessment, release: Release, tool: Tool, methods: Iterable[str]) -> None:
+    """Record how workloads were updated (`methods`), and which hooks were skipped."""
+    if described := list_some(methods):
+        text = f"Objects are updated as by {described}."
+        if releases := list_some(sorted("/".join(found) for found in tool.releases)):
+            text = f"This upgrades the Helm release {releases}. {text}"
+        assessment.assumptions.append(text if tool.name else f"{text} To choose another tool, pass --tool.")
+    operation = " or ".join(tool.hook_events)
+    assessment.assumptions += [
+        f"{format_key(identify_manifest(hook))} is a Helm hook that an {operation} does not run."
+        for hook in release.objects
+        if tool.is_hook(hook) and not tool.is_hook_run(hook)
+    ]
