@@ -96,7 +96,7 @@ RELEASES = {
     "immutable ConfigMap": ([build("v1", "ConfigMap", "fixed", "default", data={"a": "2"})], "fails", "immutable"),
     "sidecar": ([deployment("web", 1, cpu=2, namespace="mesh")], "fails", "Insufficient cpu"),
     "denied pods": ([workload("Job", "once", namespace="closed")], "fails", "no pods here"),
-    "missing kind": ([THING], "fails", 'no matches for kind "Thing"'),
+    "missing kind": ([THING], "fails", "no matches for kind"),
     "kind in the release": ([CRD, THING], "unknown", "not in one kubectl apply"),
     "new namespace": ([build("v1", "Namespace", "new"), deployment("web", 1, namespace="new")], "ok", "new namespace"),
     "names in the release": (

@@ -8,7 +8,9 @@ Source: kube-scheduler v1.34.1, apis/config/v1/default_plugins.go, framework/plu
 from __future__ import annotations
 
 import re
+from collections.abc import Hashable
 from functools import cache
+from typing import cast
 
 from scheduler.engine import plugins
 from scheduler.engine.framework import IN_TREE, Plugin
@@ -86,7 +88,9 @@ def get_default_plugins(behavior: Behavior) -> dict[str, int]:
 
 def known_plugins(behavior: Behavior = DEFAULT_BEHAVIOR) -> dict[str, frozenset[str]]:
     """Return the extension points of every plugin that a configuration may enable, by plugin name."""
-    own = {name: _points_of(plugin) for name, plugin in plugins.registry().items() if name not in IN_TREE}
+    own = {
+        name: _points_of(cast(Hashable, plugin)) for name, plugin in plugins.registry().items() if name not in IN_TREE
+    }
     known = {**own, **IN_TREE}
     if behavior.dynamic_resources_weight:
         known["DynamicResources"] |= {"score"}
