@@ -6,7 +6,9 @@ Source: kubernetes v1.34.1 pkg/apis/{core,apps,batch,policy,autoscaling,networki
 
 import re
 from collections.abc import Callable, Iterator
+from functools import cache
 from typing import Any
+from zoneinfo import available_timezones
 
 import msgspec
 
@@ -30,6 +32,8 @@ _CRON_DESCRIPTOR = re.compile(r"@(yearly|annually|monthly|weekly|daily|midnight|
 _BASE64 = re.compile(r"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
 _DATA_KEY = re.compile(r"[-._a-zA-Z0-9]{1,253}")
 _MAX_DATA_BYTES = 1 << 20
+_SECRET_KEYS = {"kubernetes.io/tls": ("tls.crt", "tls.key"), "kubernetes.io/dockerconfigjson": (".dockerconfigjson",)}
+_list_time_zones = cache(available_timezones)
 
 
 class _Template(Value, frozen=True):
@@ -54,6 +58,7 @@ class _WorkloadSpec(Value, frozen=True):
     selector: LabelSelector = LabelSelector()
     manual_selector: bool = False
     pod_management_policy: str = ""
+    service_name: str = ""
     min_ready_seconds: int = 0
     progress_deadline_seconds: int = 600
 
@@ -64,6 +69,7 @@ class _JobTemplate(Value, frozen=True):
 
 class _CronJobSpec(Value, frozen=True):
     schedule: str = ""
+    time_zone: str = ""
     concurrency_policy: str = ""
     job_template: _JobTemplate = _JobTemplate()
 
@@ -81,6 +87,7 @@ class _AutoscalerSpec(Value, frozen=True):
 class _Data(Value, frozen=True):
     data: dict[str, str] = {}
     string_data: dict[str, str] = {}
+    type: str = ""
 
 
 class _IngressPaths(Value, frozen=True):
@@ -131,6 +138,7 @@ def _validate_workload(kind: str, spec: _WorkloadSpec) -> Iterator[Invalid]:
     if kind == "Job" and is_chosen and not spec.manual_selector:
         yield forbidden("selector", "`selector` not auto-generated, and `manualSelector` is not true")
     yield from one_of("podManagementPolicy", spec.pod_management_policy, ("OrderedReady", "Parallel"))
+    yield from check_syntax("serviceName", spec.service_name, syntax.check_dns_label) if spec.service_name else ()
     for index, claim in enumerate(claims):
         for error in _validate_claim(kind, claim.spec):
             yield error.prefix_path(f"volumeClaimTemplates[{index}].spec")
@@ -181,8 +189,15 @@ def _validate_cron_job(kind: str, spec: _CronJobSpec) -> Iterator[Invalid]:
     )
     if not (is_in_range and _CRON_WORDS.fullmatch(spec.schedule)) and not _CRON_DESCRIPTOR.fullmatch(spec.schedule):
         yield invalid_value("schedule", spec.schedule, "expected 5 fields: minute, hour, day, month and weekday (0-6)")
+    if spec.time_zone and _is_unknown_zone(spec.time_zone):
+        yield invalid_value("timeZone", spec.time_zone, "unknown time zone")
     yield from one_of("concurrencyPolicy", spec.concurrency_policy, ("Allow", "Forbid", "Replace"))
     yield from (error.prefix_path("jobTemplate.spec") for error in _validate_workload("Job", spec.job_template.spec))
+
+
+def _is_unknown_zone(name: str) -> bool:
+    """Return whether the time zone does not exist. A system whose database lacks the older names cannot tell."""
+    return "US/Eastern" in _list_time_zones() and name not in _list_time_zones()
 
 
 def _validate_claim(kind: str, spec: _ClaimSpec) -> Iterator[Invalid]:
@@ -211,6 +226,9 @@ def _validate_data(kind: str, given: _Data) -> Iterator[Invalid]:
     for key in (*given.data, *given.string_data):
         if not _DATA_KEY.fullmatch(key):
             yield invalid_value("data", key, "a key must consist of alphanumeric characters, '-', '_' or '.'")
+    for key in _SECRET_KEYS.get(given.type, ()):
+        if key not in given.data and key not in given.string_data:
+            yield required(f"data[{key}]")
     for key, text in given.data.items() if kind == "Secret" else ():
         if not _BASE64.fullmatch(re.sub(r"[\r\n]", "", text)):
             yield Invalid("illegal base64 data", f"data[{key}]")

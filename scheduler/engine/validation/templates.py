@@ -100,6 +100,7 @@ class TemplateContainer(Value, frozen=True):
     liveness_probe: Probe | None = None
     readiness_probe: Probe | None = None
     startup_probe: Probe | None = None
+    lifecycle: dict[str, Any] = {}
     security_context: _Security = _Security()
 
 
@@ -109,6 +110,8 @@ class TemplateSpec(Value, frozen=True):
     volumes: tuple[dict[str, Any], ...] = ()
     image_pull_secrets: tuple[_Reference, ...] = ()
     service_account_name: str = ""
+    hostname: str = ""
+    subdomain: str = ""
     restart_policy: str = ""
     dns_policy: str = ""
     dns_config: Any = None
@@ -131,6 +134,8 @@ def validate_pod_spec(spec: TemplateSpec, claims: Collection[str] = ()) -> Itera
             yield from (error.prefix_path(f"{field}[{index}]") for error in errors)
     if spec.service_account_name:
         yield from check_syntax("serviceAccountName", spec.service_account_name, syntax.check_dns_subdomain)
+    for field, name in (("hostname", spec.hostname), ("subdomain", spec.subdomain)):
+        yield from check_syntax(field, name, syntax.check_dns_label) if name else ()
     yield from one_of("dnsPolicy", spec.dns_policy, ("ClusterFirstWithHostNet", "ClusterFirst", "Default", "None"))
     if spec.dns_policy == "None" and not spec.dns_config:
         yield required("dnsConfig", "must provide `dnsConfig` when `dnsPolicy` is None")
@@ -183,6 +188,9 @@ def _validate_container(container: TemplateContainer, volumes: Collection[str]) 
     for index, sources in enumerate(container.env_from):
         unnamed = (field for field, source in sources.items() if isinstance(source, _Reference) and not source.name)
         yield from (required(f"envFrom[{index}].{field}.name") for field in unnamed)
+    for event in ("postStart", "preStop"):
+        if container.lifecycle.get(event) == {}:
+            yield required(f"lifecycle.{event}", "must specify a handler type")
     if container.security_context.privileged and not container.security_context.allow_privilege_escalation:
         yield forbidden("securityContext", "cannot set `allowPrivilegeEscalation` to false and `privileged` to true")
 
@@ -211,5 +219,7 @@ def _validate_probes(container: TemplateContainer, is_probed: bool) -> Iterator[
         elif probe.endpoint is not None:
             yield from validate_port(f"{path}.port", probe.endpoint.port)
             yield from one_of(f"{path}.scheme", probe.endpoint.scheme, ("HTTP", "HTTPS"))
+        elif not read_field(probe.exec, dict, {}).get("command"):
+            yield required(f"{path}.exec.command")
         if path != "readinessProbe" and probe.success_threshold > 1:
             yield invalid_value(f"{path}.successThreshold", probe.success_threshold, "must be 1")

@@ -154,6 +154,10 @@ def test_api_versions_must_be_served(release, served, verdict):
         (with_container(deployment("web", 1), ports=[{"name": "prometheus-metrics", "containerPort": 1}]), "ports[0]"),
         (with_container(deployment("web", 1), env=[{"name": "PORT", "value": 80}]), "env[0].value"),
         (with_container(deployment("web", 1), livenessProbe={"periodSeconds": 5}), "livenessProbe"),
+        (with_container(deployment("web", 1), livenessProbe={"exec": {}}), "livenessProbe.exec.command"),
+        (with_container(deployment("web", 1), lifecycle={"preStop": {}}), "lifecycle.preStop"),
+        (deployment("web", 1, hostname="a.b"), "hostname"),
+        (workload("StatefulSet", "web", 1, fields={"serviceName": "a.b"}), "serviceName"),
         (deployment("web", 1, fields=rolling(0, "0%")), "maxUnavailable"),
         (deployment("web", 1, restartPolicy="Never"), "restartPolicy"),
         (workload("StatefulSet", "a" * 53, 1), "metadata.name"),
@@ -229,6 +233,19 @@ def test_a_crashing_template_fails_unless_the_release_may_cure_it():
     assert [ask(live, "apply", release).verdict for release in releases] == ["fails", "unknown", "ok", "ok"]
     always = budget("web", minAvailable=1, unhealthyPodEvictionPolicy="AlwaysAllow")
     assert ask([*live, always], "drain", nodes=("n1",)).verdict == "ok"
+
+
+def test_tls_secret_needs_its_keys():
+    with pytest.raises(InvalidRelease, match=r"tls\.key"):
+        ask(NODES, "apply", [build("Secret", "a", type="kubernetes.io/tls", stringData={"tls.crt": ""})])
+
+
+@pytest.mark.parametrize(("zone", "verdict"), [("Europe/Oslo", "ok"), ("Europe/Olso", "fails")])
+def test_cron_job_needs_a_known_time_zone(zone, verdict, monkeypatch):
+    monkeypatch.setattr("scheduler.engine.validation.creation._list_time_zones", lambda: {"US/Eastern", "Europe/Oslo"})
+    spec = {"schedule": "@daily", "timeZone": zone, "jobTemplate": {"spec": workload("Job", "j")["spec"]}}
+
+    assert ask(NODES, "apply", [build("CronJob", "c", "batch/v1", spec=spec)]).verdict == verdict
 
 
 @pytest.mark.parametrize("fields", [{"image": "app:"}, {"readinessProbe": {"tcpSocket": {"port": "http"}}}])
