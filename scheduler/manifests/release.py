@@ -1,6 +1,7 @@
 """Reads the manifests of a release, such as the output of `helm template`, for a what-if question."""
 
 import json
+import zlib
 from collections.abc import Collection, Iterable, Iterator
 from copy import deepcopy
 from typing import Any
@@ -8,6 +9,7 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.analysis.what_if.question import Release
+from scheduler.engine.analysis.what_if.releases.references import list_config_keys
 from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.errors import Invalid
 from scheduler.engine.labels import label_selector
@@ -15,7 +17,7 @@ from scheduler.engine.objects import CLUSTER_SCOPED, LabelSelector, ObjectKey, m
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.kinds import get_kind, identify_manifest
 from scheduler.engine.objects.patch import strip_identity
-from scheduler.engine.validation.api_versions import describe_unknown_kind, is_built_in
+from scheduler.engine.validation.api_versions import describe_unknown_kind, is_built_in, is_cluster_scoped
 from scheduler.engine.validation.creation import validate_new_object
 from scheduler.engine.validation.metadata import MAX_ANNOTATIONS
 from scheduler.manifests import kinds
@@ -84,6 +86,8 @@ def read_release(
         helm_name=reader.helm_outputs[0].name if len(reader.helm_outputs) == reader.sources == 1 else "",
         config_keys=reader.config_keys,
         oversized=reader.oversized,
+        late_namespaces=reader.late_namespaces,
+        compressed_bytes=len(zlib.compress("".join(reader.serialized).encode())),
     )
 
 
@@ -100,6 +104,9 @@ class _ReleaseReader(Reader):
         self.unknown_fields: list[str] = []
         self.config_keys: dict[str, list[str]] = {}
         self.oversized: list[ObjectKey] = []
+        self.late_namespaces: list[str] = []
+        self.serialized: list[str] = []
+        self._used_namespaces: set[str] = set()
         self.has_chart_comments = False
 
     def _infer_kind(self, item: Item) -> Item:
@@ -139,6 +146,10 @@ class _ReleaseReader(Reader):
                 other |= {"metadata": reduced["metadata"], "spec": read_field(reduced.get("spec"), Manifest, {})}
             elif kind == "CustomResourceDefinition":
                 other["spec"] = {"group": names["name"].partition(".")[2]}
+            elif kind in ("Role", "ClusterRole"):
+                rules = read_field(value.get("rules"), list[Manifest], [])
+                groups = {group for rule in rules for group in read_field(rule.get("apiGroups"), list[str], [])}
+                other["spec"] = {"apiGroups": sorted(groups)}
             if is_built_in(version) and version.rpartition("/")[2] == "v1" and not item.faults:
                 for error in validate_new_object(kind, value):
                     self._add_error(item, str(error), error.path, f"{kind} {names['name']}")
@@ -148,11 +159,17 @@ class _ReleaseReader(Reader):
     def _record_contents(self, manifest: Manifest) -> None:
         """Record what is checked about the parts of an object that are not kept."""
         key = identify_manifest(manifest)
-        if key[0] in ("ConfigMap", "Secret") and manifest.get("type") != "kubernetes.io/service-account-token":
-            fields = (read_field(manifest.get(field), dict, {}) for field in ("data", "stringData", "binaryData"))
-            self.config_keys[format_key(key)] = [str(name) for field in fields for name in field]
-        if len(json.dumps(manifest, separators=(",", ":"), skipkeys=True, default=str)) > MAX_ANNOTATIONS:
+        if key[0] in ("ConfigMap", "Secret"):
+            self.config_keys[format_key(key)] = list_config_keys(manifest)
+        text = json.dumps(manifest, separators=(",", ":"), skipkeys=True, default=str)
+        if len(text) > MAX_ANNOTATIONS:
             self.oversized.append(key)
+        if key[0] != "CustomResourceDefinition":
+            self.serialized.append(text)
+        if key[0] == "Namespace" and key[2] in self._used_namespaces:
+            self.late_namespaces.append(key[2])
+        if not is_cluster_scoped(manifest["kind"]):
+            self._used_namespaces.add(str(key[1]))
 
     def _keep_reduced(self, action: Action, kind: str, item: Item) -> bool:
         """Return False, so that unknown custom resources are not stored. A release lists them in `others` instead."""

@@ -1,9 +1,12 @@
 """`what-if apply --server-dry-run` against a real API server, whose audit log shows that nothing is stored."""
 
+import base64
+import gzip
 import json
 
 import pytest
 
+from scheduler.engine.objects import merge_patch
 from tests.cluster.control_plane import ControlPlane
 from tests.cluster.update_check import check_update
 from tests.engine.what_if.manifests import deployment, node, priority_class, workload
@@ -88,12 +91,24 @@ CRD = build(
         ],
     },
 )
+
+
+def with_variable(name, key):
+    manifest = deployment("web", 1)
+    variable = {"name": "A", "valueFrom": {"configMapKeyRef": {"name": name, "key": key}}}
+    manifest["spec"]["template"]["spec"]["containers"][0]["env"] = [variable]
+    return manifest
+
+
 THING = build("example.com/v1", "Thing", "one", "default")
 RELEASES = {
     "fits": ([deployment("web", 1), build("v1", "Secret", "s", "default", stringData={"a": "b"})], "ok", ""),
     "another probe": ([with_probe({"exec": {"command": ["true"]}})], "ok", ""),
     "conflict": ([deployment("applied", 3, cpu="100m")], "fails", ".spec.replicas"),
     "immutable ConfigMap": ([build("v1", "ConfigMap", "fixed", "default", data={"a": "2"})], "fails", "immutable"),
+    "existing key": ([with_variable("fixed", "a")], "ok", ""),
+    "missing key": ([with_variable("fixed", "b")], "fails", "needs the key b"),
+    "missing ConfigMap": ([with_variable("other", "a")], "fails", "does not exist"),
     "sidecar": ([deployment("web", 1, cpu=2, namespace="mesh")], "fails", "Insufficient cpu"),
     "denied pods": ([workload("Job", "once", namespace="closed")], "fails", "no pods here"),
     "missing kind": ([THING], "fails", "no matches for kind"),
@@ -111,11 +126,11 @@ RELEASES = {
 }
 
 
-def ask(plane, capsys, manifests, user="ci"):
+def ask(plane, capsys, manifests, user="ci", *more):
     path = plane.directory / "release.json"
     path.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": manifests}))
     options = ["--kubeconfig", plane.directory / f"{user}.kubeconfig", "--manifest", path, "--seeds", 1]
-    ran = run(capsys, "what_if", "apply", *options, "--server-dry-run", "-o", "json")
+    ran = run(capsys, "what_if", "apply", *options, *more, "--server-dry-run", "-o", "json")
     assert ran.out, ran.err
     return json.loads(ran.out)["verdict"], ran.out
 
@@ -132,6 +147,31 @@ def test_user_who_may_not_apply_gets_unknown(plane, capsys):
     verdict, output = ask(plane, capsys, [deployment("web", 1)], "reader")
     assert verdict == "unknown"
     assert "cannot create resource" in output
+
+
+@pytest.mark.parametrize(
+    ("status", "previous", "verdict", "evidence"),
+    [
+        ("deployed", [], "ok", ""),
+        ("pending-upgrade", [], "fails", "another operation"),
+        ("deployed", [THING], "fails", "cannot read the deployed revision"),
+        ("deployed", [build("v1", "ConfigMap", "fixed")], "unknown", "which Helm deletes"),
+    ],
+)
+def test_helms_record_is_read(plane, capsys, status, previous, verdict, evidence):
+    web = merge_patch(with_variable("fixed", "a"), {"metadata": {"name": "shop"}})
+    owner = {"meta.helm.sh/release-name": "shop", "meta.helm.sh/release-namespace": "default"}
+    record = {"manifest": "\n---\n".join(map(json.dumps, [web, *previous]))}
+    text = base64.b64encode(gzip.compress(json.dumps(record).encode())).decode()
+    secret = build("v1", "Secret", "sh.helm.release.v1.shop.v1", "default", stringData={"release": text})
+    secret["metadata"]["labels"] = {"owner": "helm", "name": "shop", "version": "1", "status": status}
+    objects = json.dumps(
+        {"apiVersion": "v1", "kind": "List", "items": [secret, merge_patch(web, {"metadata": {"annotations": owner}})]}
+    )
+    plane.kubectl("apply", "-f", "-", stdin=objects)
+    found, output = ask(plane, capsys, [web], "ci", "--scope", "whole")
+    plane.kubectl("delete", "-f", "-", stdin=objects)
+    assert (found, evidence in output) == (verdict, True), output
 
 
 def test_every_write_is_a_dry_run(plane, capsys):

@@ -32,8 +32,14 @@ class Request:
         return str(self.manifest["metadata"].get("name") or "")
 
     @property
+    def subresource(self) -> str:
+        return "eviction" if self.manifest["kind"] == "Eviction" else ""
+
+    @property
     def resource(self) -> tuple[str, str, str]:
         """The group, version and plural name."""
+        if self.subresource:
+            return "", "v1", "pods"
         group, _, version = self.manifest["apiVersion"].rpartition("/")
         return group, version, guess_plural(self.manifest["apiVersion"], self.manifest["kind"])
 
@@ -54,8 +60,9 @@ class Request:
 
     def matches_rule(self, rule: ResourceRule, match_policy: str) -> bool:
         group, version, plural = self.resource
+        suffix = f"/{self.subresource}" if self.subresource else ""
         return (
-            not {"*", "*/*", plural, f"{plural}/*"}.isdisjoint(rule.resources)
+            not {f"*{suffix}", "*/*", f"{plural}{suffix}", f"{plural}/*"}.isdisjoint(rule.resources)
             and not {"*", self.operation}.isdisjoint(rule.operations)
             and not {"*", group}.isdisjoint(rule.api_groups)
             and (not {"*", version}.isdisjoint(rule.api_versions) or (match_policy != "Exact" and _has_versions(group)))

@@ -4,6 +4,7 @@ A `FieldSet` is a tree like the API server's FieldsV1: `f:NAME` is a field, and 
 key. It holds no values except those keys. Source: k8s.io/api/core/v1/types.go (patchMergeKey).
 """
 
+from collections.abc import Iterator
 from contextlib import suppress
 from typing import Any, TypeAlias
 
@@ -35,17 +36,20 @@ class Manager(msgspec.Struct, frozen=True, omit_defaults=True):
     is_apply: bool = False
 
 
-def get_merge_key(field: str) -> str:
+def get_merge_key(field: str, item: Any) -> str:
     """Return the field that identifies an item of the list with this name, or "" if the list is replaced as a whole."""
-    return _MERGE_KEYS.get(field, "")
+    is_service_port = field == "ports" and isinstance(item, dict) and "port" in item
+    return "port" if is_service_port else _MERGE_KEYS.get(field, "")
 
 
 def split_value(value: Any, field: str) -> dict[str, Any] | None:
     """Return the parts of a field's value by their keys in a `FieldSet`, or None if it is only set as a whole."""
     if isinstance(value, dict):
         return {f"f:{name}": item for name, item in value.items()}
-    key = get_merge_key(field)
-    if not (key and isinstance(value, list) and all(isinstance(item, dict) and key in item for item in value)):
+    if not isinstance(value, list):
+        return None
+    key = get_merge_key(field, next(iter(value), None))
+    if not (key and all(isinstance(item, dict) and key in item for item in value)):
         return None
     items = {f"k:{item[key]}": item for item in value}
     return items if len(items) == len(value) else None
@@ -59,6 +63,21 @@ def get_part_name(key: str) -> str:
 def list_fields(value: Any, field: str = "") -> FieldSet:
     """Return the fields that a manifest, or a part of one, sets."""
     return {key: list_fields(item, get_part_name(key)) for key, item in (split_value(value, field) or {}).items()}
+
+
+def find_duplicate_items(value: Any, field: str = "") -> Iterator[str]:
+    """Yield, as `list[key]`, each item that repeats another's key. Only server-side apply refuses all of these."""
+    if isinstance(value, dict):
+        for name, inner in value.items():
+            yield from find_duplicate_items(inner, name)
+    elif isinstance(value, list):
+        seen = set()
+        for item in value:
+            if (key := get_merge_key(field, item)) and isinstance(item, dict) and key in item:
+                identity = str((item[key], item.get("protocol") or "TCP", item.get("whenUnsatisfiable")))
+                yield from [f"{field}[{item[key]}]"] if identity in seen else ()
+                seen.add(identity)
+            yield from find_duplicate_items(item)
 
 
 def join_fields(sets: list[FieldSet]) -> FieldSet:
@@ -110,7 +129,7 @@ def _convert_fields(fields: Any, field: str = "") -> FieldSet:
         if str(key).startswith("k:{"):
             with suppress(msgspec.DecodeError):
                 identity = msgspec.json.decode(key[2:], type=Manifest)
-                converted[f"k:{identity.get(get_merge_key(field), '')}"] = _convert_fields(inner)
+                converted[f"k:{identity.get(get_merge_key(field, identity), '')}"] = _convert_fields(inner)
         elif str(key).startswith(("f:", "k:")) and key != "f:status":
             converted[key] = _convert_fields(inner, get_part_name(key))
     return converted

@@ -1,4 +1,4 @@
-"""Reads the annotations that make a manifest a Helm hook."""
+"""Reads the annotations that make a manifest a Helm hook, or that say when Helm deletes it."""
 
 from scheduler.engine.objects.base import Manifest, read_field
 
@@ -22,6 +22,11 @@ def is_deleted_after_success(manifest: Manifest) -> bool:
 def is_deleted_before_creation(manifest: Manifest) -> bool:
     policies = _read_words(manifest, f"{_HOOK}-delete-policy")
     return not policies or "before-hook-creation" in policies
+
+
+def is_kept(manifest: Manifest) -> bool:
+    """Return whether Helm leaves the object in the cluster when a release no longer has it."""
+    return "keep" in _read_words(manifest, "helm.sh/resource-policy")
 
 
 def get_hook_weight(manifest: Manifest) -> int:

@@ -56,8 +56,13 @@ class Evaluation:
             "operation": request.operation,
             "name": request.name,
             "namespace": request.namespace,
-            "kind": {"group": group, "version": version, "kind": request.manifest["kind"]},
+            "kind": {
+                "group": "policy" if request.subresource else group,
+                "version": version,
+                "kind": request.manifest["kind"],
+            },
             "resource": {"group": group, "version": version, "resource": plural},
+            **({"subResource": request.subresource} if request.subresource else {}),
         }
         self._doubt = _Doubt()
         self._names: dict[str, Any] = {

@@ -31,7 +31,7 @@ _CRON_WORDS = re.compile(
 _CRON_DESCRIPTOR = re.compile(r"@(yearly|annually|monthly|weekly|daily|midnight|hourly|every .+)")
 _BASE64 = re.compile(r"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
 _DATA_KEY = re.compile(r"[-._a-zA-Z0-9]{1,253}")
-_MAX_DATA_BYTES = 1 << 20
+MAX_DATA_BYTES = 1 << 20
 _SECRET_KEYS = {"kubernetes.io/tls": ("tls.crt", "tls.key"), "kubernetes.io/dockerconfigjson": (".dockerconfigjson",)}
 _list_time_zones = cache(available_timezones)
 
@@ -233,8 +233,8 @@ def _validate_data(kind: str, given: _Data) -> Iterator[Invalid]:
         if not _BASE64.fullmatch(re.sub(r"[\r\n]", "", text)):
             yield Invalid("illegal base64 data", f"data[{key}]")
     size = sum(map(len, given.data.values())) * (0.75 if kind == "Secret" else 1)
-    if size + sum(map(len, given.string_data.values())) > _MAX_DATA_BYTES:
-        yield Invalid(f"Too long: may not be more than {_MAX_DATA_BYTES} bytes", "data")
+    if size + sum(map(len, given.string_data.values())) > MAX_DATA_BYTES:
+        yield Invalid(f"Too long: may not be more than {MAX_DATA_BYTES} bytes", "data")
 
 
 def _validate_ingress(kind: str, spec: _IngressSpec) -> Iterator[Invalid]:

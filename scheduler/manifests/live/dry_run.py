@@ -14,6 +14,7 @@ from scheduler.engine.admission.rejections import RejectionCode, decode_rejectio
 from scheduler.engine.analysis.what_if.merge import Ownership, merge_object
 from scheduler.engine.analysis.what_if.question import Question, ServerAnswer
 from scheduler.engine.analysis.what_if.releases.dropped_values import find_templates
+from scheduler.engine.analysis.what_if.releases.references import list_config_keys, list_required
 from scheduler.engine.analysis.what_if.releases.tools import infer_tool
 from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.controllers.creation import build_admission_context
@@ -22,12 +23,15 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.objects import ObjectKey, Opaque, Pod, get_kind, kind_of, merge_patch, strip_nulls
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.field_sets import condense_managed_fields
+from scheduler.engine.objects.hooks import is_kept
 from scheduler.engine.objects.patch import build_merge_patch, strip_identity
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.validation.api_versions import is_built_in
 from scheduler.manifests.custom_resources import is_custom_resource
 from scheduler.manifests.limits import DEFAULT
 from scheduler.manifests.live.api import Api, Waiting, Write, connected
 from scheduler.manifests.live.discovery import fetch_resource_paths
+from scheduler.manifests.live.helm_records import HelmRecord, read_helm_record
 from scheduler.manifests.live.kubeconfig import Context
 from scheduler.manifests.reading import Progress
 
@@ -81,12 +85,14 @@ def fetch_answers(
             dry_run.ask(manifest, partial(progress, "Asking the API server", done, len(manifests)))
             for done, manifest in enumerate(manifests)
         )
-        return {format_key(answer.key): answer for answer in answers if answer}
+        found = {format_key(answer.key): answer for answer in answers if answer}
+        return {format_key(answer.key): answer for answer in dry_run.ask_around(manifests)} | found
 
 
 class _DryRun:
     def __init__(self, api: Api, state: Simulation, question: Question, manifests: list[Manifest]) -> None:
         self._api, self._state, self._tool = api, state, infer_tool(state, question)
+        self._is_whole = question.release_scope == "whole"
         self._paths: dict[str, dict[str, tuple[str, bool]]] = {}
         self._waiting: Waiting = lambda: None
         self._names = {(item["kind"], item["metadata"].get("name")) for item in manifests}
@@ -128,6 +134,48 @@ class _DryRun:
             reply = self._update(f"{path}/{quote(key[2], safe='')}", live.body, sent)
         return self._judge(key, reply, live.body if live and live.is_accepted else {})
 
+    def ask_around(self, manifests: list[Manifest]) -> Iterator[ServerAnswer]:
+        """Yield answers for what a release needs but does not have: Helm's records, and other configuration."""
+        dropped: set[ObjectKey] = set()
+        for namespace, name in sorted(self._tool.releases):
+            key = "Secret", namespace, f"sh.helm.release.v1.{name}"
+            reply = self._request(_build_path("v1", namespace, "secrets"), labelSelector=f"owner=helm,name={name}")
+            record = read_helm_record(read_field(reply.body.get("items"), list[Manifest], []))
+            if not record.objects and not record.is_busy:
+                yield ServerAnswer(key, unchecked="Helm's own checks, because its record cannot be read")
+            elif refusal := self._check_record(record):
+                yield ServerAnswer(key, refusal=refusal)
+            dropped |= {
+                (old["kind"], str(old["metadata"].get("namespace") or namespace), old["metadata"]["name"])
+                for old in record.objects
+                if self._is_whole and not is_kept(old)
+            }
+        needed = {
+            (reference.kind, manifest["metadata"].get("namespace", ""), reference.name)
+            for manifest in manifests
+            if is_built_in(manifest["apiVersion"])
+            for reference in list_required(manifest["kind"], manifest)
+            if reference.kind != "ServiceAccount" and (reference.kind, reference.name) not in self._names
+        }
+        for key in sorted(needed):
+            yield ServerAnswer(key, absence="which Helm deletes") if key in dropped else self._find_configuration(key)
+
+    def _check_record(self, record: HelmRecord) -> str:
+        """Return why Helm would not upgrade a release with this record, or ""."""
+        if record.is_busy:
+            return f"The last revision is {record.status}, so Helm refuses another operation."
+        for version, kind in sorted({(old["apiVersion"], old["kind"]) for old in record.objects}):
+            if not self._find_resource(version, kind):
+                return f"Helm cannot read the deployed revision: the API server has no kind {kind} in {version}."
+        return ""
+
+    def _find_configuration(self, key: ObjectKey) -> ServerAnswer:
+        reply = self._request(f"{_build_path('v1', key[1], f'{key[0].lower()}s')}/{quote(key[2], safe='')}")
+        if reply.is_accepted:
+            return ServerAnswer(key, keys=list_config_keys(reply.body))
+        is_missing = reply.status == HTTPStatus.NOT_FOUND and key[2] != "kube-root-ca.crt"  # every namespace gets it
+        return ServerAnswer(key, absence="which does not exist" if is_missing else "")
+
     def _find_resource(self, version: str, kind: str) -> tuple[str, bool] | None:
         if version not in self._paths:
             self._paths[version] = fetch_resource_paths(self._api, version, self._waiting)
@@ -164,7 +212,7 @@ class _DryRun:
             return ServerAnswer(key, refusal=f"The API server refuses it: {reply.message}.")
         spec = read_field(reply.body.get("spec"), Manifest, {})
         if not get_kind(key[0]).is_workload:
-            return ServerAnswer(key)
+            return ServerAnswer(key, keys=list_config_keys(reply.body) if key[0] in ("ConfigMap", "Secret") else None)
         is_idle = spec.get("replicas") == 0 or spec.get("suspend") is True or spec == live.get("spec")
         strip_nulls(spec)
         pod = None if is_idle else next(self._build_pods(key, spec), None)
@@ -223,7 +271,7 @@ class _DryRun:
 
     def _request(self, path: str, write: Write | None = None, **query: str) -> _Reply:
         if write is None:
-            status, body = self._api.get(path, {}, self._waiting)
+            status, body = self._api.get(path, query, self._waiting)
         else:
             validation = "Warn" if self._tool.name == "helm3" else "Strict"
             status, body = self._api.try_write(path, write, query | {"fieldValidation": validation}, self._waiting)

@@ -120,11 +120,13 @@ def test_a_deleted_priority_class_refuses_replacements():
     [({}, [], "fails"), (HELM, [], "unknown"), ({}, [build("Namespace", "new", namespace="")], "ok")],
 )
 def test_a_missing_namespace_fails_unless_helm_may_create_it(patch, extra, verdict):
-    release = [merge_patch(deployment("web", 1, namespace="new"), patch), *extra]
+    release = [*extra, merge_patch(deployment("web", 1, namespace="new"), patch)]
     assert ask([*NODES, from_server(build("Namespace", "default", namespace=""))], "apply", release).verdict == verdict
 
 
 MONITOR = build("ServiceMonitor", "web", "monitoring.coreos.com/v1")
+RBAC = "rbac.authorization.k8s.io/v1"
+ROLE = build("Role", "operator", RBAC, rules=[{"apiGroups": ["monitoring.coreos.com"]}])
 DEFINITION = build("CustomResourceDefinition", "servicemonitors.monitoring.coreos.com", "apiextensions.k8s.io/v1")
 
 
@@ -137,7 +139,8 @@ DEFINITION = build("CustomResourceDefinition", "servicemonitors.monitoring.coreo
         ([MONITOR], (), "ok"),
         ([MONITOR], ("v1", "monitoring.coreos.com/v1"), "ok"),
         ([MONITOR], ("v1",), "fails"),
-        ([MONITOR, merge_patch(service("web"), HELM)], ("v1",), "unknown"),
+        ([MONITOR, merge_patch(service("web"), HELM)], ("v1",), "fails"),
+        ([MONITOR, merge_patch(ROLE, HELM)], ("v1", RBAC), "unknown"),
         ([MONITOR, DEFINITION, merge_patch(service("web"), HELM)], ("v1", "apiextensions.k8s.io/v1"), "ok"),
     ],
 )
@@ -330,6 +333,49 @@ def test_a_policy_also_refuses_replacements_and_hooks():
     )
     hook = merge_patch(workload("Job", "migrate"), {"metadata": {"annotations": {"helm.sh/hook": "pre-install"}}})
     assert [blocker.name for blocker in ask(live, "apply", [hook]).blockers] == ["migrate"]
+
+
+@pytest.mark.parametrize(
+    ("objects", "verdict"),
+    [
+        (policy("false", "pods/eviction"), "fails"),
+        (policy("object.metadata.name == 'other' || request.subResource == 'eviction'", "pods/eviction"), "ok"),
+        (policy("request.userInfo.username == 'a'", "pods/eviction"), "unknown"),
+        (webhook("pods/eviction"), "fails"),
+        (webhook("pods/exec"), "ok"),
+        (policy("false", "nodes"), "fails"),
+        (policy("request.userInfo.username == 'a'", "nodes"), "ok"),
+    ],
+)
+def test_evictions_and_cordons_are_admitted(objects, verdict):
+    live = [*NODES, *objects, *running(deployment("web", 1), "n1")]
+    assert ask(live, "drain", nodes=("n1",)).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("name", "verdict"), [("example.com/a", "unknown"), ("batch.kubernetes.io/job-tracking", "ok")]
+)
+def test_a_drain_waits_for_finalizers(name, verdict):
+    live = with_pods(running(deployment("web", 1), "n1"), {"metadata": {"finalizers": [name]}})
+    assert ask(NODES + live, "drain", nodes=("n1",)).verdict == verdict
+
+
+@pytest.mark.parametrize(("tool", "verdict"), [("kubectl", "fails"), ("", "unknown"), ("helm3", "ok")])
+def test_kubectl_needs_a_namespace_before_its_objects(tool, verdict):
+    release = [deployment("web", 1, namespace="new"), build("Namespace", "new", namespace="")]
+    live = [*NODES, from_server(build("Namespace", "default", namespace=""))]
+    assert ask(live, "apply", release, tool=tool).verdict == verdict
+
+
+@pytest.mark.parametrize(("applied", "verdict"), [(80, "fails"), (8080, "ok")])
+def test_a_port_that_kubectl_did_not_apply_stays(applied, verdict):
+    def build_service(port):
+        return service("web", ports=[{"name": "http", "port": port}])
+
+    live = merge_patch(
+        build_service(8080), {"metadata": {"annotations": {LAST_APPLIED: json.dumps(build_service(applied))}}}
+    )
+    assert ask([*NODES, live], "apply", [build_service(80)]).verdict == verdict
 
 
 def test_a_full_quota_delays_recovery_until_its_resync_and_the_next_retry():

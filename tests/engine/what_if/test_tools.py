@@ -1,7 +1,9 @@
 """A release is compared and applied as kubectl or Helm would. The outcomes are those of a real API server."""
 
+import base64
 import copy
 import json
+import random
 
 import pytest
 
@@ -250,6 +252,36 @@ def test_hook_that_is_left_from_its_last_run(policy, tool, verdict):
 @pytest.mark.parametrize(("tool", "verdict"), [("kubectl", "fails"), ("", "unknown"), ("kubectl-server-side", "ok")])
 def test_large_object_needs_server_side_apply(tool, verdict):
     assert ask(NODES, "apply", [configuration(a="x" * 300_000)], tool=tool).verdict == verdict
+
+
+@pytest.mark.parametrize(("size", "verdict"), [(300_000, "ok"), (500_000, "unknown"), (900_000, "fails")])
+def test_helm_records_at_most_one_mebibyte(size, verdict):
+    rng = random.Random(0)
+    release = [configuration(name=name, a=base64.b64encode(rng.randbytes(size // 2)).decode()) for name in "ab"]
+
+    assert ask(NODES, "apply", release, tool="helm3").verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("tool", "verdict"), [("helm4", "fails"), ("kubectl-server-side", "fails"), ("helm3", "ok"), ("", "unknown")]
+)
+def test_server_side_apply_refuses_duplicate_variables(tool, verdict):
+    web = merge_patch(deployment("web", 1), {"metadata": {"labels": {"app.kubernetes.io/managed-by": "Helm"}}})
+    ports = [{"containerPort": 53, "protocol": protocol} for protocol in ("TCP", "UDP")]
+    get_container(web).update(ports=ports)
+    assert ask(NODES, "apply", [web], tool=tool).verdict == "ok"
+    get_container(web).update(env=[{"name": "A", "value": "1"}, {"name": "A", "value": "2"}])
+    assert ask(NODES, "apply", [web], tool=tool).verdict == verdict
+
+
+@pytest.mark.parametrize(("fields", "verdict"), [({}, "fails"), ({"paused": False}, "ok"), ({"paused": True}, "ok")])
+def test_deployment_that_was_left_paused_does_not_roll_out(fields, verdict):
+    web = deployment("web", 1)
+    live = merge_patch(store(web, **{LAST_APPLIED: json.dumps(web)}), {"spec": {"paused": True}})
+
+    assert (
+        ask([*NODES, *running(live, "big")], "apply", [deployment("web", 1, cpu=2, fields=fields)]).verdict == verdict
+    )
 
 
 def test_option_for_helm_is_refused_with_kubectl():

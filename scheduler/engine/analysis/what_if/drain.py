@@ -6,6 +6,7 @@ Source: kubectl v0.34.1 pkg/drain and pkg/cmd/drain.
 from collections.abc import Iterable, Iterator, Sequence
 
 from scheduler.engine.analysis.diagnosis.reported import list_waiting_containers
+from scheduler.engine.analysis.what_if.admission.drains import review_drain
 from scheduler.engine.analysis.what_if.assessment import Assessment, Outcome, describe_shortfall, summarize_damage
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.nodes import add_copies, get_node, select_nodes, set_cordon
@@ -19,7 +20,7 @@ from scheduler.engine.analysis.workloads import count_replicas
 from scheduler.engine.clock import SECOND_US, from_rfc3339
 from scheduler.engine.formatting import count, list_some
 from scheduler.engine.objects import Node, Pod
-from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.state import disruption
 from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
@@ -28,6 +29,7 @@ from scheduler.engine.state.state import SimulationState
 
 STUCK_US = 600 * SECOND_US
 MAX_SEPARATE_NODES, MAX_RETRIES = 20, 100
+_BUILT_IN_FINALIZERS = {"batch.kubernetes.io/job-tracking", "foregroundDeletion", "orphan"}
 
 
 def simulate_drain(baseline: Baseline, question: Question, seed: int) -> Outcome:
@@ -41,6 +43,8 @@ def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bo
     baseline, run = assessment.baseline, assessment.run
     names = select_nodes(baseline.state, question)
     assessment.blockers = [one for name in names for one in _find_blocking_pods(baseline.state, name, question)]
+    for name in () if ignore_budgets else names:
+        review_drain(assessment, name)
     refused = {one.node for one in assessment.blockers}
     added, removed = [], []
     if question.surge:
@@ -117,6 +121,7 @@ def evict_pods(assessment: Assessment, names: Sequence[str], *, ignore_budgets: 
         for pod, rejection in zip(waiting, rejections, strict=True):
             if not rejection:
                 assessment.unknowns += () if ignore_budgets else _doubt_eviction(assessment.baseline, api, pod)
+                assessment.unknowns += _doubt_deletion(pod)
                 run.evict(pod)
         waiting = [pod for pod, rejection in zip(waiting, rejections, strict=True) if rejection]
         run.settle()
@@ -143,6 +148,11 @@ def _find_blocking_pods(state: SimulationState, name: str, question: Question) -
 def is_unreachable(node: Node) -> bool:
     conditions = (node.status and node.status.conditions) or ()
     return any(one.type == "Ready" and one.status == "Unknown" for one in conditions)
+
+
+def _doubt_deletion(pod: Pod) -> Iterator[str]:
+    if held := sorted(set(read_field(pod.metadata.finalizers, list[str], [])) - _BUILT_IN_FINALIZERS):
+        yield f"The drain waits for {pod.key} until a controller removes its finalizer {list_some(held)}."
 
 
 def _doubt_eviction(baseline: Baseline, api: EvictionApi, pod: Pod) -> Iterator[str]:

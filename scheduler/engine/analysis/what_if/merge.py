@@ -78,6 +78,18 @@ def merge_object(live: Manifest, new: Manifest, ownership: Ownership) -> Manifes
     return cast(Manifest, copy_without_nulls(merged))
 
 
+def add_kept_ports(live: Manifest, new: Manifest, ownership: Ownership) -> Manifest:
+    """Return a Service's manifest with the ports that it lacks, and that the update does not remove."""
+    spec = new.get("spec") or {}
+    wanted = read_field(spec.get("ports"), list[Manifest], [])
+    merged = merge_object(
+        {"spec": {"ports": live.get("spec", {}).get("ports")}}, {"spec": {"ports": wanted}}, ownership
+    )
+    numbers = [port.get("port") for port in wanted]
+    kept = [port | {"nodePort": None} for port in merged["spec"]["ports"] if port.get("port") not in numbers]
+    return new | {"spec": spec | {"ports": [*wanted, *copy_without_nulls(kept)]}} if kept else new
+
+
 def _merge(live: Any, new: Any, own: FieldSet, foreign: FieldSet, name: str, *, is_server_side: bool) -> Any:
     """Return the value of the field `name` after the update. Items that others added keep their place in a list."""
     present, wanted = split_value(live, name), split_value(new, name)
@@ -122,7 +134,7 @@ def _keep_foreign(key: str, value: Any, foreign: FieldSet, parent: str) -> Any:
         for inner, item in parts.items()
         if (found := _keep_foreign(inner, item, foreign[key], name)) is not None
     ]
-    if kept and not name and f"f:{get_merge_key(parent)}" not in foreign[key]:
+    if kept and not name and f"f:{get_merge_key(parent, value)}" not in foreign[key]:
         return None  # others only changed an item, such as a container, that goes as a whole
     return _join_parts(kept, value) or None
 

@@ -65,7 +65,9 @@ class ServerAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
     """What a dry run on the API server showed about one object of a release.
 
     `refusal` and `doubt` are sentences, and `unchecked` is a noun phrase. For a workload, `spec` is the one that would
-    be stored, and `injected` has what admission added to its pod, if one was accepted.
+    be stored, and `injected` has what admission added to its pod, if one was accepted. For a ConfigMap or Secret,
+    `keys` are those that it would have. `absence` completes "It needs NAME, …" for one that the release's pods would
+    not find.
     """
 
     key: ObjectKey
@@ -74,6 +76,8 @@ class ServerAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
     unchecked: str = ""
     spec: dict[str, Any] | None = None
     injected: dict[str, Any] | None = None
+    keys: list[str] | None = None
+    absence: str = ""
 
 
 class Release(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -85,7 +89,8 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     `meets_no_values`: the stored cluster has no sensitive values at all, so they may have been dropped.
     `server_answers`: the outcome of a dry run for each object, by its title. `helm_name`: the release's name,
     if the text was Helm's report of a whole release. `config_keys`: the keys of each ConfigMap and Secret, by its
-    title. `oversized`: the objects that are larger than an object's annotations may be.
+    title. `oversized`: the objects that are larger than an object's annotations may be. `late_namespaces`: those that
+    come after an object that is in them. `compressed_bytes`: the size of the manifests with gzip, without CRDs.
     """
 
     objects: list[dict[str, Any]] = []
@@ -99,6 +104,8 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     server_answers: dict[str, ServerAnswer] = {}
     config_keys: dict[str, list[str]] = {}
     oversized: list[ObjectKey] = []
+    late_namespaces: list[str] = []
+    compressed_bytes: int = 0
 
 
 class Question(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -9,12 +9,12 @@ from scheduler.engine.analysis.what_if.releases.autoscaling import apply_autosca
 from scheduler.engine.analysis.what_if.releases.checks import check_creation, check_namespace, check_update, refuse
 from scheduler.engine.analysis.what_if.releases.custom import apply_custom_resources
 from scheduler.engine.analysis.what_if.releases.dropped_values import select_templates
-from scheduler.engine.analysis.what_if.releases.rollouts import check_rollouts, get_partition
+from scheduler.engine.analysis.what_if.releases.rollouts import check_rollouts, get_partition, is_paused
 from scheduler.engine.analysis.what_if.releases.server_answers import add_injected, get_injected, record_server_answers
 from scheduler.engine.analysis.what_if.releases.tool_checks import (
     check_leftover_hook,
-    check_sizes,
     check_takeover,
+    check_tool_limits,
     describe_tool,
 )
 from scheduler.engine.analysis.what_if.releases.tools import infer_tool
@@ -69,7 +69,7 @@ class Installation:
         self._run.check_demand(
             summarize_workload(self._run.after, key) for key in assessment.required if key[0] in MANAGED
         )
-        check_sizes(assessment, release, self._tool)
+        check_tool_limits(assessment, release, self._tool)
         describe_tool(assessment, release, self._tool, self._methods)
 
     def finish(self) -> None:
@@ -171,6 +171,8 @@ class Installation:
             return False
         if kind in MANAGED:
             self._update_workload(key, update)
+            if is_paused(update.new) and not is_paused(manifest) and _changes_template(update):
+                self._assessment.failures[key] = "It has been paused in the cluster, so its rollout does not start."
             return False
         stored = (
             update.stored if is_workload else admitted | {"metadata": update.old["metadata"] | admitted["metadata"]}

@@ -27,7 +27,7 @@ from scheduler.engine.state.webhooks import (
 )
 
 POLICY, BINDING = "ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"
-_EVERYTHING = ResourceRule(("*",), ("*",), ("*",), ("*",))
+_EVERYTHING = ResourceRule(("*",), ("*",), ("*",), ("*/*",))
 
 
 @dataclass

@@ -6,17 +6,19 @@ from typing import Any, NamedTuple
 import msgspec
 
 from scheduler.engine.analysis.what_if.assessment import Assessment
-from scheduler.engine.analysis.what_if.question import Release
+from scheduler.engine.analysis.what_if.question import Release, ServerAnswer
 from scheduler.engine.analysis.what_if.releases.contents import Contents
 from scheduler.engine.analysis.what_if.releases.dropped_values import find_templates
 from scheduler.engine.analysis.what_if.releases.tools import Tool
 from scheduler.engine.analysis.what_if.result import Finding, format_key
 from scheduler.engine.formatting import list_some
-from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.hooks import is_deleted_after_success
 from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.validation.api_versions import is_built_in
 
+_WRITERS = ("Job", "CronJob", "Role", "ClusterRole")
+"""Signs that a release may create or fill a ConfigMap or Secret itself, as are custom resources."""
 _KINDS_BY_FIELD = {
     **dict.fromkeys(("configMap", "configMapRef", "configMapKeyRef"), "ConfigMap"),
     **dict.fromkeys(("secret", "secretRef", "secretKeyRef", "imagePullSecrets"), "Secret"),
@@ -47,35 +49,55 @@ def list_references(value: Any, field: str = "") -> Iterator[Reference]:
                 yield from list_references(inner, name)
 
 
+def list_config_keys(manifest: Manifest) -> list[str]:
+    """Return the keys of a ConfigMap or Secret, or none if a controller fills them in."""
+    if manifest.get("type") == "kubernetes.io/service-account-token":
+        return []
+    fields = (read_field(manifest.get(field), dict, {}) for field in ("data", "stringData", "binaryData"))
+    return [str(name) for field in fields for name in field]
+
+
 def check_references(assessment: Assessment, contents: Contents, release: Release, tool: Tool) -> None:
-    """Report the pods that need an object or a key that the release creates too late, deletes or leaves out."""
+    """Report the pods that need an object or a key that is missing, or that the release creates late or deletes."""
     cluster = assessment.run.before.cluster
     sources = {identify_manifest(found): found for found in (*contents.objects, *contents.others)}
-    has_jobs = any(found["kind"] in ("Job", "CronJob") for found in contents.objects)  # which may write to a Secret
+    may_be_written = any(
+        found["kind"] in _WRITERS or not is_built_in(found["apiVersion"]) for found in sources.values()
+    )
     reported = {blocker.key for blocker in assessment.blockers} | assessment.failures.keys()
-    outside: set[str] = set()
+    assumed: set[str] = set()
     for manifest in contents.objects:
         key = identify_manifest(manifest)
-        known = _list_required(key[0], msgspec.to_builtins(cluster.get(*key)) or {})
-        for reference in () if key in reported else _list_required(key[0], manifest):
+        known = list_required(key[0], msgspec.to_builtins(cluster.get(*key)) or {})
+        starts_pods = key in assessment.required or tool.is_hook(manifest)
+        for reference in () if key in reported else list_required(key[0], manifest):
             target = reference.kind, key[1], reference.name
-            title, keys = format_key(target), release.config_keys.get(format_key(target))
-            is_new = contents.is_install and not cluster.get(*target)
-            if target not in sources:
-                outside.update([title] if reference not in known and target[0] != "ServiceAccount" else [])
-            elif cause := _explain_absence(manifest, sources[target], tool, is_new):
-                _report(assessment, key, f"It needs {title}, {cause}.", is_certain=tool.is_helm)
+            title, is_new = format_key(target), contents.is_install and not cluster.get(*target)
+            answer = release.server_answers.get(title) or ServerAnswer(target)
+            keys = release.config_keys.get(title) if answer.keys is None else answer.keys
+            is_certain = starts_pods and not may_be_written
+            if target in sources and (cause := _explain_absence(manifest, sources[target], tool, is_new)):
+                need, is_certain = f"{title}, {cause}", tool.is_helm
+            elif answer.absence:
+                need = f"{title}, {answer.absence}"
             elif keys and reference.key and reference.key not in keys:
-                cause = f"It needs the key {reference.key}, which the release's {title} lacks."
-                _report(assessment, key, cause, is_certain=reference not in known and not has_jobs)
-    if outside:
-        names = list_some(sorted(outside), 10)
+                need = f"the key {reference.key}, which {title} lacks"
+                is_certain &= reference not in known or answer.keys is not None  # or else others may have added it
+            else:
+                if keys is None and reference not in known and reference.kind != "ServiceAccount":
+                    assumed.add(title)
+                continue
+            if is_certain:
+                assessment.blockers.append(Finding(*key, f"It needs {need}."))
+            else:
+                assessment.unknowns.append(f"{format_key(key)}: Its next pod needs {need}.")
+    if names := list_some(sorted(assumed), 10):
         assessment.assumptions.append(
             f"Pods need these, which are not in the release and are assumed to exist: {names}."
         )
 
 
-def _list_required(kind: str, manifest: Manifest) -> list[Reference]:
+def list_required(kind: str, manifest: Manifest) -> list[Reference]:
     """Return the references without which an object's pods do not start."""
     spec = read_field(manifest.get("spec"), Manifest, {})
     if spec.get("replicas") == 0 or spec.get("suspend") is True:
@@ -102,10 +124,3 @@ def _list_stages(manifest: Manifest, tool: Tool) -> set[int]:
     if not tool.is_hook(manifest):
         return {1}
     return {stage for stage, phase in ((0, "pre"), (2, "post")) if tool.is_hook_run(manifest, (phase,))}
-
-
-def _report(assessment: Assessment, key: ObjectKey, cause: str, *, is_certain: bool) -> None:
-    if is_certain:
-        assessment.blockers.append(Finding(*key, cause))
-    else:
-        assessment.unknowns.append(f"{format_key(key)}: {cause}")

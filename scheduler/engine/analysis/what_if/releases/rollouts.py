@@ -84,15 +84,19 @@ def get_partition(workload: Manifest) -> tuple[Any, ...]:
     return strategy.get("type") == "OnDelete", partition, strategy.get("manualUpdate") or None
 
 
-def _is_paused(workload: Workload) -> bool:
-    strategy = workload.spec.update_strategy or {}
-    return bool(workload.spec.paused or strategy.get("paused") or (strategy.get("rollingUpdate") or {}).get("paused"))
+def is_paused(workload: Manifest) -> bool:
+    spec = workload.get("spec") or {}
+    strategy = spec.get("updateStrategy") or {}
+    return bool(spec.get("paused") or strategy.get("paused") or (strategy.get("rollingUpdate") or {}).get("paused"))
+
+
+def _select_strategy(workload: Workload) -> Manifest:
+    return {"spec": {"paused": workload.spec.paused, "updateStrategy": workload.spec.update_strategy}}
 
 
 def _explain_hold(key: ObjectKey, workload: Workload) -> str:
-    strategy = workload.spec.update_strategy or {}
-    is_on_delete, partition, _ = get_partition({"spec": {"updateStrategy": strategy}})
-    if _is_paused(workload):
+    is_on_delete, partition, _ = get_partition(_select_strategy(workload))
+    if is_paused(_select_strategy(workload)):
         return f"{format_key(key)} is paused, so a new pod template is not rolled out."
     if is_on_delete:
         return f"{format_key(key)} has the OnDelete strategy, so its running pods keep the old template."
@@ -102,8 +106,8 @@ def _explain_hold(key: ObjectKey, workload: Workload) -> str:
 def _count_outdated(key: ObjectKey, workload: Workload) -> int:
     """Return how many pods the rollout has yet to replace."""
     status = status_of(workload)
-    is_on_delete, partition, _ = get_partition({"spec": {"updateStrategy": workload.spec.update_strategy}})
-    if is_on_delete or _is_paused(workload):
+    is_on_delete, partition, _ = get_partition(_select_strategy(workload))
+    if is_on_delete or is_paused(_select_strategy(workload)):
         return 0
     if key[0] == "DaemonSet":
         return read_status_count(status, "currentNumberScheduled") - read_status_count(status, "updatedNumberScheduled")

@@ -10,7 +10,7 @@ from scheduler.engine.state.listing import is_listed
 from scheduler.engine.validation.api_versions import NAMESPACED, is_built_in, is_served
 from scheduler.engine.versions import DEFAULT_VERSION
 
-_DEFINITION = "CustomResourceDefinition"
+_DEFINITION, _ROLES = "CustomResourceDefinition", ("Role", "ClusterRole")
 
 
 def check_api_versions(assessment: Assessment, contents: Contents) -> None:
@@ -40,6 +40,8 @@ def check_api_versions(assessment: Assessment, contents: Contents) -> None:
             cause = f'The API server has no matches for kind "{kind}" in version "{api_version}".'
             if contents.is_helm and is_built_in(api_version):
                 cause += " If the chart chooses the version by the cluster's, render it with --api-versions."
+            elif contents.is_helm:
+                cause += " If the chart has its CRD, render it with --include-crds."
             assessment.blockers.append(Finding(*identify_manifest(manifest), cause))
 
 
@@ -47,12 +49,16 @@ def _doubt_definition(contents: Contents, manifest: Manifest) -> str | None:
     """Judge a custom resource whose CRD is not installed: None if it will be in time, "" if not, or else a doubt.
 
     Helm installs a chart's crds/ directory first, and looks up the kinds of all templates before it creates any.
+    Only a chart that grants access to the group, as its operator needs, is taken to have such a directory.
     """
     group = manifest["apiVersion"].partition("/")[0]
     definitions = [found for found in contents.others if found["kind"] == _DEFINITION]
     own = [found for found in definitions if read_field(found["metadata"]["name"], str, "").partition(".")[2] == group]
     if not own:
-        is_complete = not contents.is_helm or not all(map(_is_templated, definitions))
+        is_operator = any(
+            {group, "*"} & {*found["spec"].get("apiGroups", ())} for found in contents.others if found["kind"] in _ROLES
+        )
+        is_complete = not (contents.is_helm and is_operator and all(map(_is_templated, definitions)))
         return "" if is_complete else "Its CRD is not installed. This fails unless the chart has it (--include-crds)."
     if not contents.is_helm:
         return (

@@ -2,6 +2,8 @@
 
 from collections.abc import Iterable
 
+import msgspec
+
 from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.question import Release
 from scheduler.engine.analysis.what_if.releases.tools import Tool, is_deployed_from_chart, is_from_helm
@@ -10,8 +12,11 @@ from scheduler.engine.analysis.what_if.result import Finding, format_key
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import get_kind
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.field_sets import find_duplicate_items
 from scheduler.engine.objects.hooks import is_deleted_before_creation
 from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.state.listing import is_listed
+from scheduler.engine.validation.creation import MAX_DATA_BYTES
 
 
 def check_takeover(assessment: Assessment, release: Release, tool: Tool, manifest: Manifest, update: Update) -> bool:
@@ -37,7 +42,7 @@ def check_takeover(assessment: Assessment, release: Release, tool: Tool, manifes
             f"{subject} exists, but not from this chart. Helm would refuse it, unlike kubectl. Pass --tool."
         )
     is_unrecorded = tool.may_be_server_side and not update.is_recorded and is_from_server(update.old)
-    if get_kind(key[0]).is_workload and is_unrecorded:
+    if get_kind(key[0]).is_workload and is_unrecorded and key not in assessment.server_judged:
         assessment.not_checked.append("field conflicts (the input has no managedFields)")
     return True
 
@@ -58,14 +63,68 @@ def check_leftover_hook(assessment: Assessment, tool: Tool, hook: Manifest) -> N
         assessment.unknowns.append(f"{format_key(key)}: {cause}. Helm 3 fails on it, and others may not run it again.")
 
 
-def check_sizes(assessment: Assessment, release: Release, tool: Tool) -> None:
+def check_tool_limits(assessment: Assessment, release: Release, tool: Tool) -> None:
+    """Report what the API server would accept, but not in the way in which this tool sends it."""
+    _check_sizes(assessment, release, tool)
+    _check_namespace_order(assessment, release, tool)
+    for manifest in release.objects:
+        if not tool.is_hook(manifest) or tool.is_hook_run(manifest):
+            _check_list_keys(assessment, tool, manifest)
+    if tool.is_helm:
+        _check_helm_record(assessment, release, tool)
+
+
+def _check_sizes(assessment: Assessment, release: Release, tool: Tool) -> None:
     """Report the objects that do not fit in the annotation in which kubectl's client-side apply records them."""
     cause = "It is too large for kubectl's last-applied annotation, and needs kubectl apply --server-side."
     for key in release.oversized:
         if tool.name == "kubectl":
             assessment.blockers.append(Finding(*key, cause))
-        elif not (tool.name or tool.is_helm or is_from_helm(release)):
+        elif _may_be_kubectl(release, tool):
             assessment.unknowns.append(f"{format_key(key)}: {cause} Pass --tool.")
+
+
+def _check_namespace_order(assessment: Assessment, release: Release, tool: Tool) -> None:
+    state, cause = (
+        assessment.run.before,
+        "It comes after objects that are in it, and kubectl apply -f keeps that order.",
+    )
+    for name in release.late_namespaces:
+        if name == "default" or state.cluster.get("Namespace", "", name):
+            continue
+        if tool.name.startswith("kubectl") and is_listed(state, "Namespace"):
+            assessment.blockers.append(Finding("Namespace", "", name, cause))
+        elif tool.name.startswith("kubectl") or _may_be_kubectl(release, tool):
+            assessment.unknowns.append(f"Namespace {name}: {cause} Put it first.")
+
+
+def _may_be_kubectl(release: Release, tool: Tool) -> bool:
+    return not (tool.name or tool.is_helm or is_from_helm(release))
+
+
+def _check_list_keys(assessment: Assessment, tool: Tool, manifest: Manifest) -> None:
+    key = identify_manifest(manifest)
+    if not (repeated := list_some(find_duplicate_items(manifest.get("spec")))):
+        return
+    live = assessment.run.before.cluster.get(*key)
+    ownership = tool.find_ownership(msgspec.to_builtins(live))[1] if live else None
+    cause = f"Server-side apply refuses its duplicate entries: {repeated}."
+    if ownership.is_server_side if ownership else tool.name and tool.may_be_server_side:
+        assessment.blockers.append(Finding(*key, cause))
+    elif tool.may_be_server_side and not ownership:
+        assessment.unknowns.append(f"{format_key(key)}: {cause} Helm 4 uses it, unlike Helm 3. Pass --tool.")
+
+
+def _check_helm_record(assessment: Assessment, release: Release, tool: Tool) -> None:
+    """Check the size of the Secret in which Helm records a revision: the manifests and the chart, in base64."""
+    size = release.compressed_bytes * 4 // 3
+    text = f"Helm records a release in a Secret of at most 1 MiB, and these manifests alone take {size >> 10} KiB."
+    if size > MAX_DATA_BYTES:
+        assessment.blockers.append(Finding("Secret", "", "sh.helm.release", text))
+    elif size > MAX_DATA_BYTES // 2:
+        assessment.unknowns.append(f"{text} It also holds the chart's files.")
+    if tool.releases and not release.server_answers:
+        assessment.not_checked.append("Helm's record of the last revision")
 
 
 def describe_tool(assessment: Assessment, release: Release, tool: Tool, methods: Iterable[str]) -> None:

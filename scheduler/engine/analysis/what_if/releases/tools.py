@@ -12,7 +12,7 @@ from scheduler.engine.analysis.workloads import WORKLOAD_KINDS
 from scheduler.engine.objects import KubernetesObject, ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import LAST_APPLIED, Manager, join_fields, read_managers
-from scheduler.engine.objects.hooks import get_hook_weight, list_hooks
+from scheduler.engine.objects.hooks import get_hook_weight, is_kept, list_hooks
 from scheduler.engine.objects.kinds import identify, identify_manifest
 from scheduler.engine.state.state import SimulationState
 
@@ -130,7 +130,7 @@ def infer_tool(state: SimulationState, question: Question) -> Tool:
         key
         for found in releases
         for key, live in installed[found].items()
-        if key not in manifests and live.annotations.get("helm.sh/resource-policy") != "keep"
+        if key not in manifests and not is_kept({"metadata": {"annotations": live.annotations}})
     )
     return Tool(name, is_helm, frozenset(releases), tuple(sorted(missing)))
 

@@ -6,7 +6,13 @@ from enum import StrEnum
 
 import msgspec
 
-from scheduler.engine.analysis.what_if.merge import Ownership, claim_all_fields, list_conflicts, merge_workload
+from scheduler.engine.analysis.what_if.merge import (
+    Ownership,
+    add_kept_ports,
+    claim_all_fields,
+    list_conflicts,
+    merge_workload,
+)
 from scheduler.engine.analysis.what_if.question import Release
 from scheduler.engine.analysis.what_if.releases.dropped_values import (
     conform_templates,
@@ -83,6 +89,8 @@ def plan_update(
             is_changed = Guess.CHANGED_VALUES in assumed
         stored = new if digests is None else conform_templates(live, new, is_changed=is_changed)
         new = stored if is_blind and is_changed else new
+    elif key[0] == "Service" and ownership and not answer:
+        new = add_kept_ports(live, manifest, ownership)
     found = [
         (manager.name, path, is_certain)
         for manager in (ownership.others if ownership and ownership.is_server_side and not ownership.is_forced else ())
