@@ -131,30 +131,41 @@ class _ReleaseReader(Reader):
         if kind and version and isinstance(metadata.get("name"), str):
             self._record_contents(value)
         if kind and kind != "Event" and kinds.why_ignored(version, kind):
-            if kind in kinds.API_VERSIONS and "." not in version.partition("/")[0]:
-                self._add_error(
-                    item, f"{kind} is not served as {version}, expected {kinds.API_VERSIONS[kind]}", "apiVersion", kind
-                )
-            elif message := describe_unknown_kind(version, kind):
-                self._add_error(item, message, "kind", kind)
-            names = {field: str(metadata.get(field, ""))[:253] for field in ("name", "namespace")}
-            other: Manifest = {"apiVersion": version, "kind": kind, "metadata": names, "spec": {}}
-            if is_custom_resource(version) or not (kinds.is_never_stored(kind) or version.endswith(".k8s.io/v1")):
-                names["name"] = names["name"] or self._generate_name(str(metadata.get("generateName", "")))
-                whole = value | {"apiVersion": version, "metadata": metadata | names}
-                reduced = reduce_custom_resource(whole, keeps_templates=True)
-                other |= {"metadata": reduced["metadata"], "spec": read_field(reduced.get("spec"), Manifest, {})}
-            elif kind == "CustomResourceDefinition":
-                other["spec"] = {"group": names["name"].partition(".")[2]}
-            elif kind in ("Role", "ClusterRole"):
-                rules = read_field(value.get("rules"), list[Manifest], [])
-                groups = {group for rule in rules for group in read_field(rule.get("apiGroups"), list[str], [])}
-                other["spec"] = {"apiGroups": sorted(groups)}
-            if is_built_in(version) and version.rpartition("/")[2] == "v1" and not item.faults:
-                for error in validate_new_object(kind, value):
-                    self._add_error(item, str(error), error.path, f"{kind} {names['name']}")
-            self.others.append(other | {"metadata": merge_patch(_select_metadata(metadata), other["metadata"])})
+            self._check_other(item, value | {"apiVersion": version, "metadata": metadata})
+            self.others.append(self._reduce_other(value | {"apiVersion": version, "metadata": metadata}))
         super()._object(action, item)
+
+    def _check_other(self, item: Item, manifest: Manifest) -> None:
+        """Validate an object of a kind that Podium has no type for."""
+        kind, version, metadata = manifest["kind"], manifest["apiVersion"], manifest["metadata"]
+        if kind in kinds.API_VERSIONS and "." not in version.partition("/")[0]:
+            text = f"{kind} is not served as {version}, expected {kinds.API_VERSIONS[kind]}"
+            self._add_error(item, text, "apiVersion", kind)
+        elif message := describe_unknown_kind(version, kind):
+            self._add_error(item, message, "kind", kind)
+        elif not (metadata.get("name") or metadata.get("generateName")):
+            self._add_error(item, "metadata.name: Required value", "metadata", kind)
+        elif is_built_in(version) and version.rpartition("/")[2] == "v1" and not item.faults:
+            for error in validate_new_object(kind, manifest):
+                self._add_error(item, str(error), error.path, f"{kind} {str(metadata.get('name', ''))[:253]}")
+
+    def _reduce_other(self, manifest: Manifest) -> Manifest:
+        """Return the identity of such an object, with the few fields that the checks of a release read."""
+        kind, version, metadata = manifest["kind"], manifest["apiVersion"], manifest["metadata"]
+        names = {field: str(metadata.get(field, ""))[:253] for field in ("name", "namespace")}
+        spec: Manifest = {}
+        if is_custom_resource(version) or not (kinds.is_never_stored(kind) or version.endswith(".k8s.io/v1")):
+            names["name"] = names["name"] or self._generate_name(str(metadata.get("generateName", "")))
+            reduced = reduce_custom_resource(manifest | {"metadata": metadata | names}, keeps_templates=True)
+            names, spec = reduced["metadata"], read_field(reduced.get("spec"), Manifest, {})
+        elif kind == "CustomResourceDefinition":
+            spec = {"group": names["name"].partition(".")[2]}
+        elif kind in ("Role", "ClusterRole"):
+            rules = read_field(manifest.get("rules"), list[Manifest], [])
+            groups = {group for rule in rules for group in read_field(rule.get("apiGroups"), list[str], [])}
+            spec = {"apiGroups": sorted(groups)}
+        kept = merge_patch(_select_metadata(metadata), names)
+        return {"apiVersion": version, "kind": kind, "metadata": kept, "spec": spec}
 
     def _record_contents(self, manifest: Manifest) -> None:
         """Record what is checked about the parts of an object that are not kept."""

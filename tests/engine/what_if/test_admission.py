@@ -238,6 +238,12 @@ def test_a_crashing_template_fails_unless_the_release_may_cure_it():
     assert ask([*live, always], "drain", nodes=("n1",)).verdict == "ok"
 
 
+@pytest.mark.parametrize("manifest", [build("ConfigMap", ""), build("ServiceMonitor", None, "example.com/v1")])
+def test_every_object_needs_a_name(manifest):
+    with pytest.raises(InvalidRelease, match="name: Required value"):
+        read([manifest])
+
+
 def test_tls_secret_needs_its_keys():
     with pytest.raises(InvalidRelease, match=r"tls\.key"):
         ask(NODES, "apply", [build("Secret", "a", type="kubernetes.io/tls", stringData={"tls.crt": ""})])
