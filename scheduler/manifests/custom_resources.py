@@ -16,7 +16,7 @@ from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.objects.kinds import REDUCED_ANNOTATION, SPEC_DIGESTS_ANNOTATION
 from scheduler.engine.operators.demand import list_read_fields
-from scheduler.engine.operators.expressions import Field
+from scheduler.engine.operators.expressions import Field, match_keys
 from scheduler.manifests.check import validate_manifest
 from scheduler.manifests.redaction import get_digest_secret
 
@@ -66,6 +66,10 @@ _POD_PART: Selection = {
 _POD_PARTS: dict[str, Selection] = {
     **_POD,
     **dict.fromkeys(("labels", "requests", "limits", "nodeAffinity", "additionalPodAffinity"), True),
+    **dict.fromkeys(("podAffinity", "podAntiAffinity", "podLabels", "podSecurityContext"), True),
+    **dict.fromkeys(("sidecars", "sidecarContainers", "additionalContainers", "extraContainers"), _POD_CONTAINER),
+    **dict.fromkeys(("sidecarVolumes", "additionalVolumes", "extraVolumes"), _VOLUME),
+    "advanced": dict.fromkeys(("nodeAffinity", "podAffinity", "podAntiAffinity"), True),
     "requiredDuringSchedulingIgnoredDuringExecution": True,
 }
 _PROCESS_KEY = secrets.token_bytes()  # for a program that uses the readers without Django's settings
@@ -149,11 +153,14 @@ def _copy_field(source: Any, target: Any, field: Field, path: tuple[str, ...], *
         items = target if isinstance(target, list) and len(target) == len(source) else [{}] * len(source)
         return [_copy_field(*pair, field, path, is_whole=is_whole) for pair in zip(source, items, strict=True)]
     if path:
-        if not isinstance(source, dict) or source.get(path[0]) is None:
-            return target
-        target = target if isinstance(target, dict) else {}
-        kept = _copy_field(source[path[0]], target.get(path[0]), field, path[1:], is_whole=is_whole)
-        return target if kept is None else target | {path[0]: kept}
+        for key in match_keys(source, path[0]) if isinstance(source, dict) else ():
+            if source[key] is not None:
+                target = target if isinstance(target, dict) else {}
+                kept = _copy_field(source[key], target.get(key), field, path[1:], is_whole=is_whole)
+                target = target if kept is None else target | {key: kept}
+        return target
+    if field.is_tested and field.path[-1].endswith("*") and isinstance(source, str):
+        return bool(source)  # the entry does not know these keys, so their values may be secret
     if not isinstance(source, dict | list) or (is_whole and not field.is_tested):
         return source
     kept = None if field.is_tested else select_fields(source, _POD_PARTS.get(field.path[-1], _POD_PART))

@@ -97,7 +97,11 @@ def find_running(state: SimulationState, key: ObjectKey, groups: list[PodGroup])
         metadata = read_field((workload.spec.template or {}).get("metadata"), Manifest, {})
         owners = workload.metadata.owner_references or ()
         is_named = any((owner.kind, owner.name) == (api_kind(key[0]), key[2]) for owner in owners)
-        running = match(member, read_field(metadata.get("labels"), dict, {}), is_named=is_named)
+        labels = read_field(metadata.get("labels"), dict, {})
+        # Some operators set no owner, so their workload needs both the name and the labels of a group.
+        candidates = (group.labels for group in groups if group.labels and group.name == member[2])
+        is_operated = owners or any(wanted.items() <= labels.items() for wanted in candidates)
+        running = match(member, labels, is_named=is_named) if is_operated else None
         if running is not None:
             running.workloads[member] = workload
     for pod in cast(list[Pod], state.list_namespace("Pod", key[1])):
@@ -113,11 +117,11 @@ def owns_pods(state: SimulationState, key: ObjectKey) -> bool:
 
 
 def _list_operated_workloads(state: SimulationState, namespace: str) -> Iterator[tuple[ObjectKey, Workload]]:
-    """Yield the workloads that have an owner which is not simulated, except old ReplicaSets and finished Jobs."""
+    """Yield the workloads that have no simulated owner, except old ReplicaSets and finished Jobs."""
     for kind in MANAGED:
         for workload in state.list_namespace(kind, namespace):
             key = get_key(kind, workload)
-            if isinstance(workload, Workload) and workload.metadata.owner_references and not workload.is_finished:
+            if isinstance(workload, Workload) and not workload.is_finished:
                 is_old = kind == "ReplicaSet" and workload.spec.replicas == 0
                 if not is_old and find_controller(state, key) == key:
                     yield key, workload

@@ -8,6 +8,7 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.operators.discovery import Discovery
 from scheduler.engine.operators.expressions import Field, is_true, render
+from scheduler.engine.operators.functions import merge_named
 from scheduler.engine.operators.groups import Demand, PodGroup, build_template
 from scheduler.engine.operators.table import Operator, Pods, Update, build_entry, find_operator
 from scheduler.engine.values.integers import parse_whole_number
@@ -23,14 +24,19 @@ def read_demand(manifest: Manifest, related: Manifest | None = None) -> Demand:
     if operator is None or operator.pods is None:
         return Discovery(manifest).demand
     scope, groups = manifest | {"related": related}, []
-    gaps = [condition for condition in operator.unsimulated if is_true(condition, scope)]
+    gaps = [_describe_condition(condition) for condition in operator.unsimulated if is_true(condition, scope)]
     for pods in operator.pods:
-        for rendered in render([build_entry(pods)], scope) or ():
+        try:
+            rendered_groups = render([build_entry(pods)], scope) or []
+        except ValueError as error:
+            rendered_groups, gaps = [], [*gaps, str(error)]
+        for rendered in rendered_groups:
+            gaps += [str(gap["name"]) for gap in rendered.get("gaps", ())]
             try:
                 groups.append(_build_group(operator, pods, rendered, str(manifest["metadata"].get("name"))))
             except ValueError as error:
                 gaps.append(str(error))
-    return Demand(groups, gaps)
+    return Demand(groups, list(dict.fromkeys(gaps)))
 
 
 def list_read_fields(manifest: Manifest) -> list[Field]:
@@ -60,6 +66,10 @@ def read_scaling(manifest: Manifest) -> tuple[ObjectKey, int, int | None] | None
     return target, least or 0, most
 
 
+def _describe_condition(condition: str) -> str:
+    return f"a resource without {condition[4:]}" if condition.startswith("not ") else condition
+
+
 def _build_group(operator: Operator, pods: Pods, rendered: Manifest, resource_name: str) -> PodGroup:
     """Build a group from its rendered entry. Raises ValueError, with the field that cannot be read."""
     replicas = max(_read_count(rendered, "replicas", 1), _read_count(rendered, "minReplicas", 0))
@@ -78,7 +88,7 @@ def _build_group(operator: Operator, pods: Pods, rendered: Manifest, resource_na
         replicas,
         template,
         labels,
-        [_name_claim(claim, number) for number, claim in enumerate(rendered.get("claims", ()))],
+        [_name_claim(claim, number) for number, claim in enumerate(merge_named(rendered.get("claims", [])))],
         read_field(rendered["update"][0], Update, Update(type="Unknown")) if "update" in rendered else None,
         is_only=len(operator.pods or ()) == 1 and not pods.each,
         is_exact=operator.is_exact,

@@ -8,10 +8,11 @@ from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.operators.functions import FUNCTIONS
 from scheduler.engine.values.integers import parse_whole_number
 
 _SEGMENT = re.compile(r"\[([^\]]+)\]|([\w-]+)")
-_PATH = re.compile(r"(spec|metadata|kind|item|related)(\.[\w-]+|\[[^\]]+\])*")
+_PATH = re.compile(r"(spec|metadata|kind|scheduler|item|related)(\.[\w-]+|\[[^\]]+\])*")
 _PLACEHOLDER = re.compile(r"\{([^{}]*)\}")
 _CONTROLS = ("each", "when", "unless")
 
@@ -24,10 +25,16 @@ class Field(NamedTuple):
 
 
 def render(entry: Any, scope: Mapping[str, Any]) -> Any:
-    """Return the entry with its expressions replaced. What is absent or comes out empty is left out, or None."""
+    """Return the entry with its expressions replaced. What is absent or comes out empty is left out, or None.
+
+    Raises ValueError if a function cannot read its arguments.
+    """
     if isinstance(entry, list):
         return [value for item in entry for value in _render_item(item, scope)] or None
     if isinstance(entry, dict):
+        if function := next((key for key in entry if key in FUNCTIONS), None):
+            arguments = render(entry[function], scope)
+            return FUNCTIONS[function](arguments) if arguments else None
         values = ((key, render(item, scope)) for key, item in entry.items() if key not in _CONTROLS)
         return {key: value for key, value in values if value is not None} or None
     if not isinstance(entry, str):
@@ -40,7 +47,12 @@ def render(entry: Any, scope: Mapping[str, Any]) -> Any:
 
 
 def is_true(condition: str, scope: Mapping[str, Any]) -> bool:
-    """Evaluate `path`, which holds unless the field is absent, false, 0 or an empty list, or `path == value`."""
+    """Evaluate `path`, which holds unless the field is absent, false, 0 or an empty list, or `path == value`.
+
+    A leading `not ` negates either.
+    """
+    if condition.startswith("not "):
+        return not is_true(condition[4:], scope)
     path, is_comparison, expected = (part.strip() for part in condition.partition("=="))
     values = _select(scope, parse_path(path))
     if is_comparison:
@@ -64,7 +76,10 @@ def list_fields(entry: Any, item: tuple[str, ...] = ()) -> Iterator[Field]:
         for conditions in (entry.get("when", []), entry.get("unless", [])):
             if not isinstance(conditions, list):
                 raise Invalid("`when` and `unless` must be lists of conditions")
-            yield from (Field(resolve(str(text).partition("==")[0]), True) for text in conditions)
+            yield from (Field(resolve(str(text).removeprefix("not ").partition("==")[0]), True) for text in conditions)
+        for key, arguments in entry.items():
+            if str(key).startswith("$") and not (key in FUNCTIONS and isinstance(arguments, list)):
+                raise Invalid(f"`{key[:100]}` must be one of {', '.join(FUNCTIONS)}, with a list of arguments")
         entry = [value for key, value in entry.items() if key not in _CONTROLS]
     if isinstance(entry, list):
         for value in entry:
@@ -81,6 +96,13 @@ def parse_path(text: str) -> tuple[str, ...]:
     return tuple(quoted or plain for quoted, plain in _SEGMENT.findall(text))
 
 
+def match_keys(value: Mapping[str, Any], segment: str) -> list[str]:
+    """Return the keys that a segment of a path selects. One that ends in * selects all that start with the rest."""
+    if segment.endswith("*"):
+        return [key for key in value if str(key).startswith(segment[:-1])]
+    return [segment] if segment in value else []
+
+
 def _render_item(entry: Any, scope: Mapping[str, Any]) -> Iterator[Any]:
     """Yield what one item of a list stands for: nothing, one value, or one for each element of another list."""
     if not isinstance(entry, dict):
@@ -95,7 +117,7 @@ def _render_item(entry: Any, scope: Mapping[str, Any]) -> Iterator[Any]:
         is_wanted = all(is_true(condition, inner) for condition in entry.get("when", ()))
         is_excluded = any(is_true(condition, inner) for condition in entry.get("unless", ()))
         if is_wanted and not is_excluded and (value := render(entry, inner)) is not None:
-            yield value
+            yield from value if isinstance(value, list) else [value]
 
 
 def _read_option(text: str, scope: Mapping[str, Any]) -> Any:
@@ -111,4 +133,5 @@ def _select(value: Any, path: tuple[str, ...]) -> Iterator[Any]:
         for item in value:
             yield from _select(item, path)
     elif isinstance(value, dict):
-        yield from _select(value.get(path[0]), path[1:])
+        for key in match_keys(value, path[0]):
+            yield from _select(value[key], path[1:])

@@ -12,6 +12,7 @@ from scheduler.engine.operators.expressions import Field, list_fields
 
 WorkloadKind = Literal["Deployment", "StatefulSet", "DaemonSet", "Job"]
 Count = int | str
+Call = dict[str, Any]  # of a function, or a mapping with expressions in it
 _EXPRESSIONS = ("template", "replicas", "minReplicas", "maxReplicas", "perReplica")
 
 
@@ -31,23 +32,28 @@ class Update(_Conditional, frozen=True, kw_only=True):
     max_unavailable: Count | None = None
 
 
+class Gap(_Conditional, frozen=True, kw_only=True):
+    name: str
+
+
 class Pods(_Conditional, frozen=True):
     """One group of equal pods. Its values are expressions."""
 
     name: str = "{metadata.name}"
     kind: WorkloadKind = "Deployment"
-    replicas: Count = "$spec.replicas | 1"
+    replicas: Count | Call = "$spec.replicas | 1"
     min_replicas: Count = 0
     max_replicas: Count | None = None
-    per_replica: Count = 1
+    per_replica: Count | Call = 1
     per_replica_offset: int = 0
     is_autoscaled: bool = msgspec.field(default=False, name="autoscaled")
-    template: str = ""
+    template: str | Call = ""
     pod: dict[str, Any] = {}
-    labels: dict[str, str] = {}
-    more_labels: list[str | dict[str, str]] = []
+    labels: dict[str, str | Call] = {}
+    more_labels: list[str | Call] = []
     claims: list[str | dict[str, Any]] = []
     update: list[Update] = []
+    gaps: list[Gap] = []
 
 
 class Related(_Entry, frozen=True):

@@ -501,6 +501,1150 @@
     template: $spec.jobTargetRef.template
     update: [{type: BlueGreen}]
 
+- group: rabbitmq.com
+  kinds: [RabbitmqCluster]
+  source: rabbitmq/cluster-operator api/v1beta1/rabbitmqcluster_types.go, internal/resource/statefulset.go
+  unsimulated: [spec.override.statefulSet.spec.template.spec.hostNetwork, "spec.persistence.storageClassName =="]
+  pods:
+  - name: "{metadata.name}-server"
+    kind: StatefulSet
+    replicas: $spec.override.statefulSet.spec.replicas | $spec.replicas | 1
+    labels: {app.kubernetes.io/name: $metadata.name, app.kubernetes.io/component: rabbitmq}
+    moreLabels: [$metadata.labels, {app.kubernetes.io/part-of: rabbitmq}]
+    claims:
+    - $spec.override.statefulSet.spec.volumeClaimTemplates
+    - unless:
+      - spec.override.statefulSet.spec.volumeClaimTemplates
+      - spec.persistence.storage == 0
+      - spec.persistence.storage == 0Gi
+      metadata: {name: persistence}
+      spec:
+        storageClassName: $spec.persistence.storageClassName
+        resources: {requests: {storage: $spec.persistence.storage | 10Gi}}
+    template:
+      $merge:
+      - spec:
+          affinity: $spec.affinity
+          tolerations: $spec.tolerations
+          initContainers:
+          - {name: setup-container, resources: {requests: &rabbitmq-setup {cpu: 20m, memory: 64Mi}, limits: *rabbitmq-setup}}
+          containers:
+          - name: rabbitmq
+            resources:
+              $first:
+              - $spec.resources
+              - {unless: [spec.resources], requests: {cpu: "1", memory: 2Gi}, limits: {cpu: "2", memory: 2Gi}}
+      - $spec.override.statefulSet.spec.template
+
+- group: acid.zalan.do
+  kinds: [postgresql]
+  source: zalando/postgres-operator pkg/cluster/k8sres.go, connection_pooler.go, charts/postgres-operator/values.yaml
+  unsimulated:
+  - spec.resources.requests.hugepages-2Mi
+  - spec.resources.requests.hugepages-1Gi
+  - spec.resources.limits.hugepages-2Mi
+  - spec.resources.limits.hugepages-1Gi
+  - spec.additionalVolumes.volumeSource.persistentVolumeClaim
+  - spec.volume.selector
+  pods:
+  - kind: StatefulSet
+    replicas: $spec.numberOfInstances | 0
+    labels: {application: spilo, cluster-name: $metadata.name}
+    claims:
+    - metadata: {name: pgdata}
+      spec: {storageClassName: $spec.volume.storageClass, resources: {requests: {storage: $spec.volume.size}}}
+    pod:
+      affinity: {nodeAffinity: $spec.nodeAffinity}
+      tolerations: $spec.tolerations
+      topologySpreadConstraints: $spec.topologySpreadConstraints
+      priorityClassName: $spec.podPriorityClassName
+      schedulerName: $spec.schedulerName
+      initContainers: $spec.initContainers
+      containers:
+      - each: spec
+        name: postgres
+        resources:
+          requests: &spilo-requests {cpu: $item.resources.requests.cpu | 100m, memory: $item.resources.requests.memory | 100Mi}
+          limits:
+            cpu: {$max: [$item.resources.limits.cpu | 1, $item.resources.requests.cpu, 250m]}
+            memory: {$max: [$item.resources.limits.memory | 500Mi, $item.resources.requests.memory, 250Mi]}
+      - each: spec.sidecars
+        name: $item.name
+        resources:
+          requests: *spilo-requests
+          limits:
+            cpu: {$max: [$item.resources.limits.cpu | 1, $item.resources.requests.cpu | 100m]}
+            memory: {$max: [$item.resources.limits.memory | 500Mi, $item.resources.requests.memory | 100Mi]}
+  - &spilo-pooler
+    when: [spec.enableConnectionPooler]
+    name: "{metadata.name}-pooler"
+    replicas: {$max: [$spec.connectionPooler.numberOfInstances | 2, 1]}
+    labels: {connection-pooler: "{metadata.name}-pooler"}
+    pod:
+      affinity: {nodeAffinity: $spec.nodeAffinity}
+      tolerations: $spec.tolerations
+      containers:
+      - name: connection-pooler
+        resources:
+          requests:
+            cpu: &pooler-cpu $spec.connectionPooler.resources.requests.cpu | 500m
+            memory: &pooler-memory $spec.connectionPooler.resources.requests.memory | 100Mi
+          limits:
+            cpu: {$max: [$spec.connectionPooler.resources.limits.cpu | 1, *pooler-cpu]}
+            memory: {$max: [$spec.connectionPooler.resources.limits.memory | 100Mi, *pooler-memory]}
+  - <<: *spilo-pooler
+    when: [spec.connectionPooler]
+    unless: [spec.enableConnectionPooler, spec.enableConnectionPooler == false]
+  - <<: *spilo-pooler
+    when: [spec.enableReplicaConnectionPooler]
+    name: "{metadata.name}-pooler-repl"
+    labels: {connection-pooler: "{metadata.name}-pooler-repl"}
+
+- group: postgres-operator.crunchydata.com
+  kinds: [PostgresCluster]
+  source: CrunchyData/postgres-operator internal/postgres/reconcile.go, pgbackrest/reconcile.go, pgbouncer/reconcile.go
+  unsimulated: [not spec.instances, spec.userInterface, spec.instrumentation, spec.dataSource, spec.paused, spec.shutdown,
+    spec.instances.volumes, spec.instances.tablespaceVolumes, spec.backups.pgbackrest.repoHost.volumes,
+    spec.proxy.pgBouncer.volumes]
+  pods:
+  - each: spec.instances
+    name: "{metadata.name}-{item.name}"
+    kind: StatefulSet
+    replicas: $item.replicas | 1
+    labels:
+      postgres-operator.crunchydata.com/cluster: $metadata.name
+      postgres-operator.crunchydata.com/instance-set: {$first: [$item.name, "00"]}
+    moreLabels: [$spec.metadata.labels, $item.metadata.labels, {postgres-operator.crunchydata.com/data: postgres}]
+    claims: [{spec: $item.dataVolumeClaimSpec}, {spec: $item.walVolumeClaimSpec}]
+    pod:
+      <<: &crunchy-pod
+        affinity: $item.affinity
+        tolerations: $item.tolerations
+        topologySpreadConstraints: $item.topologySpreadConstraints
+        priorityClassName: $item.priorityClassName
+      containers:
+      - {name: database, resources: $item.resources}
+      - {name: replication-cert-copy, resources: $item.sidecars.replicaCertCopy.resources}
+      - {each: spec.backups.pgbackrest, name: pgbackrest, resources: $item.sidecars.pgbackrest.resources}
+      - &pgbackrest-config
+        {each: spec.backups.pgbackrest, name: pgbackrest-config, resources: $item.sidecars.pgbackrestConfig.resources}
+      - {each: spec.monitoring.pgmonitor.exporter, name: exporter, resources: $item.resources}
+      - $item.containers
+  - each: spec.backups.pgbackrest
+    when: [item.repos.volume]
+    name: "{metadata.name}-repo-host"
+    kind: StatefulSet
+    replicas: 1
+    moreLabels: [$spec.metadata.labels, $item.metadata.labels, {postgres-operator.crunchydata.com/cluster: $metadata.name}]
+    claims: [{each: item.repos, spec: $item.volume.volumeClaimSpec}]
+    pod:
+      affinity: $item.repoHost.affinity
+      tolerations: $item.repoHost.tolerations
+      topologySpreadConstraints: $item.repoHost.topologySpreadConstraints
+      priorityClassName: $item.repoHost.priorityClassName
+      containers: [{name: pgbackrest, resources: $item.repoHost.resources}, *pgbackrest-config]
+  - each: spec.proxy.pgBouncer
+    name: "{metadata.name}-pgbouncer"
+    replicas: $item.replicas | 1
+    labels: {postgres-operator.crunchydata.com/cluster: $metadata.name, postgres-operator.crunchydata.com/role: pgbouncer}
+    moreLabels: [$spec.metadata.labels, $item.metadata.labels]
+    pod:
+      <<: *crunchy-pod
+      containers:
+      - {name: pgbouncer, resources: $item.resources}
+      - name: pgbouncer-config
+        resources:
+          $first: [$item.sidecars.pgbouncerConfig.resources, {when: [item.resources], limits: {cpu: 5m, memory: 16Mi}}]
+      - $item.containers
+
+- group: mongodbcommunity.mongodb.com
+  kinds: [MongoDBCommunity]
+  source: mongodb/mongodb-kubernetes-operator controllers/construct/mongodbstatefulset.go, pkg/util/merge
+  unsimulated: [spec.statefulSet.spec.replicas, spec.statefulSet.spec.template.spec.hostNetwork]
+  pods:
+  - &mongodb
+    kind: StatefulSet
+    replicas: $spec.members | 0
+    moreLabels: [{app: {$first: [$spec.statefulSet.spec.serviceName, "{metadata.name}-svc"]}}]
+    claims:
+    - {metadata: {name: data-volume}, spec: {resources: {requests: {storage: 10G}}}}
+    - {metadata: {name: logs-volume}, spec: {resources: {requests: {storage: 2G}}}}
+    - $spec.statefulSet.spec.volumeClaimTemplates
+    pod:
+      containers:
+      - name: mongod
+        resources: &mongodb-resources
+          requests: &mongodb-requests {cpu: 500m, memory: 400M}
+          limits: &mongodb-limits {cpu: "1", memory: 500M}
+      - {name: mongodb-agent, resources: *mongodb-resources}
+      initContainers:
+      - {name: mongod-posthook, resources: *mongodb-resources}
+      - {name: mongodb-agent-readinessprobe, resources: *mongodb-resources}
+    template:  # a container's requests, and its limits, are each replaced as a whole
+      $merge:
+      - $spec.statefulSet.spec.template
+      - spec:
+          containers:
+          - &mongodb-override
+            each: spec.statefulSet.spec.template.spec.containers
+            when: [item.name == mongod]
+            name: $item.name
+            resources:
+              requests: {$first: [$item.resources.requests, *mongodb-requests]}
+              limits: {$first: [$item.resources.limits, *mongodb-limits]}
+          - {<<: *mongodb-override, when: [item.name == mongodb-agent]}
+          initContainers:
+          - &mongodb-init-override
+            <<: *mongodb-override
+            each: spec.statefulSet.spec.template.spec.initContainers
+            when: [item.name == mongod-posthook]
+          - {<<: *mongodb-init-override, when: [item.name == mongodb-agent-readinessprobe]}
+  - {<<: *mongodb, name: "{metadata.name}-arb", when: [spec.arbiters], replicas: $spec.arbiters}
+
+- group: pxc.percona.com
+  kinds: [PerconaXtraDBCluster]
+  source: percona/percona-xtradb-cluster-operator pkg/apis/pxc/v1/pxc_types.go, pkg/pxc/app/statefulset
+  unsimulated: [not spec.pxc, spec.pause, spec.backup.pitr.enabled, spec.pxc.extraPVCs]
+  pods:
+  - &xtradb
+    each: spec.pxc
+    name: "{metadata.name}-pxc"
+    kind: StatefulSet
+    replicas: $item.size | 0
+    labels: &xtradb-labels
+      app.kubernetes.io/name: percona-xtradb-cluster
+      app.kubernetes.io/instance: $metadata.name
+      app.kubernetes.io/component: pxc
+    moreLabels: [$item.labels]
+    claims: &percona-claims [{spec: $item.volumeSpec.persistentVolumeClaim}, $item.sidecarPVCs]
+    gaps:
+    - &percona-topology
+      name: antiAffinityTopologyKey
+      when: [item.affinity.antiAffinityTopologyKey]
+      unless:
+      - item.affinity.antiAffinityTopologyKey == none
+      - item.affinity.antiAffinityTopologyKey == kubernetes.io/hostname
+      - item.affinity.antiAffinityTopologyKey == topology.kubernetes.io/zone
+    - &percona-host-path {name: volumeSpec.hostPath, when: [item.volumeSpec.hostPath]}
+    - name: a size that the operator may raise or refuse
+      unless: [item.size == 3, item.size == 5, spec.unsafeFlags.pxcSize, spec.allowUnsafeConfigurations]
+    pod: &xtradb-pod
+      <<: &percona-pod
+        nodeSelector: $item.nodeSelector
+        tolerations: $item.tolerations
+        topologySpreadConstraints: $item.topologySpreadConstraints
+        priorityClassName: $item.priorityClassName
+        runtimeClassName: $item.runtimeClassName
+        schedulerName: $item.schedulerName | $spec.schedulerName
+        volumes: $item.sidecarVolumes
+      affinity:
+        $first:
+        - $item.affinity.advanced
+        - unless: [item.affinity.antiAffinityTopologyKey == none]
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: $item.affinity.antiAffinityTopologyKey | kubernetes.io/hostname
+              labelSelector: {matchLabels: *xtradb-labels}
+      initContainers:
+      - {name: pxc-init, resources: {$first: [$spec.initContainer.resources, {limits: {cpu: 50m, memory: 50M}}]}}
+      containers:
+      - {name: pxc, resources: $item.resources}
+      - &percona-logs {name: logs, when: [spec.logcollector.enabled], resources: $spec.logcollector.resources}
+      - &percona-logrotate {<<: *percona-logs, name: logrotate}
+      - &pmm {name: pmm-client, when: [spec.pmm.enabled], resources: $spec.pmm.resources}
+      - $item.sidecars
+  - &haproxy
+    <<: *xtradb
+    each: spec.haproxy
+    when: [item.enabled]
+    name: "{metadata.name}-haproxy"
+    labels: &haproxy-labels {<<: *xtradb-labels, app.kubernetes.io/component: haproxy}
+    gaps:
+    - *percona-topology
+    - *percona-host-path
+    - name: a size that the operator may raise or refuse
+      when: [item.size == 1]
+      unless: [spec.unsafeFlags.proxySize, spec.allowUnsafeConfigurations]
+    pod:
+      <<: *xtradb-pod
+      affinity:
+        $first:
+        - $item.affinity.advanced
+        - unless: [item.affinity.antiAffinityTopologyKey == none]
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: $item.affinity.antiAffinityTopologyKey | kubernetes.io/hostname
+              labelSelector: {matchLabels: *haproxy-labels}
+      containers:
+      - {name: haproxy, resources: $item.resources}
+      - &pxc-monitor {name: pxc-monitor, resources: $item.sidecarResources}
+      - *pmm
+      - $item.sidecars
+  - <<: *haproxy
+    each: spec.proxysql
+    name: "{metadata.name}-proxysql"
+    labels: &proxysql-labels {<<: *xtradb-labels, app.kubernetes.io/component: proxysql}
+    pod:
+      <<: *xtradb-pod
+      affinity:
+        $first:
+        - $item.affinity.advanced
+        - unless: [item.affinity.antiAffinityTopologyKey == none]
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: $item.affinity.antiAffinityTopologyKey | kubernetes.io/hostname
+              labelSelector: {matchLabels: *proxysql-labels}
+      containers:
+      - {name: proxysql, resources: $item.resources}
+      - *pxc-monitor
+      - {<<: *pxc-monitor, name: proxysql-monitor}
+      - *pmm
+      - $item.sidecars
+
+- group: psmdb.percona.com
+  kinds: [PerconaServerMongoDB]
+  source: percona/percona-server-mongodb-operator pkg/apis/psmdb/v1/psmdb_defaults.go, pkg/psmdb/statefulset.go, mongos.go
+  unsimulated: [not spec.replsets, spec.pause, spec.search.enabled, spec.replsets.arbiter.enabled, spec.replsets.nonvoting.enabled,
+    spec.replsets.hidden.enabled]
+  pods:
+  - &replica-set
+    each: spec.replsets
+    name: "{metadata.name}-{item.name}"
+    kind: StatefulSet
+    replicas: $item.size | 3
+    labels: &replica-set-labels
+      <<: &mongos-labels
+        app.kubernetes.io/name: percona-server-mongodb
+        app.kubernetes.io/instance: $metadata.name
+        app.kubernetes.io/component: mongos
+      app.kubernetes.io/component: mongod
+      app.kubernetes.io/replset: $item.name
+    moreLabels: [$item.labels]
+    claims: *percona-claims
+    gaps:
+    - *percona-topology
+    - *percona-host-path
+    - name: a size that the operator may raise or refuse
+      unless: [item.size == 3, item.size == 5, item.size == 7, spec.unsafeFlags.replsetSize, spec.allowUnsafeConfigurations]
+    pod: &replica-set-pod
+      <<: *percona-pod
+      affinity:
+        $first:
+        - $item.affinity.advanced
+        - unless: [item.affinity.antiAffinityTopologyKey == none]
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: $item.affinity.antiAffinityTopologyKey | kubernetes.io/hostname
+              labelSelector: {matchLabels: *replica-set-labels}
+      containers:
+      - {name: mongod, resources: $item.resources}
+      - {name: backup-agent, when: [spec.backup.enabled], resources: $spec.backup.resources}
+      - *percona-logs
+      - *percona-logrotate
+      - *pmm
+      - $item.sidecars
+  - <<: *replica-set
+    each: spec.sharding.configsvrReplSet
+    when: [spec.sharding.enabled]
+    name: "{metadata.name}-cfg"
+    labels: &config-server-labels {<<: *mongos-labels, app.kubernetes.io/component: cfg}
+    pod:
+      <<: *replica-set-pod
+      affinity:
+        $first:
+        - $item.affinity.advanced
+        - unless: [item.affinity.antiAffinityTopologyKey == none]
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: $item.affinity.antiAffinityTopologyKey | kubernetes.io/hostname
+              labelSelector: {matchLabels: *config-server-labels}
+  - <<: *replica-set
+    each: spec.sharding.mongos
+    when: [spec.sharding.enabled]
+    name: "{metadata.name}-mongos"
+    labels: *mongos-labels
+    gaps:
+    - *percona-topology
+    - name: a size that the operator may raise or refuse
+      when: [item.size == 1]
+      unless: [spec.unsafeFlags.mongosSize, spec.allowUnsafeConfigurations]
+    pod:
+      <<: *percona-pod
+      affinity:
+        $first:
+        - $item.affinity.advanced
+        - unless: [item.affinity.antiAffinityTopologyKey == none]
+          podAntiAffinity:
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: $item.affinity.antiAffinityTopologyKey | kubernetes.io/hostname
+              labelSelector: {matchLabels: *mongos-labels}
+      containers: [{name: mongos, resources: $item.resources}, *pmm, $item.sidecars]
+
+- group: k8s.mariadb.com
+  kinds: [MariaDB]
+  source: mariadb-operator/mariadb-operator api/v1alpha1/mariadb_types.go, pkg/builder/container_builder.go
+  unsimulated: [spec.maxScale.enabled, spec.bootstrapFrom, spec.suspend, spec.metrics.exporter.affinity.antiAffinityEnabled]
+  pods:
+  - kind: StatefulSet
+    labels: {app.kubernetes.io/name: mariadb, app.kubernetes.io/instance: $metadata.name}
+    moreLabels: [$spec.inheritMetadata.labels, $spec.podMetadata.labels]
+    claims:
+    - unless: [spec.storage.ephemeral]
+      spec:
+        $merge:
+        - $spec.storage.volumeClaimTemplate
+        - {storageClassName: $spec.storage.storageClassName, resources: {requests: {storage: $spec.storage.size}}}
+    - when: [spec.galera.enabled]
+      unless: [spec.galera.config.reuseStorageVolume]
+      spec: {$first: [$spec.galera.config.volumeClaimTemplate, {resources: {requests: {storage: 100Mi}}}]}
+    pod:
+      <<: &placement
+        nodeSelector: $spec.nodeSelector
+        affinity: $spec.affinity
+        tolerations: $spec.tolerations
+        topologySpreadConstraints: $spec.topologySpreadConstraints
+        priorityClassName: $spec.priorityClassName
+      affinity:
+        nodeAffinity: $spec.affinity.nodeAffinity
+        podAntiAffinity:
+          $first:
+          - $spec.affinity.podAntiAffinity
+          - when: [spec.affinity.antiAffinityEnabled]
+            requiredDuringSchedulingIgnoredDuringExecution:
+            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app.kubernetes.io/instance: $metadata.name}}}
+      volumes: $spec.volumes
+      initContainers:
+      - {each: spec.initContainers, name: $item.name | unnamed-init, resources: $item.resources}
+      - {name: init, when: [spec.galera.enabled], resources: $spec.galera.initContainer.resources}
+      - {name: init, when: [spec.replication.enabled], resources: $spec.replication.initContainer.resources}
+      containers:
+      - {name: mariadb, resources: $spec.resources}
+      - {name: agent, when: [spec.galera.enabled], resources: $spec.galera.agent.resources}
+      - {name: agent, when: [spec.replication.enabled], resources: $spec.replication.agent.resources}
+      - {each: spec.sidecarContainers, name: $item.name | unnamed, resources: $item.resources}
+    gaps: [{each: spec.sidecarContainers, when: [item.resources], unless: [item.name], name: a sidecar without a name}]
+  - each: spec.metrics
+    when: [item.enabled]
+    name: "{metadata.name}-metrics"
+    replicas: 1
+    pod:
+      nodeSelector: $item.exporter.nodeSelector
+      affinity: {nodeAffinity: $item.exporter.affinity.nodeAffinity, podAntiAffinity: $item.exporter.affinity.podAntiAffinity}
+      tolerations: $item.exporter.tolerations
+      priorityClassName: $item.exporter.priorityClassName
+      containers: [{name: exporter, resources: $item.exporter.resources}]
+
+- group: mysql.oracle.com
+  kinds: [InnoDBCluster]
+  source: mysql/mysql-operator mysqloperator/controller/innodbcluster/cluster_objects.py, router_objects.py
+  unsimulated: [spec.readReplicas, spec.metrics.enable, spec.logs.collector, spec.podSpec.hostNetwork,
+    spec.router.podSpec.hostNetwork]
+  pods:
+  - kind: StatefulSet
+    replicas: $spec.instances | 1
+    labels: {mysql.oracle.com/cluster: $metadata.name, component: mysqld}
+    moreLabels: [$spec.podLabels, {tier: mysql, app.kubernetes.io/component: database}]
+    claims: [{spec: {$merge: [{resources: {requests: {storage: 2Gi}}}, $spec.datadirVolumeClaimTemplate]}}]
+    template: {spec: $spec.podSpec}
+    pod:
+      initContainers: [{name: fixdatadir}, {name: initconf}, {name: initmysql}]
+      containers: [{name: sidecar}, {name: mysql}]
+  - name: "{metadata.name}-router"
+    replicas: $spec.router.instances | 1
+    labels: {mysql.oracle.com/cluster: $metadata.name, component: mysqlrouter}
+    moreLabels: [$spec.router.podLabels, {tier: mysql, app.kubernetes.io/component: router}]
+    template: {spec: $spec.router.podSpec}
+    pod: {containers: [{name: router}]}
+
+- group: cassandra.datastax.com
+  kinds: [CassandraDatacenter]
+  source: k8ssandra/cass-operator pkg/reconciliation/construct_podtemplatespec.go, defaults.go
+  unsimulated: [spec.stopped, spec.podTemplateSpec.spec, spec.networking.hostNetwork, spec.nodeAffinityLabels,
+    spec.datacenterName, spec.racks.zone, spec.racks.nodeAffinityLabels, spec.racks.affinity]
+  pods:
+  - kind: StatefulSet
+    replicas: $spec.size | 1
+    labels: {cassandra.datastax.com/datacenter: $metadata.name}
+    moreLabels: [{cassandra.datastax.com/cluster: unknown, cassandra.datastax.com/rack: default}]
+    claims:
+    - {spec: $spec.storageConfig.cassandraDataVolumeClaimSpec}
+    - {each: spec.storageConfig.additionalVolumes, spec: $item.pvcSpec}
+    pod:
+      nodeSelector: $spec.nodeSelector
+      tolerations: $spec.tolerations
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+          - unless: [spec.allowMultipleNodesPerWorker]
+            topologyKey: kubernetes.io/hostname
+            labelSelector: {matchExpressions: [{key: cassandra.datastax.com/rack, operator: Exists}]}
+      initContainers:
+      - name: server-config-init
+        resources:
+          $first: [$spec.configBuilderResources, {requests: {cpu: "1", memory: 256M}, limits: {cpu: "1", memory: 384M}}]
+      containers:
+      - {name: cassandra, resources: $spec.resources}
+      - name: server-system-logger
+        unless: [spec.disableSystemLoggerSidecar]
+        resources: {$first: [$spec.systemLoggerResources, {requests: {cpu: 100m, memory: 64M}, limits: {memory: 128M}}]}
+
+- group: redis.redis.opstreelabs.in
+  kinds: [Redis]
+  source: OT-CONTAINER-KIT/redis-operator internal/k8sutils/statefulset.go, redis-standalone.go
+  unsimulated: &redis-gaps [spec.hostPort, spec.hostNetwork, spec.sentinel.size,
+    spec.storage.volumeMount.volume.persistentVolumeClaim]
+  pods:
+  - &redis
+    kind: StatefulSet
+    replicas: 1
+    labels: {app: $metadata.name, redis_setup_type: standalone}
+    moreLabels: [$metadata.labels, {role: standalone}]
+    claims:
+    - {spec: $spec.storage.volumeClaimTemplate.spec}
+    - {when: [spec.storage.nodeConfVolume], spec: $spec.storage.nodeConfVolumeClaimTemplate.spec}
+    pod:
+      <<: *placement
+      serviceAccountName: $spec.serviceAccountName
+      initContainers: &redis-init
+      - {name: "init{metadata.name}", when: [spec.initContainer.enabled], resources: $spec.initContainer.resources}
+      containers:
+      - {name: $metadata.name, resources: $spec.kubernetesConfig.resources}
+      - &redis-exporter {name: redis-exporter, when: [spec.redisExporter.enabled], resources: $spec.redisExporter.resources}
+      - &redis-sidecars {each: spec.sidecars, name: $item.name, resources: $item.resources}
+
+- group: redis.redis.opstreelabs.in
+  kinds: [RedisReplication]
+  source: OT-CONTAINER-KIT/redis-operator internal/k8sutils/redis-replication.go
+  unsimulated: *redis-gaps
+  pods:
+  - <<: *redis
+    replicas: $spec.clusterSize | 1
+    labels: {app: $metadata.name, redis_setup_type: replication}
+    moreLabels: [$metadata.labels, {role: replication}]
+
+- group: redis.redis.opstreelabs.in
+  kinds: [RedisSentinel]
+  source: OT-CONTAINER-KIT/redis-operator internal/k8sutils/redis-sentinel.go
+  unsimulated: *redis-gaps
+  pods:
+  - <<: *redis
+    name: "{metadata.name}-sentinel"
+    replicas: $spec.clusterSize | 3
+    labels: {app: "{metadata.name}-sentinel", redis_setup_type: sentinel}
+    moreLabels: [$metadata.labels, {role: sentinel}]
+
+- group: redis.redis.opstreelabs.in
+  kinds: [RedisCluster]
+  source: OT-CONTAINER-KIT/redis-operator internal/k8sutils/redis-cluster.go
+  unsimulated: *redis-gaps
+  pods:
+  - <<: *redis
+    name: "{metadata.name}-leader"
+    replicas: $spec.redisLeader.replicas | $spec.clusterSize | 3
+    labels: {app: "{metadata.name}-leader", redis_setup_type: cluster}
+    moreLabels: [$metadata.labels, {role: leader}]
+    pod:
+      nodeSelector: $spec.redisLeader.nodeSelector
+      affinity: $spec.redisLeader.affinity
+      tolerations: $spec.redisLeader.tolerations
+      topologySpreadConstraints: $spec.redisLeader.topologySpreadConstraints
+      priorityClassName: $spec.priorityClassName
+      serviceAccountName: $spec.serviceAccountName
+      initContainers: *redis-init
+      containers:
+      - {name: "{metadata.name}-leader", resources: $spec.redisLeader.resources | $spec.kubernetesConfig.resources}
+      - *redis-exporter
+      - *redis-sidecars
+  - <<: *redis
+    name: "{metadata.name}-follower"
+    replicas: $spec.redisFollower.replicas | $spec.clusterSize | 3
+    labels: {app: "{metadata.name}-follower", redis_setup_type: cluster}
+    moreLabels: [$metadata.labels, {role: follower}]
+    pod:
+      nodeSelector: $spec.redisFollower.nodeSelector
+      affinity: $spec.redisFollower.affinity
+      tolerations: $spec.redisFollower.tolerations
+      topologySpreadConstraints: $spec.redisFollower.topologySpreadConstraints
+      priorityClassName: $spec.priorityClassName
+      serviceAccountName: $spec.serviceAccountName
+      initContainers: *redis-init
+      containers:
+      - {name: "{metadata.name}-follower", resources: $spec.redisFollower.resources | $spec.kubernetesConfig.resources}
+      - *redis-exporter
+      - *redis-sidecars
+
+- group: databases.spotahome.com
+  kinds: [RedisFailover]
+  source: spotahome/redis-operator operator/redisfailover/service/generator.go, api/redisfailover/v1/defaults.go
+  unsimulated: [spec.redis.hostNetwork, spec.sentinel.hostNetwork, spec.redis.replicas == 0, spec.sentinel.replicas == 0,
+    spec.bootstrapNode.allowSentinels]
+  pods:
+  - name: rfr-{metadata.name}
+    kind: StatefulSet
+    replicas: $spec.redis.replicas | 3
+    labels: {app.kubernetes.io/name: $metadata.name, app.kubernetes.io/component: redis, app.kubernetes.io/part-of: redis-failover}
+    moreLabels: [$metadata.labels]
+    claims: [{spec: $spec.redis.storage.persistentVolumeClaim.spec}]
+    template:
+      $merge:
+      - &failover-pod
+        each: spec.redis
+        spec:
+          <<: &item-placement
+            nodeSelector: $item.nodeSelector
+            affinity: $item.affinity
+            tolerations: $item.tolerations
+            topologySpreadConstraints: $item.topologySpreadConstraints
+            priorityClassName: $item.priorityClassName
+          serviceAccountName: $item.serviceAccountName
+          volumes: $item.extraVolumes
+          initContainers: $item.initContainers
+          containers: $item.extraContainers
+    pod:
+      containers:
+      - {name: redis, resources: $spec.redis.resources}
+      - &failover-exporter
+        each: spec.redis.exporter
+        when: [item.enabled]
+        name: redis-exporter
+        resources: {$first: [$item.resources, {requests: {cpu: 10m, memory: 50Mi}, limits: {cpu: "1", memory: 100Mi}}]}
+  - name: rfs-{metadata.name}
+    unless: [spec.bootstrapNode]
+    replicas: $spec.sentinel.replicas | 3
+    labels: {app.kubernetes.io/name: $metadata.name, app.kubernetes.io/component: sentinel, app.kubernetes.io/part-of: redis-failover}
+    moreLabels: [$metadata.labels]
+    template: {$merge: [{<<: *failover-pod, each: spec.sentinel}]}
+    pod:
+      initContainers: [{name: sentinel-config-copy, resources: {limits: {cpu: 10m, memory: 32Mi}}}]
+      containers:
+      - {name: sentinel, resources: $spec.sentinel.resources}
+      - {<<: *failover-exporter, each: spec.sentinel.exporter, name: sentinel-exporter}
+
+- group: dragonflydb.io
+  kinds: [Dragonfly]
+  source: dragonflydb/dragonfly-operator internal/resources/resources.go
+  pods:
+  - kind: StatefulSet
+    replicas: $spec.replicas | 0
+    labels: {app: $metadata.name, app.kubernetes.io/name: dragonfly}
+    moreLabels: [$spec.labels, $spec.podMetadata.labels, {app.kubernetes.io/part-of: dragonfly}]
+    claims: [{spec: $spec.snapshot.persistentVolumeClaimSpec}, {spec: $spec.tiering.persistentVolumeClaimSpec}]
+    pod:
+      <<: *placement
+      serviceAccountName: $spec.serviceAccountName
+      initContainers: $spec.initContainers
+      containers: [{name: dragonfly, resources: $spec.resources}, $spec.additionalContainers]
+      volumes:
+      - $spec.additionalVolumes
+      - when: [spec.snapshot.existingPersistentVolumeClaimName]
+        name: df
+        persistentVolumeClaim: {claimName: $spec.snapshot.existingPersistentVolumeClaimName}
+
+- group: minio.min.io
+  kinds: [Tenant]
+  source: minio/operator pkg/resources/statefulsets/minio-statefulset.go
+  unsimulated: [spec.kes, not spec.pools]
+  pods:
+  - each: spec.pools
+    name: "{metadata.name}-{item.name}"
+    kind: StatefulSet
+    replicas: $item.servers | 0
+    labels: {v1.min.io/tenant: $metadata.name, v1.min.io/pool: $item.name}
+    moreLabels: [$spec.poolsMetadata.labels, $item.labels]
+    claims:
+    - {$repeat: [$item.volumesPerServer | 1, {spec: $item.volumeClaimTemplate.spec}]}
+    - $spec.sideCars.volumeClaimTemplates
+    pod:
+      <<: *item-placement
+      priorityClassName: $spec.priorityClassName
+      runtimeClassName: $item.runtimeClassName
+      schedulerName: $scheduler.name
+      volumes: [$spec.sideCars.volumes, $spec.additionalVolumes]
+      initContainers: [{name: validate-arguments, resources: $spec.sideCars.resources}, $spec.initContainers]
+      containers:
+      - {name: minio, resources: $item.resources}
+      - {name: sidecar, resources: $spec.sideCars.resources}
+      - $spec.sideCars.containers
+
+- group: opentelemetry.io
+  kinds: [OpenTelemetryCollector]
+  source: open-telemetry/opentelemetry-operator apis/v1beta1, internal/manifests/collector
+  unsimulated: [spec.hostNetwork, spec.managementState == unmanaged]
+  pods:
+  - &collector
+    unless: [spec.mode == daemonset, spec.mode == statefulset, spec.mode == sidecar]
+    name: "{metadata.name}-collector"
+    minReplicas: $spec.autoscaler.minReplicas | $spec.minReplicas
+    moreLabels:
+    - $metadata.labels
+    - app.kubernetes.io/name: "{metadata.name}-collector"
+      app.kubernetes.io/instance: "{metadata.namespace}.{metadata.name}"
+      app.kubernetes.io/component: opentelemetry-collector
+      app.kubernetes.io/managed-by: opentelemetry-operator
+      app.kubernetes.io/part-of: opentelemetry
+    pod:
+      <<: *placement
+      serviceAccountName: $spec.serviceAccount
+      securityContext: $spec.podSecurityContext
+      hostPID: $spec.hostPID
+      volumes: $spec.volumes
+      initContainers: $spec.initContainers
+      containers:
+      - name: otc-container
+        resources: $spec.resources
+        securityContext: $spec.securityContext
+        ports:
+        - {each: spec.ports, when: [item.hostPort], containerPort: $item.port, hostPort: $item.hostPort, protocol: $item.protocol}
+      - $spec.additionalContainers
+    update:
+    - {type: Recreate, when: [spec.deploymentUpdateStrategy.type == Recreate]}
+    - type: RollingUpdate
+      maxSurge: $spec.deploymentUpdateStrategy.rollingUpdate.maxSurge | 25%
+      maxUnavailable: $spec.deploymentUpdateStrategy.rollingUpdate.maxUnavailable | 25%
+  - {<<: *collector, unless: [], when: [spec.mode == daemonset], kind: DaemonSet}
+  - {<<: *collector, unless: [], when: [spec.mode == statefulset], kind: StatefulSet, claims: [$spec.volumeClaimTemplates]}
+  - when: [spec.mode == sidecar, spec.resources]
+    replicas: 0
+    pod: {containers: [{name: otc-container}]}
+    gaps: [{name: the sidecar that it adds to other pods}]
+  - each: spec.targetAllocator
+    when: [item.enabled]
+    name: "{metadata.name}-targetallocator"
+    replicas: $item.replicas | 1
+    labels: {app.kubernetes.io/name: "{metadata.name}-targetallocator", app.kubernetes.io/component: opentelemetry-targetallocator}
+    pod: {<<: *item-placement, serviceAccountName: $item.serviceAccount, containers: [{name: ta-container, resources: $item.resources}]}
+
+- group: grafana.integreatly.org
+  kinds: [Grafana]
+  source: grafana/grafana-operator controllers/reconcilers/grafana/deployment_reconciler.go, pvc_reconciler.go
+  unsimulated: [spec.suspend, spec.deployment.spec.template.spec.hostNetwork]
+  pods:
+  - &grafana
+    unless: [spec.external, spec.persistentVolumeClaim]
+    name: "{metadata.name}-deployment"
+    replicas: $spec.deployment.spec.replicas | 1
+    moreLabels: [{app: $metadata.name}]
+    template:
+      $merge:
+      - spec: {containers: [{name: grafana, resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: 1Gi}}}]}
+      - $spec.deployment.spec.template
+    update:
+    - {type: Recreate, when: [spec.deployment.spec.strategy.type == Recreate]}
+    - type: RollingUpdate
+      maxSurge: $spec.deployment.spec.strategy.rollingUpdate.maxSurge | 25%
+      maxUnavailable: $spec.deployment.spec.strategy.rollingUpdate.maxUnavailable | 25%
+  - <<: *grafana  # a claim template stands in for the claim that the operator creates
+    when: [spec.persistentVolumeClaim]
+    unless: [spec.external]
+    kind: StatefulSet
+    claims:
+    - each: spec.deployment.spec.template.spec.volumes
+      when: [item.persistentVolumeClaim]
+      metadata: {name: $item.name}
+      spec: $spec.persistentVolumeClaim.spec
+    gaps:
+    - {when: [spec.deployment.spec.replicas], unless: [spec.deployment.spec.replicas == 1], name: a claim that replicas share}
+    - each: spec.deployment.spec.template.spec.volumes
+      when: [item.persistentVolumeClaim]
+      unless: [item.name == grafana-data]
+      name: the volume {item.name}
+
+- group: operator.victoriametrics.com
+  kinds: [VMSingle]
+  source: &victoria VictoriaMetrics/operator internal/config/config.go, internal/controller/operator/factory
+  unsimulated: [spec.ingestOnlyMode == false]
+  pods:
+  - &vmsingle
+    each: spec
+    name: vmsingle-{metadata.name}
+    kind: StatefulSet  # a Deployment that is recreated, with one claim
+    replicas: $item.replicaCount | 1
+    labels: {app.kubernetes.io/name: vmsingle, app.kubernetes.io/instance: $metadata.name}
+    moreLabels: [$item.podMetadata.labels, {app.kubernetes.io/component: monitoring, managed-by: vm-operator}]
+    claims: [{spec: $item.storage}]
+    gaps:
+    - {when: [item.hostNetwork], name: hostNetwork}
+    - {when: [item.vmBackup], name: vmBackup}
+    - {when: [item.hpa], name: hpa}
+    - {when: [item.vpa], name: vpa}
+    - {when: [item.paused], name: paused}
+    - {when: [spec.useLegacyNaming], name: useLegacyNaming}
+    pod: &victoria-pod
+      <<: *item-placement
+      schedulerName: $item.schedulerName
+      runtimeClassName: $item.runtimeClassName
+      serviceAccountName: $spec.serviceAccountName
+      volumes: $item.volumes
+      initContainers: $item.initContainers
+      containers:
+      - name: vmsingle
+        resources:
+          $merge:
+          - &victoria-cpu
+            unless: [item.resources.requests.cpu, item.resources.limits.cpu, item.useDefaultResources == false]
+            requests: {cpu: 150m}
+            limits: {cpu: 1200m}
+          - &victoria-memory
+            unless: [item.resources.requests.memory, item.resources.limits.memory, item.useDefaultResources == false]
+            requests: {memory: 500Mi}
+            limits: {memory: 1500Mi}
+          - $item.resources
+      - $item.containers
+
+- group: operator.victoriametrics.com
+  kinds: [VMAlert]
+  source: *victoria
+  pods:
+  - &vmalert
+    <<: *vmsingle
+    name: vmalert-{metadata.name}
+    kind: Deployment
+    labels: {app.kubernetes.io/name: vmalert, app.kubernetes.io/instance: $metadata.name}
+    claims: []
+    update:
+    - {type: Recreate, when: [item.updateStrategy == Recreate]}
+    - {type: RollingUpdate, maxSurge: $item.rollingUpdate.maxSurge | 25%, maxUnavailable: $item.rollingUpdate.maxUnavailable | 25%}
+    pod:
+      <<: *victoria-pod
+      containers:
+      - name: vmalert
+        resources:
+          $merge:
+          - {<<: *victoria-cpu, requests: {cpu: 50m}, limits: {cpu: 200m}}
+          - {<<: *victoria-memory, requests: {memory: 200Mi}, limits: {memory: 500Mi}}
+          - $item.resources
+      - &victoria-reloader
+        name: config-reloader
+        resources:
+          $merge:
+          - unless: [item.configReloaderResources.limits.cpu, item.useDefaultResources == false]
+            requests: {cpu: 10m}
+          - unless: [item.configReloaderResources.limits.memory, item.useDefaultResources == false]
+            requests: {memory: 25Mi}
+          - $item.configReloaderResources
+      - $item.containers
+
+- group: operator.victoriametrics.com
+  kinds: [VMAgent]
+  source: *victoria
+  pods:
+  - &vmagent
+    <<: *vmalert
+    unless: [spec.statefulMode, spec.daemonSetMode]
+    name: vmagent-{metadata.name}
+    perReplica: {$max: [$spec.shardCount, 1]}
+    labels: {app.kubernetes.io/name: vmagent, app.kubernetes.io/instance: $metadata.name}
+    pod:
+      <<: *victoria-pod
+      containers:
+      - name: vmagent
+        resources:
+          $merge:
+          - {<<: *victoria-cpu, requests: {cpu: 50m}, limits: {cpu: 200m}}
+          - {<<: *victoria-memory, requests: {memory: 200Mi}, limits: {memory: 500Mi}}
+          - $item.resources
+      - {<<: *victoria-reloader, unless: [spec.ingestOnlyMode]}
+      - $item.containers
+  - <<: *vmagent
+    when: [spec.statefulMode]
+    unless: [spec.daemonSetMode]
+    kind: StatefulSet
+    claims: [{unless: [item.statefulStorage.emptyDir], spec: $item.statefulStorage.volumeClaimTemplate.spec}, $item.claimTemplates]
+  - {<<: *vmagent, when: [spec.daemonSetMode], unless: [], kind: DaemonSet}
+
+- group: operator.victoriametrics.com
+  kinds: [VMAuth]
+  source: *victoria
+  pods:
+  - <<: *vmalert
+    name: vmauth-{metadata.name}
+    labels: {app.kubernetes.io/name: vmauth, app.kubernetes.io/instance: $metadata.name}
+    pod:
+      <<: *victoria-pod
+      containers:
+      - name: vmauth
+        resources:
+          $merge:
+          - {<<: *victoria-cpu, requests: {cpu: 50m}, limits: {cpu: 200m}}
+          - {<<: *victoria-memory, requests: {memory: 100Mi}, limits: {memory: 300Mi}}
+          - $item.resources
+      - *victoria-reloader
+      - $item.containers
+
+- group: operator.victoriametrics.com
+  kinds: [VMAlertmanager]
+  source: *victoria
+  pods:
+  - &vmalertmanager
+    <<: *vmsingle
+    name: vmalertmanager-{metadata.name}
+    labels: {app.kubernetes.io/name: vmalertmanager, app.kubernetes.io/instance: $metadata.name}
+    claims: [{unless: [item.storage.emptyDir], spec: $item.storage.volumeClaimTemplate.spec}, $item.claimTemplates]
+    pod:
+      <<: *victoria-pod
+      containers:
+      - name: alertmanager
+        resources:
+          $merge:
+          - {<<: *victoria-cpu, requests: {cpu: 30m}, limits: {cpu: 100m}}
+          - {<<: *victoria-memory, requests: {memory: 56Mi}, limits: {memory: 256Mi}}
+          - $item.resources
+      - *victoria-reloader
+      - $item.containers
+
+- group: operator.victoriametrics.com
+  kinds: [VMCluster]
+  source: *victoria
+  unsimulated: [spec.paused, spec.requestsLoadBalancer.enabled]
+  pods:
+  - <<: *vmalertmanager
+    each: spec.vmstorage
+    name: vmstorage-{metadata.name}
+    labels: {app.kubernetes.io/name: vmstorage, app.kubernetes.io/instance: $metadata.name}
+    pod:
+      <<: *victoria-pod
+      containers:
+      - name: vmstorage
+        resources:
+          $merge:
+          - {<<: *victoria-cpu, requests: {cpu: 250m}, limits: {cpu: "1"}}
+          - {<<: *victoria-memory, requests: {memory: 500Mi}, limits: {memory: 1500Mi}}
+          - $item.resources
+      - $item.containers
+  - <<: *vmalertmanager
+    each: spec.vmselect
+    name: vmselect-{metadata.name}
+    labels: {app.kubernetes.io/name: vmselect, app.kubernetes.io/instance: $metadata.name}
+    pod:
+      <<: *victoria-pod
+      containers:
+      - name: vmselect
+        resources:
+          $merge:
+          - {<<: *victoria-cpu, requests: {cpu: 100m}, limits: {cpu: 500m}}
+          - {<<: *victoria-memory, requests: {memory: 500Mi}, limits: {memory: 1000Mi}}
+          - $item.resources
+      - $item.containers
+  - <<: *vmalert
+    each: spec.vminsert
+    name: vminsert-{metadata.name}
+    labels: {app.kubernetes.io/name: vminsert, app.kubernetes.io/instance: $metadata.name}
+    pod:
+      <<: *victoria-pod
+      containers:
+      - name: vminsert
+        resources:
+          $merge:
+          - {<<: *victoria-cpu, requests: {cpu: 150m}, limits: {cpu: 500m}}
+          - {<<: *victoria-memory, requests: {memory: 200Mi}, limits: {memory: 500Mi}}
+          - $item.resources
+      - $item.containers
+
+- group: k8s.keycloak.org
+  kinds: [Keycloak]
+  source: keycloak/keycloak operator KeycloakDeploymentDependentResource.java, Utils.java
+  unsimulated: [spec.unsupported.podTemplate.spec.containers.resources, spec.unsupported.podTemplate.spec.hostNetwork]
+  pods:
+  - kind: StatefulSet
+    replicas: $spec.instances | 1
+    labels: {app: keycloak, app.kubernetes.io/instance: $metadata.name}
+    moreLabels: [{app.kubernetes.io/managed-by: keycloak-operator, app.kubernetes.io/component: server}]
+    template: $spec.unsupported.podTemplate
+    pod:
+      affinity: $spec.scheduling.affinity
+      tolerations: $spec.scheduling.tolerations
+      topologySpreadConstraints: $spec.scheduling.topologySpreadConstraints
+      priorityClassName: $spec.scheduling.priorityClassName
+      containers: [{name: keycloak, resources: {$merge: [{requests: {memory: 1700Mi}, limits: {memory: 2Gi}}, $spec.resources]}}]
+
+- group: sparkoperator.k8s.io
+  kinds: [SparkApplication]
+  source: kubeflow/spark-operator api/v1beta2/defaults.go, internal/scheduler/yunikorn/resourceusage, internal/webhook
+  unsimulated:
+  - metadata.labels[kueue.x-k8s.io/queue-name]
+  - spec.batchScheduler
+  - spec.mode == client
+  - spec.driver.hostNetwork
+  - spec.executor.hostNetwork
+  - spec.sparkConf[spark.kubernetes.node.selector.*]
+  - spec.sparkConf[spark.kubernetes.scheduler.name]
+  - spec.sparkConf[spark.kubernetes.memoryOverheadFactor]
+  - spec.sparkConf[spark.dynamicAllocation.initialExecutors]
+  - spec.sparkConf[spark.dynamicAllocation.minExecutors]
+  - spec.sparkConf[spark.memory.offHeap.size]
+  - spec.sparkConf[spark.executor.pyspark.memory]
+  - spec.sparkConf[spark.driver.resource.*]
+  - spec.sparkConf[spark.driver.memoryOverheadFactor]
+  - spec.sparkConf[spark.driver.minMemoryOverhead]
+  - spec.sparkConf[spark.kubernetes.driver.node.selector.*]
+  - spec.sparkConf[spark.kubernetes.driver.volumes.*]
+  - spec.sparkConf[spark.kubernetes.driver.podTemplateFile]
+  - spec.sparkConf[spark.kubernetes.driver.scheduler.name]
+  - spec.sparkConf[spark.executor.resource.*]
+  - spec.sparkConf[spark.executor.memoryOverheadFactor]
+  - spec.sparkConf[spark.executor.minMemoryOverhead]
+  - spec.sparkConf[spark.kubernetes.executor.node.selector.*]
+  - spec.sparkConf[spark.kubernetes.executor.volumes.*]
+  - spec.sparkConf[spark.kubernetes.executor.podTemplateFile]
+  - spec.sparkConf[spark.kubernetes.executor.scheduler.name]
+  pods:
+  - &spark-driver
+    unless: [spec.suspend]
+    name: "{metadata.name}-driver"
+    kind: Job
+    replicas: 1
+    labels: {sparkoperator.k8s.io/app-name: $metadata.name, spark-role: driver}
+    moreLabels: [$metadata.labels, $spec.driver.labels]
+    update: [{type: Unknown}]
+    gaps:
+    - &spark-gpu {each: spec.driver.gpu, unless: [item.name == nvidia.com/gpu], name: "the GPU {item.name}"}
+    - {<<: *spark-gpu, each: spec.executor.gpu}
+    template:
+      $merge:
+      - $spec.driver.template
+      - &spark-pod
+        each: spec.driver
+        spec:
+          nodeSelector: {$merge: [$spec.nodeSelector, $item.nodeSelector]}
+          affinity: $item.affinity
+          tolerations: $item.tolerations
+          priorityClassName: $item.priorityClassName
+          schedulerName: $item.schedulerName
+          serviceAccountName: $item.serviceAccount
+          securityContext: $item.podSecurityContext
+          initContainers: $item.initContainers
+          containers: $item.sidecars
+          volumes: [{when: [item.volumeMounts], $repeat: [1, $spec.volumes]}]
+      - spec:
+          containers:
+          - name: spark-kubernetes-driver
+            securityContext: $spec.driver.securityContext
+            resources:
+              requests:
+                cpu: >-
+                  $spec.driver.coreRequest | $spec.sparkConf[spark.kubernetes.driver.request.cores]
+                  | $spec.driver.cores | $spec.sparkConf[spark.driver.cores] | 1
+                memory: &driver-memory
+                  $product:
+                  - 1Mi
+                  - $sum:
+                    - &driver-heap
+                      $mebibytes: ["$spec.driver.memory | $spec.sparkConf[spark.driver.memory] | 1g"]
+                    - $first:
+                      - $mebibytes: ["$spec.driver.memoryOverhead | $spec.sparkConf[spark.driver.memoryOverhead]"]
+                      - $max:
+                        - 384
+                        - $product:
+                          - *driver-heap
+                          - &spark-overhead
+                            $first:
+                            - $spec.memoryOverheadFactor
+                            - {unless: [spec.type == Python, spec.type == R], $first: ["0.1"]}
+                            - "0.4"
+              limits:
+                cpu: $spec.driver.coreLimit | $spec.sparkConf[spark.kubernetes.driver.limit.cores]
+                memory:
+                  $first: [{when: [spec.driver.memoryLimit], $product: [1Mi, {$mebibytes: [$spec.driver.memoryLimit]}]}, *driver-memory]
+                nvidia.com/gpu: {$first: [{when: [spec.driver.gpu.name == nvidia.com/gpu], $first: [$spec.driver.gpu.quantity]}]}
+  - <<: *spark-driver
+    name: "{metadata.name}-exec"
+    replicas:
+      $max:
+      - $spec.executor.instances | $spec.sparkConf[spark.executor.instances] | 1
+      - {when: [spec.dynamicAllocation.enabled], $max: [$spec.dynamicAllocation.initialExecutors, $spec.dynamicAllocation.minExecutors]}
+    labels: {sparkoperator.k8s.io/app-name: $metadata.name, spark-role: executor}
+    moreLabels: [$metadata.labels, $spec.executor.labels]
+    template:
+      $merge:
+      - $spec.executor.template
+      - {<<: *spark-pod, each: spec.executor}
+      - spec:
+          containers:
+          - name: spark-kubernetes-executor
+            securityContext: $spec.executor.securityContext
+            resources:
+              requests:
+                cpu: >-
+                  $spec.executor.coreRequest | $spec.sparkConf[spark.kubernetes.executor.request.cores]
+                  | $spec.executor.cores | $spec.sparkConf[spark.executor.cores] | 1
+                memory: &executor-memory
+                  $product:
+                  - 1Mi
+                  - $sum:
+                    - &executor-heap
+                      $mebibytes: ["$spec.executor.memory | $spec.sparkConf[spark.executor.memory] | 1g"]
+                    - $first:
+                      - $mebibytes: ["$spec.executor.memoryOverhead | $spec.sparkConf[spark.executor.memoryOverhead]"]
+                      - $max:
+                        - 384
+                        - $product:
+                          - *executor-heap
+                          - *spark-overhead
+              limits:
+                cpu: $spec.executor.coreLimit | $spec.sparkConf[spark.kubernetes.executor.limit.cores]
+                memory:
+                  $first: [{when: [spec.executor.memoryLimit], $product: [1Mi, {$mebibytes: [$spec.executor.memoryLimit]}]}, *executor-memory]
+                nvidia.com/gpu: {$first: [{when: [spec.executor.gpu.name == nvidia.com/gpu], $first: [$spec.executor.gpu.quantity]}]}
+
+- group: flink.apache.org
+  kinds: [FlinkDeployment]
+  source: apache/flink-kubernetes-operator FlinkConfigBuilder.java, ResourceConfigUtils.java
+  unsimulated:
+  - not spec.jobManager
+  - not spec.taskManager
+  - spec.flinkConfiguration.kubernetes
+  - spec.flinkConfiguration[kubernetes.jobmanager.*]
+  - spec.flinkConfiguration[kubernetes.taskmanager.*]
+  - spec.flinkConfiguration[kubernetes.pod-template*]
+  - spec.flinkConfiguration[kubernetes.hostnetwork.enabled]
+  - spec.flinkConfiguration[external-resource*]
+  - spec.flinkConfiguration[slotmanager*]
+  - spec.flinkConfiguration[pipeline.jobvertex-parallelism-overrides]
+  pods:
+  - &flink
+    each: spec.jobManager
+    unless: [spec.job.state == suspended]
+    replicas: $item.replicas | 1
+    labels: {app: $metadata.name, component: jobmanager}
+    update: [{type: Unknown}]
+    gaps:
+    - {unless: [item.resource.memory, item.resources.requests.memory], name: memory that is set in flinkConfiguration}
+    - {unless: [item.resource.cpu, item.resources.requests.cpu], name: CPU that the resource does not set}
+    template:
+      $merge:
+      - $spec.podTemplate
+      - $item.podTemplate
+      - spec:
+          serviceAccountName: $spec.serviceAccount
+          containers:
+          - name: flink-main-container
+            resources:
+              requests: &flink-requests
+                cpu: $item.resources.requests.cpu | $item.resource.cpu
+                memory: {$product: [{$mebibytes: [$item.resources.requests.memory | $item.resource.memory | 0m]}, 1Mi]}
+                ephemeral-storage: $item.resources.requests.ephemeral-storage | $item.resource.ephemeralStorage
+              limits:
+                <<: *flink-requests
+                cpu: $item.resources.limits.cpu | $item.resources.requests.cpu | $item.resource.cpu
+                memory:
+                  $product:
+                  - $mebibytes: [$item.resources.limits.memory | $item.resources.requests.memory | $item.resource.memory | 0m]
+                  - 1Mi
+                nvidia.com/gpu: $item.resources.limits[nvidia.com/gpu]
+  - <<: *flink
+    each: spec.taskManager
+    name: "{metadata.name}-taskmanager"
+    labels: {app: $metadata.name, component: taskmanager}
+    replicas:
+      $first:
+      - {when: [spec.job], $first: [$item.replicas]}
+      - when: [spec.job]
+        $divide:
+        - $spec.job.parallelism | $spec.flinkConfiguration[parallelism.default] | $spec.flinkConfiguration.parallelism.default | 1
+        - $spec.flinkConfiguration[taskmanager.numberOfTaskSlots] | $spec.flinkConfiguration.taskmanager.numberOfTaskSlots | 1
+      - {when: [spec.mode == standalone], $first: [$item.replicas, 1]}
+      - 0  # a native session starts them when it gets a job
+
 # These kinds have fields that look like those of pods, but ask for none.
 - {group: kafka.strimzi.io, kinds: [KafkaTopic, KafkaConnector, KafkaUser], pods: []}
 - {group: postgresql.cnpg.io, kinds: [ImageCatalog, ClusterImageCatalog], pods: []}

@@ -3,11 +3,14 @@
 import json
 
 import pytest
+import yaml
 
 from scheduler.engine.analysis.what_if.analysis import Analysis
 from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.errors import Invalid
+from scheduler.engine.operators.demand import read_demand
 from scheduler.engine.operators.table import parse_table, set_added_operators
+from scheduler.engine.values import quantity
 from scheduler.manifests.custom_resources import reduce_custom_resource
 from scheduler.manifests.redaction import note_missing_values
 from scheduler.manifests.release import read_release
@@ -237,6 +240,180 @@ def test_pod_security_is_judged_only_where_the_pod_is_known(secured, verdict):
     assert ask(objects, "apply", [THREE_PODS[secured](1)]).verdict == verdict
 
 
+def parse_resource(kind, spec):
+    name, _, group = kind.partition(".")
+    return resource(f"{group}/v1", name, **yaml.safe_load(f"{{{spec}}}"))
+
+
+def measure_group(group):
+    """Return the group's pods, the millicores and MiB that the containers of each request, and its claims."""
+    resources = [container.get("resources", {}) for container in group.template["spec"]["containers"]]
+    amounts = [found.get("limits", {}) | found.get("requests", {}) for found in resources]
+    cpu, memory = (sum(quantity.parse(str(found.get(name, 0))) for found in amounts) for name in ("cpu", "memory"))
+    return group.replicas, cpu * 1000, memory // 2**20, len(group.claims)
+
+
+CPU, CLAIM = "resources: {requests: {cpu: 1}}", "{accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}"
+RABBITMQ, SPARK, ZALANDO = (
+    "RabbitmqCluster.rabbitmq.com",
+    "SparkApplication.sparkoperator.k8s.io",
+    "postgresql.acid.zalan.do",
+)
+XTRADB, FLINK = "PerconaXtraDBCluster.pxc.percona.com", "FlinkDeployment.flink.apache.org"
+REDIS, VICTORIA = "redis.redis.opstreelabs.in", "operator.victoriametrics.com"
+OVERRIDE = "{spec: {template: {spec: {containers: [{name: %s, resources: {requests: {cpu: 200m}}}]}}}}"
+SAMPLES = [
+    (RABBITMQ, "replicas: 3", [(3, 1000, 2048, 1)]),
+    (RABBITMQ, f"persistence: {{storage: 0}}, override: {{statefulSet: {OVERRIDE % 'rabbitmq'}}}", [(1, 200, 2048, 0)]),
+    (
+        ZALANDO,
+        "numberOfInstances: 2, volume: {size: 1Gi}, sidecars: [{name: a}], connectionPooler: {mode: session}",
+        [(2, 200, 200, 1), (2, 500, 100, 0)],
+    ),
+    (
+        "PostgresCluster.postgres-operator.crunchydata.com",
+        f"instances: [{{replicas: 2, {CPU}, dataVolumeClaimSpec: {CLAIM}}}], proxy: {{pgBouncer: {{{CPU}}}}}",
+        [(2, 1000, 0, 1), (1, 1005, 16, 0)],
+    ),
+    (
+        "MongoDBCommunity.mongodbcommunity.mongodb.com",
+        "members: 2, arbiters: 1",
+        [(2, 1000, 762, 2), (1, 1000, 762, 2)],
+    ),
+    (
+        "MongoDBCommunity.mongodbcommunity.mongodb.com",
+        f"members: 3, statefulSet: {OVERRIDE % 'mongod'}",
+        [(3, 700, 858, 2)],
+    ),
+    (
+        XTRADB,
+        f"pxc: {{size: 3}}, haproxy: {{enabled: true, size: 2}}, logcollector: {{enabled: true, {CPU}}}",
+        [(3, 2000, 0, 0), (2, 0, 0, 0)],
+    ),
+    (
+        "PerconaServerMongoDB.psmdb.percona.com",
+        f"replsets: [{{name: a, size: 3, {CPU}}}], "
+        f"sharding: {{enabled: true, configsvrReplSet: {{size: 3}}, mongos: {{size: 2}}}}",
+        [(3, 1000, 0, 0), (3, 0, 0, 0), (2, 0, 0, 0)],
+    ),
+    (
+        "MariaDB.k8s.mariadb.com",
+        f"replicas: 3, storage: {{size: 1Gi}}, galera: {{enabled: true, agent: {{{CPU}}}}}",
+        [(3, 1000, 0, 2)],
+    ),
+    (
+        "InnoDBCluster.mysql.oracle.com",
+        f"instances: 3, podSpec: {{containers: [{{name: mysql, {CPU}}}]}}",
+        [(3, 1000, 0, 1), (1, 0, 0, 0)],
+    ),
+    ("CassandraDatacenter.cassandra.datastax.com", f"size: 3, {CPU}", [(3, 1100, 61, 0)]),
+    (f"Redis.{REDIS}", f"redisExporter: {{enabled: true, {CPU}}}", [(1, 1000, 0, 0)]),
+    (
+        f"RedisReplication.{REDIS}",
+        f"clusterSize: 2, storage: {{volumeClaimTemplate: {{spec: {CLAIM}}}}}",
+        [(2, 0, 0, 1)],
+    ),
+    (f"RedisSentinel.{REDIS}", f"kubernetesConfig: {{{CPU}}}", [(3, 1000, 0, 0)]),
+    (
+        f"RedisCluster.{REDIS}",
+        f"clusterSize: 3, redisFollower: {{replicas: 6, {CPU}}}",
+        [(3, 0, 0, 0), (6, 1000, 0, 0)],
+    ),
+    (
+        "RedisFailover.databases.spotahome.com",
+        "redis: {replicas: 2, exporter: {enabled: true}}",
+        [(2, 10, 50, 0), (3, 0, 0, 0)],
+    ),
+    (
+        "Dragonfly.dragonflydb.io",
+        f"replicas: 2, {CPU}, snapshot: {{persistentVolumeClaimSpec: {CLAIM}}}",
+        [(2, 1000, 0, 1)],
+    ),
+    (
+        "Tenant.minio.min.io",
+        f"pools: [{{name: a, servers: 4, volumesPerServer: 2, {CPU}, volumeClaimTemplate: {{spec: {CLAIM}}}}}]",
+        [(4, 1000, 0, 2)],
+    ),
+    (
+        "OpenTelemetryCollector.opentelemetry.io",
+        f"autoscaler: {{minReplicas: 2}}, {CPU}, targetAllocator: {{enabled: true}}",
+        [(2, 1000, 0, 0), (1, 0, 0, 0)],
+    ),
+    ("Grafana.grafana.integreatly.org", f"deployment: {OVERRIDE % 'grafana'}", [(1, 200, 256, 0)]),
+    (f"VMSingle.{VICTORIA}", "resources: {limits: {cpu: 2}}", [(1, 2000, 500, 0)]),
+    (f"VMAgent.{VICTORIA}", "replicaCount: 2, shardCount: 3", [(6, 60, 225, 0)]),
+    (f"VMAlert.{VICTORIA}", "useDefaultResources: false", [(1, 0, 0, 0)]),
+    (f"VMAuth.{VICTORIA}", "replicaCount: 2", [(2, 60, 125, 0)]),
+    (f"VMAlertmanager.{VICTORIA}", "replicaCount: 3", [(3, 40, 81, 0)]),
+    (
+        f"VMCluster.{VICTORIA}",
+        "vmstorage: {replicaCount: 2}, vminsert: {replicaCount: 1}",
+        [(2, 250, 500, 0), (1, 150, 200, 0)],
+    ),
+    ("Keycloak.k8s.keycloak.org", f"instances: 2, {CPU}", [(2, 1000, 1700, 0)]),
+    (
+        SPARK,
+        "type: Scala, driver: {memory: 512m}, executor: {instances: 2, cores: 2, memory: 8g}",
+        [(1, 1000, 896, 0), (2, 2000, 9011, 0)],
+    ),
+    (
+        SPARK,
+        "type: Python, driver: {coreRequest: 500m, memoryOverhead: 1g}, sparkConf: {spark.executor.memory: 2g}",
+        [(1, 500, 2048, 0), (1, 1000, 2867, 0)],
+    ),
+    (
+        FLINK,
+        "jobManager: &a {resource: {cpu: 0.5, memory: 2048m}}, taskManager: *a, job: {parallelism: 5}, "
+        "flinkConfiguration: {taskmanager.numberOfTaskSlots: '2'}",
+        [(1, 500, 2048, 0), (3, 500, 2048, 0)],
+    ),
+]
+
+
+@pytest.mark.parametrize(("kind", "spec", "groups"), SAMPLES, ids=[sample[0].partition(".")[0] for sample in SAMPLES])
+def test_an_entry_gives_the_operators_pods_and_requests(kind, spec, groups):
+    manifest = parse_resource(kind, spec)
+    for demand in (read_demand(manifest), read_demand(stored(manifest))):
+        assert (list(map(measure_group, demand.groups)), demand.gaps) == (groups, [])
+
+
+@pytest.mark.parametrize(
+    ("kind", "spec", "verdict"),
+    [
+        (XTRADB, "pxc: {size: 3}", "ok"),
+        (XTRADB, "pxc: {size: 5}", "fails"),  # one on each node
+        (XTRADB, "pxc: {size: 5, affinity: {antiAffinityTopologyKey: none}}", "ok"),
+        (XTRADB, "pxc: {size: 1}", "unknown"),
+        (XTRADB, "pause: false", "unknown"),
+        (SPARK, "executor: {instances: 2, cores: 3}", "ok"),
+        (SPARK, "executor: {instances: 4, cores: 3}", "fails"),
+        (SPARK, "executor: {gpu: {name: nvidia.com/gpu, quantity: 1}}", "fails"),
+        (SPARK, "executor: {memory: plenty}", "unknown"),
+        (SPARK, "memoryOverheadFactor: half", "unknown"),
+        (SPARK, "sparkConf: {spark.kubernetes.node.selector.pool: batch}", "unknown"),
+    ],
+)
+def test_an_entry_applies_the_operators_placement_and_doubts_other_settings(kind, spec, verdict):
+    assert ask(zoned_nodes(), "apply", [parse_resource(kind, spec)]).verdict == verdict
+
+
+def test_a_key_that_is_matched_by_its_prefix_is_stored_without_its_value():
+    reduced = stored(parse_resource(SPARK, "sparkConf: {spark.kubernetes.driver.volumes.a: hunter2, token: hunter2}"))
+    assert reduced["spec"]["sparkConf"] == {"spark.kubernetes.driver.volumes.a": True}
+
+
+@pytest.mark.parametrize(("cpu", "verdict"), [(4, "ok"), (5, "fails")])
+def test_a_workload_without_an_owner_is_found_by_its_name_and_labels(cpu, verdict):
+    old, new = (
+        parse_resource(ZALANDO, f"numberOfInstances: 3, volume: {{size: 1Gi}}, resources: {requests(n)}")
+        for n in (3, cpu)
+    )
+    stateful_set = workload("StatefulSet", "web", 3, 3)
+    stateful_set["spec"]["template"]["metadata"]["labels"] |= {"application": "spilo", "cluster-name": "web"}
+    objects = [*zoned_nodes(), stored(old), *running(stateful_set, "a1", "b1", "c1")]
+    assert ask(objects, "apply", [new]).verdict == verdict
+
+
 def test_a_users_entry_sizes_a_kind():
     entry = b"""
     - group: example.com
@@ -257,6 +434,7 @@ def test_a_users_entry_sizes_a_kind():
         ("{}", "Expected `array`"),
         ("[", "expected"),
         ("[{group: a.io}]", "kinds"),
+        ("[{group: a.io, kinds: [A], pods: [{template: {$join: [$spec.a]}}]}]", "must be one of"),
         ("[{group: a.io, kinds: [A], pods: [{replica: 1}]}]", r"\[0\].pods\[0\].*replica"),
         ("[{group: a.io, kinds: [A], pods: [{replicas: 1}]}]", "needs `template`"),
         ("[{group: a.io, kinds: [A], pods: [{template: $template}]}]", "is not a path"),
