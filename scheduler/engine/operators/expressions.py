@@ -12,7 +12,7 @@ from scheduler.engine.operators.functions import FUNCTIONS
 from scheduler.engine.values.integers import parse_whole_number
 
 _SEGMENT = re.compile(r"\[([^\]]+)\]|([\w-]+)")
-_PATH = re.compile(r"(spec|metadata|kind|scheduler|item|related)(\.[\w-]+|\[[^\]]+\])*")
+_PATH = re.compile(r"(spec|metadata|kind|scheduler|item|outer|related)(\.[\w-]+|\[[^\]]+\])*")
 _PLACEHOLDER = re.compile(r"\{([^{}]*)\}")
 _CONTROLS = ("each", "when", "unless")
 
@@ -56,34 +56,41 @@ def is_true(condition: str, scope: Mapping[str, Any]) -> bool:
     path, is_comparison, expected = (part.strip() for part in condition.partition("=="))
     values = _select(scope, parse_path(path))
     if is_comparison:
+        expected = str(render(expected, scope)) if expected.startswith("$") else expected
         return any(str(value).lower() == expected.lower() for value in values)
     return any(value not in (False, "", []) for value in values)
 
 
-def list_fields(entry: Any, item: tuple[str, ...] = ()) -> Iterator[Field]:
-    """Yield the fields that an entry reads. `item` is the path of the enclosing `each`. Raises Invalid."""
+def list_fields(entry: Any, item: tuple[str, ...] = (), outer: tuple[str, ...] = ()) -> Iterator[Field]:
+    """Yield the fields that an entry reads. Raises Invalid.
+
+    `item` is the path of the enclosing `each`, and `outer` that of the one around it.
+    """
 
     def resolve(text: str) -> tuple[str, ...]:
         path = parse_path(text.strip())
-        return (*item, *path[1:]) if path[0] == "item" else path
+        return (*{"item": item, "outer": outer}.get(path[0], path[:1]), *path[1:])
 
     if isinstance(entry, dict):
         if not isinstance(each := entry.get("each", ""), str):
             raise Invalid("`each` must be a path")
         if each:
-            item = resolve(each)
+            item, outer = resolve(each), item
             yield Field(item, True)
         for conditions in (entry.get("when", []), entry.get("unless", [])):
             if not isinstance(conditions, list):
                 raise Invalid("`when` and `unless` must be lists of conditions")
-            yield from (Field(resolve(str(text).removeprefix("not ").partition("==")[0]), True) for text in conditions)
+            for condition in conditions:
+                tested, _, expected = (part.strip() for part in str(condition).removeprefix("not ").partition("=="))
+                yield Field(resolve(tested), True)
+                yield from list_fields(expected, item, outer) if expected.startswith("$") else ()
         for key, arguments in entry.items():
             if str(key).startswith("$") and not (key in FUNCTIONS and isinstance(arguments, list)):
                 raise Invalid(f"`{key[:100]}` must be one of {', '.join(FUNCTIONS)}, with a list of arguments")
         entry = [value for key, value in entry.items() if key not in _CONTROLS]
     if isinstance(entry, list):
         for value in entry:
-            yield from list_fields(value, item)
+            yield from list_fields(value, item, outer)
     elif isinstance(entry, str) and entry.startswith("$"):
         yield from (Field(resolve(text.strip()[1:])) for text in entry.split("|") if text.strip().startswith("$"))
     elif isinstance(entry, str):
@@ -112,7 +119,7 @@ def _render_item(entry: Any, scope: Mapping[str, Any]) -> Iterator[Any]:
     scopes = [scope]
     if each := entry.get("each"):
         lists = (found if isinstance(found, list) else [found] for found in _select(scope, parse_path(each)))
-        scopes = [{**scope, "item": item} for items in lists for item in items]
+        scopes = [{**scope, "item": item, "outer": scope.get("item")} for items in lists for item in items]
     for inner in scopes:
         is_wanted = all(is_true(condition, inner) for condition in entry.get("when", ()))
         is_excluded = any(is_true(condition, inner) for condition in entry.get("unless", ()))

@@ -607,7 +607,8 @@
     spec.instances.volumes, spec.instances.tablespaceVolumes, spec.backups.pgbackrest.repoHost.volumes,
     spec.proxy.pgBouncer.volumes]
   pods:
-  - each: spec.instances
+  - &crunchy-instances
+    each: spec.instances
     name: "{metadata.name}-{item.name}"
     kind: StatefulSet
     replicas: $item.replicas | 1
@@ -630,20 +631,23 @@
         {each: spec.backups.pgbackrest, name: pgbackrest-config, resources: $item.sidecars.pgbackrestConfig.resources}
       - {each: spec.monitoring.pgmonitor.exporter, name: exporter, resources: $item.resources}
       - $item.containers
-  - each: spec.backups.pgbackrest
+  - &crunchy-repository
+    each: spec.backups.pgbackrest
     when: [item.repos.volume]
     name: "{metadata.name}-repo-host"
     kind: StatefulSet
     replicas: 1
-    moreLabels: [$spec.metadata.labels, $item.metadata.labels, {postgres-operator.crunchydata.com/cluster: $metadata.name}]
+    labels: {postgres-operator.crunchydata.com/cluster: $metadata.name, postgres-operator.crunchydata.com/data: pgbackrest}
+    moreLabels: [$spec.metadata.labels, $item.metadata.labels]
     claims: [{each: item.repos, spec: $item.volume.volumeClaimSpec}]
-    pod:
+    pod: &crunchy-repository-pod
       affinity: $item.repoHost.affinity
       tolerations: $item.repoHost.tolerations
       topologySpreadConstraints: $item.repoHost.topologySpreadConstraints
       priorityClassName: $item.repoHost.priorityClassName
       containers: [{name: pgbackrest, resources: $item.repoHost.resources}, *pgbackrest-config]
-  - each: spec.proxy.pgBouncer
+  - &crunchy-pgbouncer
+    each: spec.proxy.pgBouncer
     name: "{metadata.name}-pgbouncer"
     replicas: $item.replicas | 1
     labels: {postgres-operator.crunchydata.com/cluster: $metadata.name, postgres-operator.crunchydata.com/role: pgbouncer}
@@ -1644,6 +1648,214 @@
         - $spec.flinkConfiguration[taskmanager.numberOfTaskSlots] | $spec.flinkConfiguration.taskmanager.numberOfTaskSlots | 1
       - {when: [spec.mode == standalone], $first: [$item.replicas, 1]}
       - 0  # a native session starts them when it gets a job
+
+- group: pgv2.percona.com
+  kinds: [PerconaPGCluster]
+  source: percona/percona-postgresql-operator pkg/apis/pgv2.percona.com/v2, which builds on Crunchy's operator
+  unsimulated: [not spec.instances, spec.pause, spec.unmanaged, spec.dataSource, spec.logicalReplicas,
+    spec.logcollector.resources, spec.initContainer.resources, spec.instances.initContainer.resources,
+    spec.instances.extraVolumes, spec.instances.sidecarPVCs, spec.instances.tablespaceVolumes,
+    spec.backups.pgbackrest.initContainer.resources, spec.backups.pgbackrest.repoHost.sidecars,
+    spec.backups.pgbackrest.sidecars, spec.proxy.pgBouncer.sidecarPVCs]
+  pods:
+  - <<: *crunchy-instances
+    pod:
+      <<: *crunchy-pod
+      volumes: $item.sidecarVolumes
+      initContainers: $item.initContainers
+      containers:
+      - {name: database, resources: $item.resources}
+      - {name: replication-cert-copy, resources: $item.containers.replicaCertCopy.resources}
+      - name: pgbackrest
+        unless: [spec.backups.enabled == false]
+        resources: $spec.backups.pgbackrest.containers.pgbackrest.resources
+      - &percona-pgbackrest-config
+        name: pgbackrest-config
+        unless: [spec.backups.enabled == false]
+        resources: $spec.backups.pgbackrest.containers.pgbackrestConfig.resources
+      - *pmm
+      - $item.sidecars
+  - <<: *crunchy-repository
+    unless: [spec.backups.enabled == false]
+    pod:
+      <<: *crunchy-repository-pod
+      containers: [{name: pgbackrest, resources: $item.repoHost.resources}, *percona-pgbackrest-config]
+  - <<: *crunchy-pgbouncer
+    pod:
+      <<: *crunchy-pod
+      volumes: $item.sidecarVolumes
+      containers:
+      - {name: pgbouncer, resources: $item.resources}
+      - name: pgbouncer-config
+        resources:
+          $first: [$item.containers.pgbouncerConfig.resources, {when: [item.resources], limits: {cpu: 5m, memory: 16Mi}}]
+      - $item.sidecars
+
+- group: clickhouse.altinity.com
+  kinds: [ClickHouseInstallation]
+  source: Altinity/clickhouse-operator pkg/apis/clickhouse.altinity.com/v1, docs/custom_resource_explained.md
+  unsimulated: [not spec.configuration.clusters, spec.useTemplates, spec.stop == yes, spec.stop == true,
+    spec.configuration.clusters.layout.shards, spec.configuration.clusters.layout.replicas,
+    spec.templates.podTemplates.podDistribution, spec.templates.podTemplates.distribution,
+    spec.templates.podTemplates.zone, spec.templates.podTemplates.spec.hostNetwork]
+  pods:
+  - each: spec.configuration.clusters
+    name: chi-{metadata.name}-{item.name}
+    kind: StatefulSet
+    replicas: {$max: [$item.layout.shardsCount, 1]}
+    perReplica: {$max: [$item.layout.replicasCount, 1]}
+    labels: {clickhouse.altinity.com/chi: $metadata.name, clickhouse.altinity.com/cluster: $item.name}
+    moreLabels: [$metadata.labels, {clickhouse.altinity.com/app: chop}]
+    claims:
+    - &clickhouse-claim
+      each: spec.templates.volumeClaimTemplates
+      when: [item.name == $outer.templates.dataVolumeClaimTemplate | $spec.defaults.templates.dataVolumeClaimTemplate]
+      metadata: {name: $item.name}
+      spec: $item.spec
+    - <<: *clickhouse-claim
+      when: [item.name == $outer.templates.logVolumeClaimTemplate | $spec.defaults.templates.logVolumeClaimTemplate]
+    - <<: *clickhouse-claim
+      when: [item.name == $outer.templates.volumeClaimTemplate | $spec.defaults.templates.volumeClaimTemplate]
+    - <<: *clickhouse-claim
+      when: [spec.templates.podTemplates.spec.containers.volumeMounts.name == $item.name]
+    template:
+      $first:
+      - each: spec.templates.podTemplates
+        when: [item.name == $outer.templates.podTemplate | $spec.defaults.templates.podTemplate]
+        metadata: {labels: $item.metadata.labels}
+        spec: {$merge: [{unless: [item.spec.containers], containers: [{name: clickhouse}]}, $item.spec]}
+      - spec: {containers: [{name: clickhouse}]}
+
+- &opensearch
+  group: opensearch.org
+  kinds: [OpenSearchCluster]
+  source: opensearch-project/opensearch-k8s-operator pkg/builders/cluster.go, dashboards.go
+  unsimulated: [not spec.nodePools, spec.general.hostNetwork, spec.bootstrap.resources, spec.bootstrap.nodeSelector,
+    spec.bootstrap.affinity, spec.nodePools.persistence.hostPath, spec.general.additionalVolumes.persistentVolumeClaim]
+  pods:
+  - each: spec.nodePools
+    name: "{metadata.name}-{item.component}"
+    kind: StatefulSet
+    replicas: $item.replicas | 0
+    moreLabels:
+    - $item.labels
+    - {opensearch.org/opensearch-cluster: $metadata.name, opensearch.org/opensearch-nodepool: $item.component}
+    - {opster.io/opensearch-cluster: $metadata.name, opster.io/opensearch-nodepool: $item.component}
+    claims:
+    - unless: [item.persistence.emptyDir, item.persistence.hostPath]
+      spec:
+        storageClassName: $item.persistence.pvc.storageClass
+        resources: {requests: {storage: $item.diskSize | 30Gi}}
+    pod:
+      <<: *item-placement
+      serviceAccountName: $spec.general.serviceAccount
+      initContainers:
+      - {name: init, resources: $spec.initHelper.resources}
+      - name: init-sysctl
+        unless: [spec.general.setVMMaxMapCount == false]
+        resources: $spec.initHelper.resources
+        securityContext: {privileged: true}
+      - $item.initContainers
+      containers: [{name: opensearch, resources: $item.resources}, $item.sidecarContainers]
+  - each: spec.dashboards
+    when: [item.enable]
+    name: "{metadata.name}-dashboards"
+    replicas: $item.replicas | 1
+    moreLabels: [$item.labels]
+    pod: {<<: *item-placement, containers: [{name: dashboards, resources: $item.resources}]}
+
+- {<<: *opensearch, group: opensearch.opster.io}
+
+- group: zookeeper.pravega.io
+  kinds: [ZookeeperCluster]
+  source: pravega/zookeeper-operator api/v1beta1/zookeepercluster_types.go, pkg/zk/generators.go
+  unsimulated: [spec.replicas == 0, spec.ports.hostPort]
+  pods:
+  - kind: StatefulSet
+    replicas: $spec.replicas | 3
+    moreLabels: [{app: $metadata.name, release: $metadata.name}, $spec.labels, $spec.pod.labels]
+    claims:
+    - unless: [spec.storageType == ephemeral]
+      spec: {$merge: [{resources: {requests: {storage: 20Gi}}}, $spec.persistence.spec]}
+    pod:
+      nodeSelector: $spec.pod.nodeSelector
+      affinity: $spec.pod.affinity
+      tolerations: $spec.pod.tolerations
+      topologySpreadConstraints: $spec.pod.topologySpreadConstraints
+      serviceAccountName: $spec.pod.serviceAccountName
+      volumes: $spec.volumes
+      initContainers: $spec.initContainers
+      containers: [{name: zookeeper, resources: $spec.pod.resources}, $spec.containers]
+
+- group: jaegertracing.io
+  kinds: [Jaeger]
+  source: jaegertracing/jaeger-operator pkg/deployment/all_in_one.go, pkg/util/util.go
+  unsimulated: [spec.agent.strategy == DaemonSet, spec.strategy == production, spec.strategy == streaming,
+    spec.storage.type == elasticsearch, spec.storage.type == cassandra, spec.allInOne.strategy]
+  pods:
+  - unless: [spec.strategy == production, spec.strategy == streaming]
+    replicas: 1
+    moreLabels: [{app: jaeger, app.kubernetes.io/instance: $metadata.name}, $spec.labels, $spec.allInOne.labels]
+    update: [{type: Recreate}]
+    pod:
+      affinity: $spec.allInOne.affinity | $spec.affinity
+      tolerations: [$spec.allInOne.tolerations, $spec.tolerations]
+      priorityClassName: $spec.allInOne.priorityClassName
+      volumes: [$spec.allInOne.volumes, $spec.volumes]
+      containers: [{name: jaeger, resources: {$merge: [$spec.resources, $spec.allInOne.resources]}}]
+
+- group: argoproj.io
+  kinds: [ArgoCD]
+  source: argoproj-labs/argocd-operator controllers/argocd/deployment.go, statefulset.go, applicationset.go
+  unsimulated: [spec.ha.enabled, spec.sso, spec.dex, spec.argoCDAgent, spec.imageUpdater.enabled, spec.prometheus.enabled,
+    spec.import, spec.server.autoscale.enabled, spec.controller.sharding, spec.redis.remote, spec.repo.remote]
+  pods:
+  - name: "{metadata.name}-server"
+    unless: [spec.server.enabled == false]
+    replicas: $spec.server.replicas | 1
+    pod:
+      <<: &argocd-pod
+        nodeSelector: {$merge: [{kubernetes.io/os: linux}, $spec.nodePlacement.nodeSelector]}
+        tolerations: $spec.nodePlacement.tolerations
+      volumes: $spec.server.volumes
+      initContainers: $spec.server.initContainers
+      containers: [{name: argocd-server, resources: $spec.server.resources}, $spec.server.sidecarContainers]
+  - name: "{metadata.name}-repo-server"
+    unless: [spec.repo.enabled == false]
+    replicas: $spec.repo.replicas | 1
+    pod:
+      <<: *argocd-pod
+      volumes: $spec.repo.volumes
+      initContainers: $spec.repo.initContainers
+      containers: [{name: argocd-repo-server, resources: $spec.repo.resources}, $spec.repo.sidecarContainers]
+  - name: "{metadata.name}-application-controller"
+    kind: StatefulSet
+    unless: [spec.controller.enabled == false]
+    replicas: 1
+    pod:
+      <<: *argocd-pod
+      volumes: $spec.controller.volumes
+      initContainers: $spec.controller.initContainers
+      containers: [{name: argocd-application-controller, resources: $spec.controller.resources}, $spec.controller.sidecarContainers]
+  - name: "{metadata.name}-redis"
+    unless: [spec.redis.enabled == false]
+    replicas: 1
+    pod:
+      <<: *argocd-pod
+      containers: [{name: redis, resources: $spec.redis.resources}]
+  - name: "{metadata.name}-applicationset-controller"
+    when: [spec.applicationSet]
+    unless: [spec.applicationSet.enabled == false]
+    replicas: 1
+    pod:
+      <<: *argocd-pod
+      containers: [{name: argocd-applicationset-controller, resources: $spec.applicationSet.resources}]
+  - name: "{metadata.name}-notifications-controller"
+    when: [spec.notifications.enabled]
+    replicas: 1
+    pod:
+      <<: *argocd-pod
+      containers: [{name: argocd-notifications-controller, resources: $spec.notifications.resources}]
 
 # These kinds have fields that look like those of pods, but ask for none.
 - {group: kafka.strimzi.io, kinds: [KafkaTopic, KafkaConnector, KafkaUser], pods: []}

@@ -222,15 +222,19 @@ def test_only_a_resource_that_is_as_last_applied_counts_as_unchanged(live, appli
     assert ask([*zoned_nodes(), reduced], "apply", [new]).verdict == verdict
 
 
+def plant_secrets(value):
+    if isinstance(value, dict) and not value.keys() & {"cpu", "memory", "requests", "app"}:
+        return {name: plant_secrets(item) for name, item in value.items()} | {
+            "password": "hunter2",
+            "args": ["hunter2"],
+        }
+    return list(map(plant_secrets, value)) if isinstance(value, list) else value
+
+
 @pytest.mark.parametrize("build", THREE_PODS.values(), ids=THREE_PODS)
 def test_a_stored_resource_has_no_value_that_may_be_secret(build):
-    def plant(value):
-        if isinstance(value, dict) and not value.keys() & {"cpu", "requests", "app"}:
-            return {name: plant(item) for name, item in value.items()} | {"password": "hunter2", "args": ["hunter2"]}
-        return list(map(plant, value)) if isinstance(value, list) else value
-
     manifest = build(1)
-    assert "hunter2" not in json.dumps(stored(manifest | {"spec": plant(manifest["spec"])}))
+    assert "hunter2" not in json.dumps(stored(manifest | {"spec": plant_secrets(manifest["spec"])}))
 
 
 @pytest.mark.parametrize(("secured", "verdict"), [("postgres", "ok"), ("kafka", "unknown"), ("rollout", "fails")])
@@ -350,6 +354,31 @@ SAMPLES = [
         "vmstorage: {replicaCount: 2}, vminsert: {replicaCount: 1}",
         [(2, 250, 500, 0), (1, 150, 200, 0)],
     ),
+    (
+        "PerconaPGCluster.pgv2.percona.com",
+        f"instances: [{{replicas: 3, {CPU}}}], pmm: {{enabled: true, {CPU}}}",
+        [(3, 2000, 0, 0)],
+    ),
+    (
+        "ClickHouseInstallation.clickhouse.altinity.com",
+        "defaults: {templates: {dataVolumeClaimTemplate: data}}, configuration: {clusters: [{name: a}, "
+        "{name: b, layout: {shardsCount: 2, replicasCount: 3}, templates: {podTemplate: big}}]}, "
+        f"templates: {{podTemplates: [{{name: big, spec: {{containers: [{{name: a, {CPU}}}]}}}}], "
+        f"volumeClaimTemplates: [{{name: data, spec: {CLAIM}}}, {{name: unused, spec: {CLAIM}}}]}}",
+        [(1, 0, 0, 1), (6, 1000, 0, 1)],
+    ),
+    (
+        "OpenSearchCluster.opensearch.opster.io",
+        f"nodePools: [{{component: a, replicas: 3, {CPU}}}], dashboards: {{enable: true}}",
+        [(3, 1000, 0, 1), (1, 0, 0, 0)],
+    ),
+    ("ZookeeperCluster.zookeeper.pravega.io", f"pod: {{{CPU}}}", [(3, 1000, 0, 1)]),
+    ("Jaeger.jaegertracing.io", f"{CPU}, allInOne: {{resources: {{limits: {{memory: 1Gi}}}}}}", [(1, 1000, 1024, 0)]),
+    (
+        "ArgoCD.argoproj.io",
+        f"repo: {{replicas: 2, {CPU}}}",
+        [(1, 0, 0, 0), (2, 1000, 0, 0), (1, 0, 0, 0), (1, 0, 0, 0)],
+    ),
     ("Keycloak.k8s.keycloak.org", f"instances: 2, {CPU}", [(2, 1000, 1700, 0)]),
     (
         SPARK,
@@ -375,6 +404,7 @@ def test_an_entry_gives_the_operators_pods_and_requests(kind, spec, groups):
     manifest = parse_resource(kind, spec)
     for demand in (read_demand(manifest), read_demand(stored(manifest))):
         assert (list(map(measure_group, demand.groups)), demand.gaps) == (groups, [])
+    assert "hunter2" not in json.dumps(stored(manifest | {"spec": plant_secrets(manifest["spec"])}))
 
 
 @pytest.mark.parametrize(
