@@ -1857,6 +1857,111 @@
       <<: *argocd-pod
       containers: [{name: argocd-notifications-controller, resources: $spec.notifications.resources}]
 
+- group: crdb.cockroachlabs.com
+  kinds: [CrdbCluster]
+  source: cockroachdb/cockroach-operator pkg/resource/statefulset.go, pkg/features
+  # The first three depend on the operator's feature gates.
+  unsimulated: [spec.affinity, spec.tolerations, spec.topologySpreadConstraints, spec.dataStore.hostPath]
+  pods:
+  - kind: StatefulSet
+    replicas: $spec.nodes | 3
+    labels: {app.kubernetes.io/name: cockroachdb, app.kubernetes.io/instance: $metadata.name, app.kubernetes.io/component: database}
+    moreLabels: [$spec.additionalLabels]
+    claims: [{spec: $spec.dataStore.pvc.spec}]
+    pod:
+      nodeSelector: $spec.nodeSelector
+      tolerations: $spec.tolerations
+      priorityClassName: $spec.priorityClassName
+      initContainers:
+      - {name: db-init, when: [spec.tlsEnabled], resources: {requests: {cpu: 50m, memory: 100Mi}, limits: {cpu: 100m, memory: 200Mi}}}
+      containers: [{name: db, resources: $spec.resources}]
+
+- group: solr.apache.org
+  kinds: [SolrCloud]
+  source: apache/solr-operator api/v1beta1/solrcloud_types.go, controllers/util/solr_util.go, zk_util.go
+  unsimulated: [spec.backupRepositories.volume, spec.dataStorage.ephemeral.hostPath, spec.zookeeperRef.provided.volumes,
+    spec.customSolrKubeOptions.podOptions.volumes.source.persistentVolumeClaim]
+  pods:
+  - name: "{metadata.name}-solrcloud"
+    kind: StatefulSet
+    replicas: $spec.replicas | 3
+    labels: {solr-cloud: $metadata.name, technology: solr-cloud}
+    moreLabels: [$metadata.labels, $spec.customSolrKubeOptions.podOptions.labels]
+    claims:
+    - when: [spec.dataStorage.persistent]
+      spec: {$merge: [{accessModes: [ReadWriteOnce]}, $spec.dataStorage.persistent.pvcTemplate.spec]}
+    template:
+      $merge:
+      - each: spec.customSolrKubeOptions.podOptions
+        spec:
+          <<: *item-placement
+          serviceAccountName: $item.serviceAccountName
+          initContainers: $item.initContainers
+          containers: [{name: solrcloud-node, resources: $item.resources}, $item.sidecarContainers]
+    pod:
+      initContainers:
+      - name: cp-solr-xml
+        resources: {$first: [$spec.customSolrKubeOptions.podOptions.defaultInitContainerResources, {limits: {cpu: 50m, memory: 50M}}]}
+      containers: [{name: solrcloud-node}]
+  - unless: [spec.zookeeperRef.connectionInfo]
+    name: "{metadata.name}-solrcloud-zookeeper"
+    kind: StatefulSet
+    replicas: $spec.zookeeperRef.provided.replicas | 3
+    labels: {app: "{metadata.name}-solrcloud-zookeeper"}
+    moreLabels: [$spec.zookeeperRef.provided.zookeeperPodPolicy.labels]
+    claims:
+    - {each: spec.zookeeperRef.provided.persistence, spec: {$merge: [{resources: {requests: {storage: 5Gi}}}, $item.spec]}}
+    - when: [spec.dataStorage.persistent]
+      unless: [spec.zookeeperRef.provided.persistence, spec.zookeeperRef.provided.ephemeral]
+      spec: {resources: {requests: {storage: 20Gi}}}
+    template: {$merge: [{each: spec.zookeeperRef.provided.zookeeperPodPolicy, spec: *item-placement}]}
+    pod:
+      initContainers: $spec.zookeeperRef.provided.initContainers
+      containers:
+      - {name: zookeeper, resources: $spec.zookeeperRef.provided.zookeeperPodPolicy.resources}
+      - $spec.zookeeperRef.provided.containers
+
+- group: awx.ansible.com
+  kinds: [AWX]
+  source: ansible/awx-operator roles/installer/defaults/main.yml, templates/deployments, templates/statefulsets
+  unsimulated: [spec.postgres_configuration_secret, spec.projects_persistence, spec.extra_volumes,
+    spec.postgres_extra_volumes, spec.postgres_selector, spec.postgres_tolerations, spec.postgres_data_volume_init,
+    spec.node_selector, spec.tolerations, spec.topology_spread_constraints,
+    spec.web_node_selector, spec.web_tolerations, spec.web_topology_spread_constraints, spec.web_affinity,
+    spec.task_node_selector, spec.task_tolerations, spec.task_topology_spread_constraints, spec.task_affinity]
+  pods:
+  - name: "{metadata.name}-web"
+    replicas: $spec.web_replicas | $spec.replicas | 1
+    pod: &awx-pod
+      affinity: $spec.affinity
+      priorityClassName: $spec.control_plane_priority_class
+      containers:
+      - &awx-redis {name: redis, resources: {$first: [$spec.redis_resource_requirements, {requests: {cpu: 50m, memory: 64Mi}}]}}
+      - name: "{metadata.name}-web"
+        resources: {$first: [$spec.web_resource_requirements, &awx-resources {requests: {cpu: 100m, memory: 128Mi}}]}
+      - &awx-rsyslog {name: "{metadata.name}-rsyslog", resources: {$first: [$spec.rsyslog_resource_requirements, *awx-resources]}}
+  - name: "{metadata.name}-task"
+    replicas: $spec.task_replicas | $spec.replicas | 1
+    pod:
+      <<: *awx-pod
+      initContainers: [{name: init-receptor, resources: {$first: [$spec.init_container_resource_requirements, *awx-resources]}}]
+      containers:
+      - *awx-redis
+      - {name: "{metadata.name}-task", resources: {$first: [$spec.task_resource_requirements, *awx-resources]}}
+      - {name: "{metadata.name}-ee", resources: {$first: [$spec.ee_resource_requirements, {requests: {cpu: 100m, memory: 64Mi}}]}}
+      - *awx-rsyslog
+  - unless: [spec.postgres_configuration_secret]
+    name: "{metadata.name}-postgres-15"
+    kind: StatefulSet
+    replicas: 1
+    claims:
+    - spec:
+        storageClassName: $spec.postgres_storage_class
+        resources: {requests: {storage: $spec.postgres_storage_requirements.requests.storage | 8Gi}}
+    pod:
+      priorityClassName: $spec.postgres_priority_class
+      containers: [{name: postgres, resources: {$first: [$spec.postgres_resource_requirements, {requests: {cpu: 10m, memory: 64Mi}}]}}]
+
 # These kinds have fields that look like those of pods, but ask for none.
 - {group: kafka.strimzi.io, kinds: [KafkaTopic, KafkaConnector, KafkaUser], pods: []}
 - {group: postgresql.cnpg.io, kinds: [ImageCatalog, ClusterImageCatalog], pods: []}

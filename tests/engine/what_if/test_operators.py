@@ -379,6 +379,17 @@ SAMPLES = [
         f"repo: {{replicas: 2, {CPU}}}",
         [(1, 0, 0, 0), (2, 1000, 0, 0), (1, 0, 0, 0), (1, 0, 0, 0)],
     ),
+    (
+        "CrdbCluster.crdb.cockroachlabs.com",
+        f"nodes: 3, {CPU}, dataStore: {{pvc: {{spec: {CLAIM}}}}}",
+        [(3, 1000, 0, 1)],
+    ),
+    (
+        "SolrCloud.solr.apache.org",
+        f"replicas: 2, customSolrKubeOptions: {{podOptions: {{{CPU}}}}}",
+        [(2, 1000, 0, 0), (3, 0, 0, 0)],
+    ),
+    ("AWX.awx.ansible.com", "web_replicas: 2", [(2, 250, 320, 0), (1, 350, 384, 0), (1, 10, 64, 1)]),
     ("Keycloak.k8s.keycloak.org", f"instances: 2, {CPU}", [(2, 1000, 1700, 0)]),
     (
         SPARK,
