@@ -14,7 +14,7 @@ _FIELDS: Selection = {
         **dict.fromkeys(("name", "failurePolicy", "matchPolicy")),
         **dict.fromkeys(("rules", "namespaceSelector", "objectSelector"), True),
         "matchConditions": _EXPRESSION,
-        "clientConfig": {"service": dict.fromkeys(("namespace", "name"))},
+        "clientConfig": {"service": dict.fromkeys(("namespace", "name", "port"))},
     },
     "spec": {
         **dict.fromkeys(("failurePolicy", "policyName")),

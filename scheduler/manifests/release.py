@@ -1,7 +1,5 @@
 """Reads the manifests of a release, such as the output of `helm template`, for a what-if question."""
 
-import json
-import zlib
 from collections.abc import Collection, Iterable, Iterator
 from copy import deepcopy
 from typing import Any
@@ -9,7 +7,6 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.analysis.what_if.question import Release
-from scheduler.engine.analysis.what_if.releases.references import list_config_keys
 from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.errors import Invalid
 from scheduler.engine.labels import label_selector
@@ -17,9 +14,8 @@ from scheduler.engine.objects import CLUSTER_SCOPED, LabelSelector, ObjectKey, m
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.kinds import get_kind, identify_manifest
 from scheduler.engine.objects.patch import strip_identity
-from scheduler.engine.validation.api_versions import describe_unknown_kind, is_built_in, is_cluster_scoped
+from scheduler.engine.validation.api_versions import describe_unknown_kind, is_built_in
 from scheduler.engine.validation.creation import validate_new_object
-from scheduler.engine.validation.metadata import MAX_ANNOTATIONS
 from scheduler.manifests import kinds
 from scheduler.manifests.check import format_validation_error, validate_manifest
 from scheduler.manifests.custom_resources import is_custom_resource, reduce_custom_resource
@@ -28,6 +24,7 @@ from scheduler.manifests.items import Item
 from scheduler.manifests.limits import DEFAULT
 from scheduler.manifests.reading import Entry, Reader, about
 from scheduler.manifests.redaction import compute_digests
+from scheduler.manifests.release_marks import MarkCollector
 from scheduler.manifests.sources import Data, Source
 from scheduler.manifests.unwrap import Action
 
@@ -84,10 +81,9 @@ def read_release(
         digests=digests,
         has_chart_comments=reader.has_chart_comments,
         helm_name=reader.helm_outputs[0].name if len(reader.helm_outputs) == reader.sources == 1 else "",
-        config_keys=reader.config_keys,
-        oversized=reader.oversized,
-        late_namespaces=reader.late_namespaces,
-        compressed_bytes=len(zlib.compress("".join(reader.serialized).encode())),
+        config_keys=reader.collector.config_keys,
+        marks=dict(reader.collector.marks),
+        compressed_bytes=reader.collector.measure_compressed(),
     )
 
 
@@ -102,11 +98,7 @@ class _ReleaseReader(Reader):
         self.others: list[Manifest] = []
         self.defaulted: list[str] = []
         self.unknown_fields: list[str] = []
-        self.config_keys: dict[str, list[str]] = {}
-        self.oversized: list[ObjectKey] = []
-        self.late_namespaces: list[str] = []
-        self.serialized: list[str] = []
-        self._used_namespaces: set[str] = set()
+        self.collector = MarkCollector()
         self.has_chart_comments = False
 
     def _infer_kind(self, item: Item) -> Item:
@@ -126,10 +118,10 @@ class _ReleaseReader(Reader):
         if metadata and kind and kind not in CLUSTER_SCOPED and not metadata.get("namespace"):
             metadata["namespace"] = self._namespace
             self.defaulted.append(f"{kind}/{metadata.get('name')}")
-        if self._originals is not None and kind and version and (metadata.get("name") or metadata.get("generateName")):
-            self._originals.append(deepcopy(value))
-        if kind and version and isinstance(metadata.get("name"), str):
-            self._record_contents(value)
+        if kind and version and (metadata.get("name") or metadata.get("generateName")):
+            self.collector.add(value)
+            if self._originals is not None:
+                self._originals.append(deepcopy(value))
         if kind and kind != "Event" and kinds.why_ignored(version, kind):
             self._check_other(item, value | {"apiVersion": version, "metadata": metadata})
             self.others.append(self._reduce_other(value | {"apiVersion": version, "metadata": metadata}))
@@ -166,21 +158,6 @@ class _ReleaseReader(Reader):
             spec = {"apiGroups": sorted(groups)}
         kept = merge_patch(_select_metadata(metadata), names)
         return {"apiVersion": version, "kind": kind, "metadata": kept, "spec": spec}
-
-    def _record_contents(self, manifest: Manifest) -> None:
-        """Record what is checked about the parts of an object that are not kept."""
-        key = identify_manifest(manifest)
-        if key[0] in ("ConfigMap", "Secret"):
-            self.config_keys[format_key(key)] = list_config_keys(manifest)
-        text = json.dumps(manifest, separators=(",", ":"), skipkeys=True, default=str)
-        if len(text) > MAX_ANNOTATIONS:
-            self.oversized.append(key)
-        if key[0] != "CustomResourceDefinition":
-            self.serialized.append(text)
-        if key[0] == "Namespace" and key[2] in self._used_namespaces:
-            self.late_namespaces.append(key[2])
-        if not is_cluster_scoped(manifest["kind"]):
-            self._used_namespaces.add(str(key[1]))
 
     def _keep_reduced(self, action: Action, kind: str, item: Item) -> bool:
         """Return False, so that unknown custom resources are not stored. A release lists them in `others` instead."""

@@ -16,10 +16,10 @@ from scheduler.engine.objects.base import Manifest, read_field
 
 @dataclass(frozen=True)
 class Request:
-    """A request to create or update an object. If `is_partial`, only its identity and labels are known."""
+    """A request to create, update or delete an object. If `is_partial`, only its identity and labels are known."""
 
     manifest: Manifest
-    operation: Literal["CREATE", "UPDATE"] = "CREATE"
+    operation: Literal["CREATE", "UPDATE", "DELETE"] = "CREATE"
     old: Manifest | None = None
     is_partial: bool = False
 

@@ -94,6 +94,7 @@ class RequestFilter(Value, frozen=True):
 class ServiceReference(Value, frozen=True):
     namespace: str = ""
     name: str = ""
+    port: int = 443
 
 
 class ClientConfig(Value, frozen=True):

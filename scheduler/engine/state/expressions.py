@@ -64,12 +64,11 @@ class Evaluation:
             "resource": {"group": group, "version": version, "resource": plural},
             **({"subResource": request.subresource} if request.subresource else {}),
         }
+        sent = _convert_partial(request.manifest) if request.is_partial else _convert(_fill_in(request.manifest))
         self._doubt = _Doubt()
         self._names: dict[str, Any] = {
-            "object": _convert_partial(request.manifest)
-            if request.is_partial
-            else _convert(_fill_in(request.manifest)),
-            "oldObject": _convert_partial(request.old or {}) if request.operation == "UPDATE" else None,
+            "object": None if request.operation == "DELETE" else sent,
+            "oldObject": None if request.operation == "CREATE" else _convert_partial(request.old or {}),
             "request": _Partial(_convert(attributes)),
             "namespaceObject": _convert_partial({"metadata": {"name": request.namespace, "labels": labels}}),
             "params": _Partial(),

@@ -1,7 +1,9 @@
 """Finds the admission webhooks that a request needs, and whether a pod is there to answer them."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import NamedTuple, cast
+
+import msgspec
 
 from scheduler.engine.admission.admission import NAMESPACE_NAME_LABEL
 from scheduler.engine.admission.requests import Request
@@ -13,6 +15,7 @@ from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.listing import is_missing
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.validation.services import read_service
 
 MUTATING = "MutatingWebhookConfiguration"
 WEBHOOK_KINDS = (MUTATING, "ValidatingWebhookConfiguration")
@@ -55,10 +58,11 @@ def get_namespace_labels(state: SimulationState, name: str) -> dict[str, str]:
     return {**(namespace.labels if namespace else {}), NAMESPACE_NAME_LABEL: name}
 
 
-def explain_failing_call(state: SimulationState, webhook: Webhook) -> str:
+def explain_failing_call(state: SimulationState, webhook: Webhook, lost: Collection[str] = ()) -> str:
     """Return the API server's error if the webhook must answer and cannot, or "".
 
-    One with a URL, or with a Service that selects no pods by label, is taken to be reachable.
+    One with a URL, or with a Service that selects no pods by label, is taken to be reachable. `lost` names nodes to
+    take as down.
     """
     reference = webhook.client_config.service
     if reference is None or webhook.failure_policy != "Fail":
@@ -68,9 +72,12 @@ def explain_failing_call(state: SimulationState, webhook: Webhook) -> str:
         return f'failed calling webhook "{webhook.name}": service "{reference.name}" not found'
     if not isinstance(service, Service) or not service.spec.selector or service.spec.type == "ExternalName":
         return ""
+    ports = [port.port for port in read_service(msgspec.to_builtins(service)).ports]
+    if ports and reference.port not in ports:
+        return f'failed calling webhook "{webhook.name}": no service port {reference.port} found for "{reference.name}"'
     selector = map_selector(service.spec.selector)
     pods = cast(list[Pod], state.list_namespace("Pod", reference.namespace))
-    if any(selector.matches(pod.labels) and _is_serving(state, pod) for pod in pods):
+    if any(selector.matches(pod.labels) and pod.node_name not in lost and _is_serving(state, pod) for pod in pods):
         return ""
     return f'failed calling webhook "{webhook.name}": no endpoints available for service "{reference.name}"'
 

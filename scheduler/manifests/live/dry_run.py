@@ -1,6 +1,7 @@
 """Asks an API server what it would make of a release, by sending its objects and sample pods with `dryRun=All`."""
 
 import re
+from collections import Counter
 from collections.abc import Iterator
 from functools import partial
 from http import HTTPStatus
@@ -26,7 +27,7 @@ from scheduler.engine.objects.field_sets import condense_managed_fields
 from scheduler.engine.objects.hooks import is_kept
 from scheduler.engine.objects.patch import build_merge_patch, strip_identity
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.validation.api_versions import is_built_in
+from scheduler.engine.validation.api_versions import is_built_in, is_cluster_scoped
 from scheduler.manifests.custom_resources import is_custom_resource
 from scheduler.manifests.limits import DEFAULT
 from scheduler.manifests.live.api import Api, Waiting, Write, connected
@@ -135,21 +136,7 @@ class _DryRun:
         return self._judge(key, reply, live.body if live and live.is_accepted else {})
 
     def ask_around(self, manifests: list[Manifest]) -> Iterator[ServerAnswer]:
-        """Yield answers for what a release needs but does not have: Helm's records, and other configuration."""
-        dropped: set[ObjectKey] = set()
-        for namespace, name in sorted(self._tool.releases):
-            key = "Secret", namespace, f"sh.helm.release.v1.{name}"
-            reply = self._request(_build_path("v1", namespace, "secrets"), labelSelector=f"owner=helm,name={name}")
-            record = read_helm_record(read_field(reply.body.get("items"), list[Manifest], []))
-            if not record.objects and not record.is_busy:
-                yield ServerAnswer(key, unchecked="Helm's own checks, because its record cannot be read")
-            elif refusal := self._check_record(record):
-                yield ServerAnswer(key, refusal=refusal)
-            dropped |= {
-                (old["kind"], str(old["metadata"].get("namespace") or namespace), old["metadata"]["name"])
-                for old in record.objects
-                if self._is_whole and not is_kept(old)
-            }
+        """Yield answers for what a release touches but lacks: other configuration, and what Helm records or removes."""
         needed = {
             (reference.kind, manifest["metadata"].get("namespace", ""), reference.name)
             for manifest in manifests
@@ -157,8 +144,46 @@ class _DryRun:
             for reference in list_required(manifest["kind"], manifest)
             if reference.kind != "ServiceAccount" and (reference.kind, reference.name) not in self._names
         }
-        for key in sorted(needed):
-            yield ServerAnswer(key, absence="which Helm deletes") if key in dropped else self._find_configuration(key)
+        yield from map(self._find_configuration, sorted(needed))
+        used = Counter(filter(None, (manifest["metadata"].get("namespace") for manifest in manifests)))
+        homes = {namespace for namespace, _ in self._tool.releases or used.most_common(1) if self._tool.is_helm}
+        yield from filter(None, map(self._try_record, sorted(homes)))
+        for namespace, name in sorted(self._tool.releases):
+            yield from self._read_record(namespace, name)
+
+    def _read_record(self, namespace: str, name: str) -> Iterator[ServerAnswer]:
+        """Yield an answer if Helm would not upgrade the release, and one for each object that it would delete."""
+        key = "Secret", namespace, f"sh.helm.release.v1.{name}"
+        reply = self._request(_build_path("v1", namespace, "secrets"), labelSelector=f"owner=helm,name={name}")
+        record = read_helm_record(read_field(reply.body.get("items"), list[Manifest], []))
+        if not record.objects and not record.is_busy:
+            yield ServerAnswer(key, unchecked="Helm's own checks, because its record cannot be read")
+        elif refusal := self._check_record(record):
+            yield ServerAnswer(key, refusal=refusal)
+        for old in record.objects if self._is_whole else ():
+            kind, metadata = old["kind"], old["metadata"]
+            if not is_kept(old) and (kind, metadata["name"]) not in self._names:
+                home = "" if is_cluster_scoped(kind) else str(metadata.get("namespace") or namespace)
+                labels = read_field(metadata.get("labels"), dict[str, str], {})
+                identity = {"name": metadata["name"], "namespace": home, "labels": labels}
+                removed = {"apiVersion": old["apiVersion"], "kind": kind, "metadata": identity}
+                yield ServerAnswer((kind, home, metadata["name"]), absence="which Helm deletes", removed=removed)
+
+    def _try_record(self, namespace: str) -> ServerAnswer | None:
+        """Try to create a Secret like the one in which Helm records the new revision. Return None if that works."""
+        key = "Secret", namespace, "sh.helm.release.v1"
+        secret = {
+            "apiVersion": "v1",
+            "kind": "Secret",
+            "metadata": {"generateName": f"{key[2]}.v"},
+            "type": "helm.sh/release.v1",
+        }
+        reply = self._request(
+            _build_path("v1", namespace, "secrets"), Write("POST", _JSON, msgspec.json.encode(secret))
+        )
+        if reply.is_accepted or reply.lacks_namespace:
+            return None
+        return ServerAnswer(key, doubt=f"Helm may be unable to record the revision: {reply.message}.")
 
     def _check_record(self, record: HelmRecord) -> str:
         """Return why Helm would not upgrade a release with this record, or ""."""

@@ -54,18 +54,21 @@ def service(name, node_port=0, **spec):
     return build("Service", name, spec={"selector": {"app": name}, "ports": [port], **spec})
 
 
-def rule(resource):
-    return {"operations": ["CREATE", "UPDATE"], "apiGroups": ["*"], "apiVersions": ["*"], "resources": [resource]}
+def rule(resource, operations=("CREATE", "UPDATE")):
+    return {"operations": list(operations), "apiGroups": ["*"], "apiVersions": ["*"], "resources": [resource]}
 
 
 def webhook(resource="pods", **fields):
-    target = {"service": {"namespace": "default", "name": "gate"}}
+    target = {"service": {"namespace": "default", "name": "gate", "port": 80}}
     hook = {"name": "gate.example.com", "clientConfig": target, "rules": [rule(resource)], **fields}
     return [service("gate"), build("ValidatingWebhookConfiguration", "gate", ADMISSION, "", webhooks=[hook])]
 
 
-def policy(expression, resource="deployments", actions=("Deny",), **spec):
-    spec |= {"matchConstraints": {"resourceRules": [rule(resource)]}, "validations": [{"expression": expression}]}
+def policy(expression, resource="deployments", actions=("Deny",), operations=("CREATE", "UPDATE"), **spec):
+    spec |= {
+        "matchConstraints": {"resourceRules": [rule(resource, operations)]},
+        "validations": [{"expression": expression}],
+    }
     binding = {"policyName": "rule", "validationActions": list(actions)}
     return [
         build("ValidatingAdmissionPolicy", "rule", ADMISSION, "", spec=spec),
@@ -382,6 +385,70 @@ def test_a_port_that_kubectl_did_not_apply_stays(applied, verdict):
         build_service(8080), {"metadata": {"annotations": {LAST_APPLIED: json.dumps(build_service(applied))}}}
     )
     assert ask([*NODES, live], "apply", [build_service(80)]).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("objects", "verdict"),
+    [
+        (policy("oldObject.metadata.labels.app != 'web'", "pods", operations=["DELETE"]), "fails"),
+        (policy("oldObject.metadata.labels.app != 'db'", "pods", operations=["DELETE"]), "ok"),
+        (policy("request.userInfo.username == 'a'", "pods", operations=["DELETE"]), "ok"),
+    ],
+)
+def test_outages_and_rollouts_need_to_delete_pods(objects, verdict):
+    live = [*NODES, *objects, *running(deployment("web", 1), "n1")]
+    for result in (ask(live, "outage", nodes=("n1",)), ask(live, "apply", [deployment("web", 1, cpu=2)])):
+        assert result.verdict == verdict
+        assert ("admission policies on nodes and deletions" in result.not_checked) == ("userInfo" in str(objects))
+
+
+@pytest.mark.parametrize(("backend", "verdict"), [("n1", "fails"), ("n2", "ok")])
+def test_a_lost_node_is_not_tainted_without_its_webhook(backend, verdict):
+    live = [*NODES, *webhook("nodes"), *running(deployment("gate", 1), backend), *running(deployment("web", 1), "n1")]
+    assert ask(live, "outage", nodes=("n1",)).verdict == verdict
+
+
+def test_a_webhook_needs_its_port():
+    live = [*NODES, *webhook(), *running(deployment("gate", 1), "n1")]
+    result = ask(live, "apply", [service("gate", ports=[{"port": 9443}])])
+    assert (result.verdict, "no service port 80" in result.unknowns[0]) == ("unknown", True)
+
+
+@pytest.mark.parametrize(("passed", "verdict"), [("example.com/a", "ok"), ("example.com/b", "unknown")])
+def test_a_readiness_gate_needs_a_pod_that_has_passed_it(passed, verdict):
+    status = {"conditions": [{"type": name, "status": "True"} for name in ("Ready", passed)]}
+    live = with_pods(running(deployment("db", 1), "n1"), {"status": status})
+    web = deployment("web", 1, readinessGates=[{"conditionType": "example.com/a"}])
+    assert ask(NODES + live, "apply", [web]).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("metadata", "tool", "verdict"),
+    [
+        ({"name": None, "generateName": "a-"}, "kubectl", "fails"),
+        ({"name": None, "generateName": "a-"}, "helm3", "unknown"),
+        ({"name": None, "generateName": "a-"}, "", "ok"),
+        ({"name": "a", "resourceVersion": "1"}, "kubectl", "unknown"),
+        (
+            {"name": "a", "ownerReferences": [{"apiVersion": "v1", "kind": "Pod", "name": "a", "uid": "1"}]},
+            "",
+            "unknown",
+        ),
+        ({}, "helm3", "unknown"),
+        ({}, "kubectl", "ok"),
+    ],
+)
+def test_metadata_that_stops_a_tool(metadata, tool, verdict):
+    release = [workload("Job", "first"), merge_patch(workload("Job", "first"), {"metadata": metadata})]
+    assert ask(NODES, "apply", release, tool=tool).verdict == verdict
+
+
+def test_an_upgrade_does_not_install_crds():
+    owner = {"meta.helm.sh/release-name": "shop", "meta.helm.sh/release-namespace": "default"}
+    state = load([*NODES, merge_patch(service("web"), {"metadata": {"annotations": owner}})])
+    state.settings = state.settings.replace_coverage(Coverage(api_versions=("v1", "apiextensions.k8s.io/v1")))
+    result = Analysis(state, Question("apply", read([MONITOR, DEFINITION, service("web")]), seeds=1)).answer()
+    assert (result.verdict, "an upgrade skips" in result.unknowns[0]) == ("unknown", True)
 
 
 def test_a_full_quota_delays_recovery_until_its_resync_and_the_next_retry():

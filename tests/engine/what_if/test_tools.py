@@ -284,6 +284,14 @@ def test_deployment_that_was_left_paused_does_not_roll_out(fields, verdict):
     )
 
 
+def test_helm_deletes_an_object_that_has_become_a_hook():
+    web, account = with_account(deployment("web", 1)), configuration("ServiceAccount")
+    release = [web, configuration("ServiceAccount", events="pre-upgrade")]
+    result = ask([*NODES, install(web), install(account)], "apply", release, scope="whole")
+
+    assert "Helm deletes what the release no longer has: ServiceAccount default/conf." in result.assumptions
+
+
 def test_option_for_helm_is_refused_with_kubectl():
     with pytest.raises(Invalid, match="scope: applies only to Helm"):
         ask(NODES, "apply", [deployment("web", 1)], tool="kubectl", scope="whole")

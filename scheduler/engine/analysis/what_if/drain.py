@@ -6,7 +6,7 @@ Source: kubectl v0.34.1 pkg/drain and pkg/cmd/drain.
 from collections.abc import Iterable, Iterator, Sequence
 
 from scheduler.engine.analysis.diagnosis.reported import list_waiting_containers
-from scheduler.engine.analysis.what_if.admission.drains import review_drain
+from scheduler.engine.analysis.what_if.admission.nodes import review_drain
 from scheduler.engine.analysis.what_if.assessment import Assessment, Outcome, describe_shortfall, summarize_damage
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.nodes import add_copies, get_node, select_nodes, set_cordon

@@ -12,6 +12,7 @@ import msgspec
 
 from scheduler.engine.analysis.diagnosis.root_causes import list_terms
 from scheduler.engine.analysis.operators import find_pod_operator
+from scheduler.engine.analysis.what_if.admission.nodes import UNEVALUATED, review_outage
 from scheduler.engine.analysis.what_if.allocation import get_zone
 from scheduler.engine.analysis.what_if.assessment import Assessment, Outcome, summarize_damage
 from scheduler.engine.analysis.what_if.baseline import Baseline
@@ -91,12 +92,16 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     switchovers = switch_primaries(run, (info.pod for name in names for info in run.after.cluster.pods_on(name)), names)
     pods = {name: [one.pod for one in run.after.cluster.pods_on(name) if is_active(one.pod)] for name in names}
     timetable = _plan_evictions(run.after, {name: pods[name] for name in run.order(names, pods.__getitem__)})
+    refused, has_doubts = review_outage(run, pods)
+    timetable.stuck = refused | timetable.stuck
+    timetable.evictions = {key: seconds for key, seconds in timetable.evictions.items() if key not in refused}
     run.disrupted.update({pod.key: pod for name in names for pod in pods[name]})
     removable = _find_removable(baseline, run.disrupted.values()) if baseline.is_large else set()
     _play(run, names, timetable, removable, together=len(names) > MAX_SEPARATE_NODES)
     assessment = Assessment(baseline, run, question.group_by)
     assessment.lost = frozenset(names)
     assessment.assumptions += switchovers
+    assessment.not_checked += [UNEVALUATED] if has_doubts else []
     _explain_unreplaced(assessment, timetable)
     check_control_plane(assessment, names)
     assessment.assumptions.append(

@@ -60,6 +60,11 @@ USAGES: dict[Kind, Usage] = {
 COMMON_OPTIONS = ("group_by", "seeds", "max_steps")
 NODE_OPTIONS = ("selector", "nodes", "each")  # mutually exclusive
 
+Mark = Literal["oversized", "late", "repeated", "generated", "versioned", "owned"]
+"""What may stop a tool in a manifest: it is larger than annotations may be, is a Namespace that comes after its
+objects, comes twice, or has a `generateName`, a `resourceVersion` or `ownerReferences`.
+"""
+
 
 class ServerAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
     """What a dry run on the API server showed about one object of a release.
@@ -67,7 +72,7 @@ class ServerAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
     `refusal` and `doubt` are sentences, and `unchecked` is a noun phrase. For a workload, `spec` is the one that would
     be stored, and `injected` has what admission added to its pod, if one was accepted. For a ConfigMap or Secret,
     `keys` are those that it would have. `absence` completes "It needs NAME, …" for one that the release's pods would
-    not find.
+    not find. `removed` has the identity and labels of an object that Helm would delete.
     """
 
     key: ObjectKey
@@ -78,6 +83,7 @@ class ServerAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
     injected: dict[str, Any] | None = None
     keys: list[str] | None = None
     absence: str = ""
+    removed: dict[str, Any] | None = None
 
 
 class Release(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -89,8 +95,8 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     `meets_no_values`: the stored cluster has no sensitive values at all, so they may have been dropped.
     `server_answers`: the outcome of a dry run for each object, by its title. `helm_name`: the release's name,
     if the text was Helm's report of a whole release. `config_keys`: the keys of each ConfigMap and Secret, by its
-    title. `oversized`: the objects that are larger than an object's annotations may be. `late_namespaces`: those that
-    come after an object that is in them. `compressed_bytes`: the size of the manifests with gzip, without CRDs.
+    title. `marks`: the objects that have each `Mark`. `compressed_bytes`: the size of the manifests with gzip,
+    without CRDs.
     """
 
     objects: list[dict[str, Any]] = []
@@ -103,8 +109,7 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     helm_name: str = ""
     server_answers: dict[str, ServerAnswer] = {}
     config_keys: dict[str, list[str]] = {}
-    oversized: list[ObjectKey] = []
-    late_namespaces: list[str] = []
+    marks: dict[Mark, list[ObjectKey]] = {}
     compressed_bytes: int = 0
 
 

@@ -9,7 +9,7 @@ from scheduler.engine.admission.admission import SYSTEM_PRIORITIES, admit
 from scheduler.engine.admission.rejections import Rejected
 from scheduler.engine.admission.requests import Request
 from scheduler.engine.analysis.operators import STAND_IN_LABEL
-from scheduler.engine.analysis.what_if.admission.reviews import BINDING, POLICY, Review, review_request
+from scheduler.engine.analysis.what_if.admission.reviews import BINDING, POLICY, Review, has_reviewers, review_request
 from scheduler.engine.analysis.what_if.run import Run, needs_copy
 from scheduler.engine.controllers.creation import build_admission_context, build_pod
 from scheduler.engine.errors import Invalid
@@ -35,11 +35,11 @@ def review_new_pods(run: Run) -> Iterator[tuple[list[Pod], Review]]:
         old = run.before.pod(pod.key)
         if (owner := controller_of(pod)) and (old is None or old.uid != pod.uid or old.node_name):
             groups.setdefault(owner, []).append(pod)
-    has_reviewers = any(any(state.objects(kind)) for kind in (*WEBHOOK_KINDS, BINDING))
+    is_reviewed = has_reviewers(state)
     for owner, pods in groups.items():
         if needs_copy(state, pods[-1]) and (refusal := _check_copy(state, pods[-1])):
             yield pods, Review(refusal)
-        elif has_reviewers:
+        elif is_reviewed:
             yield pods, review_request(run, _build_request(state, owner, pods[-1]), is_retried=True)
 
 

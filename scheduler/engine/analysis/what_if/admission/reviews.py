@@ -1,6 +1,6 @@
 """Predicts what the webhooks and ValidatingAdmissionPolicies in the input answer to one request."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Literal
@@ -9,6 +9,7 @@ import msgspec
 
 from scheduler.engine.admission.requests import Request
 from scheduler.engine.analysis.what_if.run import Run
+from scheduler.engine.objects import ObjectKey, api_kind, get_kind
 from scheduler.engine.objects.admission_policies import (
     Expression,
     MatchResources,
@@ -16,10 +17,11 @@ from scheduler.engine.objects.admission_policies import (
     PolicySpec,
     ResourceRule,
 )
-from scheduler.engine.objects.base import read_field
+from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.webhooks import (
     MUTATING,
+    WEBHOOK_KINDS,
     explain_failing_call,
     find_webhooks,
     get_namespace_labels,
@@ -39,14 +41,17 @@ class Review:
     webhooks: list[str] = field(default_factory=list)
 
 
-def review_request(run: Run, request: Request, *, is_retried: bool = False) -> Review:
-    """Review a request against the cluster before the run. A controller's is retried, and meets the one after it."""
+def review_request(run: Run, request: Request, *, is_retried: bool = False, lost: Collection[str] = ()) -> Review:
+    """Review a request against the cluster before the run. A controller's is retried, and meets the one after it.
+
+    `lost` names nodes whose pods do not answer.
+    """
     state, review = run.after if is_retried else run.before, Review()
     labels = get_namespace_labels(run.after, request.namespace)
     registrations = find_webhooks(state, request, labels)
     for _, webhook in registrations:
-        earlier = explain_failing_call(run.before, webhook)
-        if not (error := earlier and explain_failing_call(state, webhook)):
+        earlier = explain_failing_call(run.before, webhook, lost)
+        if not (error := earlier and explain_failing_call(state, webhook, lost)):
             review.webhooks.append(webhook.name)
             if earlier and run.disrupted:
                 review.doubt = f"It is refused unless the webhook's replaced pods become ready, unlike now: {earlier}."
@@ -67,6 +72,20 @@ def review_request(run: Run, request: Request, *, is_retried: bool = False) -> R
         elif outcome == "deny":
             review.refusal = f"{POLICY} '{name}' denied request: {detail}"
     return review
+
+
+def review_deletion(run: Run, old: Manifest, lost: Collection[str] = ()) -> Review:
+    return review_request(run, Request(old, "DELETE", old, is_partial=True), lost=lost)
+
+
+def build_stored_manifest(state: SimulationState, key: ObjectKey) -> Manifest:
+    identity = {"apiVersion": get_kind(key[0]).api_version, "kind": api_kind(key[0])}
+    stored: Manifest = msgspec.to_builtins(state.cluster.get(*key))
+    return identity | stored | {"metadata": stored["metadata"] | {"namespace": key[1]}}
+
+
+def has_reviewers(state: SimulationState) -> bool:
+    return any(any(state.objects(kind)) for kind in (*WEBHOOK_KINDS, BINDING))
 
 
 def _find_denying_policies(

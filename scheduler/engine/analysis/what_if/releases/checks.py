@@ -13,7 +13,12 @@ from scheduler.engine.analysis.what_if.releases.claims import resize_claim
 from scheduler.engine.analysis.what_if.releases.contents import Contents
 from scheduler.engine.analysis.what_if.releases.quotas import check_object_quotas
 from scheduler.engine.analysis.what_if.releases.references import check_references
-from scheduler.engine.analysis.what_if.releases.reviews import check_webhook_backends, review_object, review_others
+from scheduler.engine.analysis.what_if.releases.reviews import (
+    check_webhook_backends,
+    review_deletions,
+    review_object,
+    review_others,
+)
 from scheduler.engine.analysis.what_if.releases.services import check_addresses
 from scheduler.engine.analysis.what_if.releases.starts import check_starts
 from scheduler.engine.analysis.what_if.releases.targets import check_api_versions, check_namespaces
@@ -50,10 +55,13 @@ def check_release(assessment: Assessment, release: Release, tool: Tool) -> None:
     contents = Contents.from_release(assessment.run.before, release, tool)
     if not release.server_answers:
         assessment.not_checked.append("the API server's full validation and your permissions (--server-dry-run)")
+        if unread := list_some(sorted({found["kind"] for found in contents.others})):
+            assessment.not_checked.append(f"schemas, conflicts and immutable fields of {unread}")
     check_api_versions(assessment, contents)
     check_namespaces(assessment, contents)
     check_object_quotas(assessment, contents)
     review_others(assessment, contents)
+    review_deletions(assessment, release)
     check_webhook_backends(assessment, contents)
     check_starts(assessment, contents)
     check_references(assessment, contents, release, tool)

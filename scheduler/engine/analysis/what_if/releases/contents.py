@@ -19,6 +19,7 @@ class Contents:
 
     `is_install`: it has workloads and none of them exists, so its other objects are taken to be new too.
     `homes`: the namespaces that may be the one given to Helm. It is empty for another tool.
+    `is_upgrade`: Helm has installed the release before.
     """
 
     objects: list[Manifest]
@@ -26,6 +27,7 @@ class Contents:
     is_helm: bool
     is_install: bool
     homes: set[str]
+    is_upgrade: bool
 
     @classmethod
     def from_release(cls, state: SimulationState, release: Release, tool: Tool) -> Self:
@@ -39,7 +41,8 @@ class Contents:
         is_helm = tool.is_helm or (not tool.name and is_from_helm(release))
         used = Counter(filter(None, (*(key[1] for key in keys), *(found["metadata"]["namespace"] for found in others))))
         homes = {key[1] for key in keys if tool.runs_hooks and f"{key[0]}/{key[2]}" in release.defaulted}
-        return cls(objects, others, is_helm, is_install, homes or {name for name, _ in used.most_common(1) if is_helm})
+        homes = homes or {name for name, _ in used.most_common(1) if is_helm}
+        return cls(objects, others, is_helm, is_install, homes, bool(tool.releases))
 
 
 def _scope(manifest: Manifest) -> Manifest:

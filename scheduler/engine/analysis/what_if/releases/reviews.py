@@ -1,13 +1,23 @@
 """Puts the objects of a release before the cluster's admission webhooks and policies."""
 
+from itertools import islice
+
 from scheduler.engine.admission.requests import Request
-from scheduler.engine.analysis.what_if.admission.reviews import review_request
+from scheduler.engine.analysis.what_if.admission.nodes import UNEVALUATED
+from scheduler.engine.analysis.what_if.admission.reviews import (
+    build_stored_manifest,
+    has_reviewers,
+    review_deletion,
+    review_request,
+)
 from scheduler.engine.analysis.what_if.assessment import Assessment
+from scheduler.engine.analysis.what_if.question import Release
 from scheduler.engine.analysis.what_if.releases.contents import Contents
 from scheduler.engine.analysis.what_if.result import Finding, format_key
+from scheduler.engine.analysis.workloads import summarize_workload
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import ObjectKey
-from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.state.webhooks import explain_failing_call, find_webhooks, get_namespace_labels, list_webhooks
 from scheduler.engine.validation.api_versions import is_built_in
@@ -35,6 +45,26 @@ def review_others(assessment: Assessment, contents: Contents) -> None:
             assessment.blockers.append(Finding(*key, f"The API server refuses it: {error}."))
         if condition:
             review_object(assessment, key, Request(manifest, "UPDATE", manifest, is_partial=True), "if it has changed")
+
+
+def review_deletions(assessment: Assessment, release: Release) -> None:
+    """Review the deletion of the objects that the release removes, and of one pod that each rollout replaces."""
+    before, after = assessment.run.before, assessment.run.after
+    if not has_reviewers(before):
+        return
+    keys = [key for key in sorted(assessment.deleted) if before.cluster.get(*key)]
+    for key in (found for found in assessment.required if before.cluster.get(*found)):
+        gone = (
+            pod for pod in summarize_workload(before, key).pods if getattr(after.pod(pod.key), "uid", "") != pod.uid
+        )
+        keys += [get_key("Pod", pod) for pod in islice(gone, 1)]
+    recorded = {answer.key: answer.removed for answer in release.server_answers.values() if answer.removed}
+    for key, old in (recorded | {key: build_stored_manifest(before, key) for key in keys}).items():
+        review = review_deletion(assessment.run, old)
+        assessment.webhooks += review.webhooks
+        assessment.not_checked += [UNEVALUATED] if review.doubt else []
+        if review.refusal:
+            assessment.blockers.append(Finding(*key, f"Its deletion is refused: {review.refusal}."))
 
 
 def check_webhook_backends(assessment: Assessment, contents: Contents) -> None:

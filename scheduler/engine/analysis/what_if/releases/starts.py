@@ -1,15 +1,17 @@
 """Finds the workloads of a release whose pods get a node but would not become ready there."""
 
 import re
-from typing import Any
+from collections.abc import Iterable
+from typing import Any, cast
 
-from scheduler.engine.analysis.diagnosis.reported import list_waiting_containers
+from scheduler.engine.analysis.diagnosis.reported import list_conditions, list_waiting_containers
 from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.releases.contents import Contents
 from scheduler.engine.analysis.what_if.releases.references import list_references
 from scheduler.engine.analysis.what_if.result import Finding
 from scheduler.engine.analysis.workloads import has_current_template, summarize_workload
-from scheduler.engine.objects import ObjectKey, Workload, copy_without_nulls
+from scheduler.engine.formatting import list_some
+from scheduler.engine.objects import ObjectKey, Pod, Workload, copy_without_nulls
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.hooks import list_hooks
 from scheduler.engine.objects.kinds import identify_manifest
@@ -53,6 +55,18 @@ def check_starts(assessment: Assessment, contents: Contents) -> None:
             else:
                 cure = "The release's ConfigMaps or Secrets may cure it" if is_everywhere else "New pods may fail too"
                 assessment.unknowns.append(f"{title}: {cause}. {cure}.")
+        elif gates := _list_unproven_gates(assessment.run.before, spec):
+            assessment.unknowns.append(
+                f"{title}: No pod in the cluster has passed its readiness gate {list_some(gates)}."
+            )
+
+
+def _list_unproven_gates(state: Simulation, spec: Manifest) -> list[str]:
+    """Return the readiness gates of a pod spec whose condition no controller is seen to set."""
+    gates = {str(gate.get("conditionType")) for gate in read_field(spec.get("readinessGates"), list[Manifest], [])}
+    gates -= {"InPlaceUpdateReady"}  # OpenKruise sets it
+    pods = cast(Iterable[Pod], state.objects("Pod")) if gates else ()
+    return sorted(gates - {found.type for pod in pods for found in list_conditions(pod) if found.status == "True"})
 
 
 def _find_defect(pod_spec: Manifest) -> str:

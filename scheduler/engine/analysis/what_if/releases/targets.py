@@ -64,6 +64,8 @@ def _doubt_definition(contents: Contents, manifest: Manifest) -> str | None:
         return (
             "Its CRD is in the same release. That works from a chart's crds/ directory, but not in one kubectl apply."
         )
+    if contents.is_upgrade and not all(map(_is_templated, own)):
+        return "Its CRD is not installed, and an upgrade skips a chart's crds/ directory. Install the CRD first."
     if list_hooks(manifest) or not all(map(_is_templated, own)):
         return None
     return "Its CRD is in the same release, and looks like a template. Helm needs it in crds/, or installed before."

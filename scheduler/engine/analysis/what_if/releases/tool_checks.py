@@ -10,7 +10,7 @@ from scheduler.engine.analysis.what_if.releases.tools import Tool, is_deployed_f
 from scheduler.engine.analysis.what_if.releases.updates import Update, is_from_server
 from scheduler.engine.analysis.what_if.result import Finding, format_key
 from scheduler.engine.formatting import list_some
-from scheduler.engine.objects import get_kind
+from scheduler.engine.objects import ObjectKey, get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import find_duplicate_items
 from scheduler.engine.objects.hooks import is_deleted_before_creation
@@ -65,8 +65,7 @@ def check_leftover_hook(assessment: Assessment, tool: Tool, hook: Manifest) -> N
 
 def check_tool_limits(assessment: Assessment, release: Release, tool: Tool) -> None:
     """Report what the API server would accept, but not in the way in which this tool sends it."""
-    _check_sizes(assessment, release, tool)
-    _check_namespace_order(assessment, release, tool)
+    _check_marks(assessment, release, tool)
     for manifest in release.objects:
         if not tool.is_hook(manifest) or tool.is_hook_run(manifest):
             _check_list_keys(assessment, tool, manifest)
@@ -74,32 +73,46 @@ def check_tool_limits(assessment: Assessment, release: Release, tool: Tool) -> N
         _check_helm_record(assessment, release, tool)
 
 
-def _check_sizes(assessment: Assessment, release: Release, tool: Tool) -> None:
-    """Report the objects that do not fit in the annotation in which kubectl's client-side apply records them."""
-    cause = "It is too large for kubectl's last-applied annotation, and needs kubectl apply --server-side."
-    for key in release.oversized:
-        if tool.name == "kubectl":
+def _check_marks(assessment: Assessment, release: Release, tool: Tool) -> None:
+    state, is_kubectl = assessment.run.before, tool.name.startswith("kubectl")
+    may_be_kubectl = is_kubectl or not (tool.name or tool.is_helm or is_from_helm(release))
+
+    def report(key: ObjectKey, cause: str, *, is_certain: bool = False) -> None:
+        if is_certain:
             assessment.blockers.append(Finding(*key, cause))
-        elif _may_be_kubectl(release, tool):
-            assessment.unknowns.append(f"{format_key(key)}: {cause} Pass --tool.")
+        else:
+            assessment.unknowns.append(f"{format_key(key)}: {cause}")
 
-
-def _check_namespace_order(assessment: Assessment, release: Release, tool: Tool) -> None:
-    state, cause = (
-        assessment.run.before,
-        "It comes after objects that are in it, and kubectl apply -f keeps that order.",
+    for key in release.marks.get("oversized", ()) if may_be_kubectl and tool.name != "kubectl-server-side" else ():
+        cause = "It is too large for kubectl's last-applied annotation, and needs --tool kubectl-server-side."
+        report(key, cause, is_certain=is_kubectl)
+    for key in release.marks.get("late", ()) if may_be_kubectl else ():
+        if key[2] != "default" and not state.cluster.get(*key):
+            cause = "It comes after objects that are in it, and kubectl apply -f keeps that order."
+            report(key, cause, is_certain=is_kubectl and is_listed(state, "Namespace"))
+    for key in release.marks.get("repeated", ()) if tool.is_helm else ():
+        report(key, "It is in the release twice. Helm may fail to create or to update it.")
+    for key in release.marks.get("generated", ()):
+        if is_kubectl:
+            report(key, "kubectl apply refuses generateName.", is_certain=True)
+        elif may_be_kubectl:
+            assessment.assumptions.append(f"{format_key(key)} has a generateName, so it needs kubectl create.")
+        elif tool.is_helm:
+            report(key, "It has a generateName, which Helm supports only for some hooks.")
+    for key in release.marks.get("versioned", ()):
+        if tool.name or tool.is_helm:
+            report(key, "Its manifest has a resourceVersion, so an update is refused if the object has changed since.")
+        else:
+            assessment.not_checked.append("whether the manifests' resourceVersions are current")
+    uids = (
+        {found.uid for kind in state.cluster.objects for found in state.objects(kind)}
+        if "owned" in release.marks
+        else ()
     )
-    for name in release.late_namespaces:
-        if name == "default" or state.cluster.get("Namespace", "", name):
-            continue
-        if tool.name.startswith("kubectl") and is_listed(state, "Namespace"):
-            assessment.blockers.append(Finding("Namespace", "", name, cause))
-        elif tool.name.startswith("kubectl") or _may_be_kubectl(release, tool):
-            assessment.unknowns.append(f"Namespace {name}: {cause} Put it first.")
-
-
-def _may_be_kubectl(release: Release, tool: Tool) -> bool:
-    return not (tool.name or tool.is_helm or is_from_helm(release))
+    owners = {identify_manifest(found): found["metadata"].get("ownerReferences", ()) for found in release.objects}
+    for key in release.marks.get("owned", ()):
+        if any(owner.get("uid") not in uids for owner in owners.get(key, ())):
+            report(key, "Its owner is not in the input. If no object has that UID, the garbage collector deletes it.")
 
 
 def _check_list_keys(assessment: Assessment, tool: Tool, manifest: Manifest) -> None:

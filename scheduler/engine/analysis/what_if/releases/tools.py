@@ -130,7 +130,7 @@ def infer_tool(state: SimulationState, question: Question) -> Tool:
         key
         for found in releases
         for key, live in installed[found].items()
-        if key not in manifests and not is_kept({"metadata": {"annotations": live.annotations}})
+        if key not in regular and not is_kept({"metadata": {"annotations": live.annotations}})
     )
     return Tool(name, is_helm, frozenset(releases), tuple(sorted(missing)))
 
