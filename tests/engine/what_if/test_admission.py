@@ -428,7 +428,8 @@ def test_a_readiness_gate_needs_a_pod_that_has_passed_it(passed, verdict):
         ({"name": None, "generateName": "a-"}, "kubectl", "fails"),
         ({"name": None, "generateName": "a-"}, "helm3", "unknown"),
         ({"name": None, "generateName": "a-"}, "", "ok"),
-        ({"name": "a", "resourceVersion": "1"}, "kubectl", "unknown"),
+        ({"name": "a", "resourceVersion": "1"}, "kubectl", "ok"),
+        ({"name": "old", "resourceVersion": "1"}, "kubectl", "unknown"),
         (
             {"name": "a", "ownerReferences": [{"apiVersion": "v1", "kind": "Pod", "name": "a", "uid": "1"}]},
             "",
@@ -440,7 +441,8 @@ def test_a_readiness_gate_needs_a_pod_that_has_passed_it(passed, verdict):
 )
 def test_metadata_that_stops_a_tool(metadata, tool, verdict):
     release = [workload("Job", "first"), merge_patch(workload("Job", "first"), {"metadata": metadata})]
-    assert ask(NODES, "apply", release, tool=tool).verdict == verdict
+    old = merge_patch(workload("Job", "first"), {"metadata": {"name": "old"}})
+    assert ask([*NODES, old], "apply", release, tool=tool).verdict == verdict
 
 
 def test_an_upgrade_does_not_install_crds():

@@ -104,6 +104,13 @@ class Assessment:
     def format_workload(self, controller: ObjectKey) -> str:
         return format_key(find_top_owner(self.run.after, controller, self.run.before))
 
+    def report(self, key: ObjectKey, cause: str, *, is_certain: bool = False) -> None:
+        """Record why an object stops the change: as a blocker if that is certain, and otherwise as an unknown."""
+        if is_certain:
+            self.blockers.append(Finding(*key, cause))
+        else:
+            self.unknowns.append(f"{format_key(key)}: {cause}")
+
     def finish(self) -> Outcome:
         run, state = self.run, self.run.after
         snapshot = state.cluster.peek_snapshot()  # held, so that all checks share it

@@ -10,7 +10,7 @@ from scheduler.engine.analysis.what_if.question import Release, ServerAnswer
 from scheduler.engine.analysis.what_if.releases.contents import Contents
 from scheduler.engine.analysis.what_if.releases.dropped_values import find_templates
 from scheduler.engine.analysis.what_if.releases.tools import Tool
-from scheduler.engine.analysis.what_if.result import Finding, format_key
+from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.hooks import is_deleted_after_success
@@ -87,10 +87,7 @@ def check_references(assessment: Assessment, contents: Contents, release: Releas
                 if keys is None and reference not in known and reference.kind != "ServiceAccount":
                     assumed.add(title)
                 continue
-            if is_certain:
-                assessment.blockers.append(Finding(*key, f"It needs {need}."))
-            else:
-                assessment.unknowns.append(f"{format_key(key)}: Its next pod needs {need}.")
+            assessment.report(key, f"Its next pod needs {need}.", is_certain=is_certain)
     if names := list_some(sorted(assumed), 10):
         assessment.assumptions.append(
             f"Pods need these, which are not in the release and are assumed to exist: {names}."

@@ -10,7 +10,7 @@ from scheduler.engine.analysis.what_if.releases.tools import Tool, is_deployed_f
 from scheduler.engine.analysis.what_if.releases.updates import Update, is_from_server
 from scheduler.engine.analysis.what_if.result import Finding, format_key
 from scheduler.engine.formatting import list_some
-from scheduler.engine.objects import ObjectKey, get_kind
+from scheduler.engine.objects import KINDS, get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import find_duplicate_items
 from scheduler.engine.objects.hooks import is_deleted_before_creation
@@ -65,54 +65,50 @@ def check_leftover_hook(assessment: Assessment, tool: Tool, hook: Manifest) -> N
 
 def check_tool_limits(assessment: Assessment, release: Release, tool: Tool) -> None:
     """Report what the API server would accept, but not in the way in which this tool sends it."""
-    _check_marks(assessment, release, tool)
+    _check_exported(assessment, release, tool)
     for manifest in release.objects:
         if not tool.is_hook(manifest) or tool.is_hook_run(manifest):
             _check_list_keys(assessment, tool, manifest)
     if tool.is_helm:
         _check_helm_record(assessment, release, tool)
+        for key in release.marks.get("repeated", ()):
+            assessment.report(key, "It is in the release twice. Helm may fail to create or to update it.")
+        for key in release.marks.get("generated", ()):
+            assessment.report(key, "It has a generateName, which Helm supports only for some hooks.")
+    elif tool.name or not is_from_helm(release):
+        _check_kubectl(assessment, release, is_certain=bool(tool.name), is_client_side=not tool.may_be_server_side)
 
 
-def _check_marks(assessment: Assessment, release: Release, tool: Tool) -> None:
-    state, is_kubectl = assessment.run.before, tool.name.startswith("kubectl")
-    may_be_kubectl = is_kubectl or not (tool.name or tool.is_helm or is_from_helm(release))
-
-    def report(key: ObjectKey, cause: str, *, is_certain: bool = False) -> None:
-        if is_certain:
-            assessment.blockers.append(Finding(*key, cause))
-        else:
-            assessment.unknowns.append(f"{format_key(key)}: {cause}")
-
-    for key in release.marks.get("oversized", ()) if may_be_kubectl and tool.name != "kubectl-server-side" else ():
+def _check_kubectl(assessment: Assessment, release: Release, *, is_certain: bool, is_client_side: bool) -> None:
+    """Report what `kubectl apply` would refuse. Unless `is_certain`, another tool may be used."""
+    state = assessment.run.before
+    for key in release.marks.get("oversized", ()) if is_client_side else ():
         cause = "It is too large for kubectl's last-applied annotation, and needs --tool kubectl-server-side."
-        report(key, cause, is_certain=is_kubectl)
-    for key in release.marks.get("late", ()) if may_be_kubectl else ():
+        assessment.report(key, cause, is_certain=is_certain)
+    for key in release.marks.get("late", ()):
         if key[2] != "default" and not state.cluster.get(*key):
             cause = "It comes after objects that are in it, and kubectl apply -f keeps that order."
-            report(key, cause, is_certain=is_kubectl and is_listed(state, "Namespace"))
-    for key in release.marks.get("repeated", ()) if tool.is_helm else ():
-        report(key, "It is in the release twice. Helm may fail to create or to update it.")
+            assessment.report(key, cause, is_certain=is_certain and is_listed(state, "Namespace"))
     for key in release.marks.get("generated", ()):
-        if is_kubectl:
-            report(key, "kubectl apply refuses generateName.", is_certain=True)
-        elif may_be_kubectl:
-            assessment.assumptions.append(f"{format_key(key)} has a generateName, so it needs kubectl create.")
-        elif tool.is_helm:
-            report(key, "It has a generateName, which Helm supports only for some hooks.")
-    for key in release.marks.get("versioned", ()):
-        if tool.name or tool.is_helm:
-            report(key, "Its manifest has a resourceVersion, so an update is refused if the object has changed since.")
+        if is_certain:
+            assessment.report(key, "kubectl apply refuses generateName.", is_certain=True)
         else:
+            assessment.assumptions.append(f"{format_key(key)} has a generateName, so it needs kubectl create.")
+
+
+def _check_exported(assessment: Assessment, release: Release, tool: Tool) -> None:
+    """Report the metadata that manifests keep from the cluster from which they were exported."""
+    state = assessment.run.before
+    for key in release.marks.get("versioned", ()):
+        if not (tool.name or tool.is_helm):
             assessment.not_checked.append("whether the manifests' resourceVersions are current")
-    uids = (
-        {found.uid for kind in state.cluster.objects for found in state.objects(kind)}
-        if "owned" in release.marks
-        else ()
-    )
-    owners = {identify_manifest(found): found["metadata"].get("ownerReferences", ()) for found in release.objects}
-    for key in release.marks.get("owned", ()):
-        if any(owner.get("uid") not in uids for owner in owners.get(key, ())):
-            report(key, "Its owner is not in the input. If no object has that UID, the garbage collector deletes it.")
+        elif key[0] not in KINDS or state.cluster.get(*key):
+            assessment.report(key, "It has a resourceVersion, so its update is refused if it has changed since.")
+    if owned := release.marks.get("owned"):
+        uids = {found.uid for kind in state.cluster.objects for found in state.objects(kind)}
+        owners = {identify_manifest(found): found["metadata"].get("ownerReferences", ()) for found in release.objects}
+        for key in (key for key in owned if any(owner.get("uid") not in uids for owner in owners.get(key, ()))):
+            assessment.report(key, "Its owner is not in the input. Without one, the garbage collector deletes it.")
 
 
 def _check_list_keys(assessment: Assessment, tool: Tool, manifest: Manifest) -> None:
