@@ -1,5 +1,6 @@
 """Reads the manifests of a release, such as the output of `helm template`, for a what-if question."""
 
+import re
 from collections.abc import Collection, Iterable, Iterator
 from copy import deepcopy
 from typing import Any
@@ -29,6 +30,7 @@ from scheduler.manifests.sources import Data, Source
 from scheduler.manifests.unwrap import Action
 
 MAX_OBJECTS, MAX_REPLICAS = 5_000, 20_000
+_CRDS_SOURCE = re.compile(rb"# Source: (?![^\n]{0,500}templates/)[^\n]{0,500}crds/")
 _SELECTING = set(select_kinds(lambda kind: kind.has_template and "selector" in kind.immutable)) - {"Job"}
 
 
@@ -80,6 +82,7 @@ def read_release(
         unknown_fields,
         digests=digests,
         has_chart_comments=reader.has_chart_comments,
+        has_crds_directory=reader.has_crds_directory,
         helm_name=reader.helm_outputs[0].name if len(reader.helm_outputs) == reader.sources == 1 else "",
         config_keys=reader.collector.config_keys,
         marks=dict(reader.collector.marks),
@@ -99,7 +102,7 @@ class _ReleaseReader(Reader):
         self.defaulted: list[str] = []
         self.unknown_fields: list[str] = []
         self.collector = MarkCollector()
-        self.has_chart_comments = False
+        self.has_chart_comments = self.has_crds_directory = False
 
     def _infer_kind(self, item: Item) -> Item:
         return item  # kubectl needs the kind
@@ -109,6 +112,7 @@ class _ReleaseReader(Reader):
 
     def _items(self, name: str, data: Data) -> Iterator[Item]:
         self.has_chart_comments |= data.find(b"# Source: ") >= 0
+        self.has_crds_directory |= bool(_CRDS_SOURCE.search(data))
         return super()._items(name, data)
 
     def _object(self, action: Action, item: Item) -> None:

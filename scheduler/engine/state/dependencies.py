@@ -2,8 +2,9 @@
 
 from scheduler.engine.admission.rejections import Rejected, RejectionCode
 from scheduler.engine.admission.requests import Request
+from scheduler.engine.objects import PriorityClass
 from scheduler.engine.objects.base import Manifest, read_field
-from scheduler.engine.state.listing import is_missing
+from scheduler.engine.state.listing import is_listed, is_missing
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.webhooks import explain_failing_call, find_webhooks, get_namespace_labels, meets_conditions
 
@@ -17,6 +18,11 @@ def check_dependencies(state: SimulationState, pod: Manifest) -> None:
         detail = f'error looking up service account {request.namespace}/{account}: serviceaccount "{account}" not found'
     elif runtime and is_missing(state, "RuntimeClass", "", runtime):
         detail = f'pod rejected: RuntimeClass "{runtime}" not found'
+    elif (given := spec.get("preemptionPolicy")) and (policy := _find_preemption_policy(state, spec)) not in (
+        None,
+        given,
+    ):
+        detail = f"preemptionPolicy must not be provided in pod spec; its PriorityClass has {policy}"
     if detail:
         raise Rejected(f'pods "{request.name}" is forbidden: {detail}', detail=detail)
     labels, doubted = get_namespace_labels(state, request.namespace), ""
@@ -27,6 +33,14 @@ def check_dependencies(state: SimulationState, pod: Manifest) -> None:
             doubted = error if is_called is None else doubted
     if doubted:
         raise Rejected(f"if the webhook's matchConditions hold: {doubted}", code=RejectionCode.WEBHOOK_MAY_MATCH)
+
+
+def _find_preemption_policy(state: SimulationState, spec: Manifest) -> str | None:
+    """Return the policy that admission gives a pod, or None if the input may lack its class."""
+    found = state.cluster.get("PriorityClass", "", read_field(spec.get("priorityClassName"), str, ""))
+    if not is_listed(state, "PriorityClass"):
+        return None
+    return (found.preemption_policy if isinstance(found, PriorityClass) else None) or "PreemptLowerPriority"
 
 
 def get_service_account(spec: Manifest) -> str:

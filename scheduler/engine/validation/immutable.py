@@ -46,7 +46,9 @@ def find_forbidden_changes(kind: str, live: Manifest, new: Manifest) -> Iterator
     """Yield an error for each immutable field that differs. Both manifests must have the same set of known fields."""
     for path, default in _FIELDS.get(kind, {}).items():
         before, after = (_get_field(manifest, path, default) for manifest in (live, new))
-        if after is _ASSIGNED or (path in _SET_ONCE and before in (None, _ASSIGNED)):
+        if after is _ASSIGNED or (
+            path in _SET_ONCE and (before in (None, _ASSIGNED) or (before, path) == ("", "spec.volumeName"))
+        ):
             continue
         if not are_equivalent(before, after, path.rpartition(".")[2]):
             yield Invalid("field is immutable", path)
@@ -88,4 +90,8 @@ def find_pod_changes(live: Manifest, new: Manifest) -> Iterator[Invalid]:
 def _get_field(manifest: Manifest, path: str, default: Any) -> Any:
     holder, _, name = path.rpartition(".")
     value = (read_field(manifest.get(holder), Manifest, {}) if holder else manifest).get(name)
-    return default if value in (None, {}, []) or (value == "" and name != "storageClassName") else value
+    return (
+        default
+        if value in (None, {}, []) or (value == "" and name not in ("storageClassName", "volumeName"))
+        else value
+    )

@@ -44,6 +44,7 @@ _NAMED_BY_PODS = {
     "priorityClassName": "PriorityClass",
     "runtimeClassName": "RuntimeClass",
 }
+_CONTAINERS = ("CustomResourceDefinition", "Namespace")
 _MAX_MESSAGE = 1_000
 
 
@@ -167,7 +168,9 @@ class _DryRun:
                 labels = read_field(metadata.get("labels"), dict[str, str], {})
                 identity = {"name": metadata["name"], "namespace": home, "labels": labels}
                 removed = {"apiVersion": old["apiVersion"], "kind": kind, "metadata": identity}
-                yield ServerAnswer((kind, home, metadata["name"]), absence="which Helm deletes", removed=removed)
+                doubt = "Helm deletes it, with all objects that depend on it." if kind in _CONTAINERS else ""
+                key = kind, home, metadata["name"]
+                yield ServerAnswer(key, doubt=doubt, absence="which Helm deletes", removed=removed)
 
     def _try_record(self, namespace: str) -> ServerAnswer | None:
         """Try to create a Secret like the one in which Helm records the new revision. Return None if that works."""
@@ -234,6 +237,11 @@ class _DryRun:
         if not reply.is_accepted:
             if key[0] == "Pod" and (answer := self._excuse_pod(key, reply)):
                 return answer
+            role = read_field(reply.body.get("details"), Manifest, {}).get("name")
+            if reply.status == HTTPStatus.NOT_FOUND and not self._names.isdisjoint(
+                {("Role", role), ("ClusterRole", role)}
+            ):
+                return ServerAnswer(key, unchecked="bindings of roles that the release has yet to create")
             return ServerAnswer(key, refusal=f"The API server refuses it: {reply.message}.")
         spec = read_field(reply.body.get("spec"), Manifest, {})
         if not get_kind(key[0]).is_workload:

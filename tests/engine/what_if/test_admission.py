@@ -12,11 +12,13 @@ from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.state.listing import is_listed
 from scheduler.manifests.admission_objects import reduce_admission_object
-from scheduler.manifests.release import InvalidRelease
+from scheduler.manifests.release import InvalidRelease, read_release
+from scheduler.manifests.sources import Source
 from tests.engine.what_if.asking import ask, find, judged, load, read
 from tests.engine.what_if.manifests import (
     budget,
     deployment,
+    mounting,
     node,
     pod,
     pod_spec,
@@ -451,6 +453,65 @@ def test_an_upgrade_does_not_install_crds():
     state.settings = state.settings.replace_coverage(Coverage(api_versions=("v1", "apiextensions.k8s.io/v1")))
     result = Analysis(state, Question("apply", read([MONITOR, DEFINITION, service("web")]), seeds=1)).answer()
     assert (result.verdict, "an upgrade skips" in result.unknowns[0]) == ("unknown", True)
+
+
+def test_a_policy_refuses_the_replica_set_of_a_deployment():
+    result = ask(NODES + policy("false", "replicasets"), "apply", [deployment("web", 1)])
+    assert (result.verdict, "refuses its ReplicaSet" in find(result, "web").cause) == ("fails", True)
+
+
+@pytest.mark.parametrize(("given", "verdict"), [("Never", "fails"), ("PreemptLowerPriority", "ok")])
+def test_a_template_cannot_override_the_preemption_policy(given, verdict):
+    web = deployment("web", 1, priorityClassName="high", preemptionPolicy=given)
+    assert ask([*NODES, from_server(priority_class("high", 1))], "apply", [web]).verdict == verdict
+
+
+def test_only_one_priority_class_is_the_default():
+    old, new = (priority_class(name, 1) | {"globalDefault": True} for name in ("old", "new"))
+    assert [ask([*NODES, old], "apply", [sent]).verdict for sent in (old, new)] == ["ok", "fails"]
+
+
+@pytest.mark.parametrize(("pool", "verdict"), [("n2", "ok"), ("other", "unknown")])
+def test_a_namespace_may_select_nodes(pool, verdict):
+    annotations = {"openshift.io/node-selector": f"kubernetes.io/hostname={pool}"}
+    home = merge_patch(build("Namespace", "default", namespace=""), {"metadata": {"annotations": annotations}})
+    assert ask([*NODES, home, *running(deployment("web", 1), "n1")], "drain", nodes=("n1",)).verdict == verdict
+
+
+@pytest.mark.parametrize(("drivers", "verdict"), [([{"name": "disk", "nodeID": "n2"}], "ok"), ([], "unknown")])
+def test_a_replacement_needs_its_csi_driver(drivers, verdict):
+    listed = {"n1": [{"name": "disk", "nodeID": "n1"}], "n2": drivers}
+    live = [build("CSINode", name, "storage.k8s.io/v1", "", spec={"drivers": found}) for name, found in listed.items()]
+    live += volume_and_claim("data", ["a"], {"csi": {"driver": "disk", "volumeHandle": "a"}})
+    live += running(deployment("web", 1, **mounting("data")), "n1")
+    assert ask([node("n1", "a"), node("n2", "a"), *live], "drain", nodes=("n1",)).verdict == verdict
+
+
+def test_a_workload_that_is_being_deleted_may_not_replace_its_pods():
+    db = merge_patch(workload("StatefulSet", "db", 1), {"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}})
+    assert ask(NODES + running(db, "n1"), "drain", nodes=("n1",)).verdict == "unknown"
+
+
+def test_an_empty_volume_name_is_a_change_to_a_bound_claim():
+    volume, claim = volume_and_claim("data", ["a"])
+    sent = [merge_patch(claim, {"spec": {"volumeName": name}, "status": None}) for name in (None, "")]
+    assert [ask([*NODES, volume, claim], "apply", [found]).verdict for found in sent] == ["ok", "fails"]
+
+
+@pytest.mark.parametrize(("folder", "verdict"), [("crds", "ok"), ("templates/crds", "unknown")])
+def test_comments_show_where_a_chart_has_its_crd(folder, verdict):
+    text = f"# Source: app/{folder}/a.yaml\n{json.dumps(DEFINITION)}\n---\n{json.dumps(MONITOR)}"
+    state = load(NODES)
+    state.settings = state.settings.replace_coverage(Coverage(api_versions=("v1", "apiextensions.k8s.io/v1")))
+    release = read_release([Source("release.yaml", content=text.encode())])
+    assert Analysis(state, Question("apply", release, seeds=1)).answer().verdict == verdict
+
+
+def test_kubectl_refuses_another_namespace_than_its_flag():
+    text = json.dumps(build("ConfigMap", "a", namespace="")) + "\n---\n" + json.dumps(build("ConfigMap", "b"))
+    release = read_release([Source("release.yaml", content=text.encode())], "shop")
+    result = Analysis(load(NODES), Question("apply", release, seeds=1, tool="kubectl")).answer()
+    assert (result.verdict, "-n shop refuses" in result.unknowns[0]) == ("unknown", True)
 
 
 def test_a_full_quota_delays_recovery_until_its_resync_and_the_next_retry():

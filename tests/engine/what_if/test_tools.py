@@ -18,7 +18,7 @@ from scheduler.manifests.release import read_release
 from scheduler.manifests.sensitive import has_sensitive_values, remove_values
 from scheduler.manifests.sources import Source
 from tests.engine.what_if.asking import ask, find, load
-from tests.engine.what_if.manifests import deployment, node, priority_class, running, workload
+from tests.engine.what_if.manifests import deployment, node, pod, priority_class, running, volume_and_claim, workload
 
 NODES = [node("big", cpu=8), node("small", cpu=2, labels={"size": "small"})]
 SMALL = {"spec": {"template": {"spec": {"nodeSelector": {"size": "small"}}}}}
@@ -290,6 +290,27 @@ def test_helm_deletes_an_object_that_has_become_a_hook():
     result = ask([*NODES, install(web), install(account)], "apply", release, scope="whole")
 
     assert "Helm deletes what the release no longer has: ServiceAccount default/conf." in result.assumptions
+
+
+@pytest.mark.parametrize(("policy", "verdict"), [("Never", "ok"), (None, "fails")])
+def test_hook_pod_must_be_able_to_complete(policy, verdict):
+    check = pod("check", annotations={"helm.sh/hook": "pre-install"}, restartPolicy=policy)
+
+    assert ask(NODES, "apply", [check]).verdict == verdict
+
+
+def test_hook_that_deletes_a_claim_is_unknown():
+    volume, claim = volume_and_claim("data", ["a"])
+    sent = merge_patch(claim, {"metadata": {"annotations": {"helm.sh/hook": "pre-install"}}})
+
+    assert ask([*NODES, volume, claim], "apply", [sent]).verdict == "unknown"
+
+
+def test_patch_of_duplicate_variables_is_unknown():
+    web = deployment("web", 1)
+    get_container(web).update(env=[{"name": "A", "value": "1"}, {"name": "A", "value": "2"}])
+
+    assert ask([*NODES, deployment("web", 1)], "apply", [web], tool="kubectl").verdict == "unknown"
 
 
 def test_option_for_helm_is_refused_with_kubectl():

@@ -92,6 +92,7 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     `others`: the identity of each object of a kind that Podium has no type for, with the fields that describe pods.
     `defaulted`: `Kind/name` of the objects that named no namespace. `unknown_fields`: messages about them.
     `digests`: those of each workload's sensitive values, by its title. `has_chart_comments`: Helm rendered the text.
+    `has_crds_directory`: one of those comments names a file in a chart's crds/ directory.
     `meets_no_values`: the stored cluster has no sensitive values at all, so they may have been dropped.
     `server_answers`: the outcome of a dry run for each object, by its title. `helm_name`: the release's name,
     if the text was Helm's report of a whole release. `config_keys`: the keys of each ConfigMap and Secret, by its
@@ -105,6 +106,7 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     unknown_fields: list[str] = []
     digests: dict[str, Digests] = {}
     has_chart_comments: bool = False
+    has_crds_directory: bool = False
     meets_no_values: bool = False
     helm_name: str = ""
     server_answers: dict[str, ServerAnswer] = {}

@@ -93,7 +93,7 @@ class Installation:
             if key[0] in _AWAITED_HOOKS:
                 self._delete(key)
             self._apply_all([hook])
-            if key[0] in _AWAITED_HOOKS and not self._complete_hook(key):
+            if key[0] in _AWAITED_HOOKS and not self._complete_hook(key, hook):
                 self._is_stopped = True
                 self._assessment.assumptions.append(
                     f"Helm stops at its {phase} hook {format_key(key)}, which does not run."
@@ -102,7 +102,7 @@ class Installation:
         for hook in filter(is_deleted_after_success, hooks):
             self._delete(identify_manifest(hook))
 
-    def _complete_hook(self, key: ObjectKey) -> bool:
+    def _complete_hook(self, key: ObjectKey, hook: Manifest) -> bool:
         """Schedule a hook's pods. If all get a node, remove the hook as if it had completed, and return True."""
         run = self._run
         if run.after.cluster.get(*key) is None:  # it was refused
@@ -113,6 +113,9 @@ class Installation:
         summary = summarize_workload(run.after, key)
         if not (summary.pods or summary.missing):
             self._assessment.failures[key] = "This hook starts no pod, so it never completes."
+        if key[0] == "Pod" and (hook["spec"].get("restartPolicy") or "Always") == "Always":
+            self._assessment.failures[key] = "This hook has the restart policy Always, so it never completes."
+            return False
         if run.is_exhausted or not summary.pods or summary.pending or summary.missing:
             return False
         self._delete(key)

@@ -10,10 +10,13 @@ from scheduler.engine.analysis.operators import find_pod_operator
 from scheduler.engine.analysis.what_if.baseline import RESTORED, Baseline
 from scheduler.engine.analysis.what_if.run import Run, needs_copy
 from scheduler.engine.analysis.workloads import Obstacle
+from scheduler.engine.controllers.volumes import get_volume
 from scheduler.engine.formatting import join_words, list_some
 from scheduler.engine.objects import (
     CSIDriver,
+    CSINode,
     PersistentVolume,
+    PersistentVolumeClaim,
     Pod,
     Workload,
     kind_of,
@@ -27,6 +30,8 @@ from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.state.webhooks import explain_failing_call, list_webhooks
 from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.volumes.claims import iter_claim_names
+
+_NODE_SELECTORS = ("scheduler.alpha.kubernetes.io/node-selector", "openshift.io/node-selector")
 
 
 def doubt_pending_pod(baseline: Baseline, state: Simulation, pod: Pod) -> str:
@@ -81,6 +86,8 @@ def doubt_new_webhook(run: Run, obstacle: Obstacle | None) -> str:
 def doubt_controller(state: Simulation, pod: Pod) -> str:
     """Return why it is unknown whether this evicted pod is replaced, or "" if Podium knows its controller."""
     owner = get_controller(pod)
+    if (key := controller_of(pod)) and (maker := state.cluster.get(*key)) and maker.metadata.deletion_timestamp:
+        return f"{key[0]} {key[2]} is being deleted, so it does not replace its pods."
     if owner is None or not needs_copy(state, pod) or find_pod_operator(pod):
         return ""
     if kind_of(owner.api_version, owner.kind) not in MANAGED:
@@ -105,9 +112,35 @@ def doubt_placement(run: Run, pod: Pod) -> Iterator[str]:
         yield "A WorkloadSpread in its namespace may change its pods, and is not simulated."
     elif unchecked := run.unchecked_uses.get(namespace):
         yield f"Pods in its namespace use a {unchecked.name}, which is not in the input and may change its pods."
+    yield from _doubt_node(state, pod)
     for name, _ in iter_claim_names(pod, ephemeral=False) if run.shared_claims else ():
         if other := run.shared_claims.get((pod.key, name)):
             yield describe_conflict(name, other)
+
+
+def _doubt_node(state: Simulation, pod: Pod) -> Iterator[str]:
+    """Yield what the pod's node lacks, although the scheduler does not look for it."""
+    node, home = state.cluster.get("Node", "", pod.node_name), state.cluster.get("Namespace", "", namespace_of(pod))
+    annotations = home.annotations if home else {}
+    for annotation in _NODE_SELECTORS:
+        pairs = (pair.strip().partition("=") for pair in annotations.get(annotation, "").split(",") if pair)
+        if node and any(node.labels.get(label) != value for label, _, value in pairs):
+            yield f"Its namespace has {annotation}, which {pod.node_name} does not match. That is not simulated."
+    registered = state.cluster.get("CSINode", "", pod.node_name)
+    for name, _ in iter_claim_names(pod, ephemeral=False) if isinstance(registered, CSINode) else ():
+        claim = state.cluster.get("PersistentVolumeClaim", namespace_of(pod), name)
+        volume = get_volume(state, claim.spec.volume_name or "") if isinstance(claim, PersistentVolumeClaim) else None
+        driver = (volume.spec.csi or {}).get("driver") if volume else None
+        if (
+            driver
+            and not _has_driver(registered, driver)
+            and any(_has_driver(other, driver) for other in state.objects("CSINode"))
+        ):
+            yield f"{pod.node_name} lacks the CSI driver {driver}, so it may be unable to mount {name}."
+
+
+def _has_driver(node: object, driver: str) -> bool:
+    return isinstance(node, CSINode) and any(found.name == driver for found in node.spec.drivers or ())
 
 
 def doubt_storage_capacity(run: Run) -> Iterator[str]:

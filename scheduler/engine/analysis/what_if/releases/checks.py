@@ -18,6 +18,7 @@ from scheduler.engine.analysis.what_if.releases.reviews import (
     review_deletions,
     review_object,
     review_others,
+    review_replica_sets,
 )
 from scheduler.engine.analysis.what_if.releases.services import check_addresses
 from scheduler.engine.analysis.what_if.releases.starts import check_starts
@@ -61,6 +62,7 @@ def check_release(assessment: Assessment, release: Release, tool: Tool) -> None:
     check_namespaces(assessment, contents)
     check_object_quotas(assessment, contents)
     review_others(assessment, contents)
+    review_replica_sets(assessment)
     review_deletions(assessment, release)
     check_webhook_backends(assessment, contents)
     check_starts(assessment, contents)
@@ -87,6 +89,12 @@ def check_creation(assessment: Assessment, key: ObjectKey, admitted: Manifest) -
         if key[2][0].isdigit() and not state.settings.behavior.relaxed_service_names:
             raise invalid_value("metadata.name", key[2], "a DNS-1035 label must start with a letter")
         check_addresses(assessment, key, admitted)
+    if (
+        key[0] == "PriorityClass"
+        and admitted.get("globalDefault")
+        and (default := build_admission_context(state).default_class())
+    ):
+        raise Invalid(f"PriorityClass {default.name} is already the default, and only one can exist")
     if key[0] == "Pod":
         check_dependencies(state, admitted)
     review_object(assessment, key, Request(admitted))

@@ -19,7 +19,7 @@ class Contents:
 
     `is_install`: it has workloads and none of them exists, so its other objects are taken to be new too.
     `homes`: the namespaces that may be the one given to Helm. It is empty for another tool.
-    `is_upgrade`: Helm has installed the release before.
+    `is_upgrade`: Helm has installed the release before. `has_only_templates`: nothing comes from a crds/ directory.
     """
 
     objects: list[Manifest]
@@ -28,6 +28,7 @@ class Contents:
     is_install: bool
     homes: set[str]
     is_upgrade: bool
+    has_only_templates: bool
 
     @classmethod
     def from_release(cls, state: SimulationState, release: Release, tool: Tool) -> Self:
@@ -42,7 +43,15 @@ class Contents:
         used = Counter(filter(None, (*(key[1] for key in keys), *(found["metadata"]["namespace"] for found in others))))
         homes = {key[1] for key in keys if tool.runs_hooks and f"{key[0]}/{key[2]}" in release.defaulted}
         homes = homes or {name for name, _ in used.most_common(1) if is_helm}
-        return cls(objects, others, is_helm, is_install, homes, bool(tool.releases))
+        return cls(
+            objects,
+            others,
+            is_helm,
+            is_install,
+            homes,
+            bool(tool.releases),
+            release.has_chart_comments and not release.has_crds_directory,
+        )
 
 
 def _scope(manifest: Manifest) -> Manifest:

@@ -14,7 +14,7 @@ from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.question import Release
 from scheduler.engine.analysis.what_if.releases.contents import Contents
 from scheduler.engine.analysis.what_if.result import Finding, format_key
-from scheduler.engine.analysis.workloads import summarize_workload
+from scheduler.engine.analysis.workloads import find_controller, summarize_workload
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest, get_key
@@ -45,6 +45,22 @@ def review_others(assessment: Assessment, contents: Contents) -> None:
             assessment.blockers.append(Finding(*key, f"The API server refuses it: {error}."))
         if condition:
             review_object(assessment, key, Request(manifest, "UPDATE", manifest, is_partial=True), "if it has changed")
+
+
+def review_replica_sets(assessment: Assessment) -> None:
+    """Review the ReplicaSets that the release's Deployments create."""
+    run = assessment.run
+    for key in sorted(run.after.changes.objects) if has_reviewers(run.after) else ():
+        if key[0] != "ReplicaSet" or run.before.cluster.get(*key) or not run.after.cluster.get(*key):
+            continue
+        owner = find_controller(run.after, key)
+        if owner != key and assessment.required.get(owner) and owner not in assessment.failures:
+            review = review_request(run, Request(build_stored_manifest(run.after, key)))
+            assessment.webhooks += review.webhooks
+            if review.refusal:
+                assessment.failures[owner] = f"The API server refuses its ReplicaSet: {review.refusal}."
+            elif review.doubt:
+                assessment.report(owner, f"Its ReplicaSet: {review.doubt}")
 
 
 def review_deletions(assessment: Assessment, release: Release) -> None:

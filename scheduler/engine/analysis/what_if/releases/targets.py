@@ -58,17 +58,21 @@ def _doubt_definition(contents: Contents, manifest: Manifest) -> str | None:
         is_operator = any(
             {group, "*"} & {*found["spec"].get("apiGroups", ())} for found in contents.others if found["kind"] in _ROLES
         )
-        is_complete = not (contents.is_helm and is_operator and all(map(_is_templated, definitions)))
+        is_complete = not (contents.is_helm and is_operator and _are_templates(contents, definitions))
         return "" if is_complete else "Its CRD is not installed. This fails unless the chart has it (--include-crds)."
     if not contents.is_helm:
         return (
             "Its CRD is in the same release. That works from a chart's crds/ directory, but not in one kubectl apply."
         )
-    if contents.is_upgrade and not all(map(_is_templated, own)):
+    if contents.is_upgrade and not _are_templates(contents, own):
         return "Its CRD is not installed, and an upgrade skips a chart's crds/ directory. Install the CRD first."
-    if list_hooks(manifest) or not all(map(_is_templated, own)):
+    if list_hooks(manifest) or not _are_templates(contents, own):
         return None
     return "Its CRD is in the same release, and looks like a template. Helm needs it in crds/, or installed before."
+
+
+def _are_templates(contents: Contents, definitions: list[Manifest]) -> bool:
+    return contents.has_only_templates or all(map(_is_templated, definitions))
 
 
 def _is_templated(manifest: Manifest) -> bool:

@@ -10,12 +10,13 @@ from scheduler.engine.analysis.what_if.releases.tools import Tool, is_deployed_f
 from scheduler.engine.analysis.what_if.releases.updates import Update, is_from_server
 from scheduler.engine.analysis.what_if.result import Finding, format_key
 from scheduler.engine.formatting import list_some
-from scheduler.engine.objects import KINDS, get_kind
+from scheduler.engine.objects import KINDS, api_kind, get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import find_duplicate_items
 from scheduler.engine.objects.hooks import is_deleted_before_creation
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.state.listing import is_listed
+from scheduler.engine.validation.api_versions import is_cluster_scoped
 from scheduler.engine.validation.creation import MAX_DATA_BYTES
 
 
@@ -52,9 +53,13 @@ def _list_conflicts(conflicts: list[tuple[str, str]]) -> str:
 
 
 def check_leftover_hook(assessment: Assessment, tool: Tool, hook: Manifest) -> None:
-    """Report a hook whose last run is still in the cluster, and that Helm does not delete first."""
+    """Report a hook whose last run is still in the cluster, if Helm does not delete it first or it holds data."""
     key = identify_manifest(hook)
-    if not assessment.run.before.cluster.get(*key) or is_deleted_before_creation(hook):
+    if not assessment.run.before.cluster.get(*key):
+        return
+    if is_deleted_before_creation(hook):
+        if key[0] in ("PersistentVolumeClaim", "PersistentVolume", "Namespace"):
+            assessment.report(key, "It is a hook, so Helm deletes it with its data. That is not simulated.")
         return
     cause = "This hook exists, and its hook-delete-policy lacks before-hook-creation"
     if tool.name == "helm3":
@@ -85,6 +90,11 @@ def _check_kubectl(assessment: Assessment, release: Release, *, is_certain: bool
     for key in release.marks.get("oversized", ()) if is_client_side else ():
         cause = "It is too large for kubectl's last-applied annotation, and needs --tool kubectl-server-side."
         assessment.report(key, cause, is_certain=is_certain)
+    manifests = (found for found in (*release.objects, *release.others) if not is_cluster_scoped(found["kind"]))
+    keys = [key for key in map(identify_manifest, manifests) if key[1]]
+    given = {key[1] for key in keys if f"{api_kind(key[0])}/{key[2]}" in release.defaulted} - {"default"}
+    for key in [key for key in keys if key[1] not in given][:1] if given and is_certain else ():
+        assessment.report(key, f"kubectl apply -n {min(given)} refuses an object that names another namespace.")
     for key in release.marks.get("late", ()):
         if key[2] != "default" and not state.cluster.get(*key):
             cause = "It comes after objects that are in it, and kubectl apply -f keeps that order."
@@ -122,6 +132,8 @@ def _check_list_keys(assessment: Assessment, tool: Tool, manifest: Manifest) -> 
         assessment.blockers.append(Finding(*key, cause))
     elif tool.may_be_server_side and not ownership:
         assessment.unknowns.append(f"{format_key(key)}: {cause} Helm 4 uses it, unlike Helm 3. Pass --tool.")
+    elif live and key in assessment.required:
+        assessment.report(key, f"A patch may be refused, or drop one of its duplicate entries: {repeated}.")
 
 
 def _check_helm_record(assessment: Assessment, release: Release, tool: Tool) -> None:
