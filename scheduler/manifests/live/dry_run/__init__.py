@@ -1,0 +1,1 @@
+"""Asks an API server about a release, with requests that store nothing."""
