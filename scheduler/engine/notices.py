@@ -131,6 +131,10 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
         )
         return [*missing, *describe_unchecked(unchecked, "could not be read"), *self.notices]
 
+    @property
+    def is_redacted(self) -> bool:
+        return any(notice.code == REDACTED_CODE for notice in self.notices)
+
     def is_complete(self, kind: Kind) -> bool:
         """Return whether the input is known to hold every object of this kind."""
         return self.lists.get(kind.resource) in _COMPLETE

@@ -154,7 +154,7 @@ class _ReleaseReader(Reader):
             names["name"] = names["name"] or self._generate_name(str(metadata.get("generateName", "")))
             reduced = reduce_custom_resource(manifest | {"metadata": metadata | names}, keeps_templates=True)
             names, spec = reduced["metadata"], read_field(reduced.get("spec"), Manifest, {})
-        elif kind == "CustomResourceDefinition":
+        elif kind == "CustomResourceDefinition":  # admission policies may test its group
             spec = {"group": names["name"].partition(".")[2]}
         elif kind in ("Role", "ClusterRole"):
             rules = read_field(manifest.get("rules"), list[Manifest], [])

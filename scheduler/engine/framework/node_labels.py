@@ -17,6 +17,8 @@ from scheduler.engine.values.arrays import Int64Array
 HOSTNAME = "kubernetes.io/hostname"
 HOST_LABEL_NAMES = ("hostname", "node", "nodename", "nodeid")
 """The names, without their prefix, of the labels by which Kubernetes and local CSI drivers identify one node."""
+NODE_SELECTOR_ANNOTATIONS = ("scheduler.alpha.kubernetes.io/node-selector", "openshift.io/node-selector")
+"""The annotations by which a namespace adds a node selector to its pods, where an admission plugin reads them."""
 RENAMED_LABELS = {
     "node-role.kubernetes.io/master": "node-role.kubernetes.io/control-plane",
     "beta.kubernetes.io/instance-type": "node.kubernetes.io/instance-type",

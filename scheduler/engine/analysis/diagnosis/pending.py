@@ -26,6 +26,7 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.pending.conflict import Conflict
 from scheduler.engine.explain.pending.diagnosis import find_failures, list_capacities, union_rows
 from scheduler.engine.formatting import join_words, list_names
+from scheduler.engine.framework.node_labels import NODE_SELECTOR_ANNOTATIONS
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.framework.taint_sources import identify_taint
 from scheduler.engine.objects import Container, Node, Pod, PodSpec, ResourceRequirements, Workload
@@ -153,11 +154,10 @@ def _list_differences(pod: Pod, plain: Pod) -> list[str]:
 def _trace_mutation(evidence: Evidence, pod: Pod, differences: list[str]) -> RootCause:
     owner, annotations = evidence.find_owner(pod), pod.annotations
     namespace = evidence.state.cluster.get("Namespace", "", pod.namespace)
-    selectors = ("scheduler.alpha.kubernetes.io/node-selector", "openshift.io/node-selector")
     subject, source, advice = owner, "a mutating webhook or admission plugin", "Change it where it is added."
     if "vpaUpdates" in annotations:
         source, advice = "a VerticalPodAutoscaler", "Set its maxAllowed to what a node can hold, then delete the pod."
-    elif "nodeSelector" in differences and namespace and any(name in namespace.annotations for name in selectors):
+    elif "nodeSelector" in differences and namespace and namespace.annotations.keys() & NODE_SELECTOR_ANNOTATIONS:
         subject, source = (
             ("Namespace", "", pod.namespace),
             f"the node-selector annotation of namespace `{pod.namespace}`",

@@ -164,9 +164,7 @@ class Installation:
         update = plan_update(
             state, key, admitted if is_workload else manifest, self._release, self._tool, self._assumed
         )
-        if not self._tool.is_hook(manifest) and not check_takeover(
-            self._assessment, self._release, self._tool, manifest, update
-        ):
+        if not self._tool.is_hook(manifest) and not check_takeover(self._assessment, self._tool, manifest, update):
             return False
         if is_workload:
             self._methods[update.method] = None

@@ -12,6 +12,7 @@ from scheduler.engine.analysis.what_if.run import Run, needs_copy
 from scheduler.engine.analysis.workloads import Obstacle
 from scheduler.engine.controllers.volumes import get_volume
 from scheduler.engine.formatting import join_words, list_some
+from scheduler.engine.framework.node_labels import NODE_SELECTOR_ANNOTATIONS
 from scheduler.engine.objects import (
     CSIDriver,
     CSINode,
@@ -30,8 +31,6 @@ from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.state.webhooks import explain_failing_call, list_webhooks
 from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.volumes.claims import iter_claim_names
-
-_NODE_SELECTORS = ("scheduler.alpha.kubernetes.io/node-selector", "openshift.io/node-selector")
 
 
 def doubt_pending_pod(baseline: Baseline, state: Simulation, pod: Pod) -> str:
@@ -122,7 +121,7 @@ def _doubt_node(state: Simulation, pod: Pod) -> Iterator[str]:
     """Yield what the pod's node lacks, although the scheduler does not look for it."""
     node, home = state.cluster.get("Node", "", pod.node_name), state.cluster.get("Namespace", "", namespace_of(pod))
     annotations = home.annotations if home else {}
-    for annotation in _NODE_SELECTORS:
+    for annotation in NODE_SELECTOR_ANNOTATIONS:
         pairs = (pair.strip().partition("=") for pair in annotations.get(annotation, "").split(",") if pair)
         if node and any(node.labels.get(label) != value for label, _, value in pairs):
             yield f"Its namespace has {annotation}, which {pod.node_name} does not match. That is not simulated."

@@ -71,9 +71,9 @@ class _DryRun:
         """Return the answer for one object, or None for a hook that does not run."""
         self._client.waiting, version, kind = waiting, manifest["apiVersion"], manifest["kind"]
         waiting()
-        is_hook = self._tool.is_hook(manifest)
-        if is_hook and not self._tool.is_hook_run(manifest):
+        if not self._tool.is_sent(manifest):
             return None
+        is_hook = self._tool.is_hook(manifest)
         metadata = strip_identity(manifest["metadata"])
         plural, is_namespaced = self._client.find_resource(version, kind) or ("", True)
         if not is_namespaced:

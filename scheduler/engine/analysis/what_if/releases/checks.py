@@ -46,7 +46,7 @@ from scheduler.engine.validation.updates import validate_immutable_fields
 
 def refuse(assessment: Assessment, key: ObjectKey, error: Invalid) -> None:
     if doubt := doubt_obstacle(assessment.run.after, Obstacle.from_error(error)):
-        assessment.unknowns.append(f"{format_key(key)}: {doubt}")
+        assessment.report(key, doubt)
     else:
         assessment.blockers.append(Finding(*key, f"The API server refuses it: {error}."))
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Self
 
 from scheduler.engine.analysis.what_if.question import Release
-from scheduler.engine.analysis.what_if.releases.tools import Tool, is_from_helm
+from scheduler.engine.analysis.what_if.releases.tools import Tool
 from scheduler.engine.objects import get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import identify_manifest
@@ -32,14 +32,14 @@ class Contents:
 
     @classmethod
     def from_release(cls, state: SimulationState, release: Release, tool: Tool) -> Self:
-        def is_sent(manifest: Manifest) -> bool:
-            return not tool.is_hook(manifest) or tool.is_hook_run(manifest)
-
-        objects, others = list(filter(is_sent, release.objects)), list(map(_scope, filter(is_sent, release.others)))
+        objects, others = (
+            list(filter(tool.is_sent, release.objects)),
+            list(map(_scope, filter(tool.is_sent, release.others))),
+        )
         keys = list(map(identify_manifest, objects))
         workloads = [key for key in keys if get_kind(key[0]).is_workload]
         is_install = bool(workloads) and not tool.releases and not any(state.cluster.get(*key) for key in workloads)
-        is_helm = tool.is_helm or (not tool.name and is_from_helm(release))
+        is_helm = tool.is_helm or tool.is_from_chart
         used = Counter(filter(None, (*(key[1] for key in keys), *(found["metadata"]["namespace"] for found in others))))
         homes = {key[1] for key in keys if tool.runs_hooks and f"{key[0]}/{key[2]}" in release.defaulted}
         homes = homes or {name for name, _ in used.most_common(1) if is_helm}

@@ -12,7 +12,6 @@ from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.analysis.workloads import find_object, summarize_workload
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import list_some
-from scheduler.engine.notices import REDACTED_CODE
 from scheduler.engine.objects import KINDS, ObjectKey, api_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import REDUCED_ANNOTATION, SPEC_DIGESTS_ANNOTATION, identify_manifest
@@ -45,8 +44,7 @@ class _Resources:
             if REDUCED_ANNOTATION in found["metadata"].get("annotations", ())
         ]
         self._released = dict(self._resources)
-        notices = self._state.settings.get_coverage().notices
-        self._is_redacted = release.meets_no_values or any(notice.code == REDACTED_CODE for notice in notices)
+        self._is_redacted = release.meets_no_values or self._state.settings.get_coverage().is_redacted
         self._podless: set[str] = set()
 
     def plan(self) -> list[Rollout]:
@@ -105,7 +103,7 @@ class _Resources:
         if not is_known and not any(running) and operators.owns_pods(state, key):
             demand, running, gaps = Demand(), [], [*gaps, "it owns pods"]
         if gaps and is_changed:
-            assessment.unknowns.append(f"{format_key(key)}: {operators.describe_gaps(resource, gaps)}")
+            assessment.report(key, operators.describe_gaps(resource, gaps))
         if not demand.groups:
             self._podless.update([key[0]] if not (gaps or is_known or read_scaling(resource)) else [])
             return []

@@ -13,7 +13,6 @@ from scheduler.engine.analysis.what_if.result import VERDICTS, format_key
 from scheduler.engine.analysis.what_if.solver import Part
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import ObjectKey, get_kind
-from scheduler.engine.objects.hooks import list_hooks
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.simulation.simulation import Simulation
 
@@ -41,7 +40,7 @@ def find_guesses(state: Simulation, question: Question) -> dict[Guess, list[Obje
         guesses[Guess.WHOLE_RELEASE] = list(tool.missing)
     for manifest in question.release.objects:
         key = identify_manifest(manifest)
-        if get_kind(key[0]).is_workload and state.cluster.get(*key) and not (tool.runs_hooks and list_hooks(manifest)):
+        if get_kind(key[0]).is_workload and state.cluster.get(*key) and not tool.is_hook(manifest):
             plain = plan_update(state, key, manifest, question.release, tool, ()).guesses
             for guess in plain | plan_update(state, key, manifest, question.release, tool, plain).guesses:
                 guesses[guess].append(key)

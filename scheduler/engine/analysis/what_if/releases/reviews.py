@@ -32,7 +32,7 @@ def review_object(assessment: Assessment, key: ObjectKey, request: Request, cond
     if review.refusal and not condition:
         raise Invalid(review.refusal)
     if doubt := f"The API server refuses it {condition}: {review.refusal}." if review.refusal else review.doubt:
-        assessment.unknowns.append(f"{format_key(key)}: {doubt}")
+        assessment.report(key, doubt)
 
 
 def review_others(assessment: Assessment, contents: Contents) -> None:

@@ -183,7 +183,7 @@ class Rollout:
         return msgspec.json.encode({name: value for name, value in (injected | sidecars).items() if value}).decode()
 
     def _doubt(self, reason: str) -> None:
-        self.assessment.unknowns.append(f"{format_key(self.key)}: {reason}")
+        self.assessment.report(self.key, reason)
 
 
 def _strip(pod: Pod) -> Manifest:

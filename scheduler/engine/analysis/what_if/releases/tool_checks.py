@@ -6,7 +6,7 @@ import msgspec
 
 from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.question import Release
-from scheduler.engine.analysis.what_if.releases.tools import Tool, is_deployed_from_chart, is_from_helm
+from scheduler.engine.analysis.what_if.releases.tools import Tool, is_deployed_from_chart
 from scheduler.engine.analysis.what_if.releases.updates import Update, is_from_server
 from scheduler.engine.analysis.what_if.result import Finding, format_key
 from scheduler.engine.formatting import list_some
@@ -20,7 +20,7 @@ from scheduler.engine.validation.api_versions import is_cluster_scoped
 from scheduler.engine.validation.creation import MAX_DATA_BYTES
 
 
-def check_takeover(assessment: Assessment, release: Release, tool: Tool, manifest: Manifest, update: Update) -> bool:
+def check_takeover(assessment: Assessment, tool: Tool, manifest: Manifest, update: Update) -> bool:
     """Return whether the tool can update the existing object, and record why it may not."""
     key = identify_manifest(manifest)
     live, subject = assessment.run.after.cluster.get(*key), format_key(key)
@@ -38,7 +38,7 @@ def check_takeover(assessment: Assessment, release: Release, tool: Tool, manifes
         assessment.unknowns.append(
             f"{subject}: server-side apply fails if the release changes {fields}. --server-dry-run can tell."
         )
-    if not (tool.is_helm or tool.name) and is_from_helm(release) and not is_deployed_from_chart(live, manifest):
+    if tool.is_from_chart and not tool.is_helm and not is_deployed_from_chart(live, manifest):
         assessment.unknowns.append(
             f"{subject} exists, but not from this chart. Helm would refuse it, unlike kubectl. Pass --tool."
         )
@@ -65,22 +65,21 @@ def check_leftover_hook(assessment: Assessment, tool: Tool, hook: Manifest) -> N
     if tool.name == "helm3":
         assessment.blockers.append(Finding(*key, f"{cause}."))
     else:
-        assessment.unknowns.append(f"{format_key(key)}: {cause}. Helm 3 fails on it, and others may not run it again.")
+        assessment.report(key, f"{cause}. Helm 3 fails on it, and others may not run it again.")
 
 
 def check_tool_limits(assessment: Assessment, release: Release, tool: Tool) -> None:
     """Report what the API server would accept, but not in the way in which this tool sends it."""
     _check_exported(assessment, release, tool)
-    for manifest in release.objects:
-        if not tool.is_hook(manifest) or tool.is_hook_run(manifest):
-            _check_list_keys(assessment, tool, manifest)
+    for manifest in filter(tool.is_sent, release.objects):
+        _check_list_keys(assessment, tool, manifest)
     if tool.is_helm:
         _check_helm_record(assessment, release, tool)
         for key in release.marks.get("repeated", ()):
             assessment.report(key, "It is in the release twice. Helm may fail to create or to update it.")
         for key in release.marks.get("generated", ()):
             assessment.report(key, "It has a generateName, which Helm supports only for some hooks.")
-    elif tool.name or not is_from_helm(release):
+    elif not tool.is_from_chart:
         _check_kubectl(assessment, release, is_certain=bool(tool.name), is_client_side=not tool.may_be_server_side)
 
 
@@ -90,11 +89,8 @@ def _check_kubectl(assessment: Assessment, release: Release, *, is_certain: bool
     for key in release.marks.get("oversized", ()) if is_client_side else ():
         cause = "It is too large for kubectl's last-applied annotation, and needs --tool kubectl-server-side."
         assessment.report(key, cause, is_certain=is_certain)
-    manifests = (found for found in (*release.objects, *release.others) if not is_cluster_scoped(found["kind"]))
-    keys = [key for key in map(identify_manifest, manifests) if key[1]]
-    given = {key[1] for key in keys if f"{api_kind(key[0])}/{key[2]}" in release.defaulted} - {"default"}
-    for key in [key for key in keys if key[1] not in given][:1] if given and is_certain else ():
-        assessment.report(key, f"kubectl apply -n {min(given)} refuses an object that names another namespace.")
+    if is_certain:
+        _check_namespace_flag(assessment, release)
     for key in release.marks.get("late", ()):
         if key[2] != "default" and not state.cluster.get(*key):
             cause = "It comes after objects that are in it, and kubectl apply -f keeps that order."
@@ -104,6 +100,15 @@ def _check_kubectl(assessment: Assessment, release: Release, *, is_certain: bool
             assessment.report(key, "kubectl apply refuses generateName.", is_certain=True)
         else:
             assessment.assumptions.append(f"{format_key(key)} has a generateName, so it needs kubectl create.")
+
+
+def _check_namespace_flag(assessment: Assessment, release: Release) -> None:
+    """Report an object in another namespace than the one that kubectl must be given for those that name none."""
+    manifests = (found for found in (*release.objects, *release.others) if not is_cluster_scoped(found["kind"]))
+    keys, defaulted = [key for key in map(identify_manifest, manifests) if key[1]], set(release.defaulted)
+    given = {key[1] for key in keys if f"{api_kind(key[0])}/{key[2]}" in defaulted} - {"default"}
+    if given and (stray := next((key for key in keys if key[1] not in given), None)):
+        assessment.report(stray, f"kubectl apply -n {min(given)} refuses an object that names another namespace.")
 
 
 def _check_exported(assessment: Assessment, release: Release, tool: Tool) -> None:
@@ -131,7 +136,7 @@ def _check_list_keys(assessment: Assessment, tool: Tool, manifest: Manifest) -> 
     if ownership.is_server_side if ownership else tool.name and tool.may_be_server_side:
         assessment.blockers.append(Finding(*key, cause))
     elif tool.may_be_server_side and not ownership:
-        assessment.unknowns.append(f"{format_key(key)}: {cause} Helm 4 uses it, unlike Helm 3. Pass --tool.")
+        assessment.report(key, f"{cause} Helm 4 uses it, unlike Helm 3. Pass --tool.")
     elif live and key in assessment.required:
         assessment.report(key, f"A patch may be refused, or drop one of its duplicate entries: {repeated}.")
 
@@ -159,5 +164,5 @@ def describe_tool(assessment: Assessment, release: Release, tool: Tool, methods:
     assessment.assumptions += [
         f"{format_key(identify_manifest(hook))} is a Helm hook that an {operation} does not run."
         for hook in release.objects
-        if tool.is_hook(hook) and not tool.is_hook_run(hook)
+        if not tool.is_sent(hook)
     ]

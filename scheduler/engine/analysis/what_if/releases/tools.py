@@ -29,12 +29,14 @@ class Tool:
     """What applies a release. `name` is the user's choice, or "" to infer it from each object.
 
     `releases` are the installed Helm releases that it upgrades. `missing` are their objects that the manifests lack.
+    `is_from_chart`: Helm rendered the manifests, and the user has not named kubectl as the tool.
     """
 
     name: str = ""
     is_helm: bool = False
     releases: frozenset[HelmRelease] = frozenset()
     missing: tuple[ObjectKey, ...] = ()
+    is_from_chart: bool = False
 
     @property
     def hook_events(self) -> tuple[str, ...]:
@@ -52,6 +54,10 @@ class Tool:
 
     def is_hook(self, manifest: Manifest) -> bool:
         return self.runs_hooks and bool(list_hooks(manifest))
+
+    def is_sent(self, manifest: Manifest) -> bool:
+        """Return whether the object is sent at all, which a hook for another operation is not."""
+        return not self.is_hook(manifest) or self.is_hook_run(manifest)
 
     def rank_hook(self, hook: Manifest) -> tuple[int, str, bool, str]:
         """Return a hook's sort key. Among equal weights Helm goes by name first, and other tools by kind."""
@@ -125,17 +131,18 @@ def infer_tool(state: SimulationState, question: Question) -> Tool:
     else:
         releases = _match_releases(regular, matches, {found: installed[found] for found in nearby})
     has_foreign = any(map(get_helm_release, matches.values()))
-    is_helm = bool(name or helm_name or releases or has_foreign) or (not matches and is_from_helm(release))
+    is_from_chart = _is_from_chart(release)
+    is_helm = bool(name or helm_name or releases or has_foreign) or (not matches and is_from_chart)
     missing = (
         key
         for found in releases
         for key, live in installed[found].items()
         if key not in regular and not is_kept({"metadata": {"annotations": live.annotations}})
     )
-    return Tool(name, is_helm, frozenset(releases), tuple(sorted(missing)))
+    return Tool(name, is_helm, frozenset(releases), tuple(sorted(missing)), is_from_chart)
 
 
-def is_from_helm(release: Release) -> bool:
+def _is_from_chart(release: Release) -> bool:
     return release.has_chart_comments or any(
         list_hooks(manifest) or _get_label(manifest, _MANAGED_BY) == "Helm"
         for manifest in (*release.objects, *release.others)

@@ -21,7 +21,6 @@ from scheduler.engine.analysis.what_if.releases.dropped_values import (
 )
 from scheduler.engine.analysis.what_if.releases.tools import Tool
 from scheduler.engine.analysis.what_if.result import format_key
-from scheduler.engine.notices import REDACTED_CODE
 from scheduler.engine.objects import ObjectKey, api_kind, get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.digests import Digests, read_digests
@@ -105,7 +104,7 @@ def _find_digests(state: SimulationState, live: Manifest, release: Release) -> D
     """Return the digests of the workload's dropped values, empty if there are none, or None if it has its values."""
     if digests := read_digests(live):
         return digests
-    is_redacted = any(notice.code == REDACTED_CODE for notice in state.settings.get_coverage().notices)
+    is_redacted = state.settings.get_coverage().is_redacted
     is_unmarked = release.meets_no_values and MANAGERS_ANNOTATION not in live["metadata"].get("annotations", ())
     return Digests() if is_redacted or (is_unmarked and is_from_server(live)) else None
 
