@@ -4,6 +4,8 @@ as timing and queue behavior.
 
 from __future__ import annotations
 
+from typing import Literal
+
 import msgspec
 
 from scheduler.engine.clock import SECOND_US
@@ -15,6 +17,39 @@ from scheduler.engine.versions import (
     get_behavior,
     normalize_version,
 )
+
+
+class NodeGroupSize(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+    """The fewest and most nodes that cluster-autoscaler keeps in a node group.
+
+    The other fields come from the autoscaler's status, whose `name` is the cloud's and not a label's value: `source`
+    names it, `size` is the group's size then, and `failure` is why the group is backed off, if it is.
+    """
+
+    name: str
+    min_size: int
+    max_size: int
+    source: str = ""
+    size: int | None = None
+    failure: str = ""
+
+
+class Autoscaling(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+    """How node autoscalers are simulated. They run only together with the workload controllers.
+
+    `mode`: "declared" runs Karpenter for the cluster's NodePools and cluster-autoscaler for `node_groups`. "detected"
+    also runs an autoscaler that only nodes, pods or Events show.
+    `launch_us`: the time from the request for a node until it joins.
+    `unavailable`: the (label, value) pairs of machines that the cloud cannot supply, such as those of a lost zone.
+    """
+
+    mode: Literal["off", "declared", "detected"] = "declared"
+    launch_us: int = 60 * SECOND_US
+    node_groups: tuple[NodeGroupSize, ...] = ()
+    unavailable: tuple[tuple[str, str], ...] = ()
+
+
+_DEFAULT_AUTOSCALING = Autoscaling()
 
 
 class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -36,6 +71,7 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     pods become ready `ready_us` after binding.
     `coverage`: which resources the input included or lacked; read it with `get_coverage`. `omissions`: the messages
     about missing data, which is all that earlier releases stored.
+    `autoscaling`: read it with `get_autoscaling`.
     """
 
     cycle_us: int = 10_000
@@ -57,6 +93,15 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     kube_version_source: str | msgspec.UnsetType = msgspec.UNSET
     omissions: tuple[str, ...] | msgspec.UnsetType = msgspec.UNSET
     coverage: Coverage | msgspec.UnsetType = msgspec.UNSET
+    autoscaling: Autoscaling | msgspec.UnsetType = msgspec.UNSET
+
+    def get_autoscaling(self) -> Autoscaling:
+        return self.autoscaling or _DEFAULT_AUTOSCALING
+
+    def change_autoscaling(self, **changes: object) -> Settings:
+        """Return a copy in which these fields of `autoscaling` are replaced."""
+        new = msgspec.structs.replace(self.get_autoscaling(), **changes)
+        return msgspec.structs.replace(self, autoscaling=msgspec.UNSET if new == _DEFAULT_AUTOSCALING else new)
 
     def get_coverage(self) -> Coverage:
         return (self.coverage or Coverage()).add_stored_omissions(self.omissions or ())
@@ -98,7 +143,7 @@ PRESETS: dict[str, tuple[Settings, dict[str, int]]] = {
 def keep_non_preset_settings(settings: Settings, of: Settings) -> Settings:
     """Return `settings` with the controller settings, version and coverage of `of`, which a preset must not change."""
     names = ("controllers", "controller_us", "ready_us", "kube_version", "kube_version_source", "omissions", "coverage")
-    return msgspec.structs.replace(settings, **{name: getattr(of, name) for name in names})
+    return msgspec.structs.replace(settings, autoscaling=of.autoscaling, **{name: getattr(of, name) for name in names})
 
 
 def set_version(settings: Settings, version: str, source: str = "") -> Settings:

@@ -22,6 +22,7 @@ from scheduler.engine.objects.admission_policies import (
 from scheduler.engine.objects.autoscaling import HorizontalPodAutoscaler, PodMetrics
 from scheduler.engine.objects.base import KubernetesObject, ObjectKey
 from scheduler.engine.objects.events import Event
+from scheduler.engine.objects.karpenter import InstanceTypeCatalog, NodeClaim, NodePool
 from scheduler.engine.objects.nodes import Node
 from scheduler.engine.objects.pods import Pod
 from scheduler.engine.objects.resource import (
@@ -128,6 +129,7 @@ _SIMULATED: dict[str, Any] = {"is_workload": True, "is_simulated": True}
 _POD_OWNER: dict[str, Any] = {**_SIMULATED, "owns_pods": True, "has_template": True}
 _ADMISSION: dict[str, Any] = {"is_supplementary": True, "is_for_admission": True}
 _REGISTERED: dict[str, Any] = {**_ADMISSION, "group": "admissionregistration.k8s.io", "is_namespaced": False}
+_KARPENTER: dict[str, Any] = {"is_namespaced": False, "is_optional": True, "is_supplementary": True}
 _STATEFUL = ("selector", "serviceName", "podManagementPolicy")
 
 TABLE = (
@@ -199,6 +201,9 @@ TABLE = (
     _build_kind(
         ValidatingAdmissionPolicyBinding, plural="validatingadmissionpolicybindings", **_REGISTERED, is_optional=True,
     ),
+    _build_kind(NodePool, "karpenter.sh", "nodepools", **_KARPENTER),
+    _build_kind(NodeClaim, "karpenter.sh", "nodeclaims", **_KARPENTER),
+    _build_kind(InstanceTypeCatalog, "podium.dev", "instancetypecatalogs", **_KARPENTER),
     Kind("EC2NodeClass", "karpenter.k8s.aws", "ec2nodeclasses", is_stored=False, sensitive=("userData",)),
 )  # fmt: skip
 """All known kinds. This table drives imports, API listing, the mirror, `podium dump`, masking and the workload

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import msgspec
+
 from scheduler.engine.objects.base import KubernetesObject, ResourceList, Value
 
 
@@ -20,6 +22,7 @@ class Taint(Value, frozen=True):
 class NodeSpec(Value, frozen=True):
     unschedulable: bool | None = None
     taints: list[Taint] | None = None
+    provider_id: Any = msgspec.field(default=None, name="providerID")
 
 
 class ContainerImage(Value, frozen=True):

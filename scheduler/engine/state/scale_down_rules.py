@@ -13,7 +13,6 @@ AUTOSCALER = "cluster-autoscaler.kubernetes.io/"
 SAFE_TO_EVICT = f"{AUTOSCALER}safe-to-evict"
 DO_NOT_DISRUPT = "karpenter.sh/do-not-disrupt"
 SCALE_DOWN_DISABLED = f"{AUTOSCALER}scale-down-disabled"
-POOL_LABEL = "karpenter.sh/nodepool"
 EXPENDABLE_BELOW = -10
 
 

@@ -13,7 +13,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import format_amount
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key, read_field
-from scheduler.engine.state.scale_down_rules import POOL_LABEL
+from scheduler.engine.objects.karpenter import POOL_LABEL
 from scheduler.engine.values.requests import pod_requests, scheduler_units
 
 CLUSTER_AUTOSCALER: ObjectKey = ("Autoscaler", "", "cluster-autoscaler")

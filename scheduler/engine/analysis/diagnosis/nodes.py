@@ -24,9 +24,10 @@ from scheduler.engine.formatting import count, join_words, list_names
 from scheduler.engine.framework.taint_sources import identify_taint
 from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_controller, get_key, read_field
+from scheduler.engine.objects.karpenter import POOL_LABEL
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
-from scheduler.engine.state.scale_down_rules import DO_NOT_DISRUPT, POOL_LABEL, forbids_disruption
+from scheduler.engine.state.scale_down_rules import DO_NOT_DISRUPT, forbids_disruption
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT, is_tolerated
 from scheduler.engine.volumes.zones import ZONE
 

@@ -1,0 +1,163 @@
+"""Karpenter's NodePool and NodeClaim, and the list of instance types that its cloud provider would supply."""
+
+from __future__ import annotations
+
+from functools import cached_property
+from typing import Any
+
+import msgspec
+
+from scheduler.engine.objects.base import KubernetesObject, ResourceList, Value, read_field
+from scheduler.engine.objects.nodes import NodeCondition, Taint
+
+POOL_LABEL = "karpenter.sh/nodepool"
+CAPACITY_TYPE_LABEL = "karpenter.sh/capacity-type"
+SUPPLIED_TYPES = "default"
+"""The name of the InstanceTypeCatalog that the user supplied."""
+
+
+class NodeRequirement(Value, frozen=True):
+    key: str = ""
+    operator: str = ""
+    values: tuple[str, ...] = ()
+    min_values: int | None = None
+
+
+class NodeClassReference(Value, frozen=True):
+    group: str = ""
+    kind: str = ""
+    name: str = ""
+
+
+class NodeClaimResources(Value, frozen=True):
+    requests: ResourceList = {}
+
+
+class NodeClaimSpec(Value, frozen=True):
+    requirements: tuple[NodeRequirement, ...] = ()
+    taints: tuple[Taint, ...] = ()
+    startup_taints: tuple[Taint, ...] = ()
+    node_class_ref: NodeClassReference = NodeClassReference()
+    resources: NodeClaimResources = NodeClaimResources()
+    termination_grace_period: str = ""
+    expire_after: str = "720h"
+
+
+class TemplateMetadata(Value, frozen=True):
+    labels: dict[str, str] = {}
+    annotations: dict[str, str] = {}
+
+
+class NodeClaimTemplate(Value, frozen=True):
+    metadata: TemplateMetadata = TemplateMetadata()
+    spec: NodeClaimSpec = NodeClaimSpec()
+
+
+class NodeBudget(Value, frozen=True):
+    nodes: str = "10%"
+    reasons: tuple[str, ...] = ()
+    schedule: str = ""
+    duration: str = ""
+
+
+class Disruption(Value, frozen=True):
+    consolidation_policy: str = "WhenEmptyOrUnderutilized"
+    consolidate_after: str = "0s"
+    budgets: tuple[NodeBudget, ...] = (NodeBudget(),)
+
+
+class NodePoolSpec(Value, frozen=True):
+    template: NodeClaimTemplate = NodeClaimTemplate()
+    disruption: Disruption = Disruption()
+    limits: ResourceList = {}
+    weight: int = 0
+    replicas: int | None = None
+
+
+class NodePoolStatus(Value, frozen=True):
+    conditions: tuple[NodeCondition, ...] = ()
+    resources: ResourceList = {}
+
+
+class NodeClaimStatus(Value, frozen=True):
+    conditions: tuple[NodeCondition, ...] = ()
+    provider_id: str = msgspec.field(default="", name="providerID")
+    node_name: str = ""
+    capacity: ResourceList = {}
+    allocatable: ResourceList = {}
+    last_pod_event_time: str = ""
+
+
+class LazyObject(KubernetesObject, frozen=True, gc=True, dict=True):
+    """An object whose spec and status are typed on first use, because a stored log may hold anything there."""
+
+    api_version: Any = None
+    spec: Any = None
+    status: Any = None
+
+
+class NodePool(LazyObject, frozen=True):
+    @cached_property
+    def parsed(self) -> NodePoolSpec | None:
+        """The typed spec, or None if it is malformed."""
+        return read_field(self.spec, NodePoolSpec, None)
+
+    @cached_property
+    def parsed_status(self) -> NodePoolStatus:
+        return read_field(self.status, NodePoolStatus, NodePoolStatus())
+
+    def get_condition(self, name: str) -> NodeCondition | None:
+        return next((found for found in self.parsed_status.conditions if found.type == name), None)
+
+
+class NodeClaim(LazyObject, frozen=True):
+    @cached_property
+    def parsed(self) -> NodeClaimSpec:
+        return read_field(self.spec, NodeClaimSpec, NodeClaimSpec())
+
+    @cached_property
+    def parsed_status(self) -> NodeClaimStatus:
+        return read_field(self.status, NodeClaimStatus, NodeClaimStatus())
+
+    def get_condition(self, name: str) -> NodeCondition | None:
+        return next((found for found in self.parsed_status.conditions if found.type == name), None)
+
+
+class Offering(Value, frozen=True):
+    """An instance type in one zone and capacity type. `price` is per hour, and None unless the user supplied it."""
+
+    zone: str
+    capacity_type: str = "on-demand"
+    price: float | None = None
+    available: bool = True
+    reservation_id: str = msgspec.field(default="", name="reservationID")
+    reservation_capacity: int = 0
+
+
+class InstanceType(Value, frozen=True):
+    """A machine shape, whose allocatable is `capacity` minus `overhead`.
+
+    `requirements` has the values of each label. No values mean that its nodes lack the label, and a label that is not
+    listed may have any value.
+    """
+
+    name: str
+    requirements: dict[str, tuple[str, ...]] = {}
+    capacity: ResourceList = {}
+    overhead: ResourceList = {}
+    offerings: tuple[Offering, ...] = ()
+
+
+class CatalogSpec(Value, frozen=True):
+    """`assumptions` are sentences about what was estimated, because the source of the types lacked it."""
+
+    instance_types: tuple[InstanceType, ...] = ()
+    assumptions: tuple[str, ...] = ()
+
+
+class InstanceTypeCatalog(LazyObject, frozen=True):
+    """Podium's own kind for the instance types that Karpenter may launch, which no Kubernetes API shows."""
+
+    @cached_property
+    def parsed(self) -> CatalogSpec:
+        return read_field(self.spec, CatalogSpec, CatalogSpec())
