@@ -59,11 +59,13 @@ def is_idle(simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
     Such a run without pending pods sleeps instead of ending: that costs nothing, and a new pod is scheduled at once.
 
     Due reconciles are awaited, but at full speed only for a minute after the last binding, because an adaptive
-    controller that has run out of capacity would retry forever.
+    controller that has run out of capacity would retry forever. Node autoscalers are always awaited.
     """
     if simulation.open_cycle is not None or simulation.departures.next_us() is not None or len(simulation.agenda):
         return False
     due_us = simulation.work.next_us()
+    if simulation.work.is_autoscaling:
+        return False
     if due_us is not None and (
         not flat_out or due_us - failures.get_last_bound_us(simulation.now_us) <= CONTROLLER_WAIT_US
     ):

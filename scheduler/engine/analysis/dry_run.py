@@ -35,9 +35,9 @@ class DryRun:
     that was scheduled. `created`: new pods, in order. `deleted`: the deletion of each pod, with its cause.
     """
 
-    def __init__(self, simulation: Simulation, commands: Iterable[Command] = ()) -> None:
+    def __init__(self, simulation: Simulation, commands: Iterable[Command] = (), *, autoscalers: bool = False) -> None:
         """Apply the commands without scheduling anything. Raises Refused or Invalid."""
-        self.before, self.after = simulation, fork(simulation)
+        self.before, self.after = simulation, fork(simulation, autoscalers=autoscalers)
         self.outcome = RunOutcome.STOPPED
         self.decisions: dict[str, list[Decision]] = {}
         self.bound: dict[str, str] = {}

@@ -30,6 +30,7 @@ from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import MANAGED, controller_of, is_orphan
 from scheduler.engine.state.policies import Policies, find_forbidden
+from scheduler.engine.state.work import KARPENTER_DISRUPTION
 
 ROLLOUT_US = 1800 * SECOND_US
 _OWNER_LEVELS = 4  # UnitedDeployment, Deployment, ReplicaSet, and one reconcile to spare
@@ -120,8 +121,15 @@ class SettlingRun(DryRun):
     Pending pods that only a cluster event retries.
     """
 
-    def __init__(self, simulation: Simulation, *, max_steps: int, stop: Callable[[DryRun], bool] | None = None) -> None:
-        super().__init__(simulation)
+    def __init__(
+        self,
+        simulation: Simulation,
+        *,
+        max_steps: int,
+        stop: Callable[[DryRun], bool] | None = None,
+        autoscalers: bool = False,
+    ) -> None:
+        super().__init__(simulation, autoscalers=autoscalers)
         self.max_steps, self._steps_taken, self._stop = max_steps, 0, stop
         self.hopeless: Collection[str] = ()
 
@@ -201,7 +209,7 @@ def is_settling(state: Simulation, patience_us: int) -> bool:
     """Return whether a backoff, a starting pod or a controller may still change something.
 
     Failing controllers and adaptive UnitedDeployments set timers forever. The former count only if they are due soon,
-    and the latter until `patience_us` while pods are pending.
+    and the latter until `patience_us` while pods are pending. Karpenter's removal of a node is awaited as long.
     """
     work, soon_us = state.work, state.now_us + SECOND_US
     if len(work.readying) or state.has_pods_in_backoff:
@@ -210,6 +218,8 @@ def is_settling(state: Simulation, patience_us: int) -> bool:
         due_us = work.reconciles.get_due_us(key) or 0
         if key in work.failures:
             is_awaited = due_us <= soon_us
+        elif key == KARPENTER_DISRUPTION:
+            is_awaited = due_us <= patience_us
         else:
             is_awaited = (
                 key[0] != "UnitedDeployment" or due_us <= soon_us or (due_us <= patience_us and len(state.queue) > 0)

@@ -9,6 +9,7 @@ from scheduler.engine.clock import LATEST_US, to_rfc3339
 from scheduler.engine.controllers.creation import ReconcileFailed, record_event
 from scheduler.engine.controllers.daemons import reconcile_daemon_set
 from scheduler.engine.controllers.deployments import reconcile_deployment
+from scheduler.engine.controllers.node_starts import finish_start
 from scheduler.engine.controllers.sets import (
     reconcile_clone_set,
     reconcile_job,
@@ -39,6 +40,8 @@ _CONTROLLERS: dict[str, Callable[[SimulationState, ObjectKey, Any], int]] = {
     "DaemonSet": reconcile_daemon_set,
     "Job": reconcile_job,
 }
+_LAUNCHERS: dict[str, Callable[[SimulationState, ObjectKey, Any], int]] = {"Node": finish_start}
+_AUTOSCALERS: dict[ObjectKey, Callable[[SimulationState], int]] = {}
 
 
 def run_due(state: SimulationState) -> None:
@@ -64,17 +67,15 @@ def mark_ready(state: SimulationState, pod: Pod) -> None:
 
 
 def reconcile(state: SimulationState, key: ObjectKey) -> None:
-    """Reconcile one workload, and schedule its next reconcile if one is needed.
+    """Reconcile one workload or run one autoscaler, and schedule its next reconcile if one is needed.
 
     An error is recorded as a Warning event on the workload and retried with backoff, so that a malformed workload
     cannot stop the simulation.
     """
-    workload = state.cluster.get(*key)
-    assert workload is not None
     failures = state.work.failures.get(key, 0)
     state.emit(Reconciled(*key))
     try:
-        after_us = _CONTROLLERS[key[0]](state, key, workload)
+        after_us = _run_controller(state, key)
     except Exception as error:
         if state.is_inconsistent:
             raise
@@ -85,6 +86,12 @@ def reconcile(state: SimulationState, key: ObjectKey) -> None:
         return
     if after_us:  # requeue slightly later, because a timeout is not yet exceeded at its exact deadline
         _schedule_reconcile(state, key, after_us + state.settings.controller_us)
+
+
+def _run_controller(state: SimulationState, key: ObjectKey) -> int:
+    if key in _AUTOSCALERS:
+        return _AUTOSCALERS[key](state)
+    return (_CONTROLLERS.get(key[0]) or _LAUNCHERS[key[0]])(state, key, state.cluster.get(*key))
 
 
 def _schedule_reconcile(state: SimulationState, key: ObjectKey, after_us: int, failures: int = 0) -> None:

@@ -5,10 +5,14 @@ These functions run while log events are applied or replayed, so they must not m
 
 from __future__ import annotations
 
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
 from scheduler.engine.state.owners import MANAGED, Owners, controller_of
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.work import Work
+from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER, Work
+
+SCAN_US = 10 * SECOND_US
+"""How long node autoscalers collect waiting pods before they act."""
 
 
 def apply_controller_setting(state: SimulationState) -> None:
@@ -60,7 +64,10 @@ def on_deleted(state: SimulationState, kind: str, old: KubernetesObject) -> None
         state.work.forget(key)
         state.owners.forget(key)
     elif kind == "Node":
+        state.work.forget((kind, "", old.name))
         _queue_daemon_sets(state)
+    elif kind == "NodeClaim":
+        state.work.forget((kind, "", old.name))
     elif isinstance(old, Pod):
         state.work.readying.remove(old.key)
 
@@ -80,6 +87,17 @@ def on_attempt(state: SimulationState, key: str) -> None:
     pod = state.pods.get(key) if state.owners is not None else None
     if pod is not None and state.owners is not None:
         state.owners.changed(pod)
+
+
+def queue_autoscalers(state: SimulationState) -> None:
+    """Queue a pass of each node autoscaler after a change or a failed attempt, if pods are waiting."""
+    if state.owners is None or not len(state.queue):
+        return
+    autoscaling = state.settings.get_autoscaling()
+    declared = (KARPENTER, state.cluster.objects.get("NodePool")), (CLUSTER_AUTOSCALER, autoscaling.node_groups)
+    for key, is_declared in declared if autoscaling.mode != "off" else ():
+        if (is_declared or autoscaling.mode == "detected") and key not in state.paused_autoscalers:
+            state.work.reconciles.mark(key, state.now_us + SCAN_US)
 
 
 def _queue_affected(state: SimulationState, kind: str, new: KubernetesObject, owner: ObjectKey | None) -> None:

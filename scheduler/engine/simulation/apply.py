@@ -20,11 +20,23 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.tally import Tally, TallyData
 
 DURATION_ANNOTATION = "podium.dev/duration"
+_SEEN_BY_AUTOSCALERS = frozenset(
+    {
+        events.ObjectAdded,
+        events.ObjectUpdated,
+        events.ObjectPatched,
+        events.ObjectDeleted,
+        events.CycleFinished,
+        events.ProfileChanged,
+    }
+)
 _replace = msgspec.structs.replace
 
 
 def apply(state: SimulationState, happening: events.EventPayload) -> None:
     _APPLY[type(happening)](state, happening)
+    if type(happening) in _SEEN_BY_AUTOSCALERS:
+        handlers.queue_autoscalers(state)
 
 
 # --- the cluster ------------------------------------------------------------------------------------------------------

@@ -10,13 +10,16 @@ from scheduler.engine.scenario import Agenda
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.parts import Departures
 from scheduler.engine.state.tally import Tally
-from scheduler.engine.state.work import Work
+from scheduler.engine.state.work import AUTOSCALING_KINDS, CLUSTER_AUTOSCALER, KARPENTER, KARPENTER_DISRUPTION, Work
+
+_ALL_AUTOSCALERS = frozenset({KARPENTER, KARPENTER_DISRUPTION, CLUSTER_AUTOSCALER})
 
 
-def fork(of: Simulation) -> Simulation:
+def fork(of: Simulation, *, autoscalers: bool = False) -> Simulation:
     """Return a copy of the simulation that can run independently. `of` must not change while the copy is in use.
 
-    The cost grows with the number of nodes and pending pods, but not with the number of bound pods.
+    The cost grows with the number of nodes and pending pods, but not with the number of bound pods. Node
+    autoscalers are paused unless `autoscalers` is set, because most dry runs ask about the nodes that exist.
     """
     copy = Simulation()
     copy.seq, copy.clock.now_us, copy.recorded_us = of.seq, of.clock.now_us, of.recorded_us
@@ -28,7 +31,8 @@ def fork(of: Simulation) -> Simulation:
     copy.configure(of.configuration, msgspec.to_builtins(of.settings))
     copy.cluster = of.cluster.fork()
     copy.owners = None if of.owners is None else of.owners.copy()
-    copy.work = _copy_work(of)
+    copy.work = _copy_work(of, autoscalers)
+    copy.paused_autoscalers = frozenset() if autoscalers else _ALL_AUTOSCALERS
     copy.ignored_workloads, copy.unseen_quota_usage = of.ignored_workloads, dict(of.unseen_quota_usage)
     copy.defaulting_namespaces = of.defaulting_namespaces
     copy.open_cycle = None if of.open_cycle is None else replace(of.open_cycle)
@@ -51,9 +55,9 @@ def _copy_agenda(of: Simulation) -> Agenda:
     return copy
 
 
-def _copy_work(of: Simulation) -> Work:
+def _copy_work(of: Simulation, autoscalers: bool) -> Work:
     copy = Work()
-    copy.reconciles.load(of.work.reconciles.dump())
+    copy.reconciles.load(due for due in of.work.reconciles.dump() if autoscalers or due[0][0] not in AUTOSCALING_KINDS)
     copy.readying.load(of.work.readying.dump())
     copy.failures = dict(of.work.failures)
     return copy

@@ -17,6 +17,8 @@ from scheduler.engine.state.objects import has_active_controller
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.daemon_template import pod_template
 
+LAUNCHED_BY, STARTING = "podium.dev/launched-by", "podium.dev/starting"
+"""The annotations of a node that a simulated autoscaler has added, and of one that does not take pods yet."""
 _MAX_NAME, _MAX_LABEL = 253, 63
 _MACHINE_SPEC = ("providerID", "podCIDR", "podCIDRs", "externalID", "unschedulable", "taints")
 _MACHINE_STATUS = ("addresses", "volumesAttached", "volumesInUse", "images", "conditions")
@@ -28,13 +30,17 @@ def build_node_copy(state: SimulationState, source: Manifest, name: str) -> list
     Those are its static pods and the DaemonSet pods that no simulated controller would create. A node that returns
     under an earlier name keeps the CSINode and the ResourceSlices that still exist for that name.
     """
-    original = source["metadata"]["name"]
-    manifests = [copy_node_manifest(source, name)]
+    return [copy_node_manifest(source, name), *copy_node_objects(state, source["metadata"]["name"], name)]
+
+
+def copy_node_objects(state: SimulationState, original: str, name: str, *, devices: bool = True) -> list[Manifest]:
+    """Return the CSINode, the ResourceSlices (if `devices`) and the first pods for a new node like `original`."""
+    manifests = []
     if (csi_node := state.cluster.get("CSINode", "", original)) and not state.cluster.get("CSINode", "", name):
         metadata = {"name": name, "annotations": csi_node.annotations}
         fields = {**msgspec.to_builtins(csi_node), "metadata": metadata}
         manifests.append({"apiVersion": "storage.k8s.io/v1", "kind": "CSINode", **fields})
-    if all(node != name for node, _ in _list_slices(state)):
+    if devices and all(node != name for node, _ in _list_slices(state)):
         manifests += copy_resource_slices(state, original, name)
     pods = (info.pod for info in state.cluster.pods_on(original))
     copies = (_copy_pod(state, pod, name) for pod in pods if _needs_copy(state, pod))
@@ -48,7 +54,7 @@ def copy_node_manifest(manifest: Manifest, name: str) -> Manifest:
     own_names = {old["name"], labels.get(HOSTNAME)}
     renamed = [key for key in labels if labels[key] in own_names and key.endswith(HOST_LABEL_NAMES)]
     metadata = {"name": name, "labels": labels | dict.fromkeys(renamed, _shorten(name, _MAX_LABEL))}
-    if annotations := old.get("annotations"):
+    if annotations := _omit(old.get("annotations") or {}, (LAUNCHED_BY, STARTING)):
         metadata["annotations"] = annotations
     taints = [taint for taint in spec.get("taints") or () if not is_surely_temporary(msgspec.convert(taint, Taint))]
     return {

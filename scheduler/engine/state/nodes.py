@@ -9,6 +9,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.events import ScenarioLoaded
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import namespace_of
+from scheduler.engine.objects.karpenter import NodeClaim
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.scenario import DRAIN, ScenarioStep
 from scheduler.engine.state import objects
@@ -47,10 +48,14 @@ def evict_from_node(state: SimulationState, name: str, *, ignore_budgets: bool =
 
 
 def delete_nodes(state: SimulationState, command: DeleteNodes) -> None:
-    """Delete the nodes and, as the pod garbage collector does, their pods. Raises Refused."""
+    """Delete the nodes and, as Karpenter and the garbage collector do, their NodeClaims and pods. Raises Refused."""
     for name in _check_names(state, command.names):
         evictions = plan_node_deletion(state, name)
+        claims = (claim for claim in state.objects("NodeClaim") if isinstance(claim, NodeClaim))
+        owners = [claim.name for claim in claims if claim.parsed_status.node_name == name and not claim.namespace]
         objects.remove(state, "Node", "", name)
+        for owner in owners:
+            objects.remove(state, "NodeClaim", "", owner, cause="node deleted", by=f"Node/{name}")
         _evict_pods(state, evictions, name)
 
 

@@ -64,6 +64,7 @@ class SimulationState(ABC):
         self.ignored_workloads: frozenset[ObjectKey] = frozenset()
         self.unseen_quota_usage: dict[tuple[str, str], ResourceList] = {}
         self.defaulting_namespaces: frozenset[str] | None = None
+        self.paused_autoscalers: frozenset[ObjectKey] = frozenset()  # only in dry runs
         self._load_manifest: ManifestLoader | None = None
         self.settings = Settings()
         self.queue = SchedulingQueue(self.settings, Backoff())

@@ -10,6 +10,13 @@ from scheduler.engine.objects import ObjectKey
 
 Key = TypeVar("Key", ObjectKey, str)
 
+AUTOSCALER = "Autoscaler"
+KARPENTER: ObjectKey = (AUTOSCALER, "", "Karpenter")
+KARPENTER_DISRUPTION: ObjectKey = (AUTOSCALER, "", "Karpenter disruption")
+CLUSTER_AUTOSCALER: ObjectKey = (AUTOSCALER, "", "cluster-autoscaler")
+AUTOSCALING_KINDS = (AUTOSCALER, "NodeClaim", "Node")
+"""The kinds of the keys under which node autoscalers are reconciled. `AUTOSCALER` is not a kind of object."""
+
 
 class DueQueue(Generic[Key]):
     """A priority queue of keys ordered by due time. Keys with the same time keep their insertion order."""
@@ -75,6 +82,11 @@ class Work:
     def next_us(self) -> int | None:
         moments = [at for due in (self.reconciles, self.readying) if (at := due.next_us()) is not None]
         return min(moments, default=None)
+
+    @property
+    def is_autoscaling(self) -> bool:
+        """Whether a node autoscaler is about to run, or a node is on its way."""
+        return any(key[0] in AUTOSCALING_KINDS and key not in self.failures for key in self.reconciles)
 
     def forget(self, key: ObjectKey) -> None:
         self.reconciles.remove(key)

@@ -1,0 +1,62 @@
+"""What keeps a node autoscaler from working: its own pods do not run, or the cloud cannot supply a machine."""
+
+import re
+from collections.abc import Iterable, Mapping
+from functools import lru_cache
+
+from scheduler.engine.objects import Node, ObjectKey, Pod, Workload
+from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.objects.pods import is_active
+from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
+
+_IMAGES = {
+    KARPENTER: re.compile(r"(^|/)karpenter(/controller|-controller)?([:@]|$)"),
+    CLUSTER_AUTOSCALER: re.compile(r"(^|[/-])cluster-autoscaler(-(amd64|arm64|rhel\d+))?([:@]|$)"),
+}
+
+
+def list_own_pods(state: SimulationState, autoscaler: ObjectKey) -> list[Pod]:
+    """Return the pods that run the autoscaler. One that the cloud provider manages has none."""
+    return [
+        pod
+        for pod in state.pods.values()
+        if any(_is_own_image(autoscaler, container.image) for container in pod.spec.containers or ()) and is_active(pod)
+    ]
+
+
+def explain_stopped(state: SimulationState, autoscaler: ObjectKey) -> str:
+    """Return why the autoscaler does not run, as a sentence, or "" if it does or the input does not show its pods."""
+    name = autoscaler[2]
+    if pods := list_own_pods(state, autoscaler):
+        return (
+            "" if any(_is_running(state, pod) for pod in pods) else f"No pod of {name} is ready, so it adds no nodes."
+        )
+    for deployment in state.objects("Deployment"):
+        if isinstance(deployment, Workload) and any(
+            _is_own_image(autoscaler, image) for image in _list_images(deployment)
+        ):
+            return f"Deployment {deployment.namespace}/{deployment.name} has no pods, so {name} adds no nodes."
+    return ""
+
+
+def is_unavailable(state: SimulationState, labels: Mapping[str, str]) -> bool:
+    """Return whether the cloud cannot supply a machine with these labels, as in a lost zone."""
+    return any(labels.get(label) == value for label, value in state.settings.get_autoscaling().unavailable)
+
+
+@lru_cache(maxsize=8192)
+def _is_own_image(autoscaler: ObjectKey, image: str | None) -> bool:
+    return bool(image and _IMAGES[autoscaler].search(image))
+
+
+def _is_running(state: SimulationState, pod: Pod) -> bool:
+    node = state.cluster.get("Node", "", pod.node_name)
+    return is_ready(state, pod) and not (isinstance(node, Node) and is_down(node))
+
+
+def _list_images(workload: Workload) -> Iterable[str]:
+    spec = read_field((workload.spec.template or {}).get("spec"), Manifest, {})
+    return (str(container.get("image")) for container in read_field(spec.get("containers"), list[Manifest], []))
