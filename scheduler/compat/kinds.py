@@ -1,10 +1,10 @@
 """Deprecated lookups of Kubernetes kinds, kept so that imports from earlier releases still work."""
 
 from scheduler.engine.objects import api_kind
-from scheduler.engine.objects.kinds import STORED_KINDS
+from scheduler.engine.objects.kinds import LISTED_KINDS
 from scheduler.manifests.live.lists import Resource
 
-CUSTOM = {kind.group: kind.versions for kind in STORED_KINDS if kind.is_optional}
+CUSTOM = {kind.group: kind.versions for kind in LISTED_KINDS if kind.is_optional}
 
 
 def get_api_kind(resource: Resource) -> str:

@@ -8,7 +8,7 @@ from typing import Literal
 
 import msgspec
 
-from scheduler.engine.objects.kinds import STORED_KINDS, Kind
+from scheduler.engine.objects.kinds import LISTED_KINDS, Kind
 
 ListStatus = Literal["read", "not-served", "pending", "failed", "forbidden", "not-watched"]
 CustomListStatus = ListStatus | Literal["incomplete"]
@@ -117,7 +117,7 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
         """Return the recorded notices, plus a notice for each reason why resources could not be listed."""
         resources: dict[ListStatus, list[str]] = {}
         unchecked = []
-        for kind in STORED_KINDS:
+        for kind in LISTED_KINDS:
             status = self.lists.get(kind.resource, "read")
             if status == "read" or kind.is_sample or (status == "not-served" and kind.is_optional):
                 continue

@@ -10,7 +10,7 @@ from typing import Any
 
 from scheduler.engine.notices import Notice, build_omission
 from scheduler.engine.objects.base import read_field
-from scheduler.engine.objects.kinds import STORED_KINDS, Kind
+from scheduler.engine.objects.kinds import LISTED_KINDS, Kind
 from scheduler.manifests.sources import Data
 
 CLUSTER_INFO = (
@@ -21,7 +21,7 @@ LIST_FAILED = "The bundle records that some lists could not be read, so objects 
 _BUNDLE_FOLDER = "cluster-resources"
 _BY_FILE_NAME = {
     name: kind
-    for kind in STORED_KINDS
+    for kind in LISTED_KINDS
     if not kind.is_optional
     for name in (kind.plural, kind.name.lower(), *([f"{kind.short}s"] if kind.short in ("pv", "pvc", "pdb") else []))
 }

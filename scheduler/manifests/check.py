@@ -151,8 +151,12 @@ def is_newer_value(manifest: dict[str, Any], fault: Invalid) -> bool:
     """Return whether the error is an unknown enum value that an API server accepted, so it comes from a newer
     version.
     """
-    metadata = manifest.get("metadata")
-    was_stored = isinstance(metadata, dict) and metadata.get("uid") and metadata.get("creationTimestamp")
-    return bool(was_stored) and (
+    return was_stored(manifest) and (
         fault.message.startswith("Unsupported value") or fault.message.endswith("selector operator")
     )
+
+
+def was_stored(manifest: dict[str, Any]) -> bool:
+    """Return whether a manifest comes from an API server, which has therefore accepted it."""
+    metadata = manifest.get("metadata")
+    return bool(isinstance(metadata, dict) and metadata.get("uid") and metadata.get("creationTimestamp"))

@@ -12,9 +12,9 @@ import msgspec
 from django.core.exceptions import ImproperlyConfigured
 
 from scheduler.engine.objects import copy_without_nulls, kind_of
-from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, read_field
 from scheduler.engine.objects.field_sets import LAST_APPLIED
-from scheduler.engine.objects.kinds import REDUCED_ANNOTATION, SPEC_DIGESTS_ANNOTATION
+from scheduler.engine.objects.kinds import SPEC_DIGESTS_ANNOTATION
 from scheduler.engine.operators.demand import list_read_fields
 from scheduler.engine.operators.expressions import Field, match_keys
 from scheduler.manifests.check import validate_manifest

@@ -1,7 +1,7 @@
 """Decides which kinds an import stores, and gives the reason for skipping the others."""
 
 from scheduler.engine.objects import api_kind
-from scheduler.engine.objects.kinds import STORED_KINDS
+from scheduler.engine.objects.kinds import LISTED_KINDS, STORED_KINDS
 
 _IMPORTED = [kind for kind in STORED_KINDS if kind.name != "Event"]  # Events are selected by their reason
 STORED = frozenset((kind.group, api_kind(kind.name)) for kind in _IMPORTED)
@@ -43,12 +43,12 @@ def _build_kubectl_line() -> str:
     unserved ones.
     """
     groups: dict[str, list[str]] = {}
-    for kind in STORED_KINDS:
+    for kind in LISTED_KINDS:
         if kind.is_optional:
             groups.setdefault(kind.group, []).append(kind.plural)
     pattern = "|".join(f"({'|'.join(plurals)}).{group}" for group, plurals in groups.items())
     served = f"$(kubectl api-resources -o name | grep -xE '{pattern}' | tr '\\n' ,)"
-    names = ",".join(kind.short or kind.plural for kind in STORED_KINDS if not kind.is_optional)
+    names = ",".join(kind.short or kind.plural for kind in LISTED_KINDS if not kind.is_optional)
     return f"kubectl get {served}{names} -A -o json --show-managed-fields > cluster.json"
 
 

@@ -30,6 +30,7 @@ from scheduler.manifests.check import (
     is_newer_value,
     unknown_class,
     validate_manifest,
+    was_stored,
 )
 from scheduler.manifests.configuration import find_configurations
 from scheduler.manifests.custom_resources import is_custom_resource, is_reduced, is_storable, reduce_custom_resource
@@ -67,6 +68,7 @@ Progress = Callable[[str, int, int], None]
 DUPLICATE_KEY = "The last value of a duplicate key is used."
 PROGRESS_EVERY = 500
 UNKNOWN_KINDS = "Only the owners, conditions and scheduling fields of these custom resources are kept."
+REDUCED_POOLS = "An earlier Podium saved these NodePools without their requirements. Dump the cluster again."
 UPDATE_NOT_SIMULATED = (
     "These objects already exist in the cluster. The existing version is used; the update is not simulated."
 )
@@ -110,6 +112,8 @@ class Reader:
     `check`, `unknown` holds the fields that Kubernetes would ignore. Large inputs are not held in memory: each entry
     decodes its manifest on demand.
     """
+
+    trusts_servers = True
 
     def __init__(self, limits: Limits = DEFAULT, progress: Progress | None = None, *, webhooks: bool = True) -> None:
         """Create an empty reader. With `webhooks`, objects that OpenKruise's webhook would reject are invalid."""
@@ -520,6 +524,8 @@ class Reader:
             manifest["metadata"]["name"] = self._generate_name(manifest["metadata"]["generateName"])
         kind = kind_of(manifest["apiVersion"], kind)
         key = key_of(kind, manifest)
+        if kind == "NodePool" and is_reduced(manifest):
+            self.warnings.add(REDUCED_POOLS, about(key), "reduced-pool")
         known = self.entries.get(key)
         entry = self._put_aside(kind, manifest, item)
         if action == "DELETED":
@@ -573,6 +579,8 @@ class Reader:
             example = f"{about(key_of(kind, manifest))}: {problem.path}"
             message = "Values that Podium does not know are not simulated, so results may differ."
             self.warnings.add(message, example, "unknown-value", is_omission=True)
+        if kind == "NodePool" and self.trusts_servers and was_stored(manifest):  # its CRD may be another version's
+            return [problem for problem in problems if not problem.path.startswith("spec")]
         return [problem for problem in problems if problem not in newer]
 
     # --- what is wrong ------------------------------------------------------------------------------------------------

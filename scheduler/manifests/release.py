@@ -95,6 +95,8 @@ class _ReleaseReader(Reader):
     kinds.
     """
 
+    trusts_servers = False
+
     def __init__(self, namespace: str, originals: list[Manifest] | None) -> None:
         super().__init__(DEFAULT)
         self._namespace, self._originals = namespace, originals

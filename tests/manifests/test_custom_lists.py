@@ -114,26 +114,28 @@ def test_two_groups_may_share_a_kind_and_a_name(api):
 
 def test_a_dump_carries_the_reduced_objects_and_the_gaps_to_diagnose(api, capsys, tmp_path):
     serve(api, "batch.volcano.sh/v1alpha1", "Job", "train", status={"state": {"phase": "Pending", "message": "full"}})
-    serve(api, "karpenter.sh/v1", "NodeClaim")
+    serve(api, "cluster.x-k8s.io/v1", "Machine")
     serve(api, "other.example.com/v1", "Login")
-    api.statuses["/apis/karpenter.sh/v1/nodeclaims", 0] = 403
+    api.statuses["/apis/cluster.x-k8s.io/v1/machines", 0] = 403
     dumped = run(capsys, "dump", "--kubeconfig", api.kubeconfig)
     assert SECRET not in dumped.out
-    assert "nodeclaims.karpenter.sh" in dumped.err
+    assert "machines.cluster.x-k8s.io" in dumped.err
     (file := tmp_path / "cluster.json").write_text(dumped.out)
     result = run(capsys, "diagnose", "-f", file).out
     assert "train is Pending" in result
-    assert "nodeclaims.karpenter.sh (forbidden); other custom resources of other.example.com" in " ".join(
+    assert "machines.cluster.x-k8s.io (forbidden); other custom resources of other.example.com" in " ".join(
         result.split()
     )
 
 
 @pytest.mark.django_db
 def test_a_cluster_scoped_resource_is_stored_and_named_without_a_namespace(api, capsys):
-    serve(api, "karpenter.sh/v1", "NodeClaim", "spot", status={"conditions": [{"type": "Launched", "status": "False"}]})
-    api.lists["/apis/karpenter.sh/v1/nodeclaims"][0]["metadata"] = {"name": "spot", "uid": "1"}
+    serve(
+        api, "cluster.x-k8s.io/v1", "Machine", "spot", status={"conditions": [{"type": "Launched", "status": "False"}]}
+    )
+    api.lists["/apis/cluster.x-k8s.io/v1/machines"][0]["metadata"] = {"name": "spot", "uid": "1"}
     assert run(capsys, "import_cluster", "mine", "--kubeconfig", api.kubeconfig).status == 0
-    assert "NodeClaim spot is not Launched" in run(capsys, "diagnose", "--cluster", "mine").out
+    assert "Machine spot is not Launched" in run(capsys, "diagnose", "--cluster", "mine").out
 
 
 def test_a_broken_metrics_server_does_not_end_the_read(api):

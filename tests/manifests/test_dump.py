@@ -6,7 +6,7 @@ import json
 import pytest
 from django.core.management import CommandError
 
-from scheduler.engine.objects.kinds import STORED_KINDS, TABLE
+from scheduler.engine.objects.kinds import LISTED_KINDS, TABLE
 from scheduler.manifests.reading import Reader
 from scheduler.manifests.sensitive import has_sensitive_values, mask_values, remove_values, restore_values
 from scheduler.manifests.sources import Source
@@ -59,7 +59,7 @@ def test_a_dump_has_every_list_and_says_which_it_could_not_read(api, capsys, red
     assert "resourcequotas" in dumped.err
     reader = read(json.loads(dumped.out))
     assert [reader.report.of(kind).taken for kind in ("Node", "Pod")] == [1, 6]
-    assert reader.coverage.lists.keys() == {kind.resource for kind in STORED_KINDS}
+    assert reader.coverage.lists.keys() == {kind.resource for kind in LISTED_KINDS}
     assert (reader.server_version, reader.coverage.api_versions) == ("1.35.2", ("a/v1", "v1"))
     assert [notice.code for notice in reader.list_notices()] == ["list-forbidden", *(["redacted"] if redact else [])]
 

@@ -88,6 +88,7 @@ def test_the_table_has_every_kind_that_is_stored() -> None:
         ("metrics.k8s.io", "PodMetrics"),
         *((kind.group, kind.name) for kind in STORED_KINDS if kind.is_for_admission),
     }  # the scheduler ignores them
+    unread |= {(kind.group, kind.name) for kind in STORED_KINDS if kind.is_own or kind.name.endswith("NodeClass")}
     assert {(version.rpartition("/")[0], kind) for version, kind in kinds()} - {("", "PodTemplate")} == STORED - unread
 
 

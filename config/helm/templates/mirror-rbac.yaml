@@ -34,6 +34,11 @@ rules:
   resources: [deviceclasses, resourceslices, resourceclaims, resourceclaimtemplates, devicetaintrules]
   verbs: [get, list, watch]
 - {apiGroups: [metrics.k8s.io], resources: [pods], verbs: [get, list, watch]}
+- {apiGroups: [karpenter.sh], resources: [nodepools, nodeclaims], verbs: [get, list, watch]}
+- {apiGroups: [karpenter.k8s.aws], resources: [ec2nodeclasses], verbs: [get, list, watch]}
+- {apiGroups: [karpenter.azure.com], resources: [aksnodeclasses], verbs: [get, list, watch]}
+- {apiGroups: [karpenter.kwok.sh], resources: [kwoknodeclasses], verbs: [get, list, watch]}
+- {apiGroups: [eks.amazonaws.com], resources: [nodeclasses], verbs: [get, list, watch]}
 # Optional: custom resources, which are stored in reduced form.
 - {apiGroups: [batch.volcano.sh], resources: [jobs], verbs: [list, watch]}
 - {apiGroups: [scheduling.volcano.sh], resources: [podgroups, queues], verbs: [list, watch]}
@@ -42,10 +47,7 @@ rules:
 - {apiGroups: [scheduling.run.ai], resources: [podgroups, queues], verbs: [list, watch]}
 - {apiGroups: [kueue.x-k8s.io], resources: [workloads, localqueues, clusterqueues, admissionchecks], verbs: [list, watch]}
 - {apiGroups: [workload.codeflare.dev], resources: [appwrappers], verbs: [list, watch]}
-- {apiGroups: [karpenter.sh], resources: [nodepools, nodeclaims], verbs: [list, watch]}
-- {apiGroups: [karpenter.k8s.aws], resources: [ec2nodeclasses], verbs: [list, watch]}
-- {apiGroups: [karpenter.azure.com], resources: [aksnodeclasses], verbs: [list, watch]}
-- {apiGroups: [eks.amazonaws.com], resources: [nodeclasses], verbs: [list, watch]}
+- {apiGroups: [karpenter.k8s.gcp], resources: [gcenodeclasses], verbs: [list, watch]}
 - {apiGroups: [cluster.x-k8s.io], resources: [machinedeployments, machinesets, machinepools, machines], verbs: [list, watch]}
 - {apiGroups: [machine.openshift.io], resources: [machinesets, machines], verbs: [list, watch]}
 - {apiGroups: [autoscaling.x-k8s.io], resources: [provisioningrequests], verbs: [list, watch]}

@@ -23,8 +23,7 @@ from scheduler.engine.objects import (
     kind_of,
     select_kinds,
 )
-from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.kinds import REDUCED_ANNOTATION
+from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest
 from scheduler.engine.uniteddeployment import defaulting as united_deployment
 from scheduler.engine.validation import validate
 

@@ -24,8 +24,12 @@ def list_unchecked_kinds(state: Simulation) -> list[Kind]:
         if kind.is_supplementary
         and not (kind.is_sample or kind.is_for_admission)
         and not coverage.is_complete(kind)
-        and (kind.resource in coverage.lists or not any(state.objects(kind.name)))
+        and (kind.resource in coverage.lists or (not any(state.objects(kind.name)) and _may_use(state, kind)))
     ]
+
+
+def _may_use(state: Simulation, kind: Kind) -> bool:
+    return not kind.node_label or any(kind.node_label in node.labels for node in state.objects("Node"))
 
 
 def list_input_notices(state: Simulation) -> list[Notice]:

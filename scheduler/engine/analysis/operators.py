@@ -13,8 +13,8 @@ from scheduler.engine.controllers.creation import digest
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import KINDS, ObjectKey, Opaque, Pod, Workload, api_kind, copy_without_nulls, get_kind
-from scheduler.engine.objects.base import Manifest, get_controller, get_key, read_field
-from scheduler.engine.objects.kinds import REDUCED_ANNOTATION, identify_manifest
+from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, get_controller, get_key, read_field
+from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.operators.demand import find_related, get_operator, read_demand
 from scheduler.engine.operators.groups import CONTAINER_LISTS, Demand, PodGroup

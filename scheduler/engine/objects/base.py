@@ -13,6 +13,8 @@ Manifest: TypeAlias = dict[str, Any]
 """A Kubernetes object, or a part of one, as JSON data."""
 ObjectKey: TypeAlias = tuple[str, str, str]
 """An object's (kind, namespace, name). The namespace is "" for cluster-scoped kinds."""
+REDUCED_ANNOTATION = "podium.dev/reduced"
+"""Marks a custom resource of which only the owners, conditions and scheduling fields were kept."""
 
 
 class Value(msgspec.Struct, frozen=True, rename="camel", gc=False, omit_defaults=True):
@@ -69,6 +71,14 @@ class KubernetesObject(Value, frozen=True):
     @property
     def annotations(self) -> dict[str, str]:
         return self.metadata.annotations or {}
+
+
+class Opaque(KubernetesObject, frozen=True):
+    """An object whose spec and status are not typed. Diagnoses quote its status, but no plugin reads it."""
+
+    api_version: Any = None
+    spec: Any = None
+    status: Any = None
 
 
 def namespace_of(one: KubernetesObject) -> str:

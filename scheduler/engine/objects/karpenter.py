@@ -7,11 +7,14 @@ from typing import Any
 
 import msgspec
 
-from scheduler.engine.objects.base import KubernetesObject, ResourceList, Value, read_field
+from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, Opaque, ResourceList, Value, read_field
 from scheduler.engine.objects.nodes import NodeCondition, Taint
 
 POOL_LABEL = "karpenter.sh/nodepool"
 CAPACITY_TYPE_LABEL = "karpenter.sh/capacity-type"
+INSTANCE_TYPE_LABEL = "node.kubernetes.io/instance-type"
+CAPACITY_TYPES = ("on-demand", "reserved", "spot")
+OLD_API_VERSION = "karpenter.sh/v1beta1"
 SUPPLIED_TYPES = "default"
 """The name of the InstanceTypeCatalog that the user supplied."""
 
@@ -88,19 +91,35 @@ class NodeClaimStatus(Value, frozen=True):
     last_pod_event_time: str = ""
 
 
-class LazyObject(KubernetesObject, frozen=True, gc=True, dict=True):
+class LazyObject(Opaque, frozen=True, gc=True, dict=True):
     """An object whose spec and status are typed on first use, because a stored log may hold anything there."""
 
-    api_version: Any = None
-    spec: Any = None
-    status: Any = None
+
+def _upgrade_spec(spec: Manifest) -> Manifest:
+    """Convert the spec of a v1beta1 NodePool, which spells one policy differently and keeps expiry elsewhere."""
+    disruption, template = (dict(read_field(spec.get(field), Manifest, {})) for field in ("disruption", "template"))
+    inner = dict(read_field(template.get("spec"), Manifest, {}))
+    if disruption.get("consolidationPolicy") == "WhenUnderutilized":
+        disruption["consolidationPolicy"] = "WhenEmptyOrUnderutilized"
+    if "expireAfter" in disruption:
+        inner["expireAfter"] = disruption.pop("expireAfter")
+    reference = read_field(inner.get("nodeClassRef"), dict[str, str], {})
+    if "apiVersion" in reference:
+        inner["nodeClassRef"] = reference | {"group": reference["apiVersion"].partition("/")[0]}
+    return spec | {"disruption": disruption, "template": template | {"spec": inner}}
 
 
 class NodePool(LazyObject, frozen=True):
+    @property
+    def current_spec(self) -> Any:
+        """The untyped spec in the form of karpenter.sh/v1."""
+        is_old = self.api_version == OLD_API_VERSION and isinstance(self.spec, dict)
+        return _upgrade_spec(self.spec) if is_old else self.spec
+
     @cached_property
     def parsed(self) -> NodePoolSpec | None:
-        """The typed spec, or None if it is malformed."""
-        return read_field(self.spec, NodePoolSpec, None)
+        """The typed spec, or None if it is malformed, or an earlier release dropped its requirements and taints."""
+        return None if REDUCED_ANNOTATION in self.annotations else read_field(self.current_spec, NodePoolSpec, None)
 
     @cached_property
     def parsed_status(self) -> NodePoolStatus:
@@ -121,6 +140,10 @@ class NodeClaim(LazyObject, frozen=True):
 
     def get_condition(self, name: str) -> NodeCondition | None:
         return next((found for found in self.parsed_status.conditions if found.type == name), None)
+
+
+class NodeClass(LazyObject, frozen=True):
+    """A cloud provider's settings for the machines of a NodePool, such as an EC2NodeClass."""
 
 
 class Offering(Value, frozen=True):

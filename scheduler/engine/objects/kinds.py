@@ -20,9 +20,9 @@ from scheduler.engine.objects.admission_policies import (
     ValidatingWebhookConfiguration,
 )
 from scheduler.engine.objects.autoscaling import HorizontalPodAutoscaler, PodMetrics
-from scheduler.engine.objects.base import KubernetesObject, ObjectKey
+from scheduler.engine.objects.base import KubernetesObject, ObjectKey, Opaque
 from scheduler.engine.objects.events import Event
-from scheduler.engine.objects.karpenter import InstanceTypeCatalog, NodeClaim, NodePool
+from scheduler.engine.objects.karpenter import POOL_LABEL, InstanceTypeCatalog, NodeClaim, NodeClass, NodePool
 from scheduler.engine.objects.nodes import Node
 from scheduler.engine.objects.pods import Pod
 from scheduler.engine.objects.resource import (
@@ -59,18 +59,8 @@ from scheduler.engine.objects.workloads import (
     UnitedDeployment,
 )
 
-REDUCED_ANNOTATION = "podium.dev/reduced"
-"""Marks a custom resource of which only the owners, conditions and scheduling fields were kept."""
 SPEC_DIGESTS_ANNOTATION = "podium.dev/spec-digests"
 """Has keyed digests of the spec that a reduced custom resource had, by which a release is known to change nothing."""
-
-
-class Opaque(KubernetesObject, frozen=True):
-    """An object of a kind without a typed class. Diagnoses quote its status, but no plugin reads it."""
-
-    api_version: Any = None
-    spec: Any = None
-    status: Any = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,9 +84,11 @@ class Kind:
     is_optional: bool = False  # a cluster need not serve it
     is_supplementary: bool = False  # older roles and dumps lack it, so its absence alone never gives `unknown`
     pod_annotation: str = ""  # shows that a pod uses a supplementary kind
+    node_label: str = ""  # shows that a cluster uses a supplementary kind; without it, the kind is not missed
     is_for_admission: bool = False  # stored in part, and only a what-if verdict says that the input lacks it
     is_sample: bool = False  # a measurement, which cannot be watched and changes no verdict
-    is_stored: bool = True  # otherwise it is not listed, and an import reduces it like an unknown kind
+    is_stored: bool = True  # false only for the placeholder of an unknown kind
+    is_own: bool = False  # Podium defines it, so it is never requested from an API server
     sensitive: tuple[str, ...] = ()  # fields of its spec, besides those of every pod template
 
     is_workload: bool = False
@@ -121,6 +113,11 @@ def _build_kind(type_: type[KubernetesObject], group: str, plural: str, short: s
     return Kind(type_.__name__, group, plural, type_, short, **options)
 
 
+def _build_node_class(name: str, group: str, *versions: str, sensitive: tuple[str, ...] = ()) -> Kind:
+    options = _KARPENTER | {"versions": versions, "node_label": f"{group}/{name.lower()}", "sensitive": sensitive}
+    return Kind(name, group, f"{name.lower()}es", NodeClass, **options)
+
+
 _STORAGE, _DEVICES, _KRUISE = "storage.k8s.io", "resource.k8s.io", "apps.kruise.io"
 _OLD: dict[str, Any] = {"old_groups": ("extensions",)}
 _DRA: dict[str, Any] = {"versions": ("v1", "v1beta2", "v1beta1", "v1alpha3"), "is_optional": True}
@@ -129,7 +126,13 @@ _SIMULATED: dict[str, Any] = {"is_workload": True, "is_simulated": True}
 _POD_OWNER: dict[str, Any] = {**_SIMULATED, "owns_pods": True, "has_template": True}
 _ADMISSION: dict[str, Any] = {"is_supplementary": True, "is_for_admission": True}
 _REGISTERED: dict[str, Any] = {**_ADMISSION, "group": "admissionregistration.k8s.io", "is_namespaced": False}
-_KARPENTER: dict[str, Any] = {"is_namespaced": False, "is_optional": True, "is_supplementary": True}
+_KARPENTER: dict[str, Any] = {
+    "versions": ("v1", "v1beta1"),
+    "is_namespaced": False,
+    "is_optional": True,
+    "is_supplementary": True,
+    "node_label": POOL_LABEL,
+}
 _STATEFUL = ("selector", "serviceName", "podManagementPolicy")
 
 TABLE = (
@@ -203,8 +206,11 @@ TABLE = (
     ),
     _build_kind(NodePool, "karpenter.sh", "nodepools", **_KARPENTER),
     _build_kind(NodeClaim, "karpenter.sh", "nodeclaims", **_KARPENTER),
-    _build_kind(InstanceTypeCatalog, "podium.dev", "instancetypecatalogs", **_KARPENTER),
-    Kind("EC2NodeClass", "karpenter.k8s.aws", "ec2nodeclasses", is_stored=False, sensitive=("userData",)),
+    _build_node_class("EC2NodeClass", "karpenter.k8s.aws", "v1", "v1beta1", sensitive=("userData",)),
+    _build_node_class("AKSNodeClass", "karpenter.azure.com", "v1beta1", "v1alpha2"),
+    _build_node_class("KWOKNodeClass", "karpenter.kwok.sh", "v1alpha1"),
+    _build_node_class("NodeClass", "eks.amazonaws.com", "v1", sensitive=("advancedNetworking",)),  # a proxy's URL
+    _build_kind(InstanceTypeCatalog, "podium.dev", "instancetypecatalogs", is_namespaced=False, is_own=True),
 )  # fmt: skip
 """All known kinds. This table drives imports, API listing, the mirror, `podium dump`, masking and the workload
 lists.
@@ -212,7 +218,9 @@ lists.
 
 _BY_NAME = {kind.name: kind for kind in TABLE}
 _UNKNOWN = Kind("", "", "", is_stored=False)
-STORED_KINDS = tuple(kind for kind in TABLE if kind.is_stored)
+STORED_KINDS = TABLE
+LISTED_KINDS = tuple(kind for kind in STORED_KINDS if not kind.is_own)
+"""The stored kinds that Podium requests from an API server."""
 KINDS: dict[str, type[KubernetesObject]] = {kind.name: kind.type for kind in TABLE if kind.type is not Opaque}
 """The types of the kinds that the engine reads. Any other kind decodes to `Opaque`."""
 
@@ -281,6 +289,11 @@ def key_of(kind: str, manifest: dict[str, Any]) -> ObjectKey:
     metadata = manifest.get("metadata") or {}
     namespace = "" if kind in CLUSTER_SCOPED else (metadata.get("namespace") or "default")
     return kind, namespace, metadata.get("name") or ""
+
+
+def build_key(kind: str, namespace: str, name: str) -> ObjectKey:
+    """Return an object's key. A log may name a namespace for a kind that its release took for a namespaced one."""
+    return kind, "" if kind in CLUSTER_SCOPED else namespace, name
 
 
 def identify_manifest(manifest: dict[str, Any]) -> ObjectKey:

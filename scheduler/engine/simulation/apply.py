@@ -12,6 +12,7 @@ from scheduler.engine.controllers import handlers
 from scheduler.engine.framework.cluster_event import POD_ADD, POD_UPDATE, ClusterEvent
 from scheduler.engine.notices import Coverage
 from scheduler.engine.objects import KubernetesObject, Pod, PodStatus, decode, key_of, patch_object
+from scheduler.engine.objects.kinds import build_key
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.queue.entry import ACTIVE, IN_FLIGHT
 from scheduler.engine.queue.in_flight import Change
@@ -78,8 +79,10 @@ def _object_updated(state: SimulationState, happening: events.ObjectUpdated) -> 
 
 
 def _object_patched(state: SimulationState, happening: events.ObjectPatched) -> None:
-    kind, namespace, name = happening.object_kind, happening.namespace, happening.name
+    kind, namespace, name = build_key(happening.object_kind, happening.namespace, happening.name)
     old = state.cluster.get(kind, namespace, name)
+    if old is None and namespace != happening.namespace:  # see _object_deleted
+        return
     if old is None:
         raise ValueError(f"{kind} {namespace}/{name} was patched without being there")
     new = state.cluster.update(kind, patch_object(kind, old, happening.patch))
@@ -91,8 +94,10 @@ def _object_patched(state: SimulationState, happening: events.ObjectPatched) -> 
 
 
 def _object_deleted(state: SimulationState, happening: events.ObjectDeleted) -> None:
-    kind, namespace, name = happening.object_kind, happening.namespace, happening.name
+    kind, namespace, name = build_key(happening.object_kind, happening.namespace, happening.name)
     old = state.cluster.get(kind, namespace, name)
+    if old is None and namespace != happening.namespace:  # namesakes in two namespaces have become one object
+        return
     state.cluster.delete(kind, namespace, name)
     state.changes.objects.add((kind, namespace, name))
     if isinstance(old, Pod):

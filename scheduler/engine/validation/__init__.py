@@ -13,7 +13,16 @@ import msgspec
 from scheduler.engine import objects
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import select_kinds
-from scheduler.engine.validation import devices, metadata, nodes, other_kinds, pods, uniteddeployments, workload_specs
+from scheduler.engine.validation import (
+    devices,
+    karpenter,
+    metadata,
+    nodes,
+    other_kinds,
+    pods,
+    uniteddeployments,
+    workload_specs,
+)
 from scheduler.engine.validation.rules import wrong_type
 
 __all__ = ["validate", "validate_null_free", "wrong_type"]
@@ -21,7 +30,9 @@ __all__ = ["validate", "validate_null_free", "wrong_type"]
 _WORKLOAD_KINDS = select_kinds(lambda kind: kind.has_template)
 _RULES: dict[str, Callable[[Any], Iterator[Invalid]]] = {
     "CronJob": workload_specs.validate_cron_job,
+    "InstanceTypeCatalog": karpenter.validate_catalog,
     "Node": nodes.validate_node,
+    "NodePool": karpenter.validate_node_pool,
     "PersistentVolume": other_kinds.validate_volume,
     "PersistentVolumeClaim": other_kinds.validate_claim,
     "Pod": pods.validate_pod,

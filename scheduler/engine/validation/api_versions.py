@@ -3,7 +3,7 @@
 from difflib import get_close_matches
 
 from scheduler.engine.objects import api_kind
-from scheduler.engine.objects.kinds import GROUPS, STORED_KINDS
+from scheduler.engine.objects.kinds import GROUPS, LISTED_KINDS
 from scheduler.engine.versions import LIMITED_APIS, is_api_served
 
 NAMESPACED = {
@@ -25,7 +25,7 @@ _CLUSTER_SCOPED = {
 _CURRENT = {
     **NAMESPACED,
     **_CLUSTER_SCOPED,
-    **{api_kind(kind.name): kind.api_version for kind in STORED_KINDS if not kind.is_optional},
+    **{api_kind(kind.name): kind.api_version for kind in LISTED_KINDS if not kind.is_optional},
 }
 _RARE = ("Binding", "ComponentStatus", "Eviction", "List", "PodCertificateRequest", *map(api_kind, GROUPS))
 _GROUPS = {version.rpartition("/")[0] for version in (*_CURRENT.values(), *LIMITED_APIS)}

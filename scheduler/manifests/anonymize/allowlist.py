@@ -12,9 +12,19 @@ from scheduler.engine.controllers.deployments import (
 )
 from scheduler.engine.controllers.pod_views import DELETION_COST, REVISION_HASH
 from scheduler.engine.controllers.sets import POD_INDEX, POD_NAME
+from scheduler.engine.objects.karpenter import (
+    CAPACITY_TYPE_LABEL,
+    CAPACITY_TYPES,
+    POOL_LABEL,
+    SUPPLIED_TYPES,
+    NodeClass,
+)
+from scheduler.engine.objects.karpenter_labels import AWS_DOMAIN, AWS_LABELS, ZONE_ID_LABEL
+from scheduler.engine.objects.kinds import TABLE
 from scheduler.engine.objects.pods import MIRROR
 from scheduler.engine.objects.storage import CLASS, IS_DEFAULT
 from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL, REVISION_LABEL, SUBSET_LABEL
+from scheduler.engine.state.scale_down_rules import DO_NOT_DISRUPT, SAFE_TO_EVICT, SCALE_DOWN_DISABLED
 from scheduler.engine.volumes import claims, zones
 from scheduler.engine.volumes.csi import IN_TREE
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
@@ -59,7 +69,7 @@ PLAIN = _words("""
     updatedNumberScheduled numberReady numberAvailable currentReplicas activeDeadlineSeconds hostUsers schedule
     scopes scopeName action declaredFeatures backoffLimit backoffLimitPerIndex podReplacementPolicy attachRequired
     completionMode deletionGracePeriodSeconds timeAdded restartCount exitCode finishedAt qosClass attached
-    averageUtilization desiredReplicas
+    averageUtilization desiredReplicas lastPodEventTime
     privileged allowPrivilegeEscalation runAsNonRoot runAsUser procMount hostProcess hostPID hostIPC
 """)
 """Fields that are copied unchanged, because they hold numbers, timestamps or Kubernetes enum values."""
@@ -76,6 +86,7 @@ REFERENCES = {
     for sort, fields in {
         "namespace": "namespace namespaces",
         "node": "nodeName nominatedNodeName nodeID",
+        "machine": "providerID",
         "pod": "disruptedPods podsToDelete",
         "subset": "partitions",
         "uid": "uid",
@@ -114,13 +125,16 @@ DISK_NAMES = _words("volumeHandle volumeID pdName diskURI diskName shareName vol
 CONDITIONS = _words("""
     Ready MemoryPressure DiskPressure PIDPressure NetworkUnavailable PodScheduled DisruptionTarget PodResizePending
     PodResizeInProgress Complete Failed Schedulable ReplicaFailure FailedScale FailureTarget SuccessCriteriaMet
-    Progressing Suspended AbleToScale ScalingActive ScalingLimited
+    Progressing Suspended AbleToScale ScalingActive ScalingLimited ValidationSucceeded NodeClassReady
+    NodeRegistrationHealthy Launched Registered Initialized Consolidatable Drifted
 """)
 REASONS = _words("""
     Unschedulable SchedulingGated PreemptionByScheduler Infeasible Deferred SchedulerError FailedCreate
     ProgressDeadlineExceeded ContainerCreating PodInitializing ErrImagePull ImagePullBackOff InvalidImageName
     CrashLoopBackOff CreateContainerConfigError CreateContainerError RunContainerError OOMKilled Error Completed Evicted
     OutOfcpu OutOfmemory OutOfpods NodeAffinity NodePorts UnexpectedAdmissionError TooManyReplicas
+    LaunchFailed NodeNotFound NodeNotReady StartupTaintsExist KnownEphemeralTaintsExist ResourceNotRegistered
+    RegistrationFailed AwaitingReconciliation
 """)
 SECURITY_WORDS = {
     "capabilities": frozenset({*DEFAULT_CAPABILITIES, *_words("ALL NET_ADMIN NET_RAW SYS_ADMIN SYS_PTRACE IPC_LOCK")}),
@@ -134,16 +148,31 @@ NAMES = {
     "driver": frozenset({NO_PROVISIONER, *(name for one in IN_TREE.values() for name in (one.plugin, one.driver))}),
     "disk": _words("rbd UNSPECIFIED"),
     "value": _words("true false linux windows amd64 arm64"),
+    "instancetypecatalog": frozenset({SUPPLIED_TYPES, "observed"}),
 }
-ZONE_KEYS = frozenset({zones.ZONE, zones.OLD_ZONE, *(one.zone_key for one in IN_TREE.values() if one.zone_key)})
 POD_SECURITY_KEYS = (ENFORCE, ENFORCE_VERSION)
 POD_SECURITY_VALUE = re.compile(r"privileged|baseline|restricted|latest|v1\.[0-9]{1,3}")
+VALUES = {
+    **dict.fromkeys(POD_SECURITY_KEYS, POD_SECURITY_VALUE),
+    CAPACITY_TYPE_LABEL: re.compile("|".join(CAPACITY_TYPES)),
+    f"{AWS_DOMAIN}/capacity-reservation-type": re.compile("default|capacity-block"),
+    f"{AWS_DOMAIN}/instance-size": re.compile("metal(-[0-9]{1,3}xl)?"),
+    f"{AWS_DOMAIN}/instance-tenancy": re.compile("default|dedicated"),
+}
+"""The values that are kept for these labels, because Kubernetes or Karpenter gives them a meaning."""
+RESOURCES = _words("""
+    storage nodes aws.amazon.com/neuron aws.amazon.com/neuroncore habana.ai/gaudi vpc.amazonaws.com/efa
+    vpc.amazonaws.com/pod-eni
+""")
+ZONE_KEYS = frozenset({zones.ZONE, zones.OLD_ZONE, *(one.zone_key for one in IN_TREE.values() if one.zone_key)})
 NAMING_KEYS = {
     HOSTNAME: "node",
     "metadata.name": "node",
     NAMESPACE_NAME_LABEL: "namespace",
     POD_NAME: "pod",
     SUBSET_LABEL: "subset",
+    POOL_LABEL: "nodepool",
+    **{kind.node_label: kind.name.lower() for kind in TABLE if kind.type is NodeClass},
 }
 WELL_KNOWN_KEYS = frozenset().union(
     NAMING_KEYS,
@@ -155,16 +184,24 @@ WELL_KNOWN_KEYS = frozenset().union(
     _words("name instance component version part-of managed-by", "app.kubernetes.io/"),
     _words("control-plane master worker", "node-role.kubernetes.io/"),
     _words("instance-type not-ready unreachable unschedulable network-unavailable", "node.kubernetes.io/"),
-    _words("disk-pressure memory-pressure pid-pressure out-of-service", "node.kubernetes.io/"),
+    _words("disk-pressure memory-pressure pid-pressure out-of-service windows-build", "node.kubernetes.io/"),
+    _words("arch os instance-type", "beta.kubernetes.io/"),
+    _words("capacity-type initialized registered unregistered disrupted", "karpenter.sh/"),
+    AWS_LABELS,
+    (ZONE_ID_LABEL, "node.cloudprovider.kubernetes.io/uninitialized"),
 )
 """Label and taint keys that are not anonymised.
 
 They are listed individually, not by domain, because a key such as node-role.kubernetes.io/payroll can be private.
 """
 
+KEY_DOMAINS = frozenset({"karpenter.sh", AWS_DOMAIN})
+"""Other keys in these domains keep the domain, because autoscalers treat such keys differently."""
+
 NUMBER_ANNOTATIONS = frozenset({DESIRED_REPLICAS_ANNOTATION, MAX_REPLICAS_ANNOTATION, REVISION, DELETION_COST})
 NAME_ANNOTATIONS = {
     **dict.fromkeys((MIRROR, claims.BIND_COMPLETED, *IS_DEFAULT), "value"),
+    **dict.fromkeys((DO_NOT_DISRUPT, SAFE_TO_EVICT, SCALE_DOWN_DISABLED), "value"),
     claims.SELECTED_NODE: "node",
     CLASS: "storageclass",
 }

@@ -19,7 +19,7 @@ from scheduler.manifests.anonymize import allowlist as kept
 from scheduler.manifests.anonymize.pseudonyms import Pseudonyms
 
 INTEGER = re.compile(r"[+-]?[0-9]+")
-_COMPARES = re.compile(rb'"operator":"[GL]t"')
+_COMPARES = re.compile(rb'"operator":"[GL]te?"')
 _GCE_DISK = re.compile(r"projects/([^/]*)/(zones|regions)/([^/]*)/disks/(.*)")
 _SORTS = {"CSINode": "node", "CSIDriver": "driver", "PersistentVolume": "pv", "PersistentVolumeClaim": "pvc"}
 _FIRST_ADDRESS = IPv4Address("198.18.0.1")  # reserved for tests
@@ -65,7 +65,7 @@ class Names:
 
     def _see_comparisons(self, value: Any) -> None:
         match value:
-            case {"operator": "Gt" | "Lt", "key": str(key)}:
+            case {"operator": "Gt" | "Lt" | "Gte" | "Lte", "key": str(key)}:
                 self._numeric_keys.add(key)
             case dict() | list():
                 for one in value.values() if isinstance(value, dict) else value:
@@ -81,7 +81,10 @@ class Names:
         return self._of[sort].name(sort, name)
 
     def key(self, key: str) -> str:
-        return key if key in kept.WELL_KNOWN_KEYS else self.name("key", key)
+        if key in kept.WELL_KNOWN_KEYS:
+            return key
+        domain, slash, _ = key.partition("/")
+        return (domain + slash if slash and domain in kept.KEY_DOMAINS else "") + self.name("key", key)
 
     def value(self, key: str, value: str) -> str:
         """Return the pseudonym for the value of the label or taint `key`. Integers that are compared numerically are
@@ -89,7 +92,7 @@ class Names:
         """
         if key in self._numeric_keys and INTEGER.fullmatch(value):
             return value
-        if key in kept.POD_SECURITY_KEYS and kept.POD_SECURITY_VALUE.fullmatch(value):
+        if key in kept.VALUES and kept.VALUES[key].fullmatch(value):
             return value
         if key in kept.ZONE_KEYS:
             return zones.DELIMITER.join(map(self._zone, value.split(zones.DELIMITER)))
@@ -126,7 +129,7 @@ class Names:
     def resource(self, name: str) -> str:
         if name.startswith(IMPLICIT_RESOURCE):
             return IMPLICIT_RESOURCE + self.name("deviceclass", name.removeprefix(IMPLICIT_RESOURCE))
-        return name if name == "storage" else self._of["resource"].resource(name)
+        return name if name in kept.RESOURCES else self._of["resource"].resource(name)
 
     def rename_quota_resource(self, name: str) -> str:
         """Anonymise a ResourceQuota resource name, which may start with `requests.`, `limits.` or a

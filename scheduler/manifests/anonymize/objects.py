@@ -8,9 +8,11 @@ from scheduler.engine.clock import duration_us
 from scheduler.engine.objects import kind_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.apply import DURATION_ANNOTATION
+from scheduler.engine.state.scale_down_rules import DO_NOT_DISRUPT, SAFE_TO_EVICT
 from scheduler.engine.volumes.csi import BY_PLUGIN, MIGRATED_PLUGINS
 from scheduler.manifests.anonymize import allowlist as kept
 from scheduler.manifests.anonymize.devices import DEVICE_KINDS, DeviceAnonymiser
+from scheduler.manifests.anonymize.karpenter import KARPENTER_KINDS, KarpenterAnonymiser
 from scheduler.manifests.anonymize.names import INTEGER, Names, sort_of
 from scheduler.manifests.describe import SOURCE_ANNOTATION
 from scheduler.manifests.kinds import API_VERSIONS, STORED
@@ -31,7 +33,7 @@ def _settle_uid(manifest: Manifest) -> None:
 
 
 def _is_number(annotation: str, text: str) -> bool:
-    if annotation == DURATION_ANNOTATION:
+    if annotation in (DURATION_ANNOTATION, DO_NOT_DISRUPT):
         return duration_us(text) is not None
     return annotation in kept.NUMBER_ANNOTATIONS and bool(INTEGER.fullmatch(text))
 
@@ -42,6 +44,7 @@ class Anonymiser:
     def __init__(self, names: Names) -> None:
         self.names = names
         self.devices = DeviceAnonymiser(names, partial(self._part, "required"))
+        self.karpenter = KarpenterAnonymiser(names, partial(self._part, "status"))
 
     def manifest(self, manifest: Manifest) -> Manifest:
         """Return an anonymised copy of a valid manifest without nulls. The argument is modified and must not be
@@ -53,6 +56,8 @@ class Anonymiser:
         made = {"apiVersion": manifest["apiVersion"], "kind": kind}
         if kind in DEVICE_KINDS:
             made |= self._part("", {"metadata": manifest["metadata"]}) | self.devices.rewrite(manifest)
+        elif kind in KARPENTER_KINDS:
+            made |= self.karpenter.rewrite(manifest)
         else:
             made |= self._part("", manifest)
         made["metadata"] = {"name": name, **made["metadata"]}
@@ -120,10 +125,12 @@ class Anonymiser:
         """Return only the annotations that the scheduler and the controllers read, anonymised."""
         made = {}
         for key, value in given.items():
-            if key in kept.NAME_ANNOTATIONS:
-                made[key] = self.names.name(kept.NAME_ANNOTATIONS[key], str(value))
-            elif _is_number(key, str(value)) or (key, value) in SOURCE_ANNOTATION.items():
+            if _is_number(key, str(value)) or (key, value) in SOURCE_ANNOTATION.items():
                 made[key] = value
+            elif key in kept.NAME_ANNOTATIONS:
+                made[key] = self.names.name(kept.NAME_ANNOTATIONS[key], str(value))
+            elif key == f"{SAFE_TO_EVICT}-local-volumes":
+                made[key] = ",".join(self.names.name("volume", name.strip()) for name in str(value).split(","))
             elif key == MIGRATED_PLUGINS:
                 made[key] = ",".join(one for one in str(value).split(",") if one in BY_PLUGIN)
         return made

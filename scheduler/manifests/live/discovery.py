@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, TypeVar
 import msgspec
 
 from scheduler.engine.errors import Refused
-from scheduler.engine.objects.kinds import STORED_KINDS
+from scheduler.engine.objects.kinds import LISTED_KINDS
 from scheduler.manifests.custom_resources import is_custom_resource
 from scheduler.manifests.kinds import is_never_stored
 
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 RETRIES = 2
 ANSWER_SECONDS = 10.0  # an aggregated API server that is down may never answer
 _SEGMENT = re.compile(r"[a-z0-9][a-z0-9.-]{0,252}")
-_STORED = frozenset(kind.resource for kind in STORED_KINDS)
+_STORED = frozenset(kind.resource for kind in LISTED_KINDS)
 _Document = TypeVar("_Document")
 
 

@@ -16,7 +16,7 @@ from scheduler.engine.notices import Coverage, ListStatus
 from scheduler.engine.objects import api_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import condense_managed_fields
-from scheduler.engine.objects.kinds import STORED_KINDS, Kind
+from scheduler.engine.objects.kinds import LISTED_KINDS, Kind
 from scheduler.engine.versions import find_newest_version, parse_version
 from scheduler.manifests.admission_objects import reduce_admission_object
 from scheduler.manifests.file_errors import FileError
@@ -30,8 +30,8 @@ if TYPE_CHECKING:
 
 PAGE_SIZE = 500
 PAGED_ATTEMPTS = 2  # after that, a list that keeps expiring is requested whole, as client-go does
-_KINDS = {(kind.group, kind.plural): kind for kind in sorted(STORED_KINDS, key=lambda kind: kind.is_optional)}
-REQUIRED = tuple(kind.resource for kind in STORED_KINDS if kind.is_required)
+_KINDS = {(kind.group, kind.plural): kind for kind in sorted(LISTED_KINDS, key=lambda kind: kind.is_optional)}
+REQUIRED = tuple(kind.resource for kind in LISTED_KINDS if kind.is_required)
 RESOURCES = {group: tuple(plural for other, plural in _KINDS if other == group) for group, _ in _KINDS}
 """The plural resource names that Podium lists and stores whole, by API group."""
 

@@ -9,6 +9,7 @@ from scheduler.engine import events as happenings
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey, key_of, merge_patch
+from scheduler.engine.objects.kinds import build_key
 
 PodKey = tuple[str, str]
 """A pod's (namespace, name)."""
@@ -107,7 +108,7 @@ class Changes:
 
     @take.register
     def _(self, happening: happenings.ObjectPatched, event: Event) -> None:
-        key = (happening.object_kind, happening.namespace, happening.name)
+        key = build_key(happening.object_kind, happening.namespace, happening.name)
         if known := self.objects.get(key):
             self.objects[key] = ObjectState(merge_patch(known.manifest, happening.patch), event.seq, known.created_us)
         else:
@@ -118,7 +119,7 @@ class Changes:
 
     @take.register
     def _(self, happening: happenings.ObjectDeleted, event: Event) -> None:
-        key = (happening.object_kind, happening.namespace, happening.name)
+        key = build_key(happening.object_kind, happening.namespace, happening.name)
         if key in self.added:
             self.added.discard(key)
         else:

@@ -91,12 +91,12 @@ def test_forbidden_resources_are_named_and_a_second_watcher_takes_over(api, mirr
 def test_custom_resources_are_mirrored_reduced_and_their_failures_are_only_recorded(api, mirror):
     serve(api, "scheduling.volcano.sh/v1beta1", "PodGroup", "gang")
     serve(api, "scheduling.x-k8s.io/v1alpha1", "PodGroup", "gang")
-    serve(api, "karpenter.sh/v1", "NodePool")
-    serve(api, "karpenter.sh/v1", "NodeClaim")
+    serve(api, "ray.io/v1", "RayCluster")
+    serve(api, "ray.io/v1", "RayJob")
     serve(api, "db.example.com/v1", "Database", "db")
-    api.statuses = {("/apis/karpenter.sh/v1/nodepools", 0): 403, ("/apis/karpenter.sh/v1/nodeclaims", 0): 400}
+    api.statuses = {("/apis/ray.io/v1/rayclusters", 0): 403, ("/apis/ray.io/v1/rayjobs", 0): 400}
     api.lists[PODS][0]["metadata"]["ownerReferences"] = [refer("db.example.com/v1", "Database", "db")]
-    unread = {"forbidden": ["nodepools.karpenter.sh"], "failed": ["nodeclaims.karpenter.sh"]}
+    unread = {"forbidden": ["rayclusters.ray.io"], "failed": ["rayjobs.ray.io"]}
 
     def list_kinds():
         objects = store.state_at(mirror.pk).cluster.objects

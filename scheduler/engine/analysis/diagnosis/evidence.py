@@ -15,7 +15,7 @@ from scheduler.engine.clock import SECOND_US, parse_time
 from scheduler.engine.formatting import age, strip_controls
 from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Opaque, Pod, VolumeAttachment, Workload, kind_of
 from scheduler.engine.objects.base import get_key, namespace_of, read_field
-from scheduler.engine.objects.kinds import KINDS
+from scheduler.engine.objects.kinds import get_kind
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import controller_of
@@ -145,7 +145,8 @@ class Evidence:
 
     @cached_property
     def custom_resources(self) -> dict[ObjectKey, Opaque]:
-        kinds = (kind for kind in self.state.cluster.objects if kind not in KINDS)
+        known = ((name, get_kind(name)) for name in self.state.cluster.objects)
+        kinds = (name for name, kind in known if issubclass(kind.type, Opaque) and not kind.is_own)
         return {get_key(kind, value): cast(Opaque, value) for kind in kinds for value in self.state.objects(kind)}
 
     @cached_property

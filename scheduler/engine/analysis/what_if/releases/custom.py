@@ -13,8 +13,8 @@ from scheduler.engine.analysis.workloads import find_object, summarize_workload
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import KINDS, ObjectKey, api_kind
-from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.kinds import REDUCED_ANNOTATION, SPEC_DIGESTS_ANNOTATION, identify_manifest
+from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest
+from scheduler.engine.objects.kinds import SPEC_DIGESTS_ANNOTATION, identify_manifest
 from scheduler.engine.operators.demand import find_related, get_operator, read_demand, read_scaling
 from scheduler.engine.operators.groups import Demand
 from scheduler.engine.state.owners import MANAGED
