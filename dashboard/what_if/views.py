@@ -1,5 +1,6 @@
 """Views that start a what-if analysis, follow and manage its job, and compare two cluster states."""
 
+from functools import partial
 from typing import Any
 
 import msgspec
@@ -12,6 +13,7 @@ from django.views.decorators.http import require_POST
 
 from dashboard.access import may_read_imported
 from dashboard.common.branches import announce_branch
+from dashboard.common.files import list_uploads
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, past_view, show
 from dashboard.what_if import forms, presenters
 from scheduler import store
@@ -64,7 +66,9 @@ def start_job(request: HttpRequest, cluster: str) -> HttpResponseBase:
         with store.reading(row.pk, seq) as simulation:
             configuration = simulation.configuration
         fields = forms.read_fields(request.POST, request.FILES.get("file"), row, configuration)
-        job = what_if.start_job(row, what_if.parse_question(fields), request.user, seq)
+        uploads = list_uploads(request.FILES, "instance_types")
+        question = what_if.parse_question(fields, partial(what_if.read_objects, row, seq), uploads)
+        job = what_if.start_job(row, question, request.user, seq)
     except (Invalid, Refused, LookupError) as error:
         kind = request.POST.get("kind", "").replace("-", "_")
         response = _render_questions(request, row, given={kind: request.POST.dict() | {"error": _describe(error)}})

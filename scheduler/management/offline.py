@@ -19,9 +19,11 @@ from scheduler.engine.notices import Notice
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.hooks import list_hooks
+from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.plugins import get_enabled_plugins
 from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import Settings, set_version
+from scheduler.engine.simulation.autoscaler_inputs import build_autoscaler_commands, build_catalog_manifest
 from scheduler.engine.simulation.batch import START_US, load_admitted
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_namespace_contents
@@ -29,6 +31,7 @@ from scheduler.engine.versions import NEWEST_BEHAVIOR
 from scheduler.management.version_option import add_version_option
 from scheduler.manifests.configuration import configuration_document, list_extender_notices, select_configuration
 from scheduler.manifests.file_errors import FileError, InputProblem
+from scheduler.manifests.instance_types.catalog import NOTHING_SUPPLIED, SuppliedInputs
 from scheduler.manifests.kinds import DUMP
 from scheduler.manifests.lazy import LazyManifests
 from scheduler.manifests.limits import DEFAULT, Limits
@@ -130,10 +133,12 @@ def read(
     skip_invalid: bool = False,
     kube_version: str = "",
     lazy: bool = False,
+    supplied: SuppliedInputs = NOTHING_SUPPLIED,
 ) -> Input:
     """Read and validate a command's input from files or a live cluster. With `lazy`, manifests are decoded on demand.
 
-    Raises `Unreadable` with all errors for invalid input, and `Refused` if a live cluster cannot be read.
+    Raises `Unreadable` with all errors for invalid input, `Invalid` if `supplied` does not suit it, and `Refused` if a
+    live cluster cannot be read.
     """
     configuration, profiles, warnings = read_configuration_file(config)
     reader = Reader(DEFAULT, progress, webhooks=False)
@@ -151,6 +156,8 @@ def read(
     errors = [*map(str, problems), *([f"error: and {problems.omitted_count:,} more"] if problems.omitted_count else [])]
     if errors and not (skip_invalid and reader.entries):
         raise Unreadable(errors)
+    if reader.entries:
+        reader.add_supplied(supplied)
     if config is None and reader.configurations:
         configuration, warnings = select_configuration(reader.configurations)
         profiles = Profiles.from_configuration(configuration, NEWEST_BEHAVIOR)
@@ -207,8 +214,10 @@ def _leave_out_idle_hooks(reader: Reader) -> None:
                 reader.leave_out(key, "a Helm hook that an install or upgrade does not run")
 
 
-def read_stored(name: str, config: Path | None, kube_version: str = "") -> Input:
-    """Read the latest state of a stored cluster, with its controllers off. Raises CommandError, Unreadable."""
+def read_stored(
+    name: str, config: Path | None, kube_version: str = "", supplied: SuppliedInputs = NOTHING_SUPPLIED
+) -> Input:
+    """Read the latest state of a stored cluster, with its controllers off. Raises CommandError, Invalid, Unreadable."""
     # These import the models, which reading files does not need.
     from scheduler import store
     from scheduler.management.running import cluster_named
@@ -219,6 +228,9 @@ def read_stored(name: str, config: Path | None, kube_version: str = "") -> Input
 
     cluster = cluster_named(name)
     _, stored = store.borrow(cluster.pk, cluster.seq)
+    inputs = supplied.resolve(stored.objects)
+    for command in build_autoscaler_commands(stored, inputs):  # this copy is never written
+        stored.handle(command)
     configuration, settings = (
         stored.configuration,
         set_version(complete_settings(cluster, stored.settings), kube_version),
@@ -232,6 +244,9 @@ def read_stored(name: str, config: Path | None, kube_version: str = "") -> Input
         stored.configure(configuration, msgspec.to_builtins(settings))
     settings = msgspec.structs.replace(settings, controllers=False)
     manifests, profiles = list(cluster_objects(cluster)), Profiles.from_recorded(configuration, settings.behavior)
+    if inputs.instance_types:
+        catalog = build_catalog_manifest(inputs.instance_types)
+        manifests = [found for found in manifests if identify_manifest(found) != identify_manifest(catalog)] + [catalog]
     warnings += notices(manifests, profiles.by_name)
     if hasattr(cluster, "mirror") and cluster.mirror.is_stale:
         since = f"{cluster.mirror.synced:%Y-%m-%d %H:%M:%S} UTC" if cluster.mirror.synced else "never"

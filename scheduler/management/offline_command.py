@@ -13,11 +13,13 @@ import django
 from django.apps import apps
 from django.core.management.base import BaseCommand, CommandError, DjangoHelpFormatter
 
-from scheduler.engine.errors import PodiumError
+from scheduler.engine.errors import Invalid, PodiumError
 from scheduler.management import offline, plugin_files
+from scheduler.management.autoscaler_options import format_option_error, read_autoscaler_options
 from scheduler.management.offline import Input, Unreadable
 from scheduler.management.operator_files import use_operators
 from scheduler.management.progress import show_progress
+from scheduler.manifests.instance_types.catalog import SuppliedInputs
 from scheduler.manifests.live.kubeconfig import Context, NoKubeconfig, find_context
 from scheduler.manifests.sources import STDIN
 
@@ -85,16 +87,24 @@ class OfflineCommand(BaseCommand):
         is_live = options.get("kubeconfig") or options.get("context")
         if sum(map(bool, (options["filename"], options.get("cluster"), is_live))) > 1 or options.get("cluster") == "":
             raise CommandError(CHOOSE_INPUT, returncode=USAGE_ERROR)
+        try:
+            return self._read_cluster(options, read_autoscaler_options(options))
+        except Invalid as error:
+            raise Unreadable([f"error: {format_option_error(error)}"]) from None
+
+    def _read_cluster(self, options: dict[str, Any], supplied: SuppliedInputs) -> Input:
+        version = options.get("kube_version", "")
         if options.get("cluster"):
-            return offline.read_stored(options["cluster"], options["config"], options.get("kube_version", ""))
+            return offline.read_stored(options["cluster"], options["config"], version, supplied)
         with show_progress(self.stderr) as progress:
             return offline.read(
                 options["filename"] or _find_context(options),
                 options["config"],
                 progress,
                 skip_invalid=options["skip_invalid"],
-                kube_version=options.get("kube_version", ""),
+                kube_version=version,
                 lazy=True,
+                supplied=supplied,
             )
 
     def _note(self, notes: Iterable[str]) -> None:

@@ -126,7 +126,7 @@ def prepare(
     """
     start_us = given.find_start_us()
     start_us += -start_us % SECOND_US
-    settings = set_version(SETTINGS, given.settings.kube_version or "")
+    settings = set_version(replace(SETTINGS, autoscaling=given.settings.autoscaling), given.settings.kube_version or "")
     if not settings.pop_from_backoff:  # only the flush brings a pod back from backoff
         settings = replace(settings, backoff_flush_us=SECOND_US)
     simulation, _ = Simulation.create("simulate", seed, start_us, given.configuration, settings)

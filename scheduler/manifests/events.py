@@ -47,7 +47,7 @@ def normalize_event(event: Any) -> dict[str, Any] | None:
     source = event.get("reportingComponent") or event.get("reportingController")
     legacy_source = read_field(event.get("source") or event.get("deprecatedSource"), dict, {})
     source = read_field(source or legacy_source.get("component"), str, "")
-    message = _remove_commands(message) if reason in _QUOTES_COMMAND else _remove_quoted_values(message)
+    message = _remove_commands(message) if reason in _QUOTES_COMMAND else remove_quoted_values(message)
     identity = (about.kind, about.name, about.uid or "", source, *_find_topic(reason, message))
     digest = hashlib.sha256(ascii(identity).encode()).hexdigest()[:16]
     series = read_field(event.get("series"), dict, {}).get("lastObservedTime")
@@ -72,7 +72,7 @@ def _remove_commands(message: str) -> str:
     return (probe[0] if probe else "A lifecycle hook failed") + (f": {error[0]}" if error else "")
 
 
-def _remove_quoted_values(message: str) -> str:
+def remove_quoted_values(message: str) -> str:
     """Remove what often holds credentials: a quoted pod spec, the arguments of a command, and parts of URLs."""
     if field := _SPEC_FIELD.search(message):
         start = min(index for index in (message.find("{"), message.find("map["), field.start()) if index >= 0)

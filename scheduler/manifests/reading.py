@@ -15,15 +15,18 @@ from scheduler.engine.admission.new_pods import is_unapplied
 from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.notices import Coverage, Notice
-from scheduler.engine.objects import ObjectKey, key_of, kind_of, strip_nulls
+from scheduler.engine.objects import KubernetesObject, ObjectKey, decode, key_of, kind_of, strip_nulls
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.field_sets import condense_managed_fields
+from scheduler.engine.objects.karpenter import CATALOG_KIND
 from scheduler.engine.operators.demand import read_demand
-from scheduler.engine.settings import Settings, set_version
+from scheduler.engine.settings import Autoscaling, NodeGroupSize, Settings, set_version
+from scheduler.engine.simulation.autoscaler_inputs import build_catalog_manifest, merge_node_groups
 from scheduler.engine.versions import find_newest_version
 from scheduler.manifests import bundles, events, kinds
 from scheduler.manifests.admission_objects import reduce_admission_object
 from scheduler.manifests.archives import is_archive, read_archive
+from scheduler.manifests.autoscaler_status import is_autoscaler_status, read_autoscaler_status
 from scheduler.manifests.check import (
     class_needed,
     format_validation_error,
@@ -45,6 +48,7 @@ from scheduler.manifests.describe import (
 from scheduler.manifests.fields import Unknown, unknown_fields
 from scheduler.manifests.file_errors import FileError, InputProblem, InputProblems
 from scheduler.manifests.helm_output import HelmOutput, read_helm_output
+from scheduler.manifests.instance_types.catalog import SuppliedInputs
 from scheduler.manifests.items import DuplicateKey, Item, Line, type_name
 from scheduler.manifests.json_reader import read_json
 from scheduler.manifests.json_scan import Found
@@ -129,6 +133,7 @@ class Reader:
         self.warnings = InputWarnings()
         self.server_version, self._version_source = "", "the API server"
         self.coverage = Coverage()  # of live lists, and from the records of dumps and exports
+        self.autoscaling = Autoscaling()
         self._kubelet_versions: set[str] = set()
         self.configurations: dict[str, Any] = {}  # scheduler configurations among the objects, by location
         self._described: list[DescribedItem] = []
@@ -211,13 +216,36 @@ class Reader:
             entry.place, entry.order = self.texts.put(msgspec.json.encode(manifest)), order_of(manifest)
             self.entries[key_of(entry.kind, manifest)] = entry
 
+    def add_supplied(self, supplied: SuppliedInputs) -> None:
+        """Add node groups and instance types, which win over those in the files. Call it after `check`.
+
+        Raises `Invalid` if they do not suit the objects.
+        """
+        inputs = supplied.resolve(self._decode_objects)
+        self._add_node_groups(inputs.node_groups)
+        if inputs.instance_types:
+            manifest = build_catalog_manifest(inputs.instance_types)
+            if (key := key_of(CATALOG_KIND, manifest)) in self.entries:
+                self.leave_out(key, "replaced by the supplied instance types")
+            self.entries[key] = self._put_aside(CATALOG_KIND, manifest, Item(manifest, "instance types", _no_line))
+            self.report.of(CATALOG_KIND).found += 1
+            self.report.of(CATALOG_KIND).taken += 1
+
+    def _decode_objects(self, kind: str) -> Iterator[KubernetesObject]:
+        return (decode(kind, entry.manifest) for entry in self.entries.values() if entry.kind == kind)
+
+    def _add_node_groups(self, groups: Iterable[NodeGroupSize]) -> None:
+        merged = merge_node_groups(groups, self.autoscaling.node_groups)
+        self.autoscaling = msgspec.structs.replace(self.autoscaling, node_groups=merged)
+
     def build_settings(self, kube_version: str = "") -> Settings:
         """Return settings for the given version, or else for the one that the input shows. Raises Invalid."""
+        settings = Settings().change_autoscaling(**msgspec.structs.asdict(self.autoscaling))
         if kube_version:
-            return set_version(Settings(), kube_version)
+            return set_version(settings, kube_version)
         if self.server_version:
-            return set_version(Settings(), self.server_version, self._version_source)
-        return set_version(Settings(), find_newest_version(self._kubelet_versions), "the newest kubelet")
+            return set_version(settings, self.server_version, self._version_source)
+        return set_version(settings, find_newest_version(self._kubelet_versions), "the newest kubelet")
 
     def list_notices(self, *, examples: bool = True) -> list[Notice]:
         """Return all warnings about the input. Without `examples`, those about its text name no files or objects."""
@@ -332,6 +360,9 @@ class Reader:
         self.coverage = self.coverage.merge(record.coverage)
         if record.kube_version:
             self.server_version, self._version_source = record.kube_version, record.kube_version_source or "the input"
+        if record.autoscaling:
+            found, self.autoscaling = self.autoscaling.node_groups, record.autoscaling
+            self._add_node_groups(found)
         if record.configuration:
             self.configurations[f"{name}:{line}"] = record.configuration
 
@@ -411,6 +442,14 @@ class Reader:
             self.configurations[place] = document
         return bool(found)
 
+    def _take_autoscaler_status(self, item: Item) -> None:
+        try:
+            self._add_node_groups(read_autoscaler_status(item.value))
+        except Invalid as error:
+            message = f"The status of cluster-autoscaler {error}, and is not used."
+            self.warnings.add(message, f"{item.file}:{item.line('')}", "autoscaler-status")
+        self.report.ignore("ConfigMap", "only the sizes of node groups are read")
+
     def _add_described(self) -> None:
         """Add the objects from `kubectl describe` output. Call it after all files are read, as manifests take
         precedence.
@@ -459,6 +498,8 @@ class Reader:
             self._add_error(item, f"the watch ended with an error: {_status(item.value)}", "", "")
         elif not item.faults and self._collect_configurations(item):
             self.report.ignore(kind, "read as a scheduler configuration")
+        elif kind == "ConfigMap" and not item.faults and is_autoscaler_status(item.value):
+            self._take_autoscaler_status(item)
         elif kind == "Event" and not item.faults and _api_version(item) in events.API_VERSIONS:
             self._keep_event(item)
         elif kind and not item.faults and (why := kinds.why_ignored(_api_version(item), kind)):

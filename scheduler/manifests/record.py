@@ -10,7 +10,8 @@ import msgspec
 from scheduler.engine.errors import Invalid
 from scheduler.engine.notices import Coverage
 from scheduler.engine.objects.base import read_field
-from scheduler.engine.settings import Settings
+from scheduler.engine.settings import Autoscaling, Settings
+from scheduler.engine.simulation.autoscaler_inputs import validate_autoscaling
 from scheduler.engine.versions import normalize_version
 from scheduler.manifests.limits import MIB
 
@@ -20,20 +21,21 @@ MAX_BYTES = MIB
 
 
 class Record(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A dump's metadata: the Kubernetes version, what could not be read, and the KubeSchedulerConfiguration, if any."""
+    """A dump's metadata: the Kubernetes version, what could not be read, and a stored cluster's own settings."""
 
     format: int
     kube_version: str = ""
     kube_version_source: Annotated[str, msgspec.Meta(max_length=100)] = ""
     coverage: Coverage = Coverage()
     configuration: dict[str, Any] = {}
+    autoscaling: Autoscaling | None = None
 
 
 def build_record(settings: Settings, configuration: dict[str, Any]) -> Record | None:
     """Return the record for a cluster's export, or None if there is nothing to record."""
     version, source = settings.kube_version or "", settings.kube_version_source or ""
-    record = Record(FORMAT, version, source, settings.get_coverage(), configuration)
-    return record if version or record.coverage or configuration else None
+    record = Record(FORMAT, version, source, settings.get_coverage(), configuration, settings.autoscaling or None)
+    return record if version or record.coverage or configuration or record.autoscaling else None
 
 
 def parse_record(value: Any) -> Record:
@@ -47,6 +49,8 @@ def parse_record(value: Any) -> Record:
         record = msgspec.json.decode(text, type=Record)
         if record.kube_version:
             normalize_version(record.kube_version)
+        if record.autoscaling:
+            validate_autoscaling(record.autoscaling)
     except (msgspec.MsgspecError, Invalid, RecursionError, OverflowError) as error:
         raise Invalid(str(error), RECORD_FIELD) from None
     return record

@@ -26,6 +26,7 @@ from scheduler.engine.versions import NEWEST_BEHAVIOR
 from scheduler.manifests.anonymize import anonymise_objects
 from scheduler.manifests.configuration import select_configuration
 from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME, demo_manifests, rollout_manifests
+from scheduler.manifests.instance_types.catalog import NOTHING_SUPPLIED, SuppliedInputs
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.live.kubeconfig import Context
 from scheduler.manifests.live.lists import read_live
@@ -66,6 +67,7 @@ def cluster_import(
     anonymise: bool = False,
     redact: bool = False,
     kube_version: str = "",
+    supplied: SuppliedInputs = NOTHING_SUPPLIED,
     actor: str = "",
     progress: Progress | None = None,
     before_commit: Callable[[Imported], None] | None = None,
@@ -75,7 +77,7 @@ def cluster_import(
 
     Raises `Invalid` for a bad name and `Refused` for a taken one, both before anything is read. Also raises `Refused`
     if a disk is full or not writable, or a live cluster cannot be read. `before_commit` receives the complete result,
-    and an exception from it rolls everything back.
+    and an exception from it rolls everything back. Raises `Invalid` if `supplied` does not suit the cluster.
     """
     validate_cluster(Cluster(name=name), replace)
     reader = Reader(limits, progress)
@@ -86,6 +88,8 @@ def cluster_import(
             reader.read(sources)
         reader.check()
         wanted = bool(reader.entries) and (skip_invalid or not reader.report.faults)
+        if wanted:
+            reader.add_supplied(supplied)
         if wanted and reschedule:
             reschedule_pods(reader)
         if wanted and redact:

@@ -4,6 +4,7 @@ A job only reads its cluster, so it also works on a mirror. `what_if_tasks` runs
 """
 
 import re
+from collections.abc import Iterable
 from typing import Any
 
 import msgspec
@@ -20,9 +21,12 @@ from scheduler.engine.analysis.what_if.run import Step
 from scheduler.engine.config.adapt import adapt_document
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.notices import format_omissions
+from scheduler.engine.objects import KubernetesObject
 from scheduler.engine.objects.base import read_field
 from scheduler.manifests.configuration import configuration_document, find_configurations
 from scheduler.manifests.file_errors import FileError
+from scheduler.manifests.instance_types.catalog import ListObjects, build_catalog
+from scheduler.manifests.instance_types.files import read_type_input
 from scheduler.manifests.limits import MIB
 from scheduler.manifests.redaction import get_digest_secret, note_missing_values
 from scheduler.manifests.release import read_release
@@ -45,10 +49,13 @@ _Fields = msgspec.defstruct(
 )
 
 
-def parse_question(data: dict[str, Any]) -> Question:
+def parse_question(
+    data: dict[str, Any], list_objects: ListObjects = lambda kind: (), type_uploads: Iterable[Source] = ()
+) -> Question:
     """Parse and validate a what-if request. Its keys are `kind` and the options of `podium what-if`.
 
-    `manifest` and `to` hold file contents instead of paths. Raises Invalid, with the key as its path.
+    `manifest`, `to` and `instance_types` hold file contents instead of paths. `type_uploads` are more files of instance
+    types, which are completed from the cluster that `list_objects` reads. Raises Invalid, with the key as its path.
     """
     try:
         fields = msgspec.structs.asdict(msgspec.json.decode(msgspec.json.encode(data), type=_Fields))
@@ -69,9 +76,20 @@ def parse_question(data: dict[str, Any]) -> Question:
         )
     if configuration.strip():
         fields["configuration"], fields["unsimulated"] = _read_configuration(configuration)
+    if type_files := read_type_input(fields.pop("instance_types"), type_uploads):
+        fields["instance_types"] = build_catalog(type_files, list_objects)
     question = Question(**fields)
     question.validate()
     return question
+
+
+def read_objects(cluster: Cluster, seq: int | None, kind: str) -> list[KubernetesObject]:
+    """Return the cluster's objects of one kind at event `seq` (None for the latest). Raises Invalid."""
+    try:
+        with store.reading(cluster.pk, seq) as simulation:
+            return list(simulation.objects(kind))
+    except LookupError as error:
+        raise Invalid(str(error), "seq") from None
 
 
 def _read_configuration(text: str) -> tuple[dict[str, Any], tuple[str, ...]]:
@@ -179,6 +197,9 @@ def get_progress(job: WhatIfJob) -> dict[str, Any]:
 
 def describe_job(job: WhatIfJob, *, reveal: bool = False) -> dict[str, Any]:
     """Return the job as JSON data. `result` is what `podium what-if -o json` prints, or None until it is done."""
+    question = dict(job.question)
+    if catalog := question.get("instance_types"):  # it can have megabytes, and clients poll
+        question["instance_types"] = [found["name"] for found in catalog["instanceTypes"]]
     return {
         "id": job.pk,
         "cluster": job.cluster.name,
@@ -186,7 +207,7 @@ def describe_job(job: WhatIfJob, *, reveal: bool = False) -> dict[str, Any]:
         "state": job.state,
         "created": job.created.isoformat(),
         "user": job.user.get_username() if job.user else "",
-        "question": job.question if reveal else mask_values(job.question),
+        "question": question if reveal else mask_values(question),
         "progress": get_progress(job),
         "error": job.error,
         "result": job.result,

@@ -23,7 +23,8 @@ def trim_job(job_id: int) -> None:
         return
     question = job.question
     if job.state == WhatIfState.CANCELLED:
-        question = {name: value for name, value in question.items() if name not in ("release", "configuration")}
+        documents = ("release", "configuration", "instance_types")
+        question = {name: value for name, value in question.items() if name not in documents}
     if job.drops_values:
         question = mask_values(question)
         for task_id in list(job.tasks.exclude(steps=None).values_list("pk", flat=True)):

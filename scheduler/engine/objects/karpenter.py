@@ -15,6 +15,7 @@ CAPACITY_TYPE_LABEL = "karpenter.sh/capacity-type"
 INSTANCE_TYPE_LABEL = "node.kubernetes.io/instance-type"
 CAPACITY_TYPES = ("on-demand", "reserved", "spot")
 OLD_API_VERSION = "karpenter.sh/v1beta1"
+CATALOG_KIND = "InstanceTypeCatalog"
 SUPPLIED_TYPES = "default"
 """The name of the InstanceTypeCatalog that the user supplied."""
 

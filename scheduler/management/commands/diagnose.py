@@ -16,6 +16,7 @@ from scheduler.engine.analysis.diagnosis.suggestions import search_finding, sear
 from scheduler.engine.analysis.expansion import initialize_unapplied
 from scheduler.engine.notices import NOT_CHECKED
 from scheduler.management import offline
+from scheduler.management.autoscaler_options import add_autoscaler_options
 from scheduler.management.diagnosis_text import ProblemReport
 from scheduler.management.explaining import MAX_ROLLOUT_STEPS
 from scheduler.management.offline import Input
@@ -46,6 +47,7 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
             "--no-workloads", action="store_true", help="do not create pods for workloads that have none"
         )
         add_operators_option(parser)
+        add_autoscaler_options(parser)
         add_fail_option(parser, problems=True)
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:

@@ -13,6 +13,7 @@ from scheduler.engine.analysis.workloads import find_top_owner
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects.base import get_key
 from scheduler.management import offline
+from scheduler.management.autoscaler_options import add_autoscaler_options
 from scheduler.management.explain_text import format_explanation
 from scheduler.management.explaining import Explained, Explainer
 from scheduler.management.offline import Input
@@ -65,6 +66,7 @@ exit codes: 0 explained, 1 invalid input, 2 usage error"""
             help="also suggest simulated fixes with kubectl commands, the lowest risk first",
         )  # fmt: skip
         parser.add_argument("--node", metavar="NAME", default="", help="also every step on this node (table only)")
+        add_autoscaler_options(parser)
 
     def handle(self, *args: Any, **options: Any) -> None:
         if options["node"] and options["output"] == "json":

@@ -8,8 +8,9 @@ from typing import Any, NoReturn
 from django.conf import settings
 from django.core.management.base import BaseCommand
 
-from scheduler.engine.errors import PodiumError, Refused
+from scheduler.engine.errors import Invalid, PodiumError, Refused
 from scheduler.engine.formatting import count
+from scheduler.management.autoscaler_options import add_autoscaler_options, format_option_error, read_autoscaler_options
 from scheduler.management.migration_state import initialize_empty_database
 from scheduler.management.offline import add_context_arguments
 from scheduler.management.progress import show_progress
@@ -50,10 +51,12 @@ class Command(BaseCommand):
         parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
         add_version_option(parser)
+        add_autoscaler_options(parser)
 
     def handle(self, *args: Any, **options: Any) -> None:
         try:
             sources = _sources(options["filename"], options["kubeconfig"], options["context"])
+            supplied = read_autoscaler_options(options)
             initialize_empty_database()
             with show_progress(self.stderr) as progress:
                 imported = cluster_import(
@@ -65,10 +68,13 @@ class Command(BaseCommand):
                     anonymise=options["anonymise"],
                     redact=options["redact"],
                     kube_version=options["kube_version"],
+                    supplied=supplied,
                     progress=progress,
                 )
         except FileError as error:
             self._stop(str(error))
+        except Invalid as error:
+            self._stop(f"error: {format_option_error(error)}")
         except PodiumError as error:
             self._stop(f"error: {error}")
         except KeyboardInterrupt:

@@ -12,6 +12,7 @@ from scheduler.engine.explain.report import decision_report, step_report
 from scheduler.engine.explain.unknown import uses_described
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.state.parts import OpenCycle
+from scheduler.management.autoscaler_options import add_autoscaler_options
 from scheduler.management.offline import Input, Unreadable
 from scheduler.management.offline_command import OfflineCommand, add_fail_option, ensure_django
 from scheduler.management.progress import show_progress
@@ -44,6 +45,7 @@ exit codes: 0 simulated, 1 invalid input, 2 usage error, 3 --fail-on matched"""
             "--no-workloads", action="store_true", help="do not create pods for workloads that have none"
         )
         add_fail_option(parser)
+        add_autoscaler_options(parser)
         parser.add_argument(
             "--seed", type=int, default=1, metavar="N", help="random seed; the same seed gives the same run"
         )

@@ -30,6 +30,7 @@ from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.management import offline, what_if_text
+from scheduler.management.autoscaler_options import AUTOSCALER_OPTIONS, add_autoscaler_options, format_option_error
 from scheduler.management.offline import Input, Unreadable
 from scheduler.management.offline_command import PENDING, USAGE_ERROR, HelpFormatter, OfflineCommand, ensure_django
 from scheduler.management.operator_files import add_operators_option
@@ -69,7 +70,9 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
             offline.add_arguments(one, formats=("table", "json", "markdown", "html"), requires_files=False)
             add_operators_option(one)
             for name in COMMON_OPTIONS:
-                _add_option(one, OPTIONS[name])
+                if name not in AUTOSCALER_OPTIONS:
+                    _add_option(one, OPTIONS[name])
+            add_autoscaler_options(one)
             for flag in ("--no-color", "--force-color", "--traceback"):
                 one.add_argument(flag, action="store_true", default=SUPPRESS, help=SUPPRESS)
 
@@ -87,7 +90,7 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
             )
         for name, option in OPTIONS.items():
             if option.type is int and (options.get(name) or 0) < 0:
-                raise CommandError(_format_error(option.build_number_error()), returncode=USAGE_ERROR)
+                raise CommandError(format_option_error(option.build_number_error()), returncode=USAGE_ERROR)
         super().handle(*args, **options)
         if self.verdict != "ok":
             sys.exit(PENDING)
@@ -98,7 +101,7 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
             question = _build_question(given, options, originals)
             question.validate()
         except Invalid as error:
-            raise Unreadable([f"error: {_format_error(error)}"]) from None
+            raise Unreadable([f"error: {format_option_error(error)}"]) from None
         simulation = given.stored or given.load_simulation()
         forbidden = {} if given.is_cluster else initialize_unapplied(simulation, given.list_unapplied())
         gc.freeze()  # the cluster stays until the end, and the collector would scan it again and again
@@ -108,7 +111,7 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
                     question = _ask_server(given, simulation, question, originals, progress)
                 result = Analysis(simulation, question, progress).answer()
         except Invalid as error:
-            raise Unreadable([f"error: {_format_error(error)}"]) from None
+            raise Unreadable([f"error: {format_option_error(error)}"]) from None
         finally:
             gc.unfreeze()
         result.existing_problems += [Finding(*key, error) for key, error in forbidden.items()]
@@ -159,7 +162,8 @@ def _build_question(given: Input, options: dict[str, Any], originals: list[Manif
         if options.get(name) == "":  # such as an unset shell variable, which must not select every node
             raise Invalid("must not be empty", name)
     names = (name for name in Question.__struct_fields__ if name in OPTIONS and options.get(name))
-    fields = {name: OPTIONS[name].type(options[name]) for name in names}
+    # The input already has the instance types and node groups, as for every command.
+    fields = {name: OPTIONS[name].type(options[name]) for name in names if name not in AUTOSCALER_OPTIONS}
     if options.get("manifest"):
         secret = get_digest_secret() if given.stored else b""
         fields["release"] = _read_release(
@@ -191,7 +195,3 @@ def _read_release(names: list[str], namespace: str, secret: bytes, originals: li
         raise Unreadable([error]) from None
     except InvalidRelease as error:
         raise Unreadable(error.lines) from None
-
-
-def _format_error(error: Invalid) -> str:
-    return f"{OPTIONS[error.path].flag}: {error.message}" if error.path in OPTIONS else str(error)

@@ -11,8 +11,10 @@ from scheduler.engine.notices import Coverage, build_omission
 from scheduler.engine.objects import KINDS
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import STORED_KINDS, select_kinds
+from scheduler.engine.settings import Autoscaling
 from scheduler.manifests.anonymize.names import Names
 from scheduler.manifests.anonymize.objects import Anonymiser
+from scheduler.manifests.autoscaler_status import FAILED, SOURCE
 from scheduler.manifests.reading import PROGRESS_EVERY, Reader
 from scheduler.manifests.unknown import UnknownFields
 
@@ -44,10 +46,25 @@ def anonymise_objects(reader: Reader) -> Names:
         names.see(manifest)
         anonymiser.devices.see(manifest)
     reader.rewrite("Anonymising objects", anonymiser.manifest)
+    reader.autoscaling = anonymise_autoscaling(reader.autoscaling, names)
     reader.unknown = UnknownFields()
     reader.report.faults.withhold(WITHHELD)
     reader.report.notes.append(NOTE)
     return names
+
+
+def anonymise_autoscaling(given: Autoscaling, names: Names) -> Autoscaling:
+    groups = tuple(
+        msgspec.structs.replace(
+            group,
+            name=names.name("value", group.name),
+            source=group.source and SOURCE,
+            failure=group.failure and FAILED,
+        )
+        for group in given.node_groups
+    )
+    unavailable = tuple((names.key(key), names.value(key, value)) for key, value in given.unavailable)
+    return msgspec.structs.replace(given, node_groups=groups, unavailable=unavailable)
 
 
 def anonymise_coverage(coverage: Coverage, kinds: Collection[str]) -> Coverage:

@@ -10,6 +10,8 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.labels.parser import parse
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.digests import Digests
+from scheduler.engine.objects.karpenter import CatalogSpec
+from scheduler.engine.simulation.autoscaler_inputs import MAX_NODE_GROUPS, AutoscalerInputs, parse_node_groups
 from scheduler.engine.versions import normalize_version
 
 Kind = Literal["apply", "outage", "drain", "scale-up", "scale-down", "profile"]
@@ -57,7 +59,7 @@ USAGES: dict[Kind, Usage] = {
         "specify a scheduler configuration, a version or both",
     ),
 }
-COMMON_OPTIONS = ("group_by", "seeds", "max_steps")
+COMMON_OPTIONS = ("group_by", "seeds", "max_steps", "instance_types", "node_groups", "no_autoscaler")
 NODE_OPTIONS = ("selector", "nodes", "each")  # mutually exclusive
 
 Mark = Literal["oversized", "late", "repeated", "generated", "versioned", "owned"]
@@ -156,6 +158,22 @@ class Question(msgspec.Struct, frozen=True, omit_defaults=True):
     scope: Annotated[
         str, Option("whole if Helm deletes the release's objects that the manifests lack", choices=("whole", "partial"))
     ] = ""
+    instance_types: Annotated[
+        CatalogSpec | None,
+        Option("instance types that Karpenter may launch", "FILE", name="instance_types", is_document=True),
+    ] = None
+    node_groups: Annotated[
+        Names,
+        Option(
+            "size limits of a node group of cluster-autoscaler", "NAME:MIN:MAX", MAX_NODE_GROUPS, long="--node-group"
+        ),
+    ] = ()
+    no_autoscaler: Annotated[bool, Option("use only today's nodes: no autoscaler adds any")] = False
+
+    @property
+    def autoscaler_inputs(self) -> AutoscalerInputs:
+        """What `build_autoscaler_commands` applies to the cluster first. Raises Invalid for a malformed node group."""
+        return AutoscalerInputs(self.instance_types, parse_node_groups(self.node_groups), self.no_autoscaler)
 
     @property
     def release_scope(self) -> str:
@@ -197,6 +215,7 @@ class Question(msgspec.Struct, frozen=True, omit_defaults=True):
             raise Invalid(f"cannot be combined with {chosen[1]}", chosen[0])
         if self.tool.startswith("kubectl") and (self.helm_release or self.scope == "whole"):
             raise Invalid("applies only to Helm", "helm_release" if self.helm_release else "scope")
+        parse_node_groups(self.node_groups)
         try:
             if self.selector and not parse(self.selector).requirements:
                 raise Invalid("must not be empty")

@@ -1,0 +1,1 @@
+"""Reads `--instance-types` files (`files`), and completes them with what a cluster shows (`catalog`)."""

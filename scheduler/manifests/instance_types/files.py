@@ -1,0 +1,192 @@
+"""Parses the documents that `--instance-types` accepts. Nothing here depends on a cluster."""
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from typing import Any, TypeVar
+
+import msgspec
+
+from scheduler.engine.clock import parse_time
+from scheduler.engine.errors import Invalid
+from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.karpenter import CATALOG_KIND, CatalogSpec, InstanceType, Offering
+from scheduler.engine.validation.karpenter import MAX_INSTANCE_TYPES, validate_instance_types
+from scheduler.engine.validation.rules import wrong_type
+from scheduler.manifests.file_errors import FileError, InputProblem
+from scheduler.manifests.instance_types.ec2_api import Location, Machine, Measure, SpotPrice
+from scheduler.manifests.items import Item
+from scheduler.manifests.json_reader import read_json
+from scheduler.manifests.limits import DEFAULT, MIB
+from scheduler.manifests.sources import Budget, Source, opened, sources_of
+from scheduler.manifests.text import as_utf8, notation
+from scheduler.manifests.yaml_reader import read_yaml
+
+T = TypeVar("T")
+OPTION = "instance_types"
+"""The path of every error, by which a form or a command names its field."""
+MAX_BYTES = 32 * MIB
+_LIMITS = replace(DEFAULT, total_bytes=MAX_BYTES, files=100)
+_EXPECTED = (
+    "expected a list of instanceTypes, onDemandPrices, or the output of aws ec2 describe-instance-types, "
+    "describe-instance-type-offerings or describe-spot-price-history"
+)
+_LIST_KEYS = {"SpotPrice": "SpotPriceHistory", "Location": "InstanceTypeOfferings", "InstanceType": "InstanceTypes"}
+"""The list to which an item belongs, by a field of the item. The AWS CLI's --query prints such lists bare."""
+
+
+class TypeFiles(msgspec.Struct, omit_defaults=True):
+    """What the files hold, by the name of the instance type. Prices are per hour, and spot prices are by zone.
+
+    `types` are in Podium's own format. The other fields describe EC2's `machines`.
+    """
+
+    types: dict[str, InstanceType] = {}
+    assumptions: list[str] = []
+    machines: dict[str, Machine] = {}
+    zones: dict[str, set[str]] = {}
+    on_demand_prices: dict[str, float] = {}
+    spot_prices: dict[str, dict[str, float]] = {}
+
+
+def read_type_paths(paths: Iterable[str]) -> TypeFiles:
+    """Read the files that a command line names. Raises `Invalid`."""
+    try:
+        return read_type_files(sources_of(paths, _LIMITS))
+    except FileError as error:
+        raise Invalid(error.fault.text, OPTION) from None
+
+
+def read_type_input(text: str = "", uploads: Iterable[Source] = ()) -> TypeFiles | None:
+    """Read the text and the files of a request, or return None if it has neither. Raises `Invalid`."""
+    sources = [*([Source("text", content=text.encode(errors="replace"))] if text.strip() else []), *uploads]
+    return read_type_files(sources) if sources else None
+
+
+def read_type_files(sources: Iterable[Source]) -> TypeFiles:
+    """Read JSON or YAML files, each with any number of documents. Raises `Invalid` at the first error."""
+    collector, budget = _Collector(), Budget(_LIMITS)
+    try:
+        for source in sources:
+            for item in () if source.skipped else _read_items(source, budget):
+                collector.add(item)
+    except FileError as error:
+        raise Invalid(error.fault.text, OPTION) from None
+    files = collector.files
+    if not files.machines and (files.zones or files.on_demand_prices or files.spot_prices):
+        raise Invalid("offerings and prices need the output of aws ec2 describe-instance-types as well", OPTION)
+    if not 0 < (number := len(files.types) + len(files.machines)) <= MAX_INSTANCE_TYPES:
+        raise Invalid(f"found {number:,} instance types, expected 1 to {MAX_INSTANCE_TYPES:,}", OPTION)
+    return files
+
+
+def _read_items(source: Source, budget: Budget) -> Iterator[Item]:
+    name = source.name
+    with opened(source, budget) as raw:
+        data = as_utf8(name, raw)[:]
+    form = notation(data)
+    if form == "empty":
+        raise FileError(InputProblem(name, 0, f"is empty, {_EXPECTED}"))
+    if form == "yaml" and len(data) > _LIMITS.yaml_bytes:
+        raise FileError(InputProblem(name, 0, f"expected at most {_LIMITS.yaml_bytes // MIB} MiB of YAML. Use JSON"))
+    try:
+        return read_json(name, data, _LIMITS) if form == "json" else read_yaml(name, data.decode("utf-8-sig"), _LIMITS)
+    except UnicodeDecodeError:
+        raise FileError(InputProblem(name, 0, "not UTF-8 text, expected YAML or JSON")) from None
+
+
+class _Collector:
+    def __init__(self) -> None:
+        self.files = TypeFiles()
+        self._priced_us: dict[tuple[str, str], int] = {}
+        self._readers = {
+            "instanceTypes": self._add_types,
+            "InstanceTypes": self._add_machines,
+            "InstanceTypeOfferings": self._add_zones,
+            "SpotPriceHistory": self._add_spot_prices,
+            "onDemandPrices": self._add_on_demand_prices,
+        }
+
+    def add(self, item: Item) -> None:
+        """Add a document, or an item of a bare list. Raises `FileError`."""
+        for line, message in item.faults:
+            raise FileError(InputProblem(item.file, line, message))
+        try:
+            self._add_document(item.value)
+        except Invalid as error:
+            raise FileError(InputProblem(item.file, item.line(error.path), str(error))) from None
+
+    def _add_document(self, value: Any) -> None:
+        if isinstance(value, list) and all(isinstance(item, dict) for item in value):
+            for item in value:
+                self._add_document(item)
+        elif not isinstance(value, dict):
+            raise Invalid(_EXPECTED)
+        elif value.get("kind") == CATALOG_KIND:
+            self._add_document(value.get("spec"))
+        elif keys := [key for key in self._readers if key in value]:
+            if value.get("NextToken"):
+                raise Invalid("is only one page of the output. Repeat the command without --max-items or --no-paginate")
+            self.files.assumptions += _convert(value.get("assumptions", []), list[str], "assumptions")
+            for key in keys:
+                self._read_list(key, value[key], key)
+        elif key := next((key for field, key in _LIST_KEYS.items() if field in value), ""):
+            self._read_list(key, [value], "")
+        elif "name" in value:
+            self._read_list("instanceTypes", [value], "")
+        else:
+            raise Invalid(_EXPECTED)
+
+    def _read_list(self, key: str, items: Any, path: str) -> None:
+        try:
+            self._readers[key](items)
+        except Invalid as error:
+            inner = error.path.removeprefix("instanceTypes")
+            raise Invalid(error.message, path + inner if path else inner.partition(".")[2]) from None
+
+    def _add_types(self, items: Any) -> None:
+        types = _convert({"instanceTypes": items}, CatalogSpec).instance_types
+        for number, item in enumerate(items):
+            _check_fields(item, InstanceType, f"[{number}]")
+            for index, offering in enumerate(item.get("offerings", ())):
+                _check_fields(offering, Offering, f"[{number}].offerings[{index}]")
+        for error in validate_instance_types(types):
+            raise error
+        for number, instance_type in enumerate(types):
+            if self.files.types.setdefault(instance_type.name, instance_type) != instance_type:
+                raise Invalid(f"{instance_type.name} is defined twice", f"[{number}].name")
+
+    def _add_machines(self, items: Any) -> None:
+        self.files.machines |= {item.instance_type: item for item in _convert(items, list[Machine])}
+
+    def _add_zones(self, items: Any) -> None:
+        for number, item in enumerate(_convert(items, list[Location])):
+            if item.location_type != "availability-zone":
+                raise Invalid("must be a zone. Add --location-type availability-zone", f"[{number}].Location")
+            self.files.zones.setdefault(item.instance_type, set()).add(item.location)
+
+    def _add_spot_prices(self, items: Any) -> None:
+        for item in _convert(items, list[SpotPrice], strict=False):  # the CLI prints a price as a string
+            key, at_us = (item.instance_type, item.availability_zone), parse_time(item.timestamp) or 0
+            if item.product_description.startswith("Linux/UNIX") and at_us >= self._priced_us.get(key, at_us):
+                self._priced_us[key] = at_us
+                self.files.spot_prices.setdefault(key[0], {})[key[1]] = item.spot_price
+
+    def _add_on_demand_prices(self, prices: Any) -> None:
+        for name, price in _convert(prices, Manifest).items():
+            self.files.on_demand_prices[name] = _convert(price, Measure, f"[{name}]", strict=False)
+
+
+def _convert(value: Any, schema: type[T], path: str = "", *, strict: bool = True) -> T:
+    try:
+        return msgspec.convert(value, schema, strict=strict)
+    except msgspec.ValidationError as error:
+        found = wrong_type(error)
+        raise Invalid(found.message, path + found.path) from None
+
+
+def _check_fields(item: Any, schema: type[msgspec.Struct], path: str) -> None:
+    """Refuse an unknown field, since a misspelt `overhead` or `available` would make a type look better than it is."""
+    known = schema.__struct_encode_fields__
+    for field in read_field(item, Manifest, {}):
+        if field not in known:
+            raise Invalid(f"unknown field, expected one of {', '.join(known)}", f"{path}.{field[:100]}")
