@@ -1,14 +1,17 @@
-"""The form for clock and queue settings, which converts between user input and the engine's settings."""
+"""The forms for clock, queue and autoscaler settings, which convert between user input and the engine's settings."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
 import msgspec
+from django import forms
 
+from dashboard.common.autoscaler_fields import InstanceTypesField, NodeGroupsField
 from scheduler.engine.clock import duration_us
 from scheduler.engine.errors import Invalid
-from scheduler.engine.settings import PRESETS, Settings, keep_non_preset_settings, set_version
+from scheduler.engine.settings import PRESETS, Autoscaling, Settings, keep_non_preset_settings, set_version
+from scheduler.engine.simulation.autoscaler_inputs import MAX_LAUNCH_US, format_node_group
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.engine.versions import DEFAULT_VERSION, normalize_version
 
@@ -130,3 +133,27 @@ def _read(line: Line) -> int:
     if us is None or us > 86_400_000_000:
         line.error = "Enter a duration of up to 24h, such as 10ms, 30s or 5m."
     return us or 0
+
+
+class AutoscalersForm(forms.Form):
+    MODES = {"off": "Off", "declared": "For NodePools and the node groups below", "detected": "Also where detected"}
+
+    mode = forms.ChoiceField(choices=MODES)
+    launch_us = forms.CharField()
+    node_groups = NodeGroupsField(required=False)
+    instance_types = InstanceTypesField(required=False)
+    drops_types = forms.BooleanField(required=False)
+
+    @classmethod
+    def from_settings(cls, settings: Autoscaling) -> "AutoscalersForm":
+        groups = "\n".join(map(format_node_group, settings.node_groups))
+        return cls(
+            initial={"mode": settings.mode, "launch_us": format_duration(settings.launch_us), "node_groups": groups}
+        )
+
+    def clean_launch_us(self) -> int:
+        text = self.cleaned_data["launch_us"]
+        us = 0 if text in ("0", "0s") else duration_us(text)
+        if us is None or us > MAX_LAUNCH_US:
+            raise forms.ValidationError("Enter a duration of up to 1h, such as 45s or 2m.")
+        return us

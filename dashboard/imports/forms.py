@@ -3,17 +3,21 @@
 import uuid
 from typing import Any
 
+import msgspec
 from django import forms
 from django.conf import settings
 
 from config.installation import PROGRAM
+from dashboard.common.autoscaler_fields import InstanceTypesField, NodeGroupsField
 from scheduler.engine.errors import Refused
+from scheduler.engine.simulation.autoscaler_inputs import parse_node_groups
+from scheduler.manifests.instance_types.catalog import SuppliedInputs
 from scheduler.manifests.live.kubeconfig import context_names
 from scheduler.manifests.samples import BY_SLUG
 from scheduler.models import Cluster
 from scheduler.models.cluster import DNS_LABEL
 from scheduler.services.names import free_name
-from scheduler.services.restrictions import Reader, may_use_name
+from scheduler.services.restrictions import Reader, get_own_imports, may_use_name
 from scheduler.services.uploads import delete_old_uploads, get_directory
 
 MIB = 1 << 20
@@ -39,6 +43,9 @@ class ImportForm(forms.Form):
     redact = forms.BooleanField(required=False)
     replace = forms.BooleanField(required=False)
     skip_invalid = forms.BooleanField(required=False)
+    instance_types = InstanceTypesField(required=False)
+    node_groups = NodeGroupsField(required=False)
+    retried = forms.IntegerField(required=False, min_value=1, max_value=2**31 - 1)  # the job whose text was edited
 
     def __init__(self, *args: Any, may_replace: bool = False, user: Reader = None, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
@@ -79,6 +86,10 @@ class ImportForm(forms.Form):
                 self.add_error("context", "Choose the context to watch.")
             elif data["anonymise"] or data["pods"] == "reschedule":
                 self.add_error("context", "A mirror cannot be anonymized or rescheduled.")
+            elif data["instance_types"] or data["node_groups"]:
+                self.add_error(
+                    "context", "Give a mirror instance types and node groups on its Time page, once it is in sync."
+                )
         if data.get("name") and not may_use_name(self.user, data["name"]):
             self.add_error("name", f"The name {data['name']} is not available. Choose another name.")
             return data
@@ -94,12 +105,20 @@ class ImportForm(forms.Form):
             return "anonymous"
         return data.get("sample") or data.get("context") or (file.name if file else "") or "cluster"
 
+    def _dump_supplied(self) -> Any:
+        """Return the instance types and node groups as JSON data: this form's, or else those of the retried job."""
+        data = self.cleaned_data
+        given = msgspec.to_builtins(SuppliedInputs(data["instance_types"], parse_node_groups(data["node_groups"])))
+        retried = self.user and data["retried"] and get_own_imports(self.user).filter(pk=data["retried"]).first()
+        return given or (retried.arguments.get("supplied") if retried else None)
+
     def arguments(self) -> dict[str, Any]:
         data = self.cleaned_data
         chosen = {"skip_invalid": data["skip_invalid"], "replace": data["replace"]}
         if data["sample"] and not data["file"]:
             return {"sample": data["sample"], **chosen}
         chosen |= {"reschedule": data["pods"] == "reschedule", "anonymise": data["anonymise"], "redact": data["redact"]}
+        chosen |= {"supplied": supplied} if (supplied := self._dump_supplied()) else {}
         if data["context"]:
             return {"context": data["context"], **chosen}
         delete_old_uploads()

@@ -12,8 +12,8 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from dashboard.access import may_read_imported
+from dashboard.common.autoscaler_fields import convert_uploads
 from dashboard.common.branches import announce_branch
-from dashboard.common.files import list_uploads
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, past_view, show
 from dashboard.what_if import forms, presenters
 from scheduler import store
@@ -66,7 +66,7 @@ def start_job(request: HttpRequest, cluster: str) -> HttpResponseBase:
         with store.reading(row.pk, seq) as simulation:
             configuration = simulation.configuration
         fields = forms.read_fields(request.POST, request.FILES.get("file"), row, configuration)
-        uploads = list_uploads(request.FILES, "instance_types")
+        uploads = convert_uploads(request.FILES.getlist("instance_types"))
         question = what_if.parse_question(fields, partial(what_if.read_objects, row, seq), uploads)
         job = what_if.start_job(row, question, request.user, seq)
     except (Invalid, Refused, LookupError) as error:

@@ -18,6 +18,8 @@ from scheduler.engine.versions import (
     normalize_version,
 )
 
+AutoscalingMode = Literal["off", "declared", "detected"]
+
 
 class NodeGroupSize(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """The fewest and most nodes that cluster-autoscaler keeps in a node group.
@@ -43,7 +45,7 @@ class Autoscaling(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
     `unavailable`: the (label, value) pairs of machines that the cloud cannot supply, such as those of a lost zone.
     """
 
-    mode: Literal["off", "declared", "detected"] = "declared"
+    mode: AutoscalingMode = "declared"
     launch_us: int = 60 * SECOND_US
     node_groups: tuple[NodeGroupSize, ...] = ()
     unavailable: tuple[tuple[str, str], ...] = ()

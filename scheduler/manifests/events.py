@@ -16,6 +16,8 @@ REASONS = tuple(EVENT_REASONS)
 MAX_MESSAGE = 2048
 _REASON = re.compile(r"[A-Za-z][\w .:-]{0,127}", re.ASCII)
 _QUOTES_COMMAND = ("Unhealthy", "ProbeWarning", "FailedPostStartHook", "FailedPreStopHook")
+_ABOUT_GROUPS = ("ScaledUpGroup", "FailedToScaleUpGroup", "ScaleUpTimedOut")  # all on one ConfigMap
+_GROUP = re.compile(r"\bgroup (\S+?):?(?:\s|$)")
 _PROBE = re.compile(r"(?:Startup|Liveness|Readiness) probe \w+")
 _PROBE_ERROR = re.compile(
     r"HTTP probe failed with statuscode: \d+|dial tcp [\w.:\[\]]+: (?:connect: connection refused|i/o timeout)|"
@@ -89,6 +91,8 @@ def _find_topic(reason: str, message: str) -> tuple[str, ...]:
     """Return what keeps Events of one reason apart, where a later, vaguer one would replace the one with the cause."""
     if reason == "Unhealthy":
         return (message.partition(" ")[0],)
+    if reason in _ABOUT_GROUPS:
+        return tuple(_GROUP.findall(message)[:1])
     is_vague = message.startswith(("Error: ErrImagePull", "Error: ImagePullBackOff", "Unable to attach or mount"))
     return ("vague",) if is_vague else ()
 

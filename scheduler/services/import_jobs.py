@@ -16,6 +16,7 @@ from datetime import timedelta
 from pathlib import Path
 from typing import Any
 
+import msgspec
 from celery import current_app
 from django.conf import settings
 from django.db import DatabaseError, connection, connections, transaction
@@ -27,6 +28,7 @@ from scheduler.execution.jobs import Unsendable
 from scheduler.execution.presence import executor_now
 from scheduler.manifests.archives import HEADER_BYTES, is_archive
 from scheduler.manifests.excerpts import excerpts
+from scheduler.manifests.instance_types.catalog import SuppliedInputs
 from scheduler.manifests.kinds import KUBECONFIG
 from scheduler.manifests.live.kubeconfig import Context, context_of
 from scheduler.manifests.samples import BY_SLUG
@@ -91,7 +93,7 @@ def import_start(user: Any, name: str, **arguments: Any) -> Job:
     """Create a background job that imports a cluster called `name`. It starts once the transaction commits.
 
     `arguments` gives the source (`file` and `file_name`, or `sample`, or `context`) and the options `skip_invalid`,
-    `replace`, `reschedule`, `anonymise` and `redact`.
+    `replace`, `reschedule`, `anonymise`, `redact` and `supplied` (`SuppliedInputs` as JSON data).
     """
     with transaction.atomic():
         share_upload(_get_upload(arguments))
@@ -303,6 +305,7 @@ def _run_import(job: Job, report_progress: "_ProgressReporter", upload: Path) ->
         reschedule=wanted.get("reschedule", False),
         anonymise=wanted.get("anonymise", False),
         redact=wanted.get("redact", False),
+        supplied=msgspec.convert(wanted.get("supplied", {}), SuppliedInputs),
         actor=actor,
         progress=report_progress,
         before_commit=lambda stored: _mark_done(job, _build_result(job, stored, sources)),
@@ -404,3 +407,5 @@ def _read_upload(arguments: dict[str, Any], max_bytes: int) -> bytes | None:
 def delete_job_upload(job: Job) -> None:
     if file := job.arguments.get("file"):
         delete_upload(Path(file))
+    if job.arguments.pop("supplied", None):  # it is large, and has names that an anonymised cluster lacks
+        Job.objects.filter(pk=job.pk).update(arguments=job.arguments)

@@ -4,6 +4,7 @@ from datetime import datetime
 from typing import Any, Literal
 
 from django.http import Http404, HttpRequest
+from django.utils.datastructures import MultiValueDict
 from ninja import Field, File, Form, Query, Router, Schema, Status, UploadedFile
 
 from dashboard.api.v1.auth import require_permissions
@@ -29,6 +30,7 @@ class ImportOptions(Schema):
     reschedule: bool = Field(False, description="Unbind the pods, so that they are scheduled again.")
     redact: bool = Field(False, description="Drop sensitive values.")
     anonymise: bool = Field(False, description="Replace names and drop what scheduling does not read.")
+    node_groups: list[str] = Field([], description="Size limits of cluster-autoscaler's groups, as `NAME:MIN:MAX`.")
 
 
 class Progress(Schema):
@@ -85,15 +87,29 @@ def list_imports(request: HttpRequest, paging: Query[Paging]) -> Any:
 
 
 @router.post("/imports", response=describe_responses(202, ImportJob))
-def start_import(request: HttpRequest, options: Form[ImportOptions], file: File[UploadedFile]) -> Any:
-    """Upload a file in any format that the import page accepts. Poll the job until it has ended."""
+def start_import(
+    request: HttpRequest,
+    options: Form[ImportOptions],
+    file: File[UploadedFile],
+    instance_types: File[list[UploadedFile] | None] = None,
+) -> Any:
+    """Upload a file in any format that the import page accepts. Poll the job until it has ended.
+
+    `instance_types` are files in the formats of `--instance-types`.
+    """
     require_permissions(request, IMPORT, *([REPLACE] if options.replace else []))
     for field in request.POST.keys() - ImportOptions.model_fields.keys():  # a misspelled `redact` must not be ignored
         raise Invalid("is not an option of imports", field)
     check_cluster_name(request.user, options.name)
     validate_cluster(Cluster(name=options.name), options.replace)
     data = {**options.model_dump(), "pods": "reschedule" if options.reschedule else "keep"}
-    form = ImportForm(data, {"file": file}, may_replace=options.replace, user=request.user)
+    data["node_groups"] = " ".join(options.node_groups)
+    form = ImportForm(
+        data,
+        MultiValueDict({"file": [file], "instance_types": instance_types or []}),
+        may_replace=options.replace,
+        user=request.user,
+    )
     if not form.is_valid():
         raise InvalidObject([Invalid(str(errors[0]), field) for field, errors in form.errors.items()])
     return Status(202, _describe_job(import_jobs.import_start(request.user, options.name, **form.arguments())))

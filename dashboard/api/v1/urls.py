@@ -15,7 +15,7 @@ from ninja import NinjaAPI
 from ninja.operation import Operation
 from ninja.parser import Parser
 
-from dashboard.api.v1 import analysis, clusters, cycles, imports, objects, runs, what_if
+from dashboard.api.v1 import analysis, autoscaling, clusters, cycles, imports, objects, runs, what_if
 from dashboard.api.v1.auth import TokenAuth
 from dashboard.api.v1.errors import STATUSES, build_error, handle_exception
 from dashboard.api.v1.reference import render_reference
@@ -36,7 +36,7 @@ class StrictParser(Parser):
         value.
         """
         for name, values in data.lists():
-            if len(values) > 1:
+            if len(values) > 1 and name not in list_fields:
                 raise Invalid("must be given only once", name)
         return super().parse_querydict(data, list_fields, request)
 
@@ -61,7 +61,7 @@ api = Api(
     parser=StrictParser(),
     openapi_url=None,
 )
-for module in (clusters, imports, objects, analysis, cycles, runs, what_if):
+for module in (clusters, imports, objects, analysis, cycles, runs, what_if, autoscaling):
     api.add_router("", module.router)
 
 

@@ -1,4 +1,4 @@
-"""The Time page: run, undo, branch, scenarios, and clock and queue settings."""
+"""The Time page: run, undo, branch, scenarios, and clock, queue and autoscaler settings."""
 
 import zlib
 from collections.abc import Callable
@@ -24,12 +24,14 @@ from dashboard.common.views import asked_seq, cluster_or_404, show
 from scheduler import execution, services, store
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.settings import PRESETS
+from scheduler.engine.simulation.autoscaler_inputs import get_supplied_catalog
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.manifests.scenario import ACTIONS, ScenarioError, read_scenario
 from scheduler.models import Cluster
 from scheduler.selectors.clock import sync_clock
 from scheduler.selectors.past import as_of
 from scheduler.services.access import may_create, may_write
+from scheduler.services.autoscaling import change_autoscaling
 
 SCENARIO_BYTES = 2 << 20
 STEPS_SHOWN = 100
@@ -47,6 +49,7 @@ class _FormErrors:
     by_form: dict[str, list[str]] = field(default_factory=dict)
     lines: tuple[list[time_form.Line], list[time_form.Line]] | None = None
     text: str = ""
+    autoscalers: time_form.AutoscalersForm | None = None
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
@@ -162,6 +165,20 @@ def _settings(request: HttpRequest, row: Cluster, faults: _FormErrors) -> HttpRe
     return redirect("time", cluster=row.name)
 
 
+def _save_autoscalers(request: HttpRequest, row: Cluster, faults: _FormErrors) -> HttpResponseBase | None:
+    form = faults.autoscalers = time_form.AutoscalersForm(request.POST, request.FILES)
+    if not form.is_valid():
+        return None
+    changes = dict(form.cleaned_data)
+    try:
+        change_autoscaling(row.pk, request.user.get_username(), type_files=changes.pop("instance_types"), **changes)
+    except Invalid as error:
+        form.add_error(error.path, error.message)
+        return None
+    messages.success(request, "Saved the settings of the node autoscalers.")
+    return redirect("time", cluster=row.name)
+
+
 FORMS: dict[str, Callable[[HttpRequest, Cluster, _FormErrors], HttpResponseBase | None]] = {
     "run": _run,
     "undo": _undo,
@@ -169,6 +186,7 @@ FORMS: dict[str, Callable[[HttpRequest, Cluster, _FormErrors], HttpResponseBase 
     "scenario": _scenario,
     "cancel": _cancel,
     "settings": _settings,
+    "autoscalers": _save_autoscalers,
 }
 
 
@@ -210,6 +228,9 @@ def _state(row: Cluster, at: int | None, faults: _FormErrors) -> dict[str, Any]:
             "switches": switches,
             "settings_key": zlib.crc32(repr([(line.name, line.value) for line in (*texts, *switches)]).encode()),
             "preset": time_form.preset_of(simulation.settings),
+            "autoscalers": faults.autoscalers
+            or time_form.AutoscalersForm.from_settings(simulation.settings.get_autoscaling()),
+            "catalog": get_supplied_catalog(simulation),
         }
 
 

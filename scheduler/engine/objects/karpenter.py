@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from functools import cached_property
-from typing import Any
+from typing import Annotated, Any
 
 import msgspec
+from msgspec.structs import replace
 
 from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, Opaque, ResourceList, Value, read_field
 from scheduler.engine.objects.nodes import NodeCondition, Taint
@@ -16,6 +18,7 @@ INSTANCE_TYPE_LABEL = "node.kubernetes.io/instance-type"
 CAPACITY_TYPES = ("on-demand", "reserved", "spot")
 OLD_API_VERSION = "karpenter.sh/v1beta1"
 CATALOG_KIND = "InstanceTypeCatalog"
+MAX_LABELS = 100
 SUPPLIED_TYPES = "default"
 """The name of the InstanceTypeCatalog that the user supplied."""
 
@@ -179,9 +182,32 @@ class CatalogSpec(Value, frozen=True):
     assumptions: tuple[str, ...] = ()
 
 
+class StoredCatalog(CatalogSpec, frozen=True):
+    """A catalogue in half the space: a type has the `common_requirements` for each label that it does not list."""
+
+    common_requirements: Annotated[dict[str, tuple[str, ...]], msgspec.Meta(max_length=MAX_LABELS)] = {}
+
+    @classmethod
+    def compress(cls, catalog: CatalogSpec) -> StoredCatalog:
+        types, common = catalog.instance_types, {}
+        for key in types[0].requirements if types else ():
+            counts = Counter(given.requirements.get(key) for given in types)
+            ((values, number),) = counts.most_common(1)
+            if values is not None and None not in counts and number > 1:
+                common[key] = values
+        own = ({key: new for key, new in given.requirements.items() if common.get(key) != new} for given in types)
+        short = (replace(given, requirements=rest) for given, rest in zip(types, own, strict=True))
+        return cls(tuple(short), catalog.assumptions, common)
+
+    def expand(self) -> CatalogSpec:
+        common = self.common_requirements
+        types = (replace(given, requirements=common | given.requirements) for given in self.instance_types)
+        return CatalogSpec(tuple(types), self.assumptions)
+
+
 class InstanceTypeCatalog(LazyObject, frozen=True):
     """Podium's own kind for the instance types that Karpenter may launch, which no Kubernetes API shows."""
 
     @cached_property
     def parsed(self) -> CatalogSpec:
-        return read_field(self.spec, CatalogSpec, CatalogSpec())
+        return read_field(self.spec, StoredCatalog, StoredCatalog()).expand()

@@ -9,7 +9,13 @@ from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AddObject, ChangeProfile, Command, UpdateObject
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.karpenter import CATALOG_KIND, SUPPLIED_TYPES, CatalogSpec, InstanceTypeCatalog
+from scheduler.engine.objects.karpenter import (
+    CATALOG_KIND,
+    SUPPLIED_TYPES,
+    CatalogSpec,
+    InstanceTypeCatalog,
+    StoredCatalog,
+)
 from scheduler.engine.objects.kinds import get_kind
 from scheduler.engine.settings import Autoscaling, NodeGroupSize, Settings
 from scheduler.engine.state.state import SimulationState
@@ -37,17 +43,21 @@ def build_autoscaler_commands(state: SimulationState, inputs: AutoscalerInputs) 
     commands: list[Command] = []
     if (settings := inputs.change_settings(state.settings)) != state.settings:
         commands.append(ChangeProfile(state.configuration, msgspec.to_builtins(settings)))
-    old = state.cluster.get(CATALOG_KIND, "", SUPPLIED_TYPES)
-    if inputs.instance_types and not (isinstance(old, InstanceTypeCatalog) and old.parsed == inputs.instance_types):
+    if inputs.instance_types and (old := get_supplied_catalog(state)) != inputs.instance_types:
         commands.append(
             (UpdateObject if old else AddObject)(CATALOG_KIND, build_catalog_manifest(inputs.instance_types))
         )
     return commands
 
 
+def get_supplied_catalog(state: SimulationState) -> CatalogSpec | None:
+    found = state.cluster.get(CATALOG_KIND, "", SUPPLIED_TYPES)
+    return found.parsed if isinstance(found, InstanceTypeCatalog) else None
+
+
 def build_catalog_manifest(catalog: CatalogSpec) -> Manifest:
     identity = {"apiVersion": get_kind(CATALOG_KIND).api_version, "kind": CATALOG_KIND}
-    spec = msgspec.json.decode(msgspec.json.encode(catalog))  # with lists, as after a replay
+    spec = msgspec.json.decode(msgspec.json.encode(StoredCatalog.compress(catalog)))  # with lists, as after a replay
     return identity | {"metadata": {"name": SUPPLIED_TYPES}, "spec": spec}
 
 

@@ -15,13 +15,13 @@ from scheduler.engine.objects.karpenter import (
     CAPACITY_TYPE_LABEL,
     CAPACITY_TYPES,
     OLD_API_VERSION,
-    CatalogSpec,
+    Disruption,
     InstanceType,
     InstanceTypeCatalog,
-    NodeBudget,
     NodePool,
     NodePoolSpec,
     NodeRequirement,
+    StoredCatalog,
 )
 from scheduler.engine.objects.karpenter_labels import AWS_DOMAIN, AWS_LABELS
 from scheduler.engine.validation.nodes import EFFECTS
@@ -83,7 +83,7 @@ def validate_node_pool(pool: NodePool) -> Iterator[Invalid]:
     if (disruption := raw.get("disruption")) is not None:
         if "consolidateAfter" not in disruption and not is_old:
             yield required("spec.disruption.consolidateAfter")
-        yield from _validate_disruption(disruption, spec.disruption.budgets)
+        yield from _validate_disruption(disruption, spec.disruption)
 
 
 def find_node_pool_changes(old: Manifest, new: Manifest) -> Iterator[Invalid]:
@@ -104,6 +104,10 @@ def _check_formats(path: str, holder: Manifest, *fields: str) -> Iterator[Invali
         pattern, expected = _FORMATS[field]
         if field in holder and not re.fullmatch(pattern, holder[field]):
             yield invalid_value(f"{path}.{field}", holder[field], f"must be {expected}")
+
+
+def _check_choice(path: str, value: str, supported: tuple[str, ...]) -> Iterator[Invalid]:
+    yield from one_of(path, value, supported) if value else [required(path)]
 
 
 def _check_count(path: str, number: int, limit: int) -> Iterator[Invalid]:
@@ -138,7 +142,7 @@ def _check_restricted(path: str, key: str, *, is_aws: bool) -> Iterator[Invalid]
 def _validate_requirement(path: str, requirement: NodeRequirement) -> Iterator[Invalid]:
     operator, values = requirement.operator, requirement.values
     yield from check_syntax(f"{path}.key", requirement.key, syntax.check_qualified_name)
-    yield from one_of(f"{path}.operator", operator, _OPERATORS) if operator else [required(f"{path}.operator")]
+    yield from _check_choice(f"{path}.operator", operator, _OPERATORS)
     yield from in_range(f"{path}.minValues", requirement.min_values, 1, 50)
     if operator == "In" and not values:
         yield required(f"{path}.values", "the operator In needs a value")
@@ -155,8 +159,7 @@ def _validate_taints(template: Manifest) -> Iterator[Invalid]:
             yield from check_syntax(f"{path}.key", taint.get("key", ""), syntax.check_qualified_name)
             if "value" in taint:  # unlike a node's, it has the form of a key, and so may not be empty
                 yield from check_syntax(f"{path}.value", taint["value"], syntax.check_qualified_name)
-            effect = taint.get("effect")
-            yield from one_of(f"{path}.effect", effect, EFFECTS) if effect else [required(f"{path}.effect")]
+            yield from _check_choice(f"{path}.effect", taint.get("effect", ""), EFFECTS)
 
 
 def _validate_size(spec: NodePoolSpec, *, has_weight: bool) -> Iterator[Invalid]:
@@ -176,8 +179,9 @@ def _validate_size(spec: NodePoolSpec, *, has_weight: bool) -> Iterator[Invalid]
         yield forbidden("spec.weight", "a NodePool with replicas has no weight")
 
 
-def _validate_disruption(raw: Manifest, budgets: tuple[NodeBudget, ...]) -> Iterator[Invalid]:
-    yield from one_of("spec.disruption.consolidationPolicy", raw.get("consolidationPolicy"), _POLICIES)
+def _validate_disruption(raw: Manifest, disruption: Disruption) -> Iterator[Invalid]:
+    budgets = disruption.budgets
+    yield from _check_choice("spec.disruption.consolidationPolicy", disruption.consolidation_policy, _POLICIES)
     yield from _check_formats("spec.disruption", raw, "consolidateAfter")
     yield from _check_count("spec.disruption.budgets", len(budgets), 50)
     for number, (given, budget) in enumerate(zip(raw.get("budgets", ()), budgets[:50], strict=False)):
@@ -187,7 +191,7 @@ def _validate_disruption(raw: Manifest, budgets: tuple[NodeBudget, ...]) -> Iter
             yield Invalid("schedule and duration must be set together", path)
         yield from unique(f"{path}.reasons", budget.reasons[:50])
         for reason in budget.reasons:
-            yield from one_of(f"{path}.reasons", reason, _REASONS)
+            yield from _check_choice(f"{path}.reasons", reason, _REASONS)
 
 
 # --- instance types ---------------------------------------------------------------------------------------------------
@@ -195,7 +199,7 @@ def _validate_disruption(raw: Manifest, budgets: tuple[NodeBudget, ...]) -> Iter
 
 def validate_catalog(catalog: InstanceTypeCatalog) -> Iterator[Invalid]:
     try:
-        spec = msgspec.convert(catalog.spec or {}, CatalogSpec)
+        spec = msgspec.convert(catalog.spec or {}, StoredCatalog).expand()
     except msgspec.ValidationError as error:
         yield wrong_type(error).prefix_path("spec")
     else:
@@ -228,8 +232,7 @@ def _validate_instance_type(path: str, given: InstanceType) -> Iterator[Invalid]
         here = f"{path}.offerings[{number}]"
         yield from _check_name(f"{here}.zone", offering.zone)
         yield from check_syntax(f"{here}.reservationID", offering.reservation_id, syntax.check_label_value)
-        if offering.capacity_type not in CAPACITY_TYPES:
-            yield Invalid(syntax.format_unsupported(offering.capacity_type, CAPACITY_TYPES), f"{here}.capacityType")
+        yield from _check_choice(f"{here}.capacityType", offering.capacity_type, CAPACITY_TYPES)
         if offering.price is not None and not 0 <= offering.price < math.inf:
             yield Invalid("must be a number of at least 0", f"{here}.price")
         yield from in_range(f"{here}.reservationCapacity", offering.reservation_capacity, 0)

@@ -19,6 +19,7 @@ from scheduler.engine.objects.karpenter import (
     NodeClassReference,
     NodePool,
     Offering,
+    StoredCatalog,
 )
 from scheduler.engine.objects.karpenter_labels import AWS_DOMAIN
 from scheduler.engine.values.quantity import read_quantities
@@ -50,7 +51,9 @@ class KarpenterAnonymiser:
             kept |= self._rewrite_part(to_builtins(replace(known, conditions=())))
         elif isinstance(given, InstanceTypeCatalog):
             types = tuple(map(self._rewrite_type, given.parsed.instance_types))
-            made["spec"] = to_builtins(CatalogSpec(types, (ESTIMATED,) if given.parsed.assumptions else ()))
+            made["spec"] = to_builtins(
+                StoredCatalog.compress(CatalogSpec(types, given.parsed.assumptions and (ESTIMATED,)))
+            )
         elif subnets := read_field(status.get("subnets"), list[Manifest], []):
             kept["subnets"] = [{"zone": self._names.value(ZONE, str(subnet.get("zone", "")))} for subnet in subnets]
         return made | ({"status": kept} if kept else {})

@@ -209,6 +209,9 @@ class _Builder:
         if not self._knows_subnets:
             yield f"The node classes' subnets are not in the input, so nodes are launched in {zones}."
         yield from self._describe_sizes()
+        keys = {found.key for template in self._templates for found in template.requirements}
+        if any(key.endswith("/instance-network-bandwidth") for key in keys):
+            yield "A type's network bandwidth is that of its cards; the provider's own table differs for some."
         if any(_list_status(found, "capacityReservations") for found in self._classes):
             yield "Capacity reservations are left out of the instance types."
         if files.on_demand_prices or files.spot_prices:

@@ -9,7 +9,7 @@ import msgspec
 from scheduler.engine.clock import parse_time
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest, read_field
-from scheduler.engine.objects.karpenter import CATALOG_KIND, CatalogSpec, InstanceType, Offering
+from scheduler.engine.objects.karpenter import CATALOG_KIND, CatalogSpec, InstanceType, Offering, StoredCatalog
 from scheduler.engine.validation.karpenter import MAX_INSTANCE_TYPES, validate_instance_types
 from scheduler.engine.validation.rules import wrong_type
 from scheduler.manifests.file_errors import FileError, InputProblem
@@ -123,6 +123,8 @@ class _Collector:
             raise Invalid(_EXPECTED)
         elif value.get("kind") == CATALOG_KIND:
             self._add_document(value.get("spec"))
+        elif "commonRequirements" in value:
+            self._add_document(msgspec.to_builtins(_convert(value, StoredCatalog).expand()))
         elif keys := [key for key in self._readers if key in value]:
             if value.get("NextToken"):
                 raise Invalid("is only one page of the output. Repeat the command without --max-items or --no-paginate")

@@ -283,7 +283,7 @@ EVENT_REASONS = {
         "cannot scale",
     ),
     # Node autoscalers
-    **_classify("TriggeredScaleUp Nominated", _PROGRESS, "waits for a new node"),
+    **_classify("TriggeredScaleUp ScaledUpGroup Nominated", _PROGRESS, "waits for a new node"),
     **_classify("NotTriggerScaleUp", _FAULT, "gets no new node"),
     **_classify(
         "FailedScaleUp FailedToScaleUpGroup ScaleUpTimedOut InsufficientCapacityError",
@@ -293,7 +293,9 @@ EVENT_REASONS = {
     ),
     **_classify("ClusterUnhealthy", _FAULT, "has stopped scaling", "Repair or remove the nodes that are not ready."),
     **_classify("NoCompatibleInstanceTypes", _FAULT, "allows no instance type", "Loosen the NodePool's requirements."),
-    **_classify("ScaleDown DisruptionTerminating DisruptionBlocked", _PROGRESS, "is considered for removal"),
+    **_classify(
+        "ScaleDown DisruptionTerminating DisruptionBlocked Unconsolidatable", _PROGRESS, "is considered for removal"
+    ),
     **_classify("ScaleDownFailed FailedDraining", _RETRY, "cannot be drained"),
 }
 """The Event reasons that Podium knows. It also reads any other Warning, and quotes it."""

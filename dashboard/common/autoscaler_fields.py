@@ -1,0 +1,43 @@
+"""The form fields for instance types and node groups, which several pages have."""
+
+from collections.abc import Iterable
+from typing import Any
+
+from django import forms
+from django.core.files.uploadedfile import UploadedFile
+
+from scheduler.engine.errors import Invalid
+from scheduler.engine.simulation.autoscaler_inputs import parse_node_groups
+from scheduler.manifests.instance_types.files import TypeFiles, read_type_input
+from scheduler.manifests.sources import Source
+
+
+def convert_uploads(uploads: Iterable["UploadedFile[bytes]"]) -> list[Source]:
+    """Return a source for each file. It can be read once, during the request."""
+    return [Source(upload.name or "file", blocks=upload.chunks()) for upload in uploads]
+
+
+class _ManyFiles(forms.FileInput):
+    allow_multiple_selected = True
+
+
+class InstanceTypesField(forms.Field):
+    widget = _ManyFiles
+
+    def to_python(self, value: Any) -> TypeFiles | None:
+        try:
+            return read_type_input(uploads=convert_uploads(value or ()))
+        except Invalid as error:
+            raise forms.ValidationError(error.message) from None
+
+
+class NodeGroupsField(forms.Field):
+    """Values such as `general:1:10`, separated by white space or commas."""
+
+    def to_python(self, value: Any) -> list[str]:
+        texts = str(value or "").replace(",", " ").split()
+        try:
+            parse_node_groups(texts)
+        except Invalid as error:
+            raise forms.ValidationError(error.message) from None
+        return texts
