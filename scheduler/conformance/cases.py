@@ -19,6 +19,7 @@ from scheduler.conformance import (
     run_united_deployment_vector,
     tables,
 )
+from scheduler.conformance.karpenter import run_karpenter_vector
 from scheduler.conformance.versions import replay_attempt, report_attempt
 from scheduler.engine.config import InvalidConfiguration
 from scheduler.engine.config.catalogue import FEATURE_GATES
@@ -57,6 +58,8 @@ def cases_of(path: Path) -> Iterator[Case]:
         yield Case(f"ud-{path.parent.name}", name, comparable(data), partial(run_united_deployment_vector, data))
     elif "kind" in data:
         yield _vector(path.parent.name, name, data)
+    elif "instanceTypes" in data and "objects" in data:
+        yield Case("karpenter", name, data["expected"], partial(run_karpenter_vector, data))
     elif "version" in data and "objects" in data:
         yield Case(data["version"], name, data["expected"], lambda: report_attempt(replay_attempt(data)))
     elif "valid" in data and "about" in data:

@@ -20,8 +20,7 @@ def set_defaults(pod: Manifest) -> None:
     spec = pod["spec"]
     for resources in filter(None, _resource_lists(pod)):
         round_up(resources)
-    for container in (*spec.get("containers", ()), *spec.get("initContainers", ())):
-        _requests_from_limits(container)
+    default_requests(spec)
     if spec.get("resources"):
         _default_pod_level(spec)
 
@@ -44,10 +43,12 @@ def _resource_lists(pod: Manifest) -> Iterator[ResourceList | None]:
         yield one.get("allocatedResources")
 
 
-def _requests_from_limits(container: Manifest) -> None:
-    resources = container.get("resources", {})
-    if limits := resources.get("limits"):
-        resources["requests"] = {**limits, **resources.get("requests", {})}
+def default_requests(spec: Manifest) -> None:
+    """Let each container's limits stand in for the requests that it lacks."""
+    for container in (*spec.get("containers", ()), *spec.get("initContainers", ())):
+        resources = container.get("resources", {})
+        if limits := resources.get("limits"):
+            resources["requests"] = {**limits, **resources.get("requests", {})}
 
 
 def _default_pod_level(spec: Manifest) -> None:

@@ -41,6 +41,8 @@ class PersistentVolumeSpec(Value, frozen=True):
     cinder: dict[str, Any] | None = None
     portworx_volume: dict[str, Any] | None = None
     vsphere_volume: dict[str, Any] | None = None
+    local: Any = None
+    host_path: Any = None
 
 
 class PhaseStatus(Value, frozen=True):

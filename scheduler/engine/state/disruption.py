@@ -46,7 +46,7 @@ def is_ready(state: SimulationState, pod: Pod) -> bool:
 
 
 class PodIndex:
-    """An index for finding the pods that disruption budgets select, built once per namespace and label key.
+    """An index for finding the pods that a selector or budget selects, built once per namespace and label key.
 
     Pods must not change while the index is in use.
     """
@@ -56,7 +56,9 @@ class PodIndex:
         self._by_label: dict[tuple[str, str], dict[str, list[Pod]]] = {}
 
     def select(self, budget: PodDisruptionBudget) -> list[Pod]:
-        namespace, selector = namespace_of(budget), compile_selector(budget)
+        return self.find(namespace_of(budget), compile_selector(budget))
+
+    def find(self, namespace: str, selector: Selector) -> list[Pod]:
         found = find_candidates(selector, partial(self._group, namespace))
         return [pod for pod in (self._list_pods(namespace) if found is None else found) if selector.matches(pod.labels)]
 

@@ -50,7 +50,7 @@ PARTS = DISKS | _words("""
     allocatable allowedTopologies matchLabelExpressions nodeTopology template strategy updateStrategy rollingUpdate
     ordinals scaleStrategy statefulSetTemplate advancedStatefulSetTemplate cloneSetTemplate deploymentTemplate topology
     subsets subsetStatuses nodeSelectorTerm patch scheduleStrategy adaptive manualUpdate
-    jobTemplate scopeSelector image restartPolicyRules exitCodes state waiting hostPath podFailurePolicy rules
+    jobTemplate scopeSelector image restartPolicyRules exitCodes state waiting hostPath local podFailurePolicy rules
     onPodConditions lastState terminated metrics resource target securityContext capabilities seccompProfile
     appArmorProfile windowsOptions os nfs cephfs fc flexVolume
 """)

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from scheduler.engine.plugins.default_preemption.go_sort import _Sorter, sort_slice
+from scheduler.engine.values.go_sort import _Sorter, sort_slice
 
 Pair = tuple[int, int]
 

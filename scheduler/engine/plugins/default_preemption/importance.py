@@ -11,7 +11,7 @@ from typing import TypeAlias
 
 from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.cluster.pod_info import PodInfo
-from scheduler.engine.plugins.default_preemption.go_sort import sort_slice
+from scheduler.engine.values.go_sort import sort_slice
 
 NOW = 2**63 - 1
 """The start time of a pod that has not started. It stands for the current time and is later than any other."""

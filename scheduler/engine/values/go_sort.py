@@ -1,4 +1,4 @@
-"""An exact port of Go's unstable sort.Slice (pdqsort), because the order of equal pods decides which are evicted.
+"""An exact port of Go's unstable sort.Slice (pdqsort), for decisions that depend on the order of equal items.
 
 Source: Go 1.24, sort/zsortfunc.go.
 """
