@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Literal, cast
 
-import numpy as np
 from msgspec.structs import replace
 
 from scheduler.engine.admission.quota import Consumer
@@ -15,22 +14,17 @@ from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.resource_claims import CLAIM, MAX_CONSUMERS, build_reserve_patch, generate_claims
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.controllers.creation import admit_claim
-from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.cycle.room import divide_free_resources, is_countable
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import KubernetesObject, PersistentVolumeClaim, Pod, Workload, decode, key_of
 from scheduler.engine.objects.base import namespace_of, read_field
 from scheduler.engine.objects.patch import patch_object
 from scheduler.engine.objects.resource import ResourceClaim
-from scheduler.engine.runtime.filtering import list_nominated_infos
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.policies import Policies
-from scheduler.engine.values.requests import PODS
 
 MAX_SCHEDULED_REPLICAS = 300
-_FIT = "NodeResourcesFit"
-_COUNTABLE_FILTERS = {_FIT, "NodePorts", "NodeName", "NodeUnschedulable", "TaintToleration", "NodeAffinity"}
-"""Filters whose verdict on further replicas follows from the node's free resources and ports."""
 
 
 @dataclass(frozen=True)
@@ -119,31 +113,7 @@ def _count_on_nodes(simulation: Simulation, pod: Pod) -> Capacity:
         raise Invalid(cycle.error or cycle.pre_filter_status.message)
     if not len(cycle.feasible):
         return Capacity(Counter(), message=cycle.pre_filter_status.message or "no node passes its filters")
-    return Capacity(_divide_free_resources(cycle)) if _is_countable(cycle) else _schedule_replicas(simulation, pod)
-
-
-def _is_countable(cycle: Cycle) -> bool:
-    filters, args = {plugin.name for plugin in cycle.active_filters}, cycle.profile.args(_FIT)
-    if not cycle.pod.shape.has_pod_affinity:
-        filters.discard("InterPodAffinity")  # only existing pods' terms apply, and replicas add none
-    ignores_resources = args.get("ignoredResources") or args.get("ignoredResourceGroups")
-    return _FIT in filters and filters <= _COUNTABLE_FILTERS and not ignores_resources
-
-
-def _divide_free_resources(cycle: Cycle) -> Counter[str]:
-    snapshot, filtered = cycle.snapshot, cycle.filtered
-    assert filtered is not None
-    nominated = {
-        snapshot.row_of[name]: list_nominated_infos(cycle, name) for name in cycle.nominated if name in snapshot.row_of
-    }
-    columns = snapshot.patched(nominated).columns
-    requests = {name: amount for name, amount in cycle.pod.requests.items() if amount > 0} | {PODS: 1}
-    counts = np.min(
-        [(columns["allocatable", name] - columns["requested", name]) // size for name, size in requests.items()], axis=0
-    )
-    if "NodePorts" in filtered.verdicts and cycle.pod.ports:
-        counts = np.minimum(counts, 1)
-    return Counter({snapshot.names[row]: int(counts[row]) for row in filtered.rows[filtered.passed].tolist()})
+    return Capacity(divide_free_resources(cycle)) if is_countable(cycle) else _schedule_replicas(simulation, pod)
 
 
 def _schedule_replicas(simulation: Simulation, pod: Pod) -> Capacity:

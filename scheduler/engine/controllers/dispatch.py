@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 from scheduler.engine.clock import LATEST_US, to_rfc3339
+from scheduler.engine.controllers.cluster_autoscaler.controller import run_scale_up
 from scheduler.engine.controllers.creation import ReconcileFailed, record_event
 from scheduler.engine.controllers.daemons import reconcile_daemon_set
 from scheduler.engine.controllers.deployments import reconcile_deployment
@@ -25,6 +26,7 @@ from scheduler.engine.state.disruption import list_budgets, sync_budgets
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.work import CLUSTER_AUTOSCALER
 
 FIRST_RETRY_US, LONGEST_RETRY_US = 5_000, 1_000_000_000
 """The retry backoff of controllers: 5 ms, doubled after each failure, up to 1,000 s."""
@@ -41,7 +43,7 @@ _CONTROLLERS: dict[str, Callable[[SimulationState, ObjectKey, Any], int]] = {
     "Job": reconcile_job,
 }
 _LAUNCHERS: dict[str, Callable[[SimulationState, ObjectKey, Any], int]] = {"Node": finish_start}
-_AUTOSCALERS: dict[ObjectKey, Callable[[SimulationState], int]] = {}
+_AUTOSCALERS: dict[ObjectKey, Callable[[SimulationState], int]] = {CLUSTER_AUTOSCALER: run_scale_up}
 
 
 def run_due(state: SimulationState) -> None:

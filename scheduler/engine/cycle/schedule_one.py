@@ -450,7 +450,7 @@ def build_bound_decision(cycle: Cycle) -> Decision:
     refused = (
         len(cycle.found.visited) - len(rows) if cycle.own_nomination is None else diagnose(cycle).evaluated - len(rows)
     )
-    reserved = _run_reserve(cycle, int(rows[scores.winner]))
+    reserved = run_reserve(cycle, int(rows[scores.winner]))
     return Decision(
         outcome="bound",
         node=names[int(rows[scores.winner])],
@@ -467,7 +467,7 @@ def build_bound_decision(cycle: Cycle) -> Decision:
     )
 
 
-def _run_reserve(cycle: Cycle, row: int) -> tuple[ClaimBinding | DeviceReservation, ...]:
+def run_reserve(cycle: Cycle, row: int) -> tuple[ClaimBinding | DeviceReservation, ...]:
     """Return the volume bindings and device reservations for the node at `row`, from the Reserve plugins that have
     cycle state.
     """

@@ -1,8 +1,9 @@
 """What keeps a node autoscaler from working: its own pods do not run, or the cloud cannot supply a machine."""
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterator, Mapping
 from functools import lru_cache
+from typing import cast
 
 from scheduler.engine.objects import Node, ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import Manifest, read_field
@@ -27,6 +28,15 @@ def list_own_pods(state: SimulationState, autoscaler: ObjectKey) -> list[Pod]:
     ]
 
 
+def list_own_containers(state: SimulationState, autoscaler: ObjectKey) -> Iterator[tuple[Workload, Manifest]]:
+    """Yield each Deployment that runs the autoscaler, with the container of its template that does."""
+    for deployment in cast(list[Workload], state.objects("Deployment")):
+        spec = read_field((deployment.spec.template or {}).get("spec"), Manifest, {})
+        for container in read_field(spec.get("containers"), list[Manifest], []):
+            if _is_own_image(autoscaler, str(container.get("image"))):
+                yield deployment, container
+
+
 def explain_stopped(state: SimulationState, autoscaler: ObjectKey) -> str:
     """Return why the autoscaler does not run, as a sentence, or "" if it does or the input does not show its pods."""
     name = autoscaler[2]
@@ -34,11 +44,8 @@ def explain_stopped(state: SimulationState, autoscaler: ObjectKey) -> str:
         return (
             "" if any(_is_running(state, pod) for pod in pods) else f"No pod of {name} is ready, so it adds no nodes."
         )
-    for deployment in state.objects("Deployment"):
-        if isinstance(deployment, Workload) and any(
-            _is_own_image(autoscaler, image) for image in _list_images(deployment)
-        ):
-            return f"Deployment {deployment.namespace}/{deployment.name} has no pods, so {name} adds no nodes."
+    for deployment, _ in list_own_containers(state, autoscaler):
+        return f"Deployment {deployment.namespace}/{deployment.name} has no pods, so {name} adds no nodes."
     return ""
 
 
@@ -55,8 +62,3 @@ def _is_own_image(autoscaler: ObjectKey, image: str | None) -> bool:
 def _is_running(state: SimulationState, pod: Pod) -> bool:
     node = state.cluster.get("Node", "", pod.node_name)
     return is_ready(state, pod) and not (isinstance(node, Node) and is_down(node))
-
-
-def _list_images(workload: Workload) -> Iterable[str]:
-    spec = read_field((workload.spec.template or {}).get("spec"), Manifest, {})
-    return (str(container.get("image")) for container in read_field(spec.get("containers"), list[Manifest], []))

@@ -11,6 +11,7 @@ from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Node, ObjectKey
 from scheduler.engine.objects.nodes import get_readiness
 from scheduler.engine.state.evictions import EvictionApi
+from scheduler.engine.state.node_groups import detect_cluster_autoscaler
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.scale_down_rules import SAFE_TO_EVICT, SCALE_DOWN_DISABLED, list_protections
 from scheduler.engine.values.requests import node_allocatable
@@ -51,10 +52,7 @@ def trace_imbalance(evidence: Evidence) -> RootCause | None:
 def list_kept_nodes(evidence: Evidence) -> Iterator[RootCause]:
     """Yield a note for each of the emptiest nodes that cluster-autoscaler, if it runs, would remove but for a rule."""
     nodes = [node for node in list_nodes(evidence.state) if not is_control_plane(node)]
-    is_running = any("cluster-autoscaler" in key[2] for key in evidence.workloads) or any(
-        evidence.reports.list_by_reason("TriggeredScaleUp", "NotTriggerScaleUp", "ScaleDown")
-    )
-    if len(nodes) < 2 or not is_running:
+    if len(nodes) < 2 or not detect_cluster_autoscaler(evidence.state):
         return
     shares, api = _measure_nodes(evidence), EvictionApi(evidence.state)
     for node in sorted(nodes, key=lambda node: shares[node.name])[: min(len(nodes) - 1, _MAX_EMPTY_NODES)]:

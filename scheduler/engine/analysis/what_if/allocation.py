@@ -7,21 +7,11 @@ import numpy as np
 
 from scheduler.engine.analysis.what_if.result import Allocation, Usage
 from scheduler.engine.objects import Node
+from scheduler.engine.state.node_groups import list_pool_labels
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU, MEMORY, PODS, is_extended_resource
 from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
-
-POOL_LABELS = (
-    "karpenter.sh/nodepool",
-    "cloud.google.com/gke-nodepool",
-    "eks.amazonaws.com/nodegroup",
-    "kubernetes.azure.com/agentpool",
-    "agentpool",
-    "nodepool",
-    "pool",
-    "node.kubernetes.io/instance-type",
-)
 
 
 def get_zone(node: Node) -> str:
@@ -31,8 +21,7 @@ def get_zone(node: Node) -> str:
 def find_group_labels(state: SimulationState) -> list[str]:
     """Return the zone label and the pool label that the nodes use."""
     used = {key for node in list_nodes(state) for key in node.labels}
-    pools = (*POOL_LABELS[:-1], *sorted(key for key in used if key.endswith("pool")), POOL_LABELS[-1])
-    found = (next((key for key in keys if key in used), "") for keys in ((ZONE, OLD_ZONE), pools))
+    found = (next((key for key in keys if key in used), "") for keys in ((ZONE, OLD_ZONE), list_pool_labels(used)))
     return [key for key in found if key] or [ZONE]
 
 

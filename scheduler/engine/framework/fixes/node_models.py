@@ -19,6 +19,10 @@ def is_control_plane(node: Node) -> bool:
     return any(key in node.labels for key in CONTROL_PLANE_LABELS) or any(map(is_control_plane_taint, node.taints))
 
 
+def is_virtual(node: Node) -> bool:
+    return not _VIRTUAL_LABELS.isdisjoint(node.labels.items())
+
+
 def selects_control_plane(pod: Pod) -> bool:
     """Return whether the pod's nodeSelector or required node affinity asks for a control plane node."""
     affinity = pod.spec.affinity and pod.spec.affinity.node_affinity
@@ -36,8 +40,7 @@ def is_leaving(node: Node) -> bool:
 def rank_model(node: Node) -> tuple[bool, bool, bool]:
     """Return a sort key that puts real machines first, then workers, then nodes in good health."""
     is_well = get_readiness(node) == "True" and not node.spec.unschedulable and not is_leaving(node)
-    is_virtual = not _VIRTUAL_LABELS.isdisjoint(node.labels.items())
-    return is_virtual, is_control_plane(node), not is_well or any(map(is_temporary_taint, node.taints))
+    return is_virtual(node), is_control_plane(node), not is_well or any(map(is_temporary_taint, node.taints))
 
 
 def clone_node(cycle: CycleContext, node: Node, puts: Iterable[Put] = (), number: int = 1) -> Clone:
