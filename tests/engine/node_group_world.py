@@ -46,7 +46,7 @@ class GroupWorld(World):
     def settle(self, stop=None) -> None:
         """Run until no controller has work left, or until `stop`."""
         driver = Driver(self.simulation, wait=wait_for_controllers)
-        for events in driver.iterate_steps(stop, Budget(steps=20_000)):
+        for events in driver.iterate_steps(stop, Budget(steps=3_000)):
             self.log += events
         assert driver.outcome is not RunOutcome.EXHAUSTED
         self.simulation.validate()

@@ -218,7 +218,10 @@ def test_a_lost_zone_supplies_nothing_and_its_nodes_count_toward_the_maximum():
 @pytest.mark.parametrize(("zone", "has_doubt"), [("a", False), ("b", True)])
 def test_no_unknown_group_could_help_a_pod_whose_volume_is_in_a_lost_zone(zone, has_doubt):
     world = a_world(1, 2, label=GKE, zones="ab", autoscaling={"unavailable": [[ZONE, "a"]]})
-    world.add("PersistentVolume", a_volume("disk", nodeAffinity=zone_term(zone, key=ZONE)))
+    world.add(
+        "PersistentVolume",
+        a_volume("disk", nodeAffinity={"required": {"nodeSelectorTerms": [zone_term(zone, key=ZONE)]}}),
+    )
     world.add("PersistentVolumeClaim", a_claim(volume="disk"))
     world.add("Event", an_event("TriggeredScaleUp", "pod triggered scale-up: [{gpu 0->1 (max: 2)}]"))
     world.deploy(1, volumes=using("data"))

@@ -26,7 +26,7 @@ from scheduler.engine.state.disruption import list_budgets, sync_budgets
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.work import CLUSTER_AUTOSCALER
+from scheduler.engine.state.work import AUTOSCALER, CLUSTER_AUTOSCALER
 
 FIRST_RETRY_US, LONGEST_RETRY_US = 5_000, 1_000_000_000
 """The retry backoff of controllers: 5 ms, doubled after each failure, up to 1,000 s."""
@@ -91,8 +91,8 @@ def reconcile(state: SimulationState, key: ObjectKey) -> None:
 
 
 def _run_controller(state: SimulationState, key: ObjectKey) -> int:
-    if key in _AUTOSCALERS:
-        return _AUTOSCALERS[key](state)
+    if key[0] == AUTOSCALER:
+        return _AUTOSCALERS[key](state) if key in _AUTOSCALERS else 0
     return (_CONTROLLERS.get(key[0]) or _LAUNCHERS[key[0]])(state, key, state.cluster.get(*key))
 
 

@@ -216,7 +216,7 @@ def _find_obstacle(state: SimulationState, group: NodeGroup, templates: list[Nod
     if unready := _describe_unready(state, group.nodes):
         return "unhealthy", f"Node group {group.key} is not ready for a scale-up, because {unready}."
     if group.failure:
-        return "backoff", f"Node group {group.key} is backed off after a failed scale-up: {group.failure.rstrip('.')}."
+        return "backoff", f"Node group {group.key} is backed off: {group.failure.rstrip('.')}."
     if not group.nodes:
         if group.max_size == 0:
             return "max-size", f"Node group {group.key} may have no nodes."
