@@ -6,12 +6,13 @@ from collections import Counter
 import pytest
 
 from scheduler.engine.clock import SECOND_US
+from scheduler.engine.controllers.cluster_autoscaler import controller, packing
 from scheduler.engine.controllers.cluster_autoscaler.doubts import doubt_refusal
 from scheduler.engine.controllers.cluster_autoscaler.plan import plan_scale_up
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.state.node_copies import LAUNCHED_BY
-from scheduler.engine.state.node_groups import INSTANCE_TYPE, find_node_groups
+from scheduler.engine.state.node_groups import INSTANCE_TYPE
 from tests.engine.builders import a_node, a_pod
 from tests.engine.device_builders import a_claim_template, a_device_class, a_request, a_slice
 from tests.engine.node_group_world import (
@@ -399,22 +400,45 @@ def build_random_world(seed):
     return world
 
 
+def has_workload(world, node):
+    return any(pod.node_name == node.name and not is_node_bound(pod) for pod in world.pods)
+
+
 @pytest.mark.parametrize("seed", range(25))
-def test_a_random_cluster_settles_within_its_limits_with_a_reason_for_each_pod_and_node(seed):
-    world = build_random_world(seed)
+def test_a_random_cluster_settles_within_its_limits_with_a_reason_for_each_pod_and_node(seed, monkeypatch):
+    world, passes = build_random_world(seed), []
+
+    def plan_and_record(state, pods):
+        plan = plan_scale_up(state, pods)
+        passes.extend([(plan.scale_up, len(world.added))] if plan.scale_up else [])
+        return plan
+
+    monkeypatch.setattr(controller, "plan_scale_up", plan_and_record)
     world.settle()
-    state = world.simulation
     assert not [text for text in world.said() if "FailedReconcile" in text]
-    plan = plan_scale_up(state)
-    assert plan.scale_up is None
-    assert {plan.verdicts[pod.key].code for pod in world.pending} <= {"refused", "ignored"}
-    has_rules = any(
-        pod.spec.affinity or pod.spec.topology_spread_constraints for pod in world.pods if not is_node_bound(pod)
-    )
-    for group in find_node_groups(state):
-        assert group.max_size is None or len(group.nodes) <= max(group.max_size, len(group.own_nodes))
-        added = (node for node in group.nodes if node not in group.own_nodes)
-        empty = [node for node in added if all(is_node_bound(info.pod) for info in state.cluster.pods_on(node.name))]
-        # Only the cloud's choice of zone, or the scheduler's choice among several new nodes, leaves one empty.
-        assert not empty or len(group.zones) > 1 or has_rules or len(plan.groups) > 1
     assert encode_checkpoint(world.folded()) == world.checkpoint()
+    plan = plan_scale_up(world.simulation)
+    assert {plan.verdicts[pod.key].code for pod in world.pending} <= {"refused", "ignored"}
+    for group in plan.groups:
+        assert group.max_size is None or len(group.nodes) <= max(group.max_size, len(group.own_nodes))
+    for scale_up, before in passes:
+        if not all(has_workload(world, node) for node in world.added[before : before + len(scale_up.nodes)]):
+            # The cloud chose another zone, the pods went to other nodes, or a rule between pods now excludes them.
+            waiting = [pod for pod in world.pending if pod.key in {pod.key for pod in scale_up.pods}]
+            assert not waiting or len(scale_up.group.zones) > 1 or any(map(has_rules, world.pods))
+
+
+def has_rules(pod):
+    return not is_node_bound(pod) and bool(pod.spec.affinity or pod.spec.topology_spread_constraints)
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_counting_replicas_plans_as_many_nodes_as_trying_each(seed, monkeypatch):
+    world = build_random_world(seed)
+    world.run(5)
+    counted = plan_scale_up(world.simulation)
+    monkeypatch.setattr(packing, "is_countable", lambda cycle: False)
+    tried = plan_scale_up(world.simulation)
+    assert [verdict.message for verdict in counted.verdicts.values()] == [
+        verdict.message for verdict in tried.verdicts.values()
+    ]

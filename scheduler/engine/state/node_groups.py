@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
@@ -45,7 +45,7 @@ _MACHINE_NAME = re.compile(r"(gk[e3]-.+)-[a-z0-9]{4}|(.+-vmss)[a-z0-9]{6}")
 _CLOUD_ZONE = re.compile(r"/zones/([^/]+)/")
 _TAINTS = ("ToBeDeletedByClusterAutoscaler", "DeletionCandidateOfClusterAutoscaler")
 _EVENTS = ("TriggeredScaleUp", "NotTriggerScaleUp", "ScaledUpGroup", "ScaleDown", "FailedToScaleUpGroup")
-_DEPLOYMENT_NAME = re.compile(r"cluster-autoscaler(?!-operator)")
+_WORKLOAD_NAME = re.compile(r"cluster-autoscaler(?!-operator)")
 
 
 @dataclass(frozen=True, eq=False)
@@ -123,19 +123,21 @@ def find_node_groups(state: SimulationState) -> list[NodeGroup]:
 
 def detect_cluster_autoscaler(state: SimulationState) -> str:
     """Return the evidence that cluster-autoscaler runs, such as "its pod kube-system/ca-0", or "" if there is none."""
-    for size in state.settings.get_autoscaling().node_groups:
-        if size.source:
-            return "its status"
-    named = (deployment for deployment in state.objects("Deployment") if _DEPLOYMENT_NAME.search(deployment.name))
-    for deployment in (*(deployment for deployment, _ in list_own_containers(state, CLUSTER_AUTOSCALER)), *named):
-        return f"its Deployment {deployment.namespace}/{deployment.name}"
-    for _, reason, _ in list_events(state, *_EVENTS):
-        return f"a {reason} Event"
+    return next(_list_evidence(state), "")
+
+
+def _list_evidence(state: SimulationState) -> Iterator[str]:
+    if any(size.source for size in state.settings.get_autoscaling().node_groups):
+        yield "its status"
+    for deployment, _ in list_own_containers(state, CLUSTER_AUTOSCALER):
+        yield f"its Deployment {deployment.namespace}/{deployment.name}"
+    for kind in ("Deployment", "StatefulSet"):  # a mirrored or rebuilt image may have any name
+        named = (workload for workload in state.objects(kind) if _WORKLOAD_NAME.search(workload.name))
+        yield from (f"the {kind} {workload.namespace}/{workload.name}" for workload in named)
+    yield from (f"a {reason} Event" for _, reason, _ in list_events(state, *_EVENTS))
     for node in list_nodes(state):
-        for taint in node.taints:
-            if taint.key in _TAINTS:
-                return f"the taint {taint.key} on {node.name}"
-    return next((f"its pod {pod.key}" for pod in list_own_pods(state, CLUSTER_AUTOSCALER)), "")
+        yield from (f"the taint {taint.key} on {node.name}" for taint in node.taints if taint.key in _TAINTS)
+    yield from (f"its pod {pod.key}" for pod in list_own_pods(state, CLUSTER_AUTOSCALER))
 
 
 def _group_nodes(nodes: Iterable[Node], reported: Collection[str]) -> list[NodeGroup]:

@@ -122,7 +122,7 @@ class Packing(Sandbox):
         """Place the pods on at most `limit` new nodes, those that need the largest share of a node first."""
         used = set[str]()
         for pods in sorted(groups, key=lambda pods: -self._measure_share(pods[0])):
-            left, batch = self.place(pods, self.nodes), 1
+            left, batch, is_first = self.place(pods, self.nodes), 1, True
             used.update(self.placed[pod.key] for pod in pods[: len(pods) - len(left)])
             # If the newest node stayed empty, another one would too.
             while left and self.nodes[-1] in used and len(self.nodes) < limit:
@@ -130,8 +130,9 @@ class Packing(Sandbox):
                 waiting, left = left, self.place(left, added)
                 taken = len(waiting) - len(left)
                 used.update(self.placed[pod.key] for pod in waiting[:taken])
-                if taken and left and is_countable(self._run_filters(left[0])):
-                    batch = -(-len(left) * len(added) // taken)
+                if is_first and taken and left and is_countable(self._run_filters(left[0])):
+                    batch = -(-len(left) // taken)  # each further node takes as many as this one
+                is_first = False
 
     def _measure_share(self, pod: Pod) -> float:
         requests, allocatable = PodInfo(pod).requests, node_allocatable(self.template.node)
