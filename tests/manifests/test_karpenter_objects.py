@@ -14,8 +14,12 @@ from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.analysis.what_if.solver import Task
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import Event, ObjectDeleted
-from scheduler.engine.objects import decode
+from scheduler.engine.objects import decode, merge_patch
+from scheduler.engine.simulation.autoscaler_inputs import parse_node_groups
 from scheduler.engine.simulation.batch import load_simulation
+from scheduler.engine.state.node_autoscalers import list_own_containers
+from scheduler.engine.state.node_groups import find_node_groups
+from scheduler.engine.state.work import CLUSTER_AUTOSCALER
 from scheduler.manifests.anonymize import anonymise_objects
 from scheduler.manifests.check import validate_manifest
 from scheduler.manifests.custom_resources import reduce_custom_resource
@@ -34,11 +38,12 @@ from tests.autoscaler_inputs import (
     ZONE,
     a_node_class,
     a_pool,
+    a_status,
     a_type,
     encode,
     require,
 )
-from tests.engine.what_if.manifests import node
+from tests.engine.what_if.manifests import deployment, node
 from tests.manifests.api_server import api  # noqa: F401
 from tests.manifests.custom_kinds import serve
 from tests.scheduler.commands import run
@@ -165,3 +170,20 @@ def test_anonymising_keeps_pools_claims_nodes_and_types_consistent():
     assert (claim.parsed_status.provider_id, claim.parsed_status.node_name) == (machine.spec.provider_id, machine.name)
     assert (given.name, given.offerings[0].zone) == (machine.labels[TYPE], machine.labels[ZONE])
     assert machine.labels["karpenter.sh/capacity-type"] == "spot"
+
+
+def test_anonymising_keeps_the_sizes_of_groups_that_the_cloud_names_differently():
+    owner = {"cluster.x-k8s.io/owner-kind": "MachineSet", "cluster.x-k8s.io/owner-name": "acme-md-b7x9z"}
+    nodes = [node(f"acme-{name}", labels={"eks.amazonaws.com/nodegroup": f"acme-{name}"}) for name in ("web", "fixed")]
+    nodes.append(merge_patch(node("acme-3"), {"metadata": {"annotations": owner}}))
+    status = "nodeGroups: [{name: eks-acme-web-12345678-1234-1234-1234-123456789012, health: {maxSize: 5}}]"
+    autoscaler = deployment("acme", 1, image="acme.example/cluster-autoscaler:v1")
+    reader = read(*nodes, a_status(status), autoscaler)
+    reader.add_supplied(SuppliedInputs(None, parse_node_groups(["acme-md:1:7"])))
+    anonymise_objects(reader)
+    manifests, settings = [entry.manifest for entry in reader.entries.values()], reader.build_settings()
+    assert "acme" not in str([manifests, settings])
+    state = load_simulation(manifests, {}, settings=settings)
+    sizes = {(len(group.nodes), group.max_size, group.is_autoscaled) for group in find_node_groups(state)}
+    assert sizes == {(1, 5, True), (1, 1, False), (1, 7, True)}
+    assert any(list_own_containers(state, CLUSTER_AUTOSCALER))

@@ -38,12 +38,12 @@ WELL_KNOWN = frozenset(
         *(f"karpenter.k8s.aws/{name}" for name in _AWS_NAMES.split()),
     }
 )
-_OTHER_PROVIDERS = ("eks.amazonaws.com/instance-", "karpenter.azure.com/sku-", "karpenter.kwok.sh/instance-")
+OTHER_PROVIDERS = ("eks.amazonaws.com/instance-", "karpenter.azure.com/sku-", "karpenter.kwok.sh/instance-")
 
 
 def is_well_known(key: str) -> bool:
     """Return whether the cloud provider sets this label, so that a pod may select it although its pool does not."""
-    return key in WELL_KNOWN or key.startswith(_OTHER_PROVIDERS)
+    return key in WELL_KNOWN or key.startswith(OTHER_PROVIDERS)
 
 
 def is_restricted(key: str) -> bool:

@@ -54,6 +54,11 @@ def is_unavailable(state: SimulationState, labels: Mapping[str, str]) -> bool:
     return any(labels.get(label) == value for label, value in state.settings.get_autoscaling().unavailable)
 
 
+def identify_autoscaler(image: str) -> str:
+    """Return the name of the autoscaler that an image runs, or ""."""
+    return next((autoscaler[2] for autoscaler in _IMAGES if _is_own_image(autoscaler, image)), "")
+
+
 @lru_cache(maxsize=8192)
 def _is_own_image(autoscaler: ObjectKey, image: str | None) -> bool:
     return bool(image and _IMAGES[autoscaler].search(image))

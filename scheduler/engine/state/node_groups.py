@@ -34,7 +34,7 @@ PROVIDER_LABELS = (
 )
 POOL_LABELS = (POOL_LABEL, *PROVIDER_LABELS, "kops.k8s.io/instancegroup", "nodepool", "pool")
 _KARPENTER_LABELS = (POOL_LABEL, "karpenter.sh/provisioner-name")
-_OWNER_KIND, _OWNER_NAME = "cluster.x-k8s.io/owner-kind", "cluster.x-k8s.io/owner-name"
+OWNER_KIND, OWNER_NAME = "cluster.x-k8s.io/owner-kind", "cluster.x-k8s.io/owner-name"
 _GENERATED_SUFFIX = re.compile(r"-[bcdfghjklmnpqrstvwxz2456789]{5,15}$")
 _CLOUD_NAMES = (
     re.compile(r"eks-(.+)-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}"),
@@ -89,7 +89,7 @@ class NodeGroup:
     @cached_property
     def aliases(self) -> set[str]:
         """The names that the nodes give the group: their machine names' stem, their owner and their pool labels."""
-        names = {node.annotations.get(_OWNER_NAME, "") for node in self.nodes}
+        names = {node.annotations.get(OWNER_NAME, "") for node in self.nodes}
         for node in self.own_nodes[:1]:
             labels = ((key, node.labels[key]) for key in list_pool_labels(node.labels) if key != INSTANCE_TYPE)
             names |= {value for key, value in labels if all(other.labels.get(key) == value for other in self.nodes)}
@@ -165,7 +165,7 @@ def _identify_group(node: Node, reported: Collection[str]) -> tuple[str, str] | 
     for key in PROVIDER_LABELS:
         if name := node.labels.get(key):
             return key, name
-    kind, owner = node.annotations.get(_OWNER_KIND), node.annotations.get(_OWNER_NAME)
+    kind, owner = node.annotations.get(OWNER_KIND), node.annotations.get(OWNER_NAME)
     if owner and kind in ("MachineSet", "MachinePool"):  # a MachineSet is named after its MachineDeployment
         return "", _GENERATED_SUFFIX.sub("", owner) if kind == "MachineSet" else owner
     pools = [(key, node.labels[key]) for key in list_pool_labels(node.labels) if node.labels[key]] if reported else []

@@ -22,7 +22,7 @@ from scheduler.management.explaining import MAX_ROLLOUT_STEPS
 from scheduler.management.offline import Input
 from scheduler.management.offline_command import USAGE_ERROR, OfflineCommand, add_fail_option, ensure_django
 from scheduler.management.operator_files import add_operators_option
-from scheduler.manifests.anonymize import NOTE, anonymise_coverage, anonymise_input
+from scheduler.manifests.anonymize import NOTE, anonymise_cluster
 
 
 class Command(OfflineCommand):
@@ -85,10 +85,7 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
 
 def _anonymise(given: Input) -> Input:
     """Return the input without names: in its objects, its configuration, the record of what it lacks, or a context."""
-    originals = list(given.manifests)
-    manifests, configuration = anonymise_input(originals, given.configuration)
-    coverage = anonymise_coverage(given.settings.get_coverage(), {manifest["kind"] for manifest in originals})
-    settings = given.settings.replace_coverage(coverage)
+    manifests, configuration, settings = anonymise_cluster(list(given.manifests), given.configuration, given.settings)
     return replace(given, manifests=manifests, configuration=configuration, settings=settings, stored=None, context="")
 
 

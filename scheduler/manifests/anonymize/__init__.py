@@ -11,10 +11,10 @@ from scheduler.engine.notices import Coverage, build_omission
 from scheduler.engine.objects import KINDS
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import STORED_KINDS, select_kinds
-from scheduler.engine.settings import Autoscaling
+from scheduler.engine.settings import Settings
 from scheduler.manifests.anonymize.names import Names
+from scheduler.manifests.anonymize.node_groups import EVENTS_DROPPED, anonymise_autoscaling, match_node_groups
 from scheduler.manifests.anonymize.objects import Anonymiser
-from scheduler.manifests.autoscaler_status import FAILED, SOURCE
 from scheduler.manifests.reading import PROGRESS_EVERY, Reader
 from scheduler.manifests.unknown import UnknownFields
 
@@ -35,6 +35,8 @@ def anonymise_objects(reader: Reader) -> Names:
     Object names are also removed from the errors in the reader's report.
     """
     reader.coverage = anonymise_coverage(reader.coverage, {key[0] for key in reader.entries})
+    groups, has_events = match_node_groups(reader)
+    reader.coverage = reader.coverage.add_notices([EVENTS_DROPPED] if has_events else [])
     for key in [key for key in reader.entries if key[0] not in KINDS or key[0] in _DROPPED]:
         reader.leave_out(key, UNREAD)
     names = Names(reader.entries)
@@ -45,26 +47,12 @@ def anonymise_objects(reader: Reader) -> Names:
         manifest = entry.manifest
         names.see(manifest)
         anonymiser.devices.see(manifest)
+    anonymise_autoscaling(reader, groups, names)
     reader.rewrite("Anonymising objects", anonymiser.manifest)
-    reader.autoscaling = anonymise_autoscaling(reader.autoscaling, names)
     reader.unknown = UnknownFields()
     reader.report.faults.withhold(WITHHELD)
     reader.report.notes.append(NOTE)
     return names
-
-
-def anonymise_autoscaling(given: Autoscaling, names: Names) -> Autoscaling:
-    groups = tuple(
-        msgspec.structs.replace(
-            group,
-            name=names.name("value", group.name),
-            source=group.source and SOURCE,
-            failure=group.failure and FAILED,
-        )
-        for group in given.node_groups
-    )
-    unavailable = tuple((names.key(key), names.value(key, value)) for key, value in given.unavailable)
-    return msgspec.structs.replace(given, node_groups=groups, unavailable=unavailable)
 
 
 def anonymise_coverage(coverage: Coverage, kinds: Collection[str]) -> Coverage:
@@ -85,7 +73,13 @@ def anonymise_coverage(coverage: Coverage, kinds: Collection[str]) -> Coverage:
 
 
 def anonymise_input(manifests: list[Manifest], configuration: Manifest) -> tuple[list[Manifest], Manifest]:
-    """Anonymise valid objects and the profile names that they refer to. Raises Refused."""
+    return anonymise_cluster(manifests, configuration, Settings())[:2]
+
+
+def anonymise_cluster(
+    manifests: list[Manifest], configuration: Manifest, settings: Settings
+) -> tuple[list[Manifest], Manifest, Settings]:
+    """Anonymise valid objects, the profile names that they refer to, and the settings. Raises Refused."""
     profiles = configuration.get("profiles") or []
     if _NAMING_ARGUMENTS.search(msgspec.json.encode([one.get("pluginConfig") for one in profiles])):
         raise Refused("cannot anonymise a scheduler configuration whose arguments name labels or extended resources")
@@ -94,9 +88,12 @@ def anonymise_input(manifests: list[Manifest], configuration: Manifest) -> tuple
     reader.check()
     if reader.report.faults:
         raise Refused("cannot anonymise invalid objects")
+    reader.coverage, reader.autoscaling = settings.get_coverage(), settings.get_autoscaling()
     names = anonymise_objects(reader)
+    settings = msgspec.structs.replace(settings, autoscaling=reader.autoscaling).replace_coverage(reader.coverage)
     renamed = [
         one | {"schedulerName": names.name("scheduler", one["schedulerName"])} if one.get("schedulerName") else one
         for one in profiles
     ]
-    return [one.manifest for one in reader.entries.values()], configuration | ({"profiles": renamed} if renamed else {})
+    configuration = configuration | ({"profiles": renamed} if renamed else {})
+    return [entry.manifest for entry in reader.entries.values()], configuration, settings

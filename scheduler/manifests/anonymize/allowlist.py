@@ -12,6 +12,7 @@ from scheduler.engine.controllers.deployments import (
 )
 from scheduler.engine.controllers.pod_views import DELETION_COST, REVISION_HASH
 from scheduler.engine.controllers.sets import POD_INDEX, POD_NAME
+from scheduler.engine.karpenter.labels import OTHER_PROVIDERS, RESTRICTED_DOMAINS
 from scheduler.engine.objects.karpenter import (
     CAPACITY_TYPE_LABEL,
     CAPACITY_TYPES,
@@ -24,6 +25,7 @@ from scheduler.engine.objects.kinds import TABLE
 from scheduler.engine.objects.pods import MIRROR
 from scheduler.engine.objects.storage import CLASS, IS_DEFAULT
 from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL, REVISION_LABEL, SUBSET_LABEL
+from scheduler.engine.state.node_groups import OWNER_KIND, OWNER_NAME, POOL_LABELS
 from scheduler.engine.state.scale_down_rules import DO_NOT_DISRUPT, SAFE_TO_EVICT, SCALE_DOWN_DISABLED
 from scheduler.engine.volumes import claims, zones
 from scheduler.engine.volumes.csi import IN_TREE
@@ -148,11 +150,14 @@ NAMES = {
     "driver": frozenset({NO_PROVISIONER, *(name for one in IN_TREE.values() for name in (one.plugin, one.driver))}),
     "disk": _words("rbd UNSPECIFIED"),
     "value": _words("true false linux windows amd64 arm64"),
+    "ownerkind": _words("MachineSet MachinePool"),
     "instancetypecatalog": frozenset({SUPPLIED_TYPES, "observed"}),
 }
 POD_SECURITY_KEYS = (ENFORCE, ENFORCE_VERSION)
 POD_SECURITY_VALUE = re.compile(r"privileged|baseline|restricted|latest|v1\.[0-9]{1,3}")
+COMPUTE_TYPE = "eks.amazonaws.com/compute-type"
 VALUES = {
+    COMPUTE_TYPE: re.compile("auto|fargate"),
     **dict.fromkeys(POD_SECURITY_KEYS, POD_SECURITY_VALUE),
     CAPACITY_TYPE_LABEL: re.compile("|".join(CAPACITY_TYPES)),
     f"{AWS_DOMAIN}/capacity-reservation-type": re.compile("default|capacity-block"),
@@ -188,20 +193,29 @@ WELL_KNOWN_KEYS = frozenset().union(
     _words("arch os instance-type", "beta.kubernetes.io/"),
     _words("capacity-type initialized registered unregistered disrupted", "karpenter.sh/"),
     AWS_LABELS,
-    (ZONE_ID_LABEL, "node.cloudprovider.kubernetes.io/uninitialized"),
+    (ZONE_ID_LABEL, "node.cloudprovider.kubernetes.io/uninitialized", COMPUTE_TYPE),
+    POOL_LABELS,
+    _words("ToBeDeletedByClusterAutoscaler DeletionCandidateOfClusterAutoscaler"),
 )
 """Label and taint keys that are not anonymised.
 
 They are listed individually, not by domain, because a key such as node-role.kubernetes.io/payroll can be private.
 """
 
-KEY_DOMAINS = frozenset({"karpenter.sh", AWS_DOMAIN})
-"""Other keys in these domains keep the domain, because autoscalers treat such keys differently."""
+KEY_PREFIXES = (
+    *(f"{domain}/" for domain in (*RESTRICTED_DOMAINS, "readiness.k8s.io")),
+    *(f"{role}-taint.cluster-autoscaler.kubernetes.io/" for role in ("startup", "status", "ignore")),
+    *OTHER_PROVIDERS,
+)
+KEY_SUFFIXES = ("not-ready", "uninitialized", "pool")
+"""Other keys keep such a beginning or ending, by which autoscalers know a provider's labels or a start-up taint."""
 
 NUMBER_ANNOTATIONS = frozenset({DESIRED_REPLICAS_ANNOTATION, MAX_REPLICAS_ANNOTATION, REVISION, DELETION_COST})
 NAME_ANNOTATIONS = {
     **dict.fromkeys((MIRROR, claims.BIND_COMPLETED, *IS_DEFAULT), "value"),
     **dict.fromkeys((DO_NOT_DISRUPT, SAFE_TO_EVICT, SCALE_DOWN_DISABLED), "value"),
     claims.SELECTED_NODE: "node",
+    OWNER_KIND: "ownerkind",
+    OWNER_NAME: "machineset",
     CLASS: "storageclass",
 }

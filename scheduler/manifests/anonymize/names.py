@@ -14,6 +14,7 @@ from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.engine.plugins.dynamic_resources.unsupported import CLAIM_QUOTA, DEVICE_QUOTA
 from scheduler.engine.plugins.image_locality import normalized_image_name
 from scheduler.engine.plugins.node_ports import ANY_ADDRESS
+from scheduler.engine.state.node_autoscalers import identify_autoscaler
 from scheduler.engine.volumes import zones
 from scheduler.manifests.anonymize import allowlist as kept
 from scheduler.manifests.anonymize.pseudonyms import Pseudonyms
@@ -80,11 +81,15 @@ class Names:
             return f"{prefix}-{ordinal}"
         return self._of[sort].name(sort, name)
 
+    def assign(self, sort: str, name: str, pseudonym: str) -> None:
+        self._of[sort].names[name] = pseudonym
+
     def key(self, key: str) -> str:
         if key in kept.WELL_KNOWN_KEYS:
             return key
-        domain, slash, _ = key.partition("/")
-        return (domain + slash if slash and domain in kept.KEY_DOMAINS else "") + self.name("key", key)
+        prefix = next(filter(key.startswith, kept.KEY_PREFIXES), "")
+        suffix = next((f"-{end}" for end in kept.KEY_SUFFIXES if key.endswith(end)), "")
+        return prefix + self.name("key", key) + suffix
 
     def value(self, key: str, value: str) -> str:
         """Return the pseudonym for the value of the label or taint `key`. Integers that are compared numerically are
@@ -124,7 +129,8 @@ class Names:
     def image(self, image: str) -> str:
         """Return an image's pseudonym, such that `web` and `web:latest` still refer to the same image."""
         whole = normalized_image_name(image)
-        return image and self._of["image"].image(whole) + (":latest" if whole == image else "")
+        role = f"/{name}" if (name := identify_autoscaler(image)) else ""
+        return image and self._of["image"].image(whole) + role + (":latest" if whole == image else "")
 
     def resource(self, name: str) -> str:
         if name.startswith(IMPLICIT_RESOURCE):
