@@ -1,6 +1,7 @@
 """The node labels that Karpenter and its AWS provider treat specially."""
 
 from scheduler.engine.objects.karpenter import CAPACITY_TYPE_LABEL, POOL_LABEL
+from scheduler.engine.objects.karpenter_labels import AWS_DOMAIN, AWS_LABELS, ZONE_ID_LABEL
 from scheduler.engine.volumes.zones import REGION, RENAMED, ZONE
 
 HOSTNAME = "kubernetes.io/hostname"
@@ -11,7 +12,7 @@ REGISTERED, INITIALIZED = "karpenter.sh/registered", "karpenter.sh/initialized"
 RESERVED = "reserved"
 CAPACITY_TYPES = (RESERVED, "spot", "on-demand")
 """The values of the capacity type label, in the order in which AWS prefers them."""
-RESTRICTED_DOMAINS = ("karpenter.k8s.aws", "karpenter.sh")
+RESTRICTED_DOMAINS = (AWS_DOMAIN, "karpenter.sh")
 
 ALIASES = {
     **RENAMED,
@@ -22,20 +23,11 @@ ALIASES = {
 }
 """The labels that Karpenter reads as another label."""
 
-_AWS_NAMES = """
-    capacity-reservation-id capacity-reservation-interruptible capacity-reservation-type instance-accelerator-count
-    instance-accelerator-manufacturer instance-accelerator-name instance-capability-flex instance-category instance-cpu
-    instance-cpu-manufacturer instance-cpu-sustained-clock-speed-mhz instance-ebs-bandwidth
-    instance-encryption-in-transit-supported instance-family instance-generation instance-gpu-count
-    instance-gpu-manufacturer instance-gpu-memory instance-gpu-name instance-hypervisor instance-local-nvme
-    instance-memory instance-network-bandwidth instance-size instance-tenancy placement-group-id
-    placement-group-partition
-"""
 WELL_KNOWN = frozenset(
     {
         *(POOL_LABEL, CAPACITY_TYPE_LABEL, ZONE, REGION, INSTANCE_TYPE),
-        *("kubernetes.io/arch", "kubernetes.io/os", "node.kubernetes.io/windows-build", "topology.k8s.aws/zone-id"),
-        *(f"karpenter.k8s.aws/{name}" for name in _AWS_NAMES.split()),
+        *("kubernetes.io/arch", "kubernetes.io/os", "node.kubernetes.io/windows-build", ZONE_ID_LABEL),
+        *(AWS_LABELS - {f"{AWS_DOMAIN}/ec2nodeclass", f"{AWS_DOMAIN}/nitro-sandbox"}),
     }
 )
 OTHER_PROVIDERS = ("eks.amazonaws.com/instance-", "karpenter.azure.com/sku-", "karpenter.kwok.sh/instance-")

@@ -18,9 +18,13 @@ INSTANCE_TYPE_LABEL = "node.kubernetes.io/instance-type"
 CAPACITY_TYPES = ("on-demand", "reserved", "spot")
 OLD_API_VERSION = "karpenter.sh/v1beta1"
 CATALOG_KIND = "InstanceTypeCatalog"
-MAX_LABELS = 100
+MAX_INSTANCE_TYPES, MAX_ZONES = 5_000, 100
 SUPPLIED_TYPES = "default"
 """The name of the InstanceTypeCatalog that the user supplied."""
+_Labels = Annotated[
+    dict[str, Annotated[tuple[str, ...], msgspec.Meta(max_length=MAX_ZONES)]], msgspec.Meta(max_length=100)
+]
+Assumptions = Annotated[tuple[Annotated[str, msgspec.Meta(max_length=1000)], ...], msgspec.Meta(max_length=50)]
 
 
 class NodeRequirement(Value, frozen=True):
@@ -169,7 +173,7 @@ class InstanceType(Value, frozen=True):
     """
 
     name: str
-    requirements: dict[str, tuple[str, ...]] = {}
+    requirements: _Labels = {}
     capacity: ResourceList = {}
     overhead: ResourceList = {}
     offerings: tuple[Offering, ...] = ()
@@ -178,14 +182,14 @@ class InstanceType(Value, frozen=True):
 class CatalogSpec(Value, frozen=True):
     """`assumptions` are sentences about what was estimated, because the source of the types lacked it."""
 
-    instance_types: tuple[InstanceType, ...] = ()
-    assumptions: tuple[str, ...] = ()
+    instance_types: Annotated[tuple[InstanceType, ...], msgspec.Meta(max_length=MAX_INSTANCE_TYPES)] = ()
+    assumptions: Assumptions = ()
 
 
 class StoredCatalog(CatalogSpec, frozen=True):
     """A catalogue in half the space: a type has the `common_requirements` for each label that it does not list."""
 
-    common_requirements: Annotated[dict[str, tuple[str, ...]], msgspec.Meta(max_length=MAX_LABELS)] = {}
+    common_requirements: _Labels = {}
 
     @classmethod
     def compress(cls, catalog: CatalogSpec) -> StoredCatalog:

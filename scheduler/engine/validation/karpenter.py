@@ -39,7 +39,6 @@ from scheduler.engine.validation.rules import (
 )
 from scheduler.engine.values import quantity, syntax
 
-MAX_INSTANCE_TYPES = 5_000
 _COMPARISONS = ("Gt", "Lt", "Gte", "Lte")
 _OPERATORS = ("In", "NotIn", "Exists", "DoesNotExist", *_COMPARISONS)
 _POLICIES = ("WhenEmpty", "WhenEmptyOrUnderutilized", "Balanced")
@@ -207,9 +206,8 @@ def validate_catalog(catalog: InstanceTypeCatalog) -> Iterator[Invalid]:
 
 
 def validate_instance_types(types: tuple[InstanceType, ...]) -> Iterator[Invalid]:
-    yield from _check_count("instanceTypes", len(types), MAX_INSTANCE_TYPES)
     names: set[str] = set()
-    for number, instance_type in enumerate(types[:MAX_INSTANCE_TYPES]):
+    for number, instance_type in enumerate(types):
         path = f"instanceTypes[{number}]"
         if instance_type.name in names:
             yield duplicate(f"{path}.name", instance_type.name)

@@ -15,7 +15,10 @@ from scheduler.engine.objects import KubernetesObject, Node
 from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, read_field
 from scheduler.engine.objects.karpenter import (
     CAPACITY_TYPE_LABEL,
+    CAPACITY_TYPES,
+    CATALOG_KIND,
     INSTANCE_TYPE_LABEL,
+    MAX_ZONES,
     POOL_LABEL,
     CatalogSpec,
     InstanceType,
@@ -25,8 +28,8 @@ from scheduler.engine.objects.karpenter import (
 )
 from scheduler.engine.objects.karpenter_labels import AWS_DOMAIN, ZONE_ID_LABEL
 from scheduler.engine.settings import NodeGroupSize
-from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
-from scheduler.engine.validation.karpenter import validate_instance_types
+from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs, build_catalog_manifest
+from scheduler.engine.validation import validate
 from scheduler.engine.values.requests import MEMORY, node_allocatable, scheduler_units
 from scheduler.engine.volumes.zones import REGION, ZONE
 from scheduler.manifests.instance_types.ec2_api import Machine
@@ -65,9 +68,10 @@ def build_catalog(files: TypeFiles, list_objects: ListObjects) -> CatalogSpec:
     if not types:
         zones = list_some(builder.zones)
         raise Invalid(f"no instance type is offered in the cluster's zones ({zones}). Check the region", OPTION)
-    for error in validate_instance_types(types):
+    catalog = CatalogSpec(types, tuple(dict.fromkeys((*files.assumptions, *builder.list_assumptions(types)))))
+    for error in validate(CATALOG_KIND, build_catalog_manifest(catalog)):
         raise Invalid(str(error), OPTION)
-    return CatalogSpec(types, tuple(dict.fromkeys((*files.assumptions, *builder.list_assumptions(types)))))
+    return catalog
 
 
 class _Builder:
@@ -108,6 +112,8 @@ class _Builder:
         zones = zones or {zone: "" for offered in self._files.zones.values() for zone in offered}
         if not zones:
             raise Invalid("no node, NodePool or node class names a zone, so the instance types need offerings", OPTION)
+        if len(zones) > MAX_ZONES:
+            raise Invalid(f"found {len(zones):,} zones, expected at most {MAX_ZONES}", OPTION)
         return dict(sorted(zones.items()))
 
     @cached_property
@@ -139,7 +145,8 @@ class _Builder:
         offerings = given.offerings or tuple(
             Offering(zone, capacity_type)
             for zone in requirements.get(ZONE) or self.zones
-            for capacity_type in requirements.get(CAPACITY_TYPE_LABEL, ("on-demand",))
+            for capacity_type in CAPACITY_TYPES
+            if capacity_type in requirements.get(CAPACITY_TYPE_LABEL, ("on-demand",))
         )
         offered = {
             ZONE: tuple(dict.fromkeys(offering.zone for offering in offerings)),

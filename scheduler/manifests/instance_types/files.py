@@ -9,8 +9,16 @@ import msgspec
 from scheduler.engine.clock import parse_time
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest, read_field
-from scheduler.engine.objects.karpenter import CATALOG_KIND, CatalogSpec, InstanceType, Offering, StoredCatalog
-from scheduler.engine.validation.karpenter import MAX_INSTANCE_TYPES, validate_instance_types
+from scheduler.engine.objects.karpenter import (
+    CATALOG_KIND,
+    MAX_INSTANCE_TYPES,
+    Assumptions,
+    CatalogSpec,
+    InstanceType,
+    Offering,
+    StoredCatalog,
+)
+from scheduler.engine.validation.karpenter import validate_instance_types
 from scheduler.engine.validation.rules import wrong_type
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.instance_types.ec2_api import Location, Machine, Measure, SpotPrice
@@ -128,7 +136,7 @@ class _Collector:
         elif keys := [key for key in self._readers if key in value]:
             if value.get("NextToken"):
                 raise Invalid("is only one page of the output. Repeat the command without --max-items or --no-paginate")
-            self.files.assumptions += _convert(value.get("assumptions", []), list[str], "assumptions")
+            self.files.assumptions += _convert(value.get("assumptions", []), Assumptions, "assumptions")
             for key in keys:
                 self._read_list(key, value[key], key)
         elif key := next((key for field, key in _LIST_KEYS.items() if field in value), ""):
