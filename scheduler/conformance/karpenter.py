@@ -10,18 +10,24 @@ from scheduler.engine.karpenter.results import Options, PlannedClaim
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.karpenter import InstanceType, NodePool
 from scheduler.engine.simulation.batch import load_simulation
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.provisioning import plan_provisioning
 
 _PLACEHOLDER = re.compile(r"(?<=hostname-placeholder-)\d+")
 
 
-def run_karpenter_vector(vector: Manifest) -> Manifest:
+def load_round(vector: Manifest) -> tuple[Simulation, list[NodePool], dict[str, list[InstanceType]], Options]:
     simulation = load_simulation(vector["objects"], None)
     pools = cast(list[NodePool], list(simulation.objects("NodePool")))
     instance_types = msgspec.convert(vector["instanceTypes"], list[InstanceType])
     flags = vector.get("options") or {}
     options = Options(flags.get("preferencePolicy") == "Ignore", flags.get("minValuesPolicy") == "BestEffort")
-    result = plan_provisioning(simulation, pools, {pool.name: instance_types for pool in pools}, options=options)
+    return simulation, pools, {pool.name: instance_types for pool in pools}, options
+
+
+def run_karpenter_vector(vector: Manifest) -> Manifest:
+    simulation, pools, instance_types, options = load_round(vector)
+    result = plan_provisioning(simulation, pools, instance_types, options=options)
     return {
         "synced": result.synced,
         "nodeClaims": [_report_claim(claim) for claim in result.claims],

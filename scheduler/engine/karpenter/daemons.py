@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property, reduce
 from typing import Any, cast
 
+from msgspec import ValidationError
 from msgspec.structs import replace
 
 from scheduler.engine.admission.pod_resources import default_requests
@@ -29,6 +30,7 @@ from scheduler.engine.karpenter.resources import (
 from scheduler.engine.objects import Affinity, KubernetesObject, NodeAffinity, Pod, Taint, Toleration, Workload, decode
 from scheduler.engine.objects.base import get_controller, namespace_of, read_field
 from scheduler.engine.objects.nulls import copy_without_nulls
+from scheduler.engine.objects.pods import is_active
 from scheduler.engine.values.requests import pod_requests
 
 
@@ -41,18 +43,20 @@ def is_owned_by(pod: Pod, kind: str, api_version: str = "apps/v1") -> bool:
 def find_daemon_pods(objects: Mapping[str, Mapping[str, KubernetesObject]]) -> list[Pod]:
     """Return one pod for each DaemonSet, in the order of their names: its newest, or else one made from its template.
 
-    A DaemonSet that the input lacks is known from its pods.
+    A DaemonSet that the input lacks is known from its pods, as long as one of them is active.
     """
     owned: dict[tuple[str, str], list[Pod]] = {}
     for pod in cast(Iterable[Pod], objects.get("Pod", {}).values()):
         if (owner := get_controller(pod)) and owner.kind == "DaemonSet" and owner.api_version in ("apps/v1", ""):
             owned.setdefault((namespace_of(pod), owner.name), []).append(pod)
     pods = {key: min(found, key=_rank_newest) for key, found in owned.items()}
+    known = {key for key, found in owned.items() if any(map(is_active, found))}
     for daemon_set in cast(Iterable[Workload], objects.get("DaemonSet", {}).values()):
         key = namespace_of(daemon_set), daemon_set.name
         if (template := _read_template(daemon_set)) is not None:
+            known.add(key)
             pods[key] = _restore_affinity(pods[key], template) if key in pods else template
-    return [pods[key] for key in sorted(pods)]
+    return [pods[key] for key in sorted(known)]
 
 
 def _rank_newest(pod: Pod) -> tuple[int, str]:
@@ -67,7 +71,7 @@ def _read_template(daemon_set: Workload) -> Pod | None:
         default_requests(spec)
         pod = cast(Pod, decode("Pod", manifest))
         pod_requests(pod)
-    except Invalid:
+    except (Invalid, ValidationError):
         return None
     return pod
 

@@ -37,7 +37,7 @@ class Step(NamedTuple):
 def list_steps(planner: Planner, template: Template, pod: WaitingPod) -> list[Step]:
     """Return the steps from the whole catalogue to the types that suit the pod, or to the first that leaves none.
 
-    Of the pod's tries and volume alternatives, this shows the last one that gets furthest.
+    Of the pod's tries and volume alternatives, this shows the first that succeeds, or else the one that gets furthest.
     """
     attempts = []
     for demand in planner.iterate_demands(pod):
@@ -47,10 +47,10 @@ def list_steps(planner: Planner, template: Template, pod: WaitingPod) -> list[St
                 steps.append(step)
                 if not step.left:
                     break
+            else:
+                return steps
             attempts.append(steps)
-    return max(
-        reversed(attempts), key=lambda steps: (steps[-1].left > 0, steps[-1].left or _STAGES.index(steps[-1].stage))
-    )
+    return max(reversed(attempts), key=lambda steps: _STAGES.index(steps[-1].stage))
 
 
 class _Walk:

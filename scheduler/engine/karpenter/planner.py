@@ -10,6 +10,7 @@ from itertools import pairwise
 from scheduler.engine.cluster.affinity_terms import get_valid_terms
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.karpenter.catalog import TypeSet, get_catalog
+from scheduler.engine.karpenter.census import Census, FindPods
 from scheduler.engine.karpenter.claims import Fit, NoReservation, Obstacle, OpenClaim, OverLimit, Reservations
 from scheduler.engine.karpenter.daemons import Daemons
 from scheduler.engine.karpenter.demand import Demand
@@ -19,7 +20,7 @@ from scheduler.engine.karpenter.machines import Machine
 from scheduler.engine.karpenter.pools import Template
 from scheduler.engine.karpenter.relaxation import list_tries, read_rules
 from scheduler.engine.karpenter.results import Options
-from scheduler.engine.karpenter.topology import FindPods, Topology
+from scheduler.engine.karpenter.topology import Topology
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.karpenter import InstanceType, NodePool
 from scheduler.engine.values.go_sort import sort_slice
@@ -72,8 +73,8 @@ class Planner:
         self.claims: list[OpenClaim] = []
         self.failures: dict[str, Failure] = {}
         self.existing = ExistingNodes(machines, cluster.snapshot, daemons, options.settling)
-        infos = [pod.info for pod in pods]
-        self.topology = Topology(cluster.snapshot, cluster.find_pods, machines, self.templates, infos)
+        census = Census(cluster.snapshot, cluster.find_pods, machines, self.templates, {pod.info.key for pod in pods})
+        self.topology = Topology(census, [pod.info for pod in pods])
         catalogs = {template.catalog for template in self.templates}
         self._reservations = Reservations(catalogs, allows_fallback=options.reserved_fallback)
         taints = (taint for template in self.templates for taint in template.taints)

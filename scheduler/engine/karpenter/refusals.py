@@ -106,10 +106,11 @@ def _find_last_label(catalog: Catalog, requirements: Iterable[Requirement]) -> t
     """Return the requirement that removes the last type, with the values that the types before it had."""
     types = catalog.all
     for requirement in requirements:
-        if types and not (remaining := types & catalog.match([requirement])):
+        remaining = types & catalog.match([requirement])
+        if types and not remaining:
             values = catalog.labels[requirement.key].list_values(types)
             return (Conflict(requirement, require_values(requirement.key, values)),)
-        types = types and remaining
+        types = remaining
     return ()
 
 

@@ -51,7 +51,7 @@ Code: TypeAlias = Literal[
     "static",  # it has `replicas`
     "deleted",
     "not-ready",
-    "no-types",  # no available type meets the pool's own requirements
+    "no-types",  # no type meets the pool's own requirements, which can also cause "offering" and "min-values"
     # No pool takes the pod.
     "opt-out",  # it requires that `karpenter.sh/nodepool` does not exist
     "unsupported",  # it selects nodes in a way that Karpenter refuses, or has ResourceClaims
@@ -132,7 +132,8 @@ class Round:
     `starting`: those of these machines that are not initialized yet.
     `errors` and `ignored`: Karpenter's messages for the pods that failed, and for those that it refused beforehand.
     `pool_events`: the message of each pool's NoCompatibleInstanceTypes Event.
-    `refusals`: for every pod that was not placed, even without a message, one entry for each pool.
+    `refusals`: for every pod that was not placed, even without a message, one entry for each pool. Only a pod whose
+    claim fails `minValues` after the cut to the cheapest types has none for the other usable pools.
     """
 
     synced: bool = True

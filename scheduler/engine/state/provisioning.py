@@ -66,6 +66,8 @@ def narrow_instance_types(
 
     The steps end with the first that leaves none. They treat the pool as ready, and Karpenter as accepting the pod.
     """
+    if (refusal := check_pool(pool)) and refusal.code == "invalid":
+        return [Step("pool", "", refusal.message, 0)]
     cluster = _read_surroundings(state, list_machines(state.cluster.objects))
     usable = sort_pools([pool, *(other for other in pools if other.name != pool.name and not check_pool(other))])
     waiting = WaitingPod(PodInfo(pod), list_alternatives(pod, cluster.snapshot) or ((),))
