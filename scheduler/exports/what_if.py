@@ -1,8 +1,19 @@
 """Turns a what-if result into the tables that the terminal, Markdown, the HTML report and the page all show."""
 
+from collections import defaultdict
 from collections.abc import Iterator
 
-from scheduler.engine.analysis.what_if.result import Allocation, Candidate, Move, Result, SuggestedFix, WorkloadResult
+from scheduler.engine.analysis.what_if.result import (
+    Allocation,
+    Candidate,
+    Domain,
+    Launch,
+    Move,
+    Result,
+    SuggestedFix,
+    WorkloadResult,
+    describe_launches,
+)
 from scheduler.engine.formatting import count, format_amount, join_sentences, list_some
 from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.exports.tables import Table
@@ -31,11 +42,12 @@ def _list_tables(result: Result) -> Iterator[Table]:
     yield Table("Blockers", ("Object", "Node", "Cause"), [[one.title, one.node, one.cause] for one in result.blockers])
     yield Table("Fixes", (), [[_describe_fix(fix)] for fix in result.fixes])
     yield Table("Unknown", (), [[text] for text in result.unknowns[:50]], omitted=len(result.unknowns[50:]))
-    domains = [[one.name, f"{one.nodes:,}", one.verdict, one.summary] for one in result.domains]
+    domains = [[one.name, f"{one.nodes:,}", one.verdict, _describe_domain(one)] for one in result.domains]
     yield Table(
         "Domains", ("Domain", "Nodes", "Verdict", "Outcome"), sorted(domains, key=lambda row: row[2] == "ok"), (1,)
     )
     yield _build_workloads(result.workloads)
+    yield _build_launches(result)
     head = ("Like", "Nodes", "Verdict", "Zones", "Added capacity", "DaemonSet overhead", "Pods unplaced with N nodes")
     yield Table("Node types", head, [_describe_candidate(one) for one in result.candidates], (1,))
     unplaceable = [[one.title, one.cause] for best in result.candidates[:1] for one in best.unplaceable]
@@ -55,6 +67,33 @@ def _list_tables(result: Result) -> Iterator[Table]:
     existing = [[one.title, one.cause] for one in result.existing_problems]
     yield Table("Problems that existed before", ("Workload", "Cause"), existing)
     yield Table("Assumptions", (), [[text] for text in result.assumptions])
+
+
+def _describe_domain(domain: Domain) -> str:
+    return f"{domain.summary} {describe_launches(domain.launches)}." if domain.launches else domain.summary
+
+
+def _build_launches(result: Result) -> Table:
+    """Return the added nodes, with equal ones in one row. Empty columns, such as unknown costs, are left out."""
+    groups = defaultdict(list)
+    for domain, launches in [(domain.name, domain.launches) for domain in result.domains] or [("", result.launches)]:
+        for launch in launches:
+            groups[domain, launch.pool, launch.instance_type, launch.zone, launch.capacity_type].append(launch)
+    head = ["Without", "Pool", "Cheapest candidate", "Zone", "Capacity type", "Nodes", "Pods", "Cost per hour"]
+    rows = [
+        [*key, f"{len(group):,}", f"{sum(launch.pods for launch in group):,}", _format_cost(group)]
+        for key, group in sorted(groups.items())
+    ]
+    shown = [column for column in range(len(head)) if any(row[column] for row in rows)]
+    numbers = tuple(place for place, column in enumerate(shown) if column >= head.index("Nodes"))
+    head[2] = head[2] if rows and all(row[-1] for row in rows) else "Type"
+    rows = [[row[column] for column in shown] for row in rows]
+    return Table("Nodes that the autoscaler adds", tuple(head[column] for column in shown), rows, numbers)
+
+
+def _format_cost(launches: list[Launch]) -> str:
+    prices = [launch.price for launch in launches if launch.price is not None]
+    return f"{sum(prices):.4g}" if len(prices) == len(launches) else ""
 
 
 def _describe_fix(fix: SuggestedFix) -> str:

@@ -23,9 +23,10 @@ from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.plugins import get_enabled_plugins
 from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import Settings, set_version
-from scheduler.engine.simulation.autoscaler_inputs import build_autoscaler_commands, build_catalog_manifest
+from scheduler.engine.simulation.autoscaler_inputs import build_autoscaler_commands
 from scheduler.engine.simulation.batch import START_US, load_admitted
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.instance_types import build_catalog_manifest
 from scheduler.engine.state.objects import list_namespace_contents
 from scheduler.engine.versions import NEWEST_BEHAVIOR
 from scheduler.management.version_option import add_version_option

@@ -11,14 +11,14 @@ TERMINAL_ROWS, MARKDOWN_ROWS, HTML_ROWS = 25, 50, 1_000
 
 
 def format_table(result: Result) -> str:
-    lines = [f"{result.verdict}: {result.summary}", *filter(None, [result.caveat]), "; ".join(list_facts(result))]
+    lines = [result.headline, *filter(None, [result.caveat]), "; ".join(list_facts(result))]
     for table in build_tables(result, TERMINAL_ROWS):
         lines += section(table.title, format_terminal_table(table))
     return "\n".join(map(strip_controls, lines))
 
 
 def format_markdown(result: Result) -> str:
-    lines = [f"# {result.verdict}: {escape_markdown(result.summary)}", ""]
+    lines = [f"# {escape_markdown(result.headline)}", ""]
     lines += [escape_markdown(result.caveat), ""] if result.caveat else []
     lines.append(escape_markdown(f"{result.question} {'; '.join(list_facts(result))}."))
     for table in build_tables(result, MARKDOWN_ROWS):

@@ -21,7 +21,8 @@ from scheduler.engine.objects.field_sets import condense_managed_fields
 from scheduler.engine.objects.karpenter import CATALOG_KIND
 from scheduler.engine.operators.demand import read_demand
 from scheduler.engine.settings import Autoscaling, NodeGroupSize, Settings, set_version
-from scheduler.engine.simulation.autoscaler_inputs import build_catalog_manifest, merge_node_groups
+from scheduler.engine.simulation.autoscaler_inputs import merge_node_groups
+from scheduler.engine.state.instance_types import build_catalog_manifest
 from scheduler.engine.versions import find_newest_version
 from scheduler.manifests import bundles, events, kinds
 from scheduler.manifests.admission_objects import reduce_admission_object

@@ -12,11 +12,11 @@ from scheduler.engine.simulation.autoscaler_inputs import (
     AutoscalerInputs,
     build_autoscaler_commands,
     format_node_group,
-    get_supplied_catalog,
     parse_node_groups,
     validate_autoscaling,
 )
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.instance_types import get_supplied_catalog
 from scheduler.manifests.instance_types.catalog import build_catalog
 from scheduler.manifests.instance_types.files import TypeFiles
 from scheduler.models.mirror import Mirror

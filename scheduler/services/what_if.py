@@ -229,9 +229,10 @@ def open_branch(job: WhatIfJob, target: str = "", actor: str = "") -> Cluster:
     if job.drops_values:
         _check_placeholders(job, steps)
     title = f"{job.title} ({target})" if target else job.title
+    inputs = msgspec.convert(job.question, Question).autoscaler_inputs
     branch = cluster_branch(job.cluster_id, job.seq, actor=actor)
     try:
-        write(branch.pk, lambda state: start_branch(state, steps, "what-if"), actor=actor)
+        write(branch.pk, lambda state: start_branch(state, steps, "what-if", inputs), actor=actor)
     except Exception:
         cluster_delete(branch.pk)
         raise

@@ -8,7 +8,8 @@ from django.core.files.uploadedfile import SimpleUploadedFile
 from scheduler import services, store
 from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.settings import Autoscaling, NodeGroupSize
-from scheduler.engine.simulation.autoscaler_inputs import build_autoscaler_commands, get_supplied_catalog
+from scheduler.engine.simulation.autoscaler_inputs import build_autoscaler_commands
+from scheduler.engine.state.instance_types import get_supplied_catalog
 from scheduler.management.offline_command import OfflineCommand
 from scheduler.models import Cluster, Job
 from scheduler.models.mirror import Mirror

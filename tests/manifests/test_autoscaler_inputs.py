@@ -8,7 +8,8 @@ import yaml
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import decode
 from scheduler.engine.settings import NodeGroupSize
-from scheduler.engine.simulation.autoscaler_inputs import build_catalog_manifest, parse_node_groups
+from scheduler.engine.simulation.autoscaler_inputs import parse_node_groups
+from scheduler.engine.state.instance_types import build_catalog_manifest
 from scheduler.engine.values.requests import scheduler_units
 from scheduler.manifests.autoscaler_status import SOURCE
 from scheduler.manifests.events import normalize_event

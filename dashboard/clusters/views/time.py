@@ -24,7 +24,7 @@ from dashboard.common.views import asked_seq, cluster_or_404, show
 from scheduler import execution, services, store
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.settings import PRESETS
-from scheduler.engine.simulation.autoscaler_inputs import get_supplied_catalog
+from scheduler.engine.state.instance_types import get_supplied_catalog
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.manifests.scenario import ACTIONS, ScenarioError, read_scenario
 from scheduler.models import Cluster

@@ -27,7 +27,7 @@ from scheduler.engine.objects import (
     get_kind,
     key_of,
 )
-from scheduler.engine.objects.base import Manifest, get_key, namespace_of, read_field
+from scheduler.engine.objects.base import Manifest, get_controller, get_key, namespace_of, read_field
 from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.objects import add, create_resource_claims
 from scheduler.engine.state.pod_security import check_pod_security
@@ -246,3 +246,12 @@ def record_event(state: SimulationState, about: ObjectKey, kind: str, reason: st
     """Record a Kubernetes event about an object, truncating a long message. `kind` is "Normal" or "Warning"."""
     text = message if len(message) <= MESSAGE_LENGTH else f"{message[: MESSAGE_LENGTH - 1]}…"
     state.emit(EventRecorded(*about, kind, reason, text))
+
+
+def record_pod_events(state: SimulationState, kind: str, reason: str, messages: Iterable[tuple[Pod, str]]) -> None:
+    """Record each message on the first pod of each controller, so that replicas do not flood the log."""
+    seen = set()
+    for pod, message in messages:
+        if (subject := (pod.namespace, get_controller(pod) or pod.name, message)) not in seen:
+            seen.add(subject)
+            record_event(state, get_key("Pod", pod), kind, reason, message)

@@ -10,6 +10,8 @@ from scheduler.engine.controllers.cluster_autoscaler.controller import run_scale
 from scheduler.engine.controllers.creation import ReconcileFailed, record_event
 from scheduler.engine.controllers.daemons import reconcile_daemon_set
 from scheduler.engine.controllers.deployments import reconcile_deployment
+from scheduler.engine.controllers.karpenter.claims import advance_claim
+from scheduler.engine.controllers.karpenter.provisioner import provision_nodes
 from scheduler.engine.controllers.node_starts import finish_start
 from scheduler.engine.controllers.sets import (
     reconcile_clone_set,
@@ -26,7 +28,7 @@ from scheduler.engine.state.disruption import list_budgets, sync_budgets
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.work import AUTOSCALER, CLUSTER_AUTOSCALER
+from scheduler.engine.state.work import AUTOSCALER, CLUSTER_AUTOSCALER, KARPENTER, KARPENTER_DISRUPTION
 
 FIRST_RETRY_US, LONGEST_RETRY_US = 5_000, 1_000_000_000
 """The retry backoff of controllers: 5 ms, doubled after each failure, up to 1,000 s."""
@@ -42,8 +44,15 @@ _CONTROLLERS: dict[str, Callable[[SimulationState, ObjectKey, Any], int]] = {
     "DaemonSet": reconcile_daemon_set,
     "Job": reconcile_job,
 }
-_LAUNCHERS: dict[str, Callable[[SimulationState, ObjectKey, Any], int]] = {"Node": finish_start}
-_AUTOSCALERS: dict[ObjectKey, Callable[[SimulationState], int]] = {CLUSTER_AUTOSCALER: run_scale_up}
+_LAUNCHERS: dict[str, Callable[[SimulationState, ObjectKey, Any], int]] = {
+    "Node": finish_start,
+    "NodeClaim": advance_claim,
+}
+_AUTOSCALERS: dict[ObjectKey, Callable[[SimulationState], int]] = {
+    KARPENTER: provision_nodes,
+    KARPENTER_DISRUPTION: provision_nodes,
+    CLUSTER_AUTOSCALER: run_scale_up,
+}
 
 
 def run_due(state: SimulationState) -> None:
@@ -92,7 +101,7 @@ def reconcile(state: SimulationState, key: ObjectKey) -> None:
 
 def _run_controller(state: SimulationState, key: ObjectKey) -> int:
     if key[0] == AUTOSCALER:
-        return _AUTOSCALERS[key](state) if key in _AUTOSCALERS else 0
+        return _AUTOSCALERS[key](state)
     return (_CONTROLLERS.get(key[0]) or _LAUNCHERS[key[0]])(state, key, state.cluster.get(*key))
 
 

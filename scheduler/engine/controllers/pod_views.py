@@ -13,12 +13,11 @@ from scheduler.engine.queue.entry import UNSCHEDULABLE
 from scheduler.engine.state.objects import owners_of
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.values.integers import parse_whole_number
 from scheduler.engine.workloads.daemon_template import get_target_node
+from scheduler.engine.workloads.deletion_order import get_deletion_cost
 from scheduler.engine.workloads.owned import OwnedPod, OwnedPods
 
 REVISION_HASH = "controller-revision-hash"
-DELETION_COST = "controller.kubernetes.io/pod-deletion-cost"
 
 
 def owned_pods(
@@ -44,7 +43,6 @@ def owned_pod(state: SimulationState, pod: Pod, label: str, *, is_daemon: bool =
     status = pod.status
     ready = next((one for one in (status and status.conditions) or () if one.type == "Ready"), None)
     since = ready.last_transition_time if ready is not None else None
-    cost = pod.annotations.get(DELETION_COST, "0")
     return OwnedPod(
         name=pod.name,
         phase=(status and status.phase) or "Pending",
@@ -56,7 +54,7 @@ def owned_pod(state: SimulationState, pod: Pod, label: str, *, is_daemon: bool =
         revision=pod.labels.get(label, ""),
         reserved=pod.labels.get(RESERVED_LABEL, ""),
         deleting=pod.is_terminating,
-        deletion_cost=_parse_deletion_cost(cost),
+        deletion_cost=get_deletion_cost(pod),
         meant_for=(pod.node_name or get_target_node(msgspec.to_builtins(pod.spec))) if is_daemon else "",
     )
 
@@ -67,11 +65,6 @@ def _is_unschedulable(state: SimulationState, pod: Pod) -> bool:
         return False
     queued = state.queue.get(pod.key)
     return pod.key in state.messages or (queued is not None and queued.place == UNSCHEDULABLE)
-
-
-def _parse_deletion_cost(text: str) -> int:
-    """Parse a pod-deletion-cost annotation as a signed integer of up to 10 digits, returning 0 if it is invalid."""
-    return parse_whole_number(text, 10, signed=True) or 0
 
 
 @lru_cache(maxsize=4096)  # many pods share timestamps, and each reconcile parses them again

@@ -30,12 +30,18 @@ WELL_KNOWN = frozenset(
         *(AWS_LABELS - {f"{AWS_DOMAIN}/ec2nodeclass", f"{AWS_DOMAIN}/nitro-sandbox"}),
     }
 )
+_PLACES = (ZONE, ZONE_ID_LABEL, f"{AWS_DOMAIN}/capacity-reservation-", f"{AWS_DOMAIN}/placement-group-")
 OTHER_PROVIDERS = ("eks.amazonaws.com/instance-", "karpenter.azure.com/sku-", "karpenter.kwok.sh/instance-")
 
 
 def is_well_known(key: str) -> bool:
     """Return whether the cloud provider sets this label, so that a pod may select it although its pool does not."""
     return key in WELL_KNOWN or key.startswith(OTHER_PROVIDERS)
+
+
+def is_machine_label(key: str) -> bool:
+    """Return whether this label describes an instance type, whatever its pool, zone and capacity type."""
+    return is_well_known(key) and key not in (POOL_LABEL, CAPACITY_TYPE_LABEL) and not key.startswith(_PLACES)
 
 
 def is_restricted(key: str) -> bool:

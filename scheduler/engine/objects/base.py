@@ -101,6 +101,11 @@ def read_field(value: Any, schema: type[T], default: T) -> T:
         return default
 
 
+def to_json_data(value: object) -> Any:
+    """Convert a typed value to what a replay of the log would give: lists in place of tuples."""
+    return msgspec.json.decode(msgspec.json.encode(value))
+
+
 def get_controller(value: KubernetesObject) -> OwnerReference | None:
     """Return an object's owner reference that has `controller: true`, or None."""
     for reference in value.metadata.owner_references or ():

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Hashable, Sequence
 from functools import cached_property
 from typing import Annotated, Any
 
@@ -86,12 +87,10 @@ class NodePoolSpec(Value, frozen=True):
 
 
 class NodePoolStatus(Value, frozen=True):
-    conditions: tuple[NodeCondition, ...] = ()
     resources: ResourceList = {}
 
 
 class NodeClaimStatus(Value, frozen=True):
-    conditions: tuple[NodeCondition, ...] = ()
     provider_id: str = msgspec.field(default="", name="providerID")
     node_name: str = ""
     capacity: ResourceList = {}
@@ -101,6 +100,13 @@ class NodeClaimStatus(Value, frozen=True):
 
 class LazyObject(Opaque, frozen=True, gc=True, dict=True):
     """An object whose spec and status are typed on first use, because a stored log may hold anything there."""
+
+    @cached_property
+    def conditions(self) -> tuple[NodeCondition, ...]:
+        return read_field(read_field(self.status, Manifest, {}).get("conditions"), tuple[NodeCondition, ...], ())
+
+    def get_condition(self, name: str) -> NodeCondition | None:
+        return next((found for found in self.conditions if found.type == name), None)
 
 
 def _upgrade_spec(spec: Manifest) -> Manifest:
@@ -133,9 +139,6 @@ class NodePool(LazyObject, frozen=True):
     def parsed_status(self) -> NodePoolStatus:
         return read_field(self.status, NodePoolStatus, NodePoolStatus())
 
-    def get_condition(self, name: str) -> NodeCondition | None:
-        return next((found for found in self.parsed_status.conditions if found.type == name), None)
-
 
 class NodeClaim(LazyObject, frozen=True):
     @cached_property
@@ -145,9 +148,6 @@ class NodeClaim(LazyObject, frozen=True):
     @cached_property
     def parsed_status(self) -> NodeClaimStatus:
         return read_field(self.status, NodeClaimStatus, NodeClaimStatus())
-
-    def get_condition(self, name: str) -> NodeCondition | None:
-        return next((found for found in self.parsed_status.conditions if found.type == name), None)
 
 
 class NodeClass(LazyObject, frozen=True):
@@ -215,3 +215,8 @@ class InstanceTypeCatalog(LazyObject, frozen=True):
     @cached_property
     def parsed(self) -> CatalogSpec:
         return read_field(self.spec, StoredCatalog, StoredCatalog()).expand()
+
+    @cached_property
+    def variants(self) -> dict[Hashable, Sequence[InstanceType]]:
+        """A cache for the types with some of their offerings removed."""
+        return {}

@@ -8,16 +8,12 @@ import msgspec
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AddObject, ChangeProfile, Command, UpdateObject
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.karpenter import (
     CATALOG_KIND,
-    SUPPLIED_TYPES,
     CatalogSpec,
-    InstanceTypeCatalog,
-    StoredCatalog,
 )
-from scheduler.engine.objects.kinds import get_kind
 from scheduler.engine.settings import Autoscaling, NodeGroupSize, Settings
+from scheduler.engine.state.instance_types import build_catalog_manifest, get_supplied_catalog
 from scheduler.engine.state.state import SimulationState
 
 MAX_NODE_GROUPS, MAX_GROUP_SIZE = 1_000, 100_000
@@ -48,17 +44,6 @@ def build_autoscaler_commands(state: SimulationState, inputs: AutoscalerInputs) 
             (UpdateObject if old else AddObject)(CATALOG_KIND, build_catalog_manifest(inputs.instance_types))
         )
     return commands
-
-
-def get_supplied_catalog(state: SimulationState) -> CatalogSpec | None:
-    found = state.cluster.get(CATALOG_KIND, "", SUPPLIED_TYPES)
-    return found.parsed if isinstance(found, InstanceTypeCatalog) else None
-
-
-def build_catalog_manifest(catalog: CatalogSpec) -> Manifest:
-    identity = {"apiVersion": get_kind(CATALOG_KIND).api_version, "kind": CATALOG_KIND}
-    spec = msgspec.json.decode(msgspec.json.encode(StoredCatalog.compress(catalog)))  # with lists, as after a replay
-    return identity | {"metadata": {"name": SUPPLIED_TYPES}, "spec": spec}
 
 
 def parse_node_groups(texts: Iterable[str]) -> tuple[NodeGroupSize, ...]:

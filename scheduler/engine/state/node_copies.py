@@ -19,6 +19,7 @@ from scheduler.engine.workloads.daemon_template import pod_template
 
 LAUNCHED_BY, STARTING = "podium.dev/launched-by", "podium.dev/starting"
 """The annotations of a node that a simulated autoscaler has added, and of one that does not take pods yet."""
+EMPTY_SINCE = "podium.dev/empty-since"
 _MAX_NAME, _MAX_LABEL = 253, 63
 _MACHINE_SPEC = ("providerID", "podCIDR", "podCIDRs", "externalID", "unschedulable", "taints")
 _MACHINE_STATUS = ("addresses", "volumesAttached", "volumesInUse", "images", "conditions")
@@ -54,7 +55,7 @@ def copy_node_manifest(manifest: Manifest, name: str) -> Manifest:
     own_names = {old["name"], labels.get(HOSTNAME)}
     renamed = [key for key in labels if labels[key] in own_names and key.endswith(HOST_LABEL_NAMES)]
     metadata = {"name": name, "labels": labels | dict.fromkeys(renamed, _shorten(name, _MAX_LABEL))}
-    if annotations := _omit(old.get("annotations") or {}, (LAUNCHED_BY, STARTING)):
+    if annotations := _omit(old.get("annotations") or {}, (LAUNCHED_BY, STARTING, EMPTY_SINCE)):
         metadata["annotations"] = annotations
     taints = [taint for taint in spec.get("taints") or () if not is_surely_temporary(msgspec.convert(taint, Taint))]
     return {

@@ -15,18 +15,18 @@ from scheduler.engine.karpenter.pools import check_pool, measure_limits, sort_po
 from scheduler.engine.karpenter.results import Limit, Options, Round
 from scheduler.engine.karpenter.round import run_round
 from scheduler.engine.karpenter.volumes import list_alternatives
-from scheduler.engine.objects import Pod, PodCondition, Taint
+from scheduler.engine.objects import Pod, PodCondition
+from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.karpenter import InstanceType, NodePool
 from scheduler.engine.objects.pods import is_active, is_static
 from scheduler.engine.queue.entry import BACKOFF, UNSCHEDULABLE
 from scheduler.engine.state.disruption import PodIndex
 from scheduler.engine.state.evictions import EvictionApi
+from scheduler.engine.state.node_autoscalers import list_own_containers
+from scheduler.engine.state.pool_disruption import find_binding_budgets
 from scheduler.engine.state.scale_down_rules import forbids_disruption
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.values.taints import NO_SCHEDULE, is_tolerated
-
-_DISRUPTED_TAINT = Taint("karpenter.sh/disrupted", effect=NO_SCHEDULE)
-_DEFAULTS = Options()
+from scheduler.engine.state.work import KARPENTER
 
 
 def plan_provisioning(
@@ -36,7 +36,7 @@ def plan_provisioning(
     *,
     pods: Sequence[Pod] | None = None,
     leaving: Collection[str] = (),
-    options: Options = _DEFAULTS,
+    options: Options | None = None,
 ) -> Round:
     """Run one provisioning round for `pods`, or else for those of `list_waiting_pods`.
 
@@ -50,7 +50,9 @@ def plan_provisioning(
     if not waiting:
         return Round()
     cluster = _read_surroundings(state, machines, frozenset(leaving))
-    return run_round(cluster, pools, instance_types, {pod.key: pod for pod in waiting}.values(), options)
+    return run_round(
+        cluster, pools, instance_types, {pod.key: pod for pod in waiting}.values(), options or read_options(state)
+    )
 
 
 def narrow_instance_types(
@@ -60,7 +62,7 @@ def narrow_instance_types(
     pod: Pod,
     pool: NodePool,
     *,
-    options: Options = _DEFAULTS,
+    options: Options | None = None,
 ) -> list[Step]:
     """Return how many of a pool's types are left after each condition, if the pod were the only one waiting.
 
@@ -71,8 +73,19 @@ def narrow_instance_types(
     cluster = _read_surroundings(state, list_machines(state.cluster.objects))
     usable = sort_pools([pool, *(other for other in pools if other.name != pool.name and not check_pool(other))])
     waiting = WaitingPod(PodInfo(pod), list_alternatives(pod, cluster.snapshot) or ((),))
-    planner = Planner(cluster, usable, instance_types, [waiting], options)
+    planner = Planner(cluster, usable, instance_types, [waiting], options or read_options(state))
     return list_steps(planner, next(found for found in planner.templates if found.name == pool.name), waiting)
+
+
+def read_options(state: SimulationState) -> Options:
+    """Return the flags in Karpenter's Deployment, from its arguments or its environment, or else the defaults."""
+    words = []
+    for _, container in list_own_containers(state, KARPENTER):
+        words += read_field(container.get("args"), list[str], [])
+        variables = read_field(container.get("env"), list[Manifest], [])
+        words += [f"{variable.get('name')}={variable.get('value')}" for variable in variables]
+    text = "=".join(words).lower().replace("_", "-")
+    return Options("preference-policy=ignore" in text, "min-values-policy=besteffort" in text)
 
 
 def measure_pool_usage(state: SimulationState, pool: NodePool) -> list[Limit]:
@@ -152,12 +165,7 @@ def _list_evicted_pods(state: SimulationState, nodes: Collection[str]) -> list[P
 def _is_held(pod: Pod, api: EvictionApi, now_us: int) -> bool:
     if forbids_disruption(pod, now_us):
         return True
-    budgets = [budget.spec for budget in api.find_budgets(pod).values()]
-    if not budgets or is_tolerated(_DISRUPTED_TAINT, pod.spec.tolerations or ()):
-        return False
-    if len(budgets) > 1:
-        return True
-    is_unready = any(found.type == "Ready" and found.status == "False" for found in _list_conditions(pod))
-    if is_unready and budgets[0].unhealthy_pod_eviction_policy == "AlwaysAllow":
-        return False
-    return budgets[0].max_unavailable in (0, "0%") or budgets[0].min_available == "100%"
+    budgets = [budget.spec for budget in find_binding_budgets(pod, api).values()]
+    return len(budgets) > 1 or any(
+        spec.max_unavailable in (0, "0%") or spec.min_available == "100%" for spec in budgets
+    )

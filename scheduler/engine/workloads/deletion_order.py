@@ -11,12 +11,20 @@ from collections.abc import Iterable
 from functools import partial
 from heapq import nsmallest
 
+from scheduler.engine.objects import Pod
+from scheduler.engine.values.integers import parse_whole_number
 from scheduler.engine.workloads.owned import OwnedPod
 
+DELETION_COST = "controller.kubernetes.io/pod-deletion-cost"
 HEAP_THRESHOLD = 8
 """If fewer than 1 in this many pods are needed, they are selected with a heap, which is faster than sorting."""
 
 _PHASES = {"Pending": 0, "Unknown": 1, "Running": 2}
+
+
+def get_deletion_cost(pod: Pod) -> int:
+    """Return the pod-deletion-cost annotation as a signed integer of up to 10 digits, or 0 if it is invalid."""
+    return parse_whole_number(pod.annotations.get(DELETION_COST, "0"), 10, signed=True) or 0
 
 
 def in_deletion_order(pods: Iterable[OwnedPod], now_us: int, first: int | None = None) -> list[OwnedPod]:

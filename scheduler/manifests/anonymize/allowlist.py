@@ -10,7 +10,7 @@ from scheduler.engine.controllers.deployments import (
     MAX_REPLICAS_ANNOTATION,
     REVISION,
 )
-from scheduler.engine.controllers.pod_views import DELETION_COST, REVISION_HASH
+from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.controllers.sets import POD_INDEX, POD_NAME
 from scheduler.engine.karpenter.labels import OTHER_PROVIDERS, RESTRICTED_DOMAINS
 from scheduler.engine.objects.karpenter import (
@@ -30,6 +30,7 @@ from scheduler.engine.state.scale_down_rules import DO_NOT_DISRUPT, SAFE_TO_EVIC
 from scheduler.engine.volumes import claims, zones
 from scheduler.engine.volumes.csi import IN_TREE
 from scheduler.engine.volumes.provisioning import NO_PROVISIONER
+from scheduler.engine.workloads.deletion_order import DELETION_COST
 from scheduler.manifests.warnings import CREATED_BY_ITSELF, HOSTNAME
 
 

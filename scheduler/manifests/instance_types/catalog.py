@@ -28,7 +28,8 @@ from scheduler.engine.objects.karpenter import (
 )
 from scheduler.engine.objects.karpenter_labels import AWS_DOMAIN, ZONE_ID_LABEL
 from scheduler.engine.settings import NodeGroupSize
-from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs, build_catalog_manifest
+from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
+from scheduler.engine.state.instance_types import build_catalog_manifest
 from scheduler.engine.validation import validate
 from scheduler.engine.values.requests import MEMORY, node_allocatable, scheduler_units
 from scheduler.engine.volumes.zones import REGION, ZONE

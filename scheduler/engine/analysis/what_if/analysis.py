@@ -18,6 +18,7 @@ from scheduler.engine.analysis.what_if.result import (
     VERDICTS,
     Result,
     WorkloadResult,
+    describe_launches,
     merge_by_owner,
 )
 from scheduler.engine.analysis.what_if.run import Progress
@@ -119,8 +120,10 @@ class Analysis:
         if seed and (self._get_baseline(0).is_large or not self._get_baseline(0).run.bound):
             seed = 0
         if seed not in self._baselines:
-            steps = self.question.max_steps
-            self._baselines[seed] = Baseline(self.simulation, seed=seed, max_steps=steps, progress=self.progress)
+            steps, inputs = self.question.max_steps, self.question.autoscaler_inputs
+            self._baselines[seed] = Baseline(
+                self.simulation, seed=seed, max_steps=steps, progress=self.progress, inputs=inputs
+            )
         self._baselines[seed].progress = self.progress
         return self._baselines[seed]
 
@@ -140,6 +143,9 @@ class Analysis:
                 "unknown",
                 f"Part of the input is not simulated. Without it: {result.summary}",
             )
+        result.condition = (
+            describe_launches(result.launches, at_most=bool(result.domains)) if result.verdict == "ok" else ""
+        )
         result.existing_problems = list_existing_problems(baseline)
         version = self.simulation.settings.describe_version()
         unchecked = (str(notice) for notice in notices if not notice.is_omission)
@@ -149,7 +155,9 @@ class Analysis:
 
 def _merge_seeds(runs: Sequence[tuple[Task, Result]]) -> tuple[Task, Result]:
     """Merge one target's results over all seeds. The worst wins, because the real scheduler may break ties that way."""
-    task, result = min(runs, key=lambda run: (VERDICTS.index(run[1].verdict), run[1].budgets_hold))
+    task, result = min(
+        runs, key=lambda run: (VERDICTS.index(run[1].verdict), run[1].budgets_hold, -len(run[1].launches))
+    )
     result = msgspec.structs.replace(result, assumptions=list(result.assumptions))
     result.seeds = result.seeds or [one.verdict for _, one in runs]
     if len(verdicts := Counter(result.seeds)) > 1:

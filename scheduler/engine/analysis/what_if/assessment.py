@@ -11,6 +11,7 @@ from scheduler.engine.analysis.operators import describe_replacements
 from scheduler.engine.analysis.what_if import unknowns
 from scheduler.engine.analysis.what_if.admission.pods import list_unchecked, review_new_pods
 from scheduler.engine.analysis.what_if.allocation import compare_allocation
+from scheduler.engine.analysis.what_if.autoscalers import explain_no_node, review_autoscalers
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.result import (
     Finding,
@@ -34,7 +35,7 @@ from scheduler.engine.analysis.workloads import (
     find_top_owner,
     summarize_workload,
 )
-from scheduler.engine.formatting import capitalize, count, list_some
+from scheduler.engine.formatting import capitalize, count, join_sentences, list_some
 from scheduler.engine.objects import Node, ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
@@ -125,6 +126,10 @@ class Assessment:
             moves += self._match_replacements(after, disrupted.get(key, []))
         self.unknowns += unknowns.doubt_storage_capacity(run)
         self.assumptions += describe_replacements(run.disrupted.values())
+        scaling = review_autoscalers(self.baseline, run)
+        self.unknowns += scaling.unknowns
+        self.assumptions += scaling.assumptions
+        self.not_checked += scaling.not_checked
         if run.is_exhausted:
             unfinished = f"The run did not end within {count(run.max_steps, 'step')} (--max-steps)."
             self.unknowns.insert(0, run.stop_reason or unfinished)
@@ -139,6 +144,9 @@ class Assessment:
             moves=[one for one in moves if not one.by],
             preempted=[one for one in moves if one.by],
             allocation=compare_allocation(run.before, state, self.group_by, {*self.lost, *self.cordoned}),
+            launches=scaling.launches,
+            nodes_added=len(scaling.launches),
+            nodes_removed=scaling.removed,
         )
         repeat = self._may_depend_on_ties(result, placed)
         del snapshot
@@ -292,7 +300,9 @@ class Assessment:
         pod = _choose_pending(state, after)
         if self._doubted > MAX_DOUBTED and has_matching_profile(state, pod):
             return ""
-        return unknowns.doubt_pending_pod(self.baseline, state, pod)
+        refusal, doubt = explain_no_node(state, pod)
+        result.cause = join_sentences(result.cause, refusal)
+        return unknowns.doubt_pending_pod(self.baseline, state, pod) or doubt
 
     def _doubt_ignored(self, key: ObjectKey) -> str:
         if key not in self.run.after.ignored_workloads:

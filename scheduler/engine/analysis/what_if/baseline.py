@@ -5,8 +5,10 @@ from functools import cached_property
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
+from scheduler.engine.analysis.autoscaling.detection import detect_autoscalers
 from scheduler.engine.analysis.diagnosis.reported import ReportIndex
 from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.analysis.what_if.run import Progress, Run
@@ -29,17 +31,20 @@ from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import ObjectKey, Pod, Workload, get_kind
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_active
+from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs, build_autoscaler_commands
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import disruption
 from scheduler.engine.state.listing import is_listed
 from scheduler.engine.state.owners import MANAGED, controller_of, is_orphan
 from scheduler.engine.state.policies import Policies
+from scheduler.engine.state.work import KARPENTER_DISRUPTION
 
 LARGE_PODS = 2_000
 """Above this, work is batched: cycles take no virtual time, and nodes are drained or evicted in groups."""
 BASE_STEPS, STEPS_PER_POD = 50_000, 20
 RESTORED = "podium.dev/restored"
 """Marks a PriorityClass that the input lacks, and that was rebuilt from its pods."""
+NO_AUTOSCALER = AutoscalerInputs(no_autoscaler=True)
 _LIMITING_KINDS = ("PodDisruptionBudget", "ResourceQuota", "LimitRange", "CSINode")
 
 
@@ -49,6 +54,7 @@ class Baseline:
     `state` is the settled fork and must not be changed; `source` is the caller's unchanged simulation. `unknowns` apply
     to every result, `doubts` if a workload needs new pods, and `budget_doubts` if a disruption budget is checked.
     `sidecars` holds, by namespace, the injection annotation for the containers that a webhook has added to pods there.
+    `autoscalers` are those that the input shows; they run if `is_autoscaled`.
     """
 
     def __init__(
@@ -59,6 +65,7 @@ class Baseline:
         max_steps: int = 0,
         progress: Progress | None = None,
         keep_events: bool = False,
+        inputs: AutoscalerInputs = NO_AUTOSCALER,
     ) -> None:
         self.source, self.progress = source, progress
         self.max_steps = max_steps or BASE_STEPS + STEPS_PER_POD * len(source.pods)
@@ -75,7 +82,11 @@ class Baseline:
             source, max_steps=self.max_steps, seed=seed, progress=progress, stage=stage, keep_events=keep_events
         )
         self.state = run.after
-        self._prepare()
+        self.state.paused_autoscalers = frozenset({KARPENTER_DISRUPTION})  # a question may name an empty node
+        run.apply(build_autoscaler_commands(self.state, replace(inputs, no_autoscaler=False)))
+        self.autoscalers = detect_autoscalers(self.state)
+        self.is_autoscaled = bool(self.autoscalers) and not inputs.no_autoscaler
+        self._prepare(inputs)
         run.check_demand(summarize_workloads(self.state).values())
         run.settle()
         self.replicas = count_all_replicas(self.state)
@@ -113,10 +124,10 @@ class Baseline:
         self._has_counts, snapshot = True, self.state.cluster.snapshot()
         for one in self.replicas.values():
             if len(one.pods) > 1 and not one.is_node_bound:
-                pod = Pod(one.pods[0].metadata, msgspec.structs.replace(one.pods[0].spec, node_name=None))
+                pod = Pod(one.pods[0].metadata, replace(one.pods[0].spec, node_name=None))
                 self.state.new_cycle(pod, snapshot=snapshot).run_filters().pre_score()
 
-    def _prepare(self) -> None:
+    def _prepare(self, inputs: AutoscalerInputs) -> None:
         state, run = self.state, self.run
         if len(state.agenda):
             run.apply([CancelScenario()])
@@ -133,10 +144,13 @@ class Baseline:
         state.ignored_workloads = frozenset(self._find_uncontrollable(samples))
         if not state.settings.controllers and not state.unseen_quota_usage:
             Policies(state).keep_reported_usage()
-        settings = msgspec.to_builtins(self.source.settings) | {"controllers": True}
+        settings = state.settings
+        if self.autoscalers or inputs.no_autoscaler:
+            settings = settings.change_autoscaling(mode="detected" if self.is_autoscaled else "off")
+        settings = replace(settings, controllers=True)
         if len(state.pods) + sum(_get_replicas(one) for one in state.objects("Deployment")) / 2 > LARGE_PODS:
-            settings["cycle_us"] = 0
-        run.change("configure", body={"configuration": state.configuration, "settings": settings})
+            settings = replace(settings, cycle_us=0)
+        run.configure(settings)
 
     def _restore_priority_classes(self) -> None:
         """Create the PriorityClasses that pods use, unless the input shows that they have been deleted."""
@@ -213,7 +227,12 @@ class Baseline:
         reports = ReportIndex(source)
         for key in run.bound:
             pod = source.pod(key)
-            if pod and not pod.nominated_node_name and reports.find_scheduling_failure(pod):
+            if (
+                pod
+                and not pod.nominated_node_name
+                and source.cluster.get("Node", "", run.bound[key])
+                and reports.find_scheduling_failure(pod)
+            ):
                 top = find_pod_controller(state, pod)
                 self.disputed.add(top)
                 self.doubts[top] = f"The cluster reports {key} as unschedulable, but Podium finds a node for it."

@@ -4,20 +4,23 @@ from collections.abc import Sequence
 from itertools import takewhile
 from typing import Any
 
-from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.baseline import NO_AUTOSCALER, Baseline
 from scheduler.engine.analysis.what_if.run import Run, Step
 from scheduler.engine.events import Event, ScenarioLoaded
 from scheduler.engine.objects import ObjectKey, merge_patch
 from scheduler.engine.scenario import ScenarioStep
+from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
 
 
-def start_branch(state: Simulation, steps: Sequence[Step], name: str) -> list[Event]:
+def start_branch(
+    state: Simulation, steps: Sequence[Step], name: str, inputs: AutoscalerInputs = NO_AUTOSCALER
+) -> list[Event]:
     """Apply the baseline and the steps before the pause to `state`, and plan the later ones as a scenario.
 
     A run knows only the fields that the engine reads, so patches are applied to the stored manifests here.
     """
-    baseline = Baseline(state, keep_events=True)
+    baseline = Baseline(state, keep_events=True, inputs=inputs)
     run = Run(baseline.state, max_steps=baseline.max_steps, keep_events=True)
     manifests: dict[ObjectKey, dict[str, Any]] = {}
 

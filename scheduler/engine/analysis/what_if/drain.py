@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from scheduler.engine.analysis.diagnosis.reported import list_waiting_containers
 from scheduler.engine.analysis.what_if.admission.nodes import review_drain
 from scheduler.engine.analysis.what_if.assessment import Assessment, Outcome, describe_shortfall, summarize_damage
+from scheduler.engine.analysis.what_if.autoscalers import check_surge, explain_no_node
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.nodes import add_copies, get_node, select_nodes, set_cordon
 from scheduler.engine.analysis.what_if.question import Question
@@ -18,7 +19,7 @@ from scheduler.engine.analysis.what_if.switchover import switch_primaries
 from scheduler.engine.analysis.what_if.unknowns import doubt_pending_pod
 from scheduler.engine.analysis.workloads import count_replicas
 from scheduler.engine.clock import SECOND_US, from_rfc3339
-from scheduler.engine.formatting import count, list_some
+from scheduler.engine.formatting import count, join_sentences, list_some
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.objects.pods import is_active, is_node_bound
@@ -26,6 +27,7 @@ from scheduler.engine.state import disruption
 from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
 from scheduler.engine.state.owners import is_orphan
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.work import KARPENTER_DISRUPTION
 
 STUCK_US = 600 * SECOND_US
 MAX_SEPARATE_NODES, MAX_RETRIES = 20, 100
@@ -48,9 +50,13 @@ def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bo
     refused = {one.node for one in assessment.blockers}
     added, removed = [], []
     if question.surge:
+        run.after.paused_autoscalers = frozenset({KARPENTER_DISRUPTION})  # the upgrade removes the nodes itself
         allowed = [name for name in names if name not in refused]
         for start in range(0, len(allowed), question.surge):
             batch = allowed[start : start + question.surge]
+            if baseline.is_autoscaled and (full := list(check_surge(run.after, batch))):
+                assessment.blockers += full
+                break
             added += add_copies(run, batch)
             cordon_nodes(run, batch)
             if not evict_pods(assessment, batch, ignore_budgets=ignore_budgets):
@@ -69,7 +75,8 @@ def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bo
         assessment.assumptions.append(f"The emptyDir data of these pods is deleted: {list_some(lost)}.")
     outcome = assessment.finish()
     result = outcome.result
-    result.nodes_affected, result.nodes_added, result.nodes_removed = names, len(added), removed
+    result.nodes_affected = names
+    result.nodes_added, result.nodes_removed = result.nodes_added + len(added), [*result.nodes_removed, *removed]
     what = f"{count(len(names), 'node')} can{'' if result.verdict == 'ok' else 'not'} be"
     what += " replaced" if question.surge else " drained"
     result.summary = {
@@ -199,9 +206,12 @@ def _explain_deadlock(
             key = assessment.find_controller(unready[0])
             replicas = count_replicas(state, key, unready)
             cause += f" {describe_shortfall(state, key, replicas)}"
-            if replicas.pending and (doubt := doubt_pending_pod(assessment.baseline, state, replicas.pending[0])):
-                assessment.unknowns.append(f"PodDisruptionBudget {budget.name} waits for {unready[0].key}. {doubt}")
-                continue
+            if replicas.pending:
+                refusal, doubt = explain_no_node(state, replicas.pending[0])
+                if doubt := doubt_pending_pod(assessment.baseline, state, replicas.pending[0]) or doubt:
+                    assessment.unknowns.append(f"PodDisruptionBudget {budget.name} waits for {unready[0].key}. {doubt}")
+                    continue
+                cause = join_sentences(cause, refusal)
         yield Finding(*get_key(disruption.KIND, budget), cause, pod.node_name)
 
 

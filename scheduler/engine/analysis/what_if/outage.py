@@ -3,7 +3,7 @@
 Source: v1.34.1 pkg/controller/{nodelifecycle,tainteviction} and kube-controller-manager's default flags.
 """
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -36,8 +36,11 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import age, count, list_some
 from scheduler.engine.framework.fixes.manifests import HOSTNAME
 from scheduler.engine.framework.fixes.node_models import is_control_plane
+from scheduler.engine.karpenter.labels import ALIASES, is_machine_label
+from scheduler.engine.labels.parser import parse
 from scheduler.engine.objects import Node, Pod, Taint
 from scheduler.engine.objects.base import get_controller, get_key
+from scheduler.engine.objects.karpenter import CAPACITY_TYPE_LABEL
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.state.objects import list_nodes
@@ -45,7 +48,7 @@ from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.policies import QUOTA_RELEASE_US
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.taints import NO_EXECUTE, NO_SCHEDULE, tolerates
-from scheduler.engine.volumes.zones import OLD_REGION, REGION
+from scheduler.engine.volumes.zones import OLD_REGION, REGION, ZONE
 
 UNREACHABLE = "node.kubernetes.io/unreachable"
 DETECTION_SECONDS = 50  # --node-monitor-grace-period
@@ -88,6 +91,8 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
         baseline.count_selected_pods()
     run = baseline.start_run(f"Losing {count(len(names), 'node')}", seed)
     run.awaits_replicas = not baseline.is_large or any(baseline.state.objects("UnitedDeployment"))
+    if baseline.is_autoscaled and (unavailable := _list_unavailable(run.after, question, names)):
+        run.configure(run.after.settings.change_autoscaling(unavailable=unavailable))
     start_us = run.after.now_us
     switchovers = switch_primaries(run, (info.pod for name in names for info in run.after.cluster.pods_on(name)), names)
     pods = {name: [one.pod for one in run.after.cluster.pods_on(name) if is_active(one.pod)] for name in names}
@@ -104,9 +109,11 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     assessment.not_checked += [UNEVALUATED] if has_doubts else []
     _explain_unreplaced(assessment, timetable)
     check_control_plane(assessment, names)
+    others = "Apart from the autoscaler, nobody" if baseline.is_autoscaled else "Nobody"
     assessment.assumptions.append(
-        "Lost nodes stay in the cluster, tainted unreachable. Nobody deletes them, marks them out of service or adds "
-        f"nodes. kube-controller-manager runs with its default flags, and notices the loss after {DETECTION_SECONDS} s."
+        f"Lost nodes stay in the cluster, tainted unreachable. {others} deletes them, marks them out of service or "
+        "adds nodes. kube-controller-manager runs with its default flags, and notices the loss after "
+        f"{DETECTION_SECONDS} s."
     )
     outcome = assessment.finish()
     outcome.result.nodes_affected = names
@@ -117,6 +124,27 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
         outcome.repeat = bool(run.decisions or baseline.run.bound)
     outcome.result.summary = _summarize(outcome.result)
     return outcome
+
+
+def _list_unavailable(state: SimulationState, question: Question, names: list[str]) -> tuple[tuple[str, str], ...]:
+    """Return the labels of the machines that the cloud cannot supply during the outage, such as its zone.
+
+    Those are the zones, types and capacity types by which the nodes were selected, and any zone that loses all of its
+    several nodes.
+    """
+    keys = [question.each, *(requirement.key for requirement in parse(question.selector).requirements)]
+    lost, found = [get_node(state, name) for name in names], set[tuple[str, str]]()
+    for key in keys:
+        label = ALIASES.get(key, key)
+        if label in (ZONE, CAPACITY_TYPE_LABEL) or is_machine_label(label):
+            found.update((label, node.labels[key]) for node in lost if key in node.labels)
+        elif key.endswith(("/zone", "/zone-id")):
+            found.update((ZONE, get_zone(node)) for node in lost)
+    sizes = Counter(map(get_zone, list_nodes(state)))
+    found.update(
+        (ZONE, zone) for zone, number in Counter(map(get_zone, lost)).items() if zone and number == sizes[zone] > 1
+    )
+    return tuple(sorted(found))
 
 
 def _plan_evictions(state: SimulationState, pods: dict[str, list[Pod]]) -> _Timetable:
@@ -234,7 +262,8 @@ def _play(run: Run, names: list[str], timetable: _Timetable, removable: set[str]
 
 
 def _taint(run: Run, name: str, effects: list[str]) -> None:
-    node = get_node(run.after, name)
+    if not isinstance(node := run.after.cluster.get("Node", "", name), Node):  # Karpenter has removed it
+        return
     taints = [msgspec.to_builtins(one) for one in node.taints if one.key != UNREACHABLE]
     taints += [{"key": UNREACHABLE, "effect": effect} for effect in effects]
     unknown = {"type": "Ready", "status": "Unknown", "reason": "NodeStatusUnknown"}
@@ -324,10 +353,12 @@ def _merge_domains(state: SimulationState, question: Question, parts: Sequence[P
     """
     if not question.each:
         return parts[0]
-    task, worst = min(parts, key=lambda part: (VERDICTS.index(part[1].verdict), -_count_lost_pods(part[1])))
+    task, worst = min(
+        parts, key=lambda part: (VERDICTS.index(part[1].verdict), -_count_lost_pods(part[1]), -len(part[1].launches))
+    )
     label, result = question.each, msgspec.structs.replace(worst, unknowns=[], blockers=[])
     result.domains = [
-        Domain(one.target[0], len(part.nodes_affected), part.verdict, part.summary, _list_affected(part))
+        Domain(one.target[0], len(part.nodes_affected), part.verdict, part.summary, _list_affected(part), part.launches)
         for one, part in parts
     ]
     workloads: dict[tuple[str, str, str], WorkloadResult] = {}

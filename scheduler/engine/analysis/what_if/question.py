@@ -172,8 +172,12 @@ class Question(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def autoscaler_inputs(self) -> AutoscalerInputs:
-        """What `build_autoscaler_commands` applies to the cluster first. Raises Invalid for a malformed node group."""
-        return AutoscalerInputs(self.instance_types, parse_node_groups(self.node_groups), self.no_autoscaler)
+        """What is applied to the cluster first. Raises Invalid for a malformed node group.
+
+        A question that changes the nodes or the scheduler itself runs no autoscaler.
+        """
+        is_off = self.no_autoscaler or self.kind not in ("apply", "outage", "drain")
+        return AutoscalerInputs(self.instance_types, parse_node_groups(self.node_groups), is_off)
 
     @property
     def release_scope(self) -> str:

@@ -1,6 +1,6 @@
 """The result types shared by all what-if analyses. They are printed directly as JSON; see docs/what-if.md."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable
 from typing import Literal, Self
 
@@ -8,6 +8,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from scheduler.engine.analysis.workloads import WorkloadSummary
+from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey
 
 Verdict = Literal["ok", "fails", "unknown"]
@@ -85,6 +86,22 @@ class Move(Struct):
     by: str = ""
 
 
+class Launch(Struct):
+    """A node that an autoscaler adds to a pool or group. `price` is per hour, and None unless prices were supplied.
+
+    `pods` counts those that it runs at the end, without DaemonSet pods.
+    """
+
+    autoscaler: str
+    pool: str
+    node: str
+    instance_type: str
+    zone: str
+    capacity_type: str
+    pods: int
+    price: float | None = None
+
+
 class Usage(Struct):
     """The requested and allocatable resources of a group of usable nodes, in millicores, bytes or units."""
 
@@ -114,6 +131,7 @@ class Domain(Struct):
     verdict: Verdict
     summary: str
     workloads: list[WorkloadResult]
+    launches: list[Launch] = []
 
 
 class Attempt(Struct):
@@ -199,11 +217,24 @@ class Result(Struct):
     fixes: list[SuggestedFix] = []
     budgets_hold: bool = False
     not_checked: list[str] = []
+    launches: list[Launch] = []
+    condition: str = ""
+
+    @property
+    def headline(self) -> str:
+        """The verdict with the condition of an `ok`, as in "ok if Karpenter adds 3 nodes", and the summary."""
+        return f"{self.verdict}{f' if {self.condition}' if self.condition else ''}: {self.summary}"
 
     @property
     def caveat(self) -> str:
         """The line under the verdict that says what was not checked, or ""."""
         return f"Not checked: {'; '.join(self.not_checked)}." if self.not_checked else ""
+
+
+def describe_launches(launches: Iterable[Launch], *, at_most: bool = False) -> str:
+    """Return a clause such as "Karpenter adds 3 nodes", or "" if there are no launches."""
+    numbers, bound = Counter(launch.autoscaler for launch in launches), "up to " if at_most else ""
+    return " and ".join(f"{name} adds {bound}{count(number, 'node')}" for name, number in numbers.items())
 
 
 def format_key(key: ObjectKey) -> str:

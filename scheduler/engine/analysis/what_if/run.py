@@ -36,6 +36,7 @@ from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.queue.entry import QueuedPod
 from scheduler.engine.queue.heap import Heap
+from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.driver import Budget, Decide, Driver, RunOutcome, Wait
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import objects
@@ -97,7 +98,7 @@ class Run(SettlingRun):
         stage: str = "",
         keep_events: bool = False,
     ) -> None:
-        super().__init__(simulation, max_steps=max_steps)
+        super().__init__(simulation, max_steps=max_steps, autoscalers=True)
         self.seed, self.stage, self._progress = seed, stage, progress
         self.stop_reason, self._is_too_large = "", False
         self.steps: list[Step] = []
@@ -157,6 +158,10 @@ class Run(SettlingRun):
 
     def add(self, kind: str, manifest: dict[str, Any]) -> None:
         self.change("add", key_of(kind, manifest), assign_identity(kind, manifest, to_rfc3339(self.after.now_us)))
+
+    def configure(self, settings: Settings) -> None:
+        body = {"configuration": self.after.configuration, "settings": msgspec.to_builtins(settings)}
+        self.change("configure", body=body)
 
     def replace_pod(self, pod: Pod, name: str) -> None:
         """Recreate a pod under the given name, as its controller would if Podium simulated that controller."""
@@ -351,6 +356,12 @@ class Run(SettlingRun):
     def list_placed(self) -> list[Pod]:
         """Return each pod that got a node during the run, as it was then, even if it has been deleted since."""
         return list(self._latest.values())
+
+    def list_removed_nodes(self) -> list[str]:
+        """Return the nodes that an autoscaler removed, as opposed to a step of the run."""
+        deleted = {step.key for step in self.steps if step.action == "delete"}
+        keys = (("Node", "", node.name) for node in self.before.objects("Node"))
+        return [key[2] for key in keys if key not in deleted and self.after.cluster.get(*key) is None]
 
     def evict(self, pod: Pod) -> None:
         self._evicted[pod.key] = pod

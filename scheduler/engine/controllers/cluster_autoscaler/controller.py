@@ -2,16 +2,14 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterable
 
 from scheduler.engine.clock import SECOND_US, parse_time
 from scheduler.engine.controllers.cluster_autoscaler.plan import list_waiting_pods, plan_scale_up
 from scheduler.engine.controllers.cluster_autoscaler.verdicts import GroupCode, GroupPlan, PodVerdict, ScaleUp
-from scheduler.engine.controllers.creation import generate_name, record_event
+from scheduler.engine.controllers.creation import generate_name, record_event, record_pod_events
 from scheduler.engine.controllers.handlers import SCAN_US
 from scheduler.engine.controllers.node_starts import resume_starts, start_node
 from scheduler.engine.objects import Pod
-from scheduler.engine.objects.base import get_controller, get_key
 from scheduler.engine.state.node_copies import build_node_copy
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER
@@ -48,7 +46,7 @@ def _add_nodes(state: SimulationState, scale_up: ScaleUp) -> None:
     group, size = scale_up.group, len(scale_up.group.nodes)
     limit = "unknown" if group.max_size is None else group.max_size
     message = f"pod triggered scale-up: [{{{group.key} {size}->{size + len(scale_up.nodes)} (max: {limit})}}]"
-    _record_once(state, "TriggeredScaleUp", ((pod, message) for pod in scale_up.pods))
+    record_pod_events(state, "Normal", "TriggeredScaleUp", ((pod, message) for pod in scale_up.pods))
     stem = "-".join(re.findall("[a-z0-9]+", group.name.lower()) or ["node"])
     for template in scale_up.nodes:
         manifests = build_node_copy(state, template.source, generate_name(state, f"{stem}-", "Node", ""))
@@ -61,7 +59,9 @@ def _report_refusals(state: SimulationState, plan: GroupPlan, pods: list[Pod]) -
     if "halted" in codes:
         record_event(state, CLUSTER_AUTOSCALER, "Warning", "ClusterUnhealthy", "Cluster is unhealthy")
     elif "stopped" not in codes:
-        _record_once(state, "NotTriggerScaleUp", ((pod, _format_refusal(verdict)) for pod, verdict in refused))
+        record_pod_events(
+            state, "Normal", "NotTriggerScaleUp", ((pod, _format_refusal(verdict)) for pod, verdict in refused)
+        )
 
 
 def _format_refusal(verdict: PodVerdict) -> str:
@@ -73,12 +73,3 @@ def _format_refusal(verdict: PodVerdict) -> str:
         elif answer.status:
             reasons.update(answer.status.reasons)
     return "pod didn't trigger scale-up: " + ", ".join(f"{n} {reason}" for reason, n in sorted(reasons.items()))
-
-
-def _record_once(state: SimulationState, reason: str, messages: Iterable[tuple[Pod, str]]) -> None:
-    """Record each message on the first pod of each controller, so that replicas do not flood the log."""
-    seen = set()
-    for pod, message in messages:
-        if (subject := (pod.namespace, get_controller(pod) or pod.name, message)) not in seen:
-            seen.add(subject)
-            record_event(state, get_key("Pod", pod), "Normal", reason, message)

@@ -58,7 +58,9 @@ def combine_guesses(state: Simulation, question: Question, parts: Sequence[Part]
     if len(parts) == 1:
         return parts[0]
     verdicts = {frozenset(task.target): result.verdict for task, result in parts}
-    task, result = min(parts, key=lambda part: (VERDICTS.index(part[1].verdict), len(part[0].target)))
+    task, result = min(
+        parts, key=lambda part: (VERDICTS.index(part[1].verdict), -len(part[1].launches), len(part[0].target))
+    )
     decisive, assumptions = [], list(result.assumptions)
     for guess, keys in find_guesses(state, question).items():
         subject, advice = _QUESTIONS[guess]

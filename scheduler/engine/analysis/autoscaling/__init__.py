@@ -1,0 +1,1 @@
+"""What node autoscalers would do for a pod, in plain words, and how far the input supports that."""

@@ -1,0 +1,1 @@
+"""Karpenter as a controller: it creates NodeClaims, launches their nodes, and removes empty nodes."""
