@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from scheduler.engine.analysis.what_if.result import (
     Allocation,
     Candidate,
+    Difference,
     Domain,
     Launch,
     Move,
@@ -128,12 +129,18 @@ def _list_comparisons(result: Result) -> Iterator[Table]:
         for zone in sorted({zone for one in sides for zone in one.pods_by_zone if zone}):
             rows.append([f"Pods in {zone}", *(f"{one.pods_by_zone.get(zone, 0):,}" for one in sides)])
         yield Table("Placement", ("Measure", *(one.name.capitalize() for one in sides)), rows, (1, 2))
-    width = 5 if any(one.cause for one in result.differences) else 3
-    rows = [
-        [one.pod, one.before or "Pending", one.after or "Pending", one.plugin, one.cause][:width]
-        for one in result.differences
-    ]
-    yield Table("Pods that differ", ("Pod", "Before", "After", "Deciding plugin", "Cause")[:width], rows)
+    yield _build_differences_table(result.differences)
+
+
+def _build_differences_table(differences: list[Difference]) -> Table:
+    heads = ("Pod", "Before", "After", "Deciding plugin", "Cause", "Score gap before", "Score gap after")
+    has_gaps = any(found.gap_after is not None for found in differences)
+    width = 7 if has_gaps else 5 if any(found.cause for found in differences) else 3
+    rows = []
+    for found in differences:
+        gaps = ("" if gap is None else f"{gap:+}" for gap in (found.gap_before, found.gap_after))
+        rows.append([found.pod, found.before or "Pending", found.after or "Pending", found.plugin, found.cause, *gaps])
+    return Table("Pods that differ", heads[:width], [row[:width] for row in rows], (5, 6) if has_gaps else ())
 
 
 def _describe_candidate(one: Candidate) -> list[str]:

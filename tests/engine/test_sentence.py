@@ -13,7 +13,6 @@ from scheduler.engine.explain.placement import (
     describe_outcome,
     describe_runner_up,
     find_rival,
-    find_runners_up,
     list_gains,
     rank_nodes,
 )
@@ -30,29 +29,35 @@ def scored(weights, **rows) -> Scores:
     return Scores(normalized, normalized, {name: weights.get(name, 1) for name in rows}, totals, tied, 0, int(tied[0]))
 
 
-def test_the_only_algorithm_that_differs_decides_whatever_its_weight():
-    scores = scored({"Fit": 10}, Fit=[96, 93, 93], Taint=[100, 100, 100], Balanced=[50, 50, 50])
-    assert list_gains(scores) == [("Fit", 30)]
-    assert describe_deciding_plugins(scores) == "Deciding plugin: Fit"
-    assert find_runners_up(scores).tolist() == [1, 2]
+@pytest.mark.parametrize(
+    ("rows", "expected"),
+    [
+        ({"A": [9, 1], "B": [0, 5]}, "Deciding plugin: A"),
+        ({"A": [9, 5], "B": [9, 5]}, "No single plugin decides"),
+        ({"A": [96, 93, 93], "B": [50, 50, 50]}, "Without A, it would be a tie"),
+        ({"A": [6, 6, 4], "B": [6, 4, 6]}, "Without A or B, it would be a tie"),
+        ({"A": [6, 7, 1], "B": [6, 4, 9]}, "Deciding plugins: A and B"),
+        # A has the larger share of the lead over the first runner-up, but only B keeps the other one behind.
+        ({"A": [50, 44, 52], "B": [50, 48, 40]}, "Deciding plugin: B"),
+        ({"A": [100, 100, 0], "B": [70, 68, 90], "C": [90, 84, 90]}, "Deciding plugin: A"),
+    ],
+)
+def test_a_plugin_decides_only_if_another_node_wins_without_it(rows, expected):
+    assert describe_deciding_plugins(scored({}, **rows)) == expected
 
 
-def test_an_algorithm_in_which_winner_and_runner_up_are_equal_is_not_named():
-    scores = scored({"Taint": 3}, Taint=[100, 100, 0], Fit=[70, 68, 90], Balanced=[90, 84, 90])
-    assert list_gains(scores) == [("Balanced", 6), ("Fit", 2)]
-    assert describe_deciding_plugins(scores) == "Deciding plugin: Balanced"
-
-
-def test_two_equal_shares_are_both_named():
-    assert describe_deciding_plugins(scored({}, A=[9, 5], B=[9, 5])) == "Deciding plugins: A and B"
-
-
-def test_of_many_small_shares_two_are_named():
-    assert describe_deciding_plugins(scored({}, A=[5, 2], B=[5, 2], C=[6, 2])) == "Deciding plugins: C, A and 1 more"
-
-
-def test_what_the_runner_up_has_ahead_does_not_count():
-    assert describe_deciding_plugins(scored({}, A=[9, 1], B=[0, 5])) == "Deciding plugin: A"
+def test_the_deciding_plugins_are_those_whose_removal_changes_the_winner():
+    random, named = np.random.default_rng(1), 0
+    for _ in range(200):
+        rows = dict(zip("ABCD", random.integers(0, 12, (4, 5)).tolist(), strict=True))
+        if len((scores := scored({"A": 3}, **rows)).tied) > 1:
+            continue
+        sentence = describe_deciding_plugins(scores).partition(": ")[2]
+        for name in rows:
+            rest = scored({"A": 3}, **{other: row for other, row in rows.items() if other != name})
+            assert (name in sentence) == (scores.winner not in rest.tied)
+            named += name in sentence
+    assert named > 50
 
 
 @pytest.mark.parametrize("third", [3, 9])
@@ -61,10 +66,6 @@ def test_of_tied_runners_up_the_first_is_the_rival_whatever_the_others_have(thir
     assert (find_rival(scores), rank_nodes(scores).tolist()) == (1, [0, 1, 2])
     assert list_gains(scores) == [("A", 4), ("B", 4)]
     assert describe_runner_up(["won", "next", "last"], scores) == " (next best 10 on 2 nodes)"
-
-
-def test_runners_up_that_lose_differently_have_the_cause_of_the_first():
-    assert describe_deciding_plugins(scored({}, A=[6, 6, 4], B=[6, 4, 6])) == "Deciding plugin: B"
 
 
 def test_who_is_tied_with_the_winner_is_its_rival_before_any_runner_up():

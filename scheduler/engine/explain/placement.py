@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 import numpy as np
@@ -13,7 +14,7 @@ from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.explain.pending.nodes import describe_shortfalls
 from scheduler.engine.explain.pending.text import summarize_pending
 from scheduler.engine.explain.unknown import DESCRIBE_OMITS, uses_described
-from scheduler.engine.formatting import count, join_words, list_some
+from scheduler.engine.formatting import count, join_words
 from scheduler.engine.framework import Int64Array
 
 
@@ -129,13 +130,27 @@ def list_gains(scores: Scores) -> list[tuple[str, int]]:
     return sorted(((name, gain) for name, gain in found if gain > 0), key=lambda one: -one[1])
 
 
+def find_deciding_plugins(totals: Int64Array, winner: int, points: Mapping[str, Int64Array]) -> dict[str, int]:
+    """Return the plugins without whose `points` another node catches up with the winner, the most decisive first.
+
+    Each value is how far the winner then trails the best node, and 0 for a tie.
+    """
+    trailing = {}
+    for name, row in points.items():
+        rest = totals - row
+        catches_up = (rest >= rest[winner]) & (row < row[winner])
+        if catches_up.any():
+            trailing[name] = int(rest[catches_up].max() - rest[winner])
+    return dict(sorted(trailing.items(), key=lambda item: -item[1]))
+
+
 def describe_deciding_plugins(scores: Scores) -> str:
-    """Name the plugins that account for most of the winning node's lead. The winner must not be tied."""
-    found = list_gains(scores)
-    names, largest = [name for name, _ in found], found[0][1]
-    if 2 * largest > sum(gain for _, gain in found):
-        return f"Deciding plugin: {names[0]}"
-    return f"Deciding plugins: {list_some(names, 2)}"
+    """Name each plugin without which another node would win. The winner must not be tied."""
+    weighted = {name: scores.weighted(name) for name in scores.normalized}
+    trailing = find_deciding_plugins(scores.totals, scores.winner, weighted)
+    if names := [name for name, points in trailing.items() if points]:
+        return f"Deciding plugin{'s' if len(names) > 1 else ''}: {join_words(names)}"
+    return f"Without {join_words(list(trailing), 'or')}, it would be a tie" if trailing else "No single plugin decides"
 
 
 @dataclass(frozen=True, slots=True)

@@ -221,8 +221,7 @@ def test_headline_podium_table_and_comparison_have_the_same_rival(browser):
     cycle = browser.get("/c/why/cycles/1.json").json()
     rival = found["versus"]["there"]
     assert "(next best 474 on 3 nodes)" in found["sentence"]
-    most = max(found["versus"]["parts"], key=lambda one: one["points"])
-    assert cycle["sentence"].partition("Deciding plugins: ")[2].startswith(most["algorithm"])
+    assert cycle["sentence"].endswith("No single plugin decides.")
     assert cycle["podium"][1]["node"] == found["nodes"]["names"][1] == rival != "a"
 
 

@@ -14,6 +14,7 @@ def configuration(**profile):
     return {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration", "profiles": [profile]}
 
 
+PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
 PACKING = configuration(
     pluginConfig=[{"name": "NodeResourcesFit", "args": {"scoringStrategy": {"type": "MostAllocated"}}}]
 )
@@ -27,6 +28,20 @@ def test_packing_uses_fewer_nodes_and_the_deciding_plugin_is_named():
     assert (current.fragmentation["cpu"], proposed.fragmentation["cpu"]) == (100, 11.1)
     assert sorted(proposed.pods_by_zone.values()) == [0, 0, 3]
     assert [one.plugin for one in result.differences] == ["NodeResourcesFit"] * 2
+    assert all(one.gap_before < 0 < one.gap_after for one in result.differences)
+
+
+def test_no_plugin_is_named_if_each_of_two_changes_would_move_the_pod():
+    def prefer(zone):
+        term = {"weight": 1, "preference": {"matchExpressions": [{"key": ZONE, "operator": "In", "values": [zone]}]}}
+        return {"name": "NodeAffinity", "args": {"addedAffinity": {PREFERRED: [term]}}}
+
+    cluster = [*zoned_nodes(), pod("p0", "a1"), pod("p1", "b1")]
+    first = ask(cluster, "profile", configuration=configuration(pluginConfig=[prefer("c")]))
+    assert first.differences[0].plugin == "NodeAffinity"
+    both = configuration(pluginConfig=[prefer("c"), *PACKING["profiles"][0]["pluginConfig"]])
+    (second,) = [one for one in ask(cluster, "profile", configuration=both).differences if one.pod.endswith("p1")]
+    assert (second.plugin, second.gap_after) == ("", None)
 
 
 @pytest.mark.parametrize("fields", [{"configuration": configuration()}, {"to_version": "1.34"}])

@@ -1,6 +1,7 @@
 """What would another profile or version change? Both sides schedule the same pods onto the emptied nodes."""
 
 from collections import Counter, defaultdict
+from typing import NamedTuple
 
 import msgspec
 import numpy as np
@@ -23,6 +24,7 @@ from scheduler.engine.analysis.workloads import count_all_replicas, find_pod_con
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Invalid
+from scheduler.engine.explain.placement import find_deciding_plugins
 from scheduler.engine.formatting import count, list_some
 from scheduler.engine.framework.profile import Profile
 from scheduler.engine.objects import Pod
@@ -33,6 +35,15 @@ from scheduler.engine.simulation.simulation import Simulation, check_configurati
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.engine.versions import describe_unsupported
+
+
+class Cause(NamedTuple):
+    """The last fields of a `Difference`."""
+
+    plugin: str
+    text: str
+    gap_before: int | None = None
+    gap_after: int | None = None
 
 
 def check_target(state: Simulation, question: Question) -> None:
@@ -57,12 +68,12 @@ def compare_profiles(baseline: Baseline, question: Question, seed: int) -> Outco
     configuration = state.configuration if question.configuration is None else question.configuration
     settings = set_version(state.settings, question.to_version)
     proposed = _start_side(baseline, pods, configuration, settings, seed, "Scheduling as proposed")
-    causes: dict[str, tuple[str, str]] = {}
+    causes: dict[str, Cause] = {}
 
     def decide(cycle: Cycle) -> Decision:
         decision, old = cycle.run(), current.after.pod(cycle.pod.key)
         if old is not None and decision.node != old.node_name:
-            causes[old.key] = _find_deciding_plugin(cycle, current.after.get_profile(old), old.node_name)
+            causes[old.key] = _find_cause(cycle, current.after.get_profile(old))
         return decision
 
     proposed.decide = decide
@@ -72,7 +83,7 @@ def compare_profiles(baseline: Baseline, question: Question, seed: int) -> Outco
     if result.verdict == "ok" and result.unknowns:
         result.verdict = "unknown"
     result.differences = [
-        Difference(pod.key, before, after, *causes.get(pod.key, ("", "Preempted, or left to another scheduler.")))
+        Difference(pod.key, before, after, *causes.get(pod.key, Cause("", "Preempted, or left to another scheduler.")))
         for pod in pods
         if (before := _get_node(current, pod)) != (after := _get_node(proposed, pod))
     ]
@@ -109,7 +120,7 @@ def _get_node(run: Run, pod: Pod) -> str:
     return found.node_name if (found := run.after.pod(pod.key)) else ""
 
 
-def _find_deciding_plugin(cycle: Cycle, old_profile: Profile, old_node: str) -> tuple[str, str]:
+def _find_cause(cycle: Cycle, old_profile: Profile) -> Cause:
     """Return the plugin that makes the new profile place this pod differently, and an explanation.
 
     The attempt is rerun with the old profile. If that agrees, earlier placements caused the difference and the plugin
@@ -119,34 +130,37 @@ def _find_deciding_plugin(cycle: Cycle, old_profile: Profile, old_node: str) -> 
     old = cycle.with_profile(old_profile)
     rival, node = old.run().node, cycle.decision.node
     if rival == node:
-        return "", "Follows from the pods that were placed differently before it."
+        return Cause("", "Follows from the pods that were placed differently before it.")
     if not node:
-        return next(iter(cycle.decision.unschedulable_plugins), ""), cycle.decision.message.partition(" preemption: ")[
-            0
-        ]
+        plugin = next(iter(cycle.decision.unschedulable_plugins), "")
+        return Cause(plugin, cycle.decision.message.partition(" preemption: ")[0])
     for attempt, name, text in ((cycle, rival, "Now rejects"), (old, node, "No longer rejects")):
         if name and (failures := attempt.trace.all_failures(attempt.snapshot.row_of[name])):
-            return failures[0].plugin, f"{text} {name}."
-    new_lead, old_lead = (_measure_lead(one, node, rival) for one in (cycle, old))
-    if not new_lead or not old_lead:
-        return "", "Another sample of nodes was scored."
-    gains = {name: new_lead.get(name, 0) - old_lead.get(name, 0) for name in {**new_lead, **old_lead}}
-    plugin = max(gains, key=lambda name: abs(gains[name]) if max(gains.values()) <= 0 else gains[name])
-    if not gains[plugin]:
-        return "", "A tie between equal nodes."
-    return plugin, f"Scores {node} {new_lead.get(plugin, 0):+} against {rival}; it was {old_lead.get(plugin, 0):+}."
+            return Cause(failures[0].plugin, f"{text} {name}.")
+    return _compare_scores(cycle, old, node, rival)
 
 
-def _measure_lead(cycle: Cycle, node: str, rival: str) -> dict[str, int]:
-    """Return each plugin's weighted score of `node` minus that of `rival`, or {} if one of them was not scored."""
-    scores, rows = cycle.scores, cycle.snapshot.row_of
-    places = [np.flatnonzero(cycle.feasible == rows.get(name, -1)) for name in (node, rival)]
-    if scores is None or not all(map(len, places)):
-        return {}
-    return {
-        name: int(scores.weighted(name)[places[0][0]] - scores.weighted(name)[places[1][0]])
-        for name in scores.normalized
-    }
+def _compare_scores(new: Cycle, old: Cycle, node: str, rival: str) -> Cause:
+    """Name a plugin only if `node` would not win with that plugin's old scores, among the nodes that both scored."""
+    rows, in_new, in_old = np.intersect1d(new.feasible, old.feasible, return_indices=True)
+    places = [np.flatnonzero(rows == new.snapshot.row_of.get(name, -1)) for name in (node, rival)]
+    if new.scores is None or old.scores is None or not all(map(len, places)):
+        return Cause("", "Another sample of nodes was scored.")
+    winner, loser = (int(found[0]) for found in places)
+    zero = np.zeros(len(rows), np.int64)
+    after, before = (
+        {name: scores.weighted(name)[shared] for name in scores.normalized}
+        for scores, shared in ((new.scores, in_new), (old.scores, in_old))
+    )
+    changes = {name: after.get(name, zero) - before.get(name, zero) for name in after | before}
+    totals = new.scores.totals[in_new]
+    if not (plugin := next(iter(find_deciding_plugins(totals, winner, changes)), "")):
+        is_tie = totals[winner] == totals[loser]
+        return Cause(
+            "", "A tie between equal nodes." if is_tie else "Several scores changed; no single plugin decides."
+        )
+    gaps = (int(row[winner] - row[loser]) for row in (before.get(plugin, zero), after.get(plugin, zero)))
+    return Cause(plugin, f"{node} gained points on {rival}.", *gaps)
 
 
 def _compare_workloads(baseline: Baseline, current: Run, proposed: Run) -> Result:

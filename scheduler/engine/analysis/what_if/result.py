@@ -170,13 +170,18 @@ class Side(Struct):
 
 
 class Difference(Struct):
-    """A pod that two configurations put on different nodes. `plugin` is the deciding plugin, or "" if none."""
+    """A pod that two configurations put on different nodes. `plugin` is the deciding plugin, or "" if none.
+
+    If its scores decided, the gaps are its weighted lead for the new node over the old profile's choice.
+    """
 
     pod: str
     before: str
     after: str
     plugin: str
     cause: str
+    gap_before: int | None = None
+    gap_after: int | None = None
 
 
 class SuggestedFix(Struct):
