@@ -49,6 +49,8 @@ def simulate_apply(baseline: Baseline, question: Question, seed: int, assumed: C
             one.more_replicas = 0
         elif one.status != "unknown":
             _count_more_replicas(run.after, one)
+    if baseline.is_autoscaled and scalable:
+        result.assumptions.append("The room for more replicas is that on the nodes at the end, without further ones.")
     result.summary = _summarize(result)
     return outcome
 

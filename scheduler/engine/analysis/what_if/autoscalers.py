@@ -1,5 +1,6 @@
 """Reports what node autoscalers did in a run, what that takes for granted, and why they left a pod Pending."""
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
@@ -16,10 +17,11 @@ from scheduler.engine.controllers.cluster_autoscaler.plan import plan_scale_up
 from scheduler.engine.formatting import age, count, format_compared, join_sentences, join_words, list_some
 from scheduler.engine.karpenter.labels import INSTANCE_TYPE
 from scheduler.engine.karpenter.machines import list_machines
+from scheduler.engine.karpenter.results import Refusal
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.karpenter import CAPACITY_TYPE_LABEL, POOL_LABEL, NodePool
 from scheduler.engine.objects.pods import is_node_bound
-from scheduler.engine.state.instance_types import find_price, get_supplied_catalog
+from scheduler.engine.state.instance_types import find_catalog, find_price, get_supplied_catalog
 from scheduler.engine.state.node_autoscalers import list_own_pods
 from scheduler.engine.state.node_copies import LAUNCHED_BY
 from scheduler.engine.state.node_groups import NodeGroup, find_node_groups
@@ -28,6 +30,7 @@ from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.provisioning import measure_pool_usage
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import AUTOSCALING_KINDS, CLUSTER_AUTOSCALER, KARPENTER
+from scheduler.engine.values.requests import node_allocatable, pod_requests
 
 
 @dataclass
@@ -54,9 +57,12 @@ def review_autoscalers(baseline: Baseline, run: Run) -> AutoscalerReview:
         review.unknowns.append(f"The simulation of {kind} {name} failed on this input.")
     review.removed = run.list_removed_nodes()
     if review.removed:
-        review.assumptions.append(f"Karpenter removes these nodes once they are empty: {list_some(review.removed)}.")
-    if lost := list_some(value for _, value in state.settings.get_autoscaling().unavailable):
-        review.assumptions.append(f"The cloud supplies no machines in or of {lost}.")
+        names = list_some(review.removed)
+        review.assumptions.append(
+            f"Karpenter removes these nodes after they have been empty for consolidateAfter: {names}."
+        )
+    if state.settings.get_autoscaling().unavailable:
+        review.assumptions.append("The cloud supplies no new nodes in the lost zone, or of the lost type.")
     if nodes := _list_launched(baseline, run):
         _review_launches(review, baseline, state, nodes)
     return review
@@ -174,12 +180,34 @@ def explain_no_node(state: SimulationState, pod: Pod) -> tuple[str, str]:
         return "", ""
     answer, plan = ask_karpenter(state, pod), plan_scale_up(state, [pod])
     verdict = plan.verdicts.get(pod.key)
-    doubt = (answer.doubt if answer else "") or doubt_refusal(state, pod, plan)
+    doubt = (answer and (answer.doubt or _doubt_packing(state, pod, answer.refusals))) or doubt_refusal(
+        state, pod, plan
+    )
     if (answer and answer.code in ("would-add", "unsynced", "on-its-way")) or (
         verdict and verdict.code in ("would-add", "later", "on-its-way")
     ):
         return "The autoscaler finds a node for it, but the scheduler does not put it there.", doubt
     return join_sentences(answer.message if answer else "", verdict.message if verdict else ""), doubt
+
+
+def _doubt_packing(state: SimulationState, pod: Pod, refusals: Sequence[Refusal]) -> str:
+    """Return a doubt if new nodes of the observed types used up a limit that smaller types might have left room in."""
+    for refusal in refusals if find_catalog(state) is None else ():
+        nodes = group_pool_nodes(state).get(refusal.pool, ()) if refusal.code == "limit" else ()
+        if not (new := [node for node in nodes if LAUNCHED_BY in node.annotations]):
+            continue
+        unused = Counter[str]()
+        for node in new:
+            unused.update(node_allocatable(node))
+            for info in state.cluster.pods_on(node.name):
+                unused.subtract(info.requests)
+        requests = pod_requests(pod)
+        if all(
+            unused[limit.resource] + limit.remaining >= max(requests.get(limit.resource, 0), 1)
+            for limit in refusal.limits
+        ):
+            return f"With smaller types, NodePool {refusal.pool} might stay within its limit. Pass --instance-types."
+    return ""
 
 
 def check_surge(state: SimulationState, names: Sequence[str]) -> Iterator[Finding]:

@@ -20,13 +20,14 @@ from scheduler.engine.state.work import KARPENTER, KARPENTER_DISRUPTION
 
 def provision_nodes(state: SimulationState) -> int:
     """Run one pass. Every change that it makes queues the next, so this always returns 0."""
-    if not (pools := list_running_pools(state)) or explain_stopped(state, KARPENTER):
+    pools = list_running_pools(state)
+    if not (pools and len(state.queue) and (waiting := list_waiting_pods(state))) or explain_stopped(state, KARPENTER):
         return 0
     resume_claims(state)
     if any(POOL_LABEL in node.labels for node in resume_starts(state)):
         return 0  # it is cordoned for a moment, so the round would not count on it
     misplaced = list_misplaced(state)
-    pods = [pod for pod in list_waiting_pods(state) if pod.key not in misplaced]
+    pods = [pod for pod in waiting if pod.key not in misplaced]
     types = find_instance_types(state, pools)
     outcome = plan_provisioning(state, pools, types, pods=pods)
     for claim in outcome.claims:
