@@ -23,6 +23,20 @@ class OtherSchedulerPods(TypedDict):
     pods: list[str]
 
 
+class IncomingNode(TypedDict):
+    """A node that a simulated autoscaler has asked for. At `due_us` it joins or, if `has_joined`, opens for pods."""
+
+    name: str
+    machine: str  # instance type and zone, as far as they are known
+    due_us: int
+    has_joined: bool
+
+
+class IncomingNodes(TypedDict):
+    count: int
+    nodes: list[IncomingNode]  # the first few to arrive
+
+
 class ClusterState(TypedDict):
     name: str
     seq: int
@@ -42,6 +56,7 @@ class ClusterState(TypedDict):
     pod_count: int
     pods_foreign: int  # Pending, and of a scheduler that has no profile here: in no queue
     foreign: list[OtherSchedulerPods]  # the same by scheduler, those with most pods first; at most 5
+    incoming: IncomingNodes
     can_write: bool
     executor: Literal["celery", "in_process"]  # where Map and Reduce run
 

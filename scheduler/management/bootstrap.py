@@ -20,9 +20,9 @@ from django.db.migrations.recorder import MigrationRecorder
 
 from config.private_files import lock_file
 from scheduler.management.database import refuse_foreign_database
-from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME
+from scheduler.manifests.demo import DEMO_NAME
 from scheduler.models import Cluster
-from scheduler.services.imports import demo_create, rollout_create
+from scheduler.services.imports import DEMOS, demo_create
 from scheduler.services.login_links import create_token
 
 ADMIN = "admin"
@@ -99,9 +99,10 @@ def create_admin_token() -> str:
 
 
 def create_demo(say: Callable[[str], None]) -> None:
-    """Create the demo cluster and the rollout demo cluster, unless they exist."""
+    """Create the demo clusters that do not exist."""
     if not Cluster.objects.filter(name=DEMO_NAME).exists():
         say("First start: creating the demo cluster.")
         demo_create()
-    if not Cluster.objects.filter(name=ROLLOUT_NAME).exists():
-        rollout_create()
+    for name, create in DEMOS.items():
+        if not Cluster.objects.filter(name=name).exists():
+            create()

@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, TypedDict, Unpack
 
 from django.db import OperationalError
 
@@ -17,6 +17,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count
 from scheduler.engine.notices import Notice, build_omission
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.base import Manifest
 from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
@@ -25,7 +26,14 @@ from scheduler.engine.values.requests import PODS, node_allocatable
 from scheduler.engine.versions import NEWEST_BEHAVIOR
 from scheduler.manifests.anonymize import anonymise_objects
 from scheduler.manifests.configuration import select_configuration
-from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME, demo_manifests, rollout_manifests
+from scheduler.manifests.demo import (
+    AUTOSCALED_NAME,
+    DEMO_NAME,
+    ROLLOUT_NAME,
+    autoscaled_manifests,
+    demo_manifests,
+    rollout_manifests,
+)
 from scheduler.manifests.instance_types.catalog import NOTHING_SUPPLIED, SuppliedInputs
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.live.kubeconfig import Context
@@ -252,56 +260,49 @@ def _is_overfull(info: NodeInfo) -> bool:
     return any(amount > allocatable.get(name, 0) for name, amount in requested.items())
 
 
-def demo_create(
-    name: str = DEMO_NAME,
-    *,
-    replace: bool = False,
-    actor: str = "",
-    progress: Progress | None = None,
-    before_commit: BeforeCommit | None = None,
-) -> Cluster:
+class DemoOptions(TypedDict, total=False):
+    replace: bool
+    actor: str
+    progress: Progress | None
+    before_commit: BeforeCommit | None
+
+
+def demo_create(name: str = DEMO_NAME, **options: Unpack[DemoOptions]) -> Cluster:
     """Create the demo cluster. Raises `Invalid` for a bad name, and `Refused` if it is taken without `replace`."""
-    manifests = demo_manifests()
-    start_us = newest_us(manifests)
-    return cluster_create(
-        name,
-        manifests,
-        start_us=start_us,
-        speed=ONE_CYCLE_A_SECOND,
-        actor=actor,
-        progress=progress,
-        replace=replace,
-        before_commit=before_commit,
-        is_demo=True,
-    )
+    return _create_demo(name, demo_manifests(), options, speed=ONE_CYCLE_A_SECOND)
 
 
-def rollout_create(
-    name: str = ROLLOUT_NAME,
-    *,
-    replace: bool = False,
-    actor: str = "",
-    progress: Progress | None = None,
-    before_commit: BeforeCommit | None = None,
+def rollout_create(name: str = ROLLOUT_NAME, **options: Unpack[DemoOptions]) -> Cluster:
+    """Create the demo cluster that shows a UnitedDeployment rollout. Raises as `demo_create` does."""
+    description = "Run this cluster to see a UnitedDeployment create pods in three zones."
+    return _create_demo(name, rollout_manifests(), options, description=description, controllers=True)
+
+
+def autoscaled_create(name: str = AUTOSCALED_NAME, **options: Unpack[DemoOptions]) -> Cluster:
+    """Create the demo cluster whose nodes Karpenter manages. Raises as `demo_create` does."""
+    description = "Run this cluster to see Karpenter add nodes. Its instance types and prices are made up."
+    return _create_demo(name, autoscaled_manifests(), options, ONE_CYCLE_A_SECOND, description, controllers=True)
+
+
+def _create_demo(
+    name: str,
+    manifests: list[Manifest],
+    options: DemoOptions,
+    speed: float = 1.0,
+    description: str = "",
+    controllers: bool = False,
 ) -> Cluster:
-    """Create the demo cluster that shows a UnitedDeployment rollout, with controllers enabled.
-
-    Raises `Invalid` for a bad name, and `Refused` if it is taken without `replace`.
-    """
-    manifests = rollout_manifests()
     return cluster_create(
         name,
         manifests,
         start_us=newest_us(manifests),
-        settings=Settings(controllers=True),
-        description="Run this cluster to see a UnitedDeployment create pods in three zones.",
-        actor=actor,
-        progress=progress,
-        replace=replace,
-        before_commit=before_commit,
+        speed=speed,
+        settings=Settings(controllers=controllers),
+        description=description,
         is_demo=True,
+        **options,
     )
 
 
-DEMOS = {"demo": demo_create, "rollout": rollout_create}
-"""The functions that create the generated sample clusters, by slug."""
+DEMOS = {DEMO_NAME: demo_create, ROLLOUT_NAME: rollout_create, AUTOSCALED_NAME: autoscaled_create}
+"""The functions that create the generated sample clusters, by slug, which is also their default name."""

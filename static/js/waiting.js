@@ -11,7 +11,7 @@ export function waitOf({ cluster, lanes, past }) {
   const busy = lanes.some((lane) => (lane.name === 'active' || lane.name === 'in_flight') && lane.count > 0);
   const seconds = (at - now) / SECOND / rate;
   if (busy || seconds < WORTH_SAYING) return null;
-  const [what, brief] = timerOf(lanes, at);
+  const [what, brief] = cluster.incoming?.nodes[0]?.due_us === at ? ['a new node arrives', 'new node'] : timerOf(lanes, at);
   return { what, brief, at_us: at, seconds, shortened: rate !== speed };
 }
 

@@ -4,14 +4,21 @@ from typing import Any
 
 import numpy as np
 
+from dashboard.board.schemas import IncomingNode, IncomingNodes
 from dashboard.common.formatting import cores_about
 from dashboard.nodes.presenters.rows import NodeRows, node_rows
 from dashboard.nodes.presenters.tiles import Marks, tiles
 from dashboard.nodes.schemas import ClusterView, Tile, TileGroup
 from scheduler.engine.formatting import format_cpu, format_memory
+from scheduler.engine.objects import Node
+from scheduler.engine.objects.karpenter import INSTANCE_TYPE_LABEL, NodeClaim
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.node_copies import STARTING
 from scheduler.engine.values.quantity import format_bytes
+from scheduler.engine.volumes.zones import ZONE
 from scheduler.selectors.usage import CPU, MEMORY, Usage, extra_resource, usage
+
+LISTED_INCOMING = 3
 
 
 def cluster_view(simulation: Simulation, cluster_id: int, marks: Marks) -> ClusterView:
@@ -29,6 +36,22 @@ def cluster_view(simulation: Simulation, cluster_id: int, marks: Marks) -> Clust
         "largest_free": largest_free(used, nodes),
         "groups": _groups(used, nodes, tiles(used, nodes, cluster_id, extra, marks)),
     }
+
+
+def list_incoming_nodes(simulation: Simulation) -> IncomingNodes:
+    """Return the nodes whose start is planned. A NodeClaim that nothing advances may be stuck, and is left out."""
+    timers, nodes = simulation.work.reconciles, list[IncomingNode]()
+    for key in (key for key in timers if key[0] in ("Node", "NodeClaim")):
+        found, due_us = simulation.cluster.get(*key), timers.get_due_us(key)
+        has_joined = isinstance(found, Node) and STARTING in found.annotations
+        is_launched = (
+            isinstance(found, NodeClaim) and found.parsed_status.provider_id and not found.parsed_status.node_name
+        )
+        if found and due_us is not None and (has_joined or is_launched):
+            machine = ", ".join(found.labels[label] for label in (INSTANCE_TYPE_LABEL, ZONE) if label in found.labels)
+            nodes.append({"name": found.name, "machine": machine, "due_us": due_us, "has_joined": has_joined})
+    nodes.sort(key=lambda node: (node["due_us"], node["name"]))
+    return {"count": len(nodes), "nodes": nodes[:LISTED_INCOMING]}
 
 
 def largest_free(used: Usage, nodes: NodeRows) -> dict[str, Any]:

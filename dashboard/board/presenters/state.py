@@ -3,8 +3,8 @@
 from collections import defaultdict
 from typing import Any, Literal, NamedTuple
 
-from dashboard.board.presenters.cluster import cluster_view
-from dashboard.board.schemas import BoardState, ClusterState, OtherSchedulerPods, Until
+from dashboard.board.presenters.cluster import cluster_view, list_incoming_nodes
+from dashboard.board.schemas import BoardState, ClusterState, IncomingNodes, OtherSchedulerPods, Until
 from dashboard.clusters.presenters.timeline import marks
 from dashboard.cycles.presenters.loading import newest
 from dashboard.cycles.schemas import CycleView
@@ -40,6 +40,7 @@ class BoardSnapshot(NamedTuple):
     profiles: list[str]
     pod_count: int
     foreign: list[OtherSchedulerPods]
+    incoming: IncomingNodes
     lanes: list[Lane]
     cycle: CycleView | None
     map: ClusterView
@@ -77,6 +78,7 @@ def _draw(simulation: Simulation, cluster_id: int, cycle: CycleView | None, on_t
         [profile.scheduler_name for profile in simulation.profiles],
         len(simulation.pods),
         find_other_scheduler_pods(simulation),
+        list_incoming_nodes(simulation),
         lanes(simulation, cluster_id),
         cycle,
         cluster_view(simulation, cluster_id, on_tiles),
@@ -117,6 +119,7 @@ def cluster_state(cluster: Cluster, seen: BoardSnapshot, *, can_write: bool = Fa
         "pod_count": seen.pod_count,
         "pods_foreign": sum(one["count"] for one in seen.foreign),
         "foreign": seen.foreign[:SCHEDULERS],
+        "incoming": seen.incoming,
         "can_write": can_write,
         "executor": _executor(cluster, seen),
     }

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Any
+from typing import Any, Literal
 
 from django.db.models import Q, QuerySet
 
@@ -21,6 +21,7 @@ from scheduler.engine.formatting import count
 from scheduler.engine.objects import select_kinds
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF, NAMES, NOWHERE
+from scheduler.engine.state.work import AUTOSCALER
 from scheduler.models import Event
 
 UNITED = "UnitedDeployment/"
@@ -35,6 +36,8 @@ DONE = {"ObjectAdded": "added", "ObjectUpdated": "changed", "ObjectPatched": "ch
 OBJECT_KINDS = tuple(DONE)
 SCENARIO_KINDS = ("ScenarioLoaded", "ScenarioStepPlayed", "ScenarioCancelled")
 OTHER_KINDS = ("CycleFinished", "PodMoved", "ProfileChanged", "Reset", "EventRecorded", "GapObserved", *SCENARIO_KINDS)
+SCALING_REASONS = ("Launched", "Nominated", "TriggeredScaleUp", "NodeReady", "DisruptionTerminating")
+"""The Normal Events that get a mark, as they tell of nodes that come and go."""
 KINDS = {*OBJECT_KINDS, *OTHER_KINDS, "Reconciled"}
 
 
@@ -53,7 +56,7 @@ def marks(cluster_id: int, up_to: int, after: int = 0, limit: int = MARK_LIMIT) 
         mark(row, row.payload)
         for kind in kinds.intersection(OTHER_KINDS)
         for row in store.newest_of_kind(cluster_id, kind, *stretch, limit)
-        if kind != "EventRecorded" or row.payload["type"] == "Warning"
+        if kind != "EventRecorded" or row.payload["type"] == "Warning" or row.payload["reason"] in SCALING_REASONS
     ]
     if not kinds.isdisjoint((*OBJECT_KINDS, "Reconciled")):
         made += _of_objects(cluster_id, stretch, limit)
@@ -70,6 +73,7 @@ def _of_objects(cluster_id: int, stretch: store.EventRange, limit: int) -> list[
     return [mark(row, {}) for row in objects] + [
         _annotate_reconcile(mark(row, row.payload), _name(row.payload), descriptions)
         for row, descriptions in describe_reconciles(rows, limit)
+        if row.payload["object_kind"] not in ("Node", "NodeClaim")  # the node's own mark follows
     ]
 
 
@@ -106,10 +110,12 @@ def mark(row: Event | store.EventRow, payload: dict[str, Any]) -> Mark:
         made["sign"], made["title"] = "profile", "Profiles changed"
     elif row.kind in SCENARIO_KINDS:
         made["sign"], made["title"] = "scenario", _of_scenario(row.kind, payload)
+    elif row.kind == "Reconciled" and payload["object_kind"] == AUTOSCALER:
+        made["sign"], made["title"] = "controller", f"{payload['name']} checked the pending pods"
     elif row.kind == "Reconciled":
         made["sign"], made["title"] = "controller", f"{CONTROLLER_PREFIX}{_name(payload)} reconciled"
     elif row.kind == "EventRecorded":
-        made["sign"], made["title"] = "error", f"{_name(payload)}: {payload['reason']}: {payload['message']}"[:200]
+        made["sign"], made["title"] = _describe_event(payload)
     elif row.kind == "GapObserved":
         effect = f"{payload['relisted']} listed again" if payload.get("relisted") else "changes recorded late"
         made["sign"], made["title"] = "gap", f"Gap of {age(row.at_us - payload['since_us'])}: {effect}"
@@ -117,6 +123,15 @@ def mark(row: Event | store.EventRow, payload: dict[str, Any]) -> Mark:
         made["sign"], made["to_seq"] = "undo", payload["to_seq"]
         made["title"] = f"Reverted to event {payload['to_seq']}"
     return made
+
+
+def _describe_event(payload: dict[str, Any]) -> tuple[Literal["error", "node"], str]:
+    name, reason, message = _name(payload), payload["reason"], payload["message"]
+    if payload["type"] == "Warning":
+        return "error", f"{name}: {reason}: {message}"[:300]  # Karpenter gives a reason for each pool
+    if reason == "Nominated":
+        return "node", f"{name} nominated: {message}"[:200]
+    return "node", (message if message.startswith(name) else f"{name}: {message}")[:200]
 
 
 def _of_scenario(kind: str, payload: dict[str, Any]) -> str:
@@ -145,9 +160,9 @@ def _finished(made: Mark, row: Event | store.EventRow, pod: str, decision: dict[
 
 
 def statuses_written() -> Q:
-    """Return a filter for the events in which a controller updated its workload's status."""
+    """Return a filter for the events in which a controller updated the status of a workload or NodeClaim."""
     about = Q()
-    for kind in WORKLOADS:
+    for kind in (*WORKLOADS, "NodeClaim"):
         about |= Q(object_key__startswith=f"{kind}/")
     return Q(kind="ObjectPatched") & about
 

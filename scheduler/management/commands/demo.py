@@ -7,8 +7,8 @@ from django.core.management.base import BaseCommand, CommandError
 
 from scheduler.engine.errors import PodiumError
 from scheduler.management.migration_state import initialize_empty_database
-from scheduler.manifests.demo import DEMO_NAME, ROLLOUT_NAME
-from scheduler.services.imports import demo_create, rollout_create
+from scheduler.manifests.demo import AUTOSCALED_NAME, DEMO_NAME, ROLLOUT_NAME
+from scheduler.services.imports import DEMOS
 
 
 class Command(BaseCommand):
@@ -18,18 +18,22 @@ class Command(BaseCommand):
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument(
-            "name", nargs="?", help=f"cluster name (default: {DEMO_NAME}, or {ROLLOUT_NAME} with --rollout)"
+            "name", nargs="?", help=f"cluster name (default: {DEMO_NAME}, {ROLLOUT_NAME} or {AUTOSCALED_NAME})"
         )
-        parser.add_argument(
+        which = parser.add_mutually_exclusive_group()
+        which.add_argument(
             "--rollout", action="store_true", help="create the small rollout demo, with controllers enabled"
+        )
+        which.add_argument(
+            "--autoscaled", action="store_true", help="create the small demo in which Karpenter adds nodes"
         )
         parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
 
     def handle(self, *args: Any, **options: Any) -> None:
         initialize_empty_database()
         try:
-            create, name = (rollout_create, ROLLOUT_NAME) if options["rollout"] else (demo_create, DEMO_NAME)
-            cluster = create(options["name"] or name, replace=options["replace"])
+            demo = ROLLOUT_NAME if options["rollout"] else AUTOSCALED_NAME if options["autoscaled"] else DEMO_NAME
+            cluster = DEMOS[demo](options["name"] or demo, replace=options["replace"])
         except PodiumError as error:
             raise CommandError(str(error)) from None
         self.stdout.write(f"Created cluster {cluster.name}.")

@@ -1,9 +1,18 @@
 """Generates the demo cluster deterministically. Each of its pending pods demonstrates one scheduling concept."""
 
+from scheduler.manifests.demo.autoscaled import AUTOSCALED_NAME, autoscaled_manifests
 from scheduler.manifests.demo.build import demo_manifests
 from scheduler.manifests.demo.lessons import LESSON
 from scheduler.manifests.demo.rollout import ROLLOUT_NAME, rollout_manifests
 
-__all__ = ["DEMO_NAME", "LESSON", "ROLLOUT_NAME", "demo_manifests", "rollout_manifests"]
+__all__ = [
+    "AUTOSCALED_NAME",
+    "DEMO_NAME",
+    "LESSON",
+    "ROLLOUT_NAME",
+    "autoscaled_manifests",
+    "demo_manifests",
+    "rollout_manifests",
+]
 
 DEMO_NAME = "demo"

@@ -21,21 +21,21 @@ def demo_manifests() -> list[Manifest]:
     """
     nodes = demo_nodes()
     floor = PodPlacer(nodes)
-    running = [pod for work in (*DAEMONS, *WORKLOADS) for pod in _running(work, floor)]
+    running = [pod for work in (*DAEMONS, *WORKLOADS) for pod in build_running_pods(work, floor)]
     images = {room.node.name: node_images(room.node.name, room.node.pool.name, room.images) for room in floor.rooms}
     return [
         *_surroundings(),
         *(node_manifest(node, images[node.name]) for node in nodes),
         *(made for work in (*DAEMONS, *WORKLOADS) for made in controllers(work, work.replicas + work.waiting)),
         *(service(work) for work in WORKLOADS if work.has_service),
-        *(pod for work in WORKLOADS for pod in _budget(work)),
+        *(build_budget(work) for work in WORKLOADS if work.kind == "StatefulSet"),
         *running,
         *lesson_pods(),
-        *(pod for work in WORKLOADS for pod in _waiting(work)),
+        *(pod for work in WORKLOADS for pod in build_waiting_pods(work)),
     ]
 
 
-def _running(work: Workload, floor: PodPlacer) -> Iterator[Manifest]:
+def build_running_pods(work: Workload, floor: PodPlacer) -> Iterator[Manifest]:
     if work.kind == "DaemonSet":
         nodes = floor.place_daemon(work)
         for name, node in zip(pod_names(work, len(nodes)), nodes, strict=True):
@@ -45,7 +45,7 @@ def _running(work: Workload, floor: PodPlacer) -> Iterator[Manifest]:
         yield pod_manifest(work, name, floor.place(work, name))
 
 
-def _waiting(work: Workload) -> Iterator[Manifest]:
+def build_waiting_pods(work: Workload) -> Iterator[Manifest]:
     for name in pod_names(work, work.replicas + work.waiting)[work.replicas :]:
         pod = pod_manifest(work, name, None, seconds_ago=1)
         pod["metadata"]["annotations"] = {LESSON: SCALED_UP}
@@ -54,8 +54,7 @@ def _waiting(work: Workload) -> Iterator[Manifest]:
 
 def _surroundings() -> Iterator[Manifest]:
     created = timestamp(41 * 86_400)
-    for name in NAMESPACES:
-        yield {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "creationTimestamp": created}}
+    yield from map(build_namespace, NAMESPACES)
     for name, value, preemption in PRIORITY_CLASSES:
         yield {
             "apiVersion": "scheduling.k8s.io/v1",
@@ -66,18 +65,24 @@ def _surroundings() -> Iterator[Manifest]:
         }
 
 
-def _budget(work: Workload) -> Iterator[Manifest]:
-    """Yield a PodDisruptionBudget with `maxUnavailable: 1` if the workload is a StatefulSet."""
-    if work.kind == "StatefulSet":
-        yield {
-            "apiVersion": "policy/v1",
-            "kind": "PodDisruptionBudget",
-            "metadata": {"name": work.name, "namespace": work.namespace, "creationTimestamp": timestamp(86_400)},
-            "spec": {"maxUnavailable": 1, "selector": {"matchLabels": {"app.kubernetes.io/name": work.name}}},
-            "status": {
-                "disruptionsAllowed": 1,
-                "expectedPods": work.replicas,
-                "currentHealthy": work.replicas,
-                "desiredHealthy": work.replicas - 1,
-            },
-        }
+def build_namespace(name: str) -> Manifest:
+    return {
+        "apiVersion": "v1",
+        "kind": "Namespace",
+        "metadata": {"name": name, "creationTimestamp": timestamp(41 * 86_400)},
+    }
+
+
+def build_budget(work: Workload, max_unavailable: int = 1) -> Manifest:
+    return {
+        "apiVersion": "policy/v1",
+        "kind": "PodDisruptionBudget",
+        "metadata": {"name": work.name, "namespace": work.namespace, "creationTimestamp": timestamp(86_400)},
+        "spec": {"maxUnavailable": max_unavailable, "selector": {"matchLabels": {"app.kubernetes.io/name": work.name}}},
+        "status": {
+            "disruptionsAllowed": max_unavailable,
+            "expectedPods": work.replicas,
+            "currentHealthy": work.replicas,
+            "desiredHealthy": work.replicas - max_unavailable,
+        },
+    }

@@ -1,6 +1,6 @@
 """The demo cluster's node pools and nodes. They have typical cloud machine sizes, less the kubelet's reservation."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -56,8 +56,8 @@ class DemoNode:
     index: int
 
 
-def demo_nodes() -> list[DemoNode]:
-    return [node for pool in POOLS for node in _nodes(pool)]
+def demo_nodes(pools: Iterable[Pool] = POOLS) -> list[DemoNode]:
+    return [node for pool in pools for node in _nodes(pool)]
 
 
 def _nodes(pool: Pool) -> Iterator[DemoNode]:
@@ -79,8 +79,8 @@ def node_manifest(node: DemoNode, images: list[dict[str, Any]]) -> dict[str, Any
         },
         "spec": _spec(node.pool),
         "status": {
-            "capacity": _resources(node.pool, node.pool.cores * 1000, node.pool.gib * 1024),
-            "allocatable": _resources(node.pool, node.pool.milli_cpu, node.pool.mebibytes),
+            "capacity": format_resources(node.pool, node.pool.cores * 1000, node.pool.gib * 1024),
+            "allocatable": format_resources(node.pool, node.pool.milli_cpu, node.pool.mebibytes),
             "conditions": [{"type": "Ready", "status": "True", "reason": "KubeletReady"}],
             "images": images,
         },
@@ -108,7 +108,7 @@ def _spec(pool: Pool) -> dict[str, Any]:
     return {"unschedulable": True, "taints": [*taints, cordon]}
 
 
-def _resources(pool: Pool, milli_cpu: int, mebibytes: int) -> dict[str, str]:
+def format_resources(pool: Pool, milli_cpu: int, mebibytes: int) -> dict[str, str]:
     resources = {
         "cpu": f"{milli_cpu}m" if milli_cpu % 1000 else str(milli_cpu // 1000),
         "memory": f"{mebibytes * 1024}Ki",

@@ -36,6 +36,13 @@ SAMPLES = (
         "6 nodes · 8 replicas",
     ),
     Sample(
+        "autoscaled",
+        "Autoscaled cluster",
+        "Karpenter adds nodes for pending pods. One pool is at its limit, one node is NotReady, and a budget blocks a "
+        "drain.",
+        "8 nodes · 28 pods",
+    ),
+    Sample(
         "gke-5-nodes",
         "Five small nodes, one pod pending",
         "A real cluster, including the message its scheduler reported for the pending pod.",
