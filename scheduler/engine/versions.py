@@ -54,6 +54,9 @@ class Behavior(msgspec.Struct, frozen=True):
     placement_extension_points: bool = False
     # API server
     relaxed_service_names: bool = False
+    # cluster-autoscaler, whose minor versions follow those of Kubernetes
+    evicts_old_system_pods: bool = False
+    awaits_completion: bool = False
 
 
 _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
@@ -63,6 +66,7 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "async_preemption": True,
         "legacy_volume_affinity_message": False,
         "balance_skips_best_effort": True,
+        "evicts_old_system_pods": True,
     },
     (34, 0): {
         "legacy_read_write_once_pod_message": False,
@@ -82,6 +86,7 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "extended_affinity_hints": True,
         "placement_extension_points": True,
         "relaxed_service_names": True,
+        "awaits_completion": True,
     },
 }
 """The changes to `Behavior`, by the (minor, patch) release that introduced them."""

@@ -41,6 +41,7 @@ def list_facts(result: Result) -> list[str]:
 
 def _list_tables(result: Result) -> Iterator[Table]:
     yield Table("Blockers", ("Object", "Node", "Cause"), [[one.title, one.node, one.cause] for one in result.blockers])
+    yield Table("Warnings", ("Node", "Warning"), [[one.name, one.cause] for one in result.warnings])
     yield Table("Fixes", (), [[_describe_fix(fix)] for fix in result.fixes])
     yield Table("Unknown", (), [[text] for text in result.unknowns[:50]], omitted=len(result.unknowns[50:]))
     domains = [[one.name, f"{one.nodes:,}", one.verdict, _describe_domain(one)] for one in result.domains]

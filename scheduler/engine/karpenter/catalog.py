@@ -213,7 +213,7 @@ class Catalog:
     def _rank(self, markets: frozenset[Market]) -> np.typing.NDArray[np.intp]:
         ranks = []
         for number, (found, capacity) in enumerate(zip(self.types, self._capacities, strict=True)):
-            if prices := [_get_price(offering) for offering in _list_offerings(found, markets)]:
+            if prices := [_get_price(offering) for offering in list_offerings(found, markets)]:
                 size = capacity.get(CPU, 0) + capacity.get(MEMORY, 0) / _BYTES_PER_MILLICORE
                 ranks.append((min(prices), self.has_accelerator(number), size, found.name, number))
         return np.array([rank[-1] for rank in sorted(ranks)], np.intp)
@@ -226,7 +226,7 @@ def _get_price(offering: Offering) -> float:
     return math.inf if offering.price is None else offering.price
 
 
-def _list_offerings(instance_type: InstanceType, markets: frozenset[Market]) -> list[Offering]:
+def list_offerings(instance_type: InstanceType, markets: frozenset[Market]) -> list[Offering]:
     return [
         offering
         for offering in instance_type.offerings
@@ -243,7 +243,7 @@ def find_cheapest(
         kind = (*CAPACITY_TYPES, offering.capacity_type).index(offering.capacity_type)
         return _get_price(offering), kind, (zone_counts or {}).get(offering.zone, 0), offering.zone
 
-    return min(_list_offerings(instance_type, markets), key=rank)
+    return min(list_offerings(instance_type, markets), key=rank)
 
 
 class _Identity:

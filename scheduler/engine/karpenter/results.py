@@ -21,12 +21,14 @@ class Options:
     `ignore_preferences` is `--preference-policy=Ignore`, and `relax_min_values` is `--min-values-policy=BestEffort`.
     `reserved_fallback`: a pod whose reservations are all held takes other capacity instead of waiting.
     `settling`: the nodes still within `consolidateAfter`, which take no running pod of a node that is `leaving`.
+    `spot_to_spot` is the feature gate SpotToSpotConsolidation.
     """
 
     ignore_preferences: bool = False
     relax_min_values: bool = False
     reserved_fallback: bool = False
     settling: frozenset[str] = frozenset()
+    spot_to_spot: bool = False
 
 
 class Limit(NamedTuple):

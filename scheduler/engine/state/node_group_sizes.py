@@ -48,7 +48,7 @@ def list_size_reports(state: SimulationState) -> list[list[SizeReport]]:
         [report for report in declared if report.source == "status"],
         [
             SizeReport(name, "arguments", int(low), int(high))
-            for low, high, name in _NODES_ARGUMENT.findall(_read_command_line(state))
+            for low, high, name in _NODES_ARGUMENT.findall(read_command_line(state))
         ],
         [
             SizeReport(name, "event", None, int(high), int(size))
@@ -76,7 +76,7 @@ def list_events(state: SimulationState, *reasons: str) -> list[tuple[int, str, s
 
 def read_total_limit(state: SimulationState) -> int | None:
     """Return the autoscaler's --max-nodes-total, or None if it has none or its arguments are not stored."""
-    found = _TOTAL_ARGUMENT.search(_read_command_line(state))
+    found = _TOTAL_ARGUMENT.search(read_command_line(state))
     return (int(found[1]) or None) if found else None
 
 
@@ -84,11 +84,11 @@ def are_all_groups_listed(state: SimulationState) -> bool:
     """Return whether the settings or the autoscaler's arguments name every group that it grows."""
     if state.settings.get_autoscaling().node_groups:
         return True
-    command_line = _read_command_line(state)
+    command_line = read_command_line(state)
     return bool(_NODES_ARGUMENT.search(command_line)) and "--node-group-auto-discovery" not in command_line
 
 
-def _read_command_line(state: SimulationState) -> str:
+def read_command_line(state: SimulationState) -> str:
     """Return the command and arguments in the autoscaler's Deployment. The engine does not keep those of pods."""
     parts = (
         container.get(key)

@@ -85,7 +85,10 @@ def read_options(state: SimulationState) -> Options:
         variables = read_field(container.get("env"), list[Manifest], [])
         words += [f"{variable.get('name')}={variable.get('value')}" for variable in variables]
     text = "=".join(words).lower().replace("_", "-")
-    return Options("preference-policy=ignore" in text, "min-values-policy=besteffort" in text)
+    spot_to_spot = "spottospotconsolidation=true" in text
+    return Options(
+        "preference-policy=ignore" in text, "min-values-policy=besteffort" in text, spot_to_spot=spot_to_spot
+    )
 
 
 def measure_pool_usage(state: SimulationState, pool: NodePool) -> list[Limit]:

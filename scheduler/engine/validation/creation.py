@@ -20,15 +20,10 @@ from scheduler.engine.validation.rules import check_syntax, forbidden, invalid_v
 from scheduler.engine.validation.services import ServiceFields, validate_service
 from scheduler.engine.validation.templates import TemplateSpec, validate_pod_spec
 from scheduler.engine.validation.workload_specs import Amount, RollingUpdate, Strategy
-from scheduler.engine.values import syntax
+from scheduler.engine.values import cron, syntax
 
 _NAME_LENGTHS = {"CronJob": 52, "Job": 63, "StatefulSet": 52}  # the rest of a label's 63 characters is a suffix
 _STRATEGIES = {"Deployment": "Recreate", "StatefulSet": "OnDelete", "DaemonSet": "OnDelete"}
-_CRON_RANGES = ((0, 59), (0, 23), (1, 31), (1, 12), (0, 6))
-_CRON_WORDS = re.compile(
-    r"([\s\d*?/,-]|jan|feb|ma[ry]|apr|ju[nl]|aug|sep|oct|nov|dec|sun|mon|tue|wed|thu|fri|sat)*", re.I
-)
-_CRON_DESCRIPTOR = re.compile(r"@(yearly|annually|monthly|weekly|daily|midnight|hourly|every .+)")
 _BASE64 = re.compile(r"(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?")
 _DATA_KEY = re.compile(r"[-._a-zA-Z0-9]{1,253}")
 MAX_DATA_BYTES = 1 << 20
@@ -181,13 +176,7 @@ def _validate_amount(path: str, amount: Amount, *, is_bounded: bool = True) -> I
 
 
 def _validate_cron_job(kind: str, spec: _CronJobSpec) -> Iterator[Invalid]:
-    fields = spec.schedule.split()
-    is_in_range = len(fields) == len(_CRON_RANGES) and all(
-        low <= int(number) <= high
-        for text, (low, high) in zip(fields, _CRON_RANGES, strict=True)
-        for number in re.findall(r"(?<![/0-9])[0-9]{1,9}", text)
-    )
-    if not (is_in_range and _CRON_WORDS.fullmatch(spec.schedule)) and not _CRON_DESCRIPTOR.fullmatch(spec.schedule):
+    if not cron.is_schedule(spec.schedule):
         yield invalid_value("schedule", spec.schedule, "expected 5 fields: minute, hour, day, month and weekday (0-6)")
     if spec.time_zone and _is_unknown_zone(spec.time_zone):
         yield invalid_value("timeZone", spec.time_zone, "unknown time zone")

@@ -150,7 +150,7 @@ NAMES = {
     "priorityclass": frozenset(SYSTEM_PRIORITIES),
     "driver": frozenset({NO_PROVISIONER, *(name for one in IN_TREE.values() for name in (one.plugin, one.driver))}),
     "disk": _words("rbd UNSPECIFIED"),
-    "value": _words("true false linux windows amd64 arm64"),
+    "value": _words("true false on-completion linux windows amd64 arm64"),
     "ownerkind": _words("MachineSet MachinePool"),
     "instancetypecatalog": frozenset({SUPPLIED_TYPES, "observed"}),
 }

@@ -1,7 +1,9 @@
-"""Finds nodes that stay nearly empty: no pods move to them, or cluster-autoscaler does not remove them."""
+"""Finds nodes that stay nearly empty: no pods move to them, or their autoscaler does not remove them."""
 
 from collections.abc import Iterator
+from itertools import islice
 
+from scheduler.engine.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.engine.analysis.diagnosis.causes import Progress, Remedy, RootCause, format_key
 from scheduler.engine.analysis.diagnosis.evidence import OPERATION_US, Evidence, get_created_us
 from scheduler.engine.analysis.fixes.kubectl import format_kubectl
@@ -10,15 +12,20 @@ from scheduler.engine.framework.fixes.node_models import is_control_plane
 from scheduler.engine.labels import RequiredNodeAffinity
 from scheduler.engine.objects import Node, ObjectKey
 from scheduler.engine.objects.nodes import get_readiness
-from scheduler.engine.state.evictions import EvictionApi
-from scheduler.engine.state.node_groups import detect_cluster_autoscaler
 from scheduler.engine.state.objects import list_nodes
-from scheduler.engine.state.scale_down_rules import SAFE_TO_EVICT, SCALE_DOWN_DISABLED, list_protections
+from scheduler.engine.state.scale_down_rules import SAFE_TO_EVICT, THRESHOLD
+from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 from scheduler.engine.values.requests import node_allocatable
 
 _FULL, _EMPTY = 0.7, 0.2
 _MAX_EMPTY_NODES = 10
-_UNDERUSED = 0.5  # cluster-autoscaler's default scale-down-utilization-threshold
+_ADVICE = {
+    KARPENTER: "If the node should go, loosen that budget or policy, or remove that annotation.",
+    CLUSTER_AUTOSCALER: (
+        "If the node should go, its group must be above its minimum size, and its pods' budgets must allow an "
+        f"eviction. Annotate other pods that may be evicted with {SAFE_TO_EVICT}=true."
+    ),
+}
 
 
 def trace_imbalance(evidence: Evidence) -> RootCause | None:
@@ -50,31 +57,20 @@ def trace_imbalance(evidence: Evidence) -> RootCause | None:
 
 
 def list_kept_nodes(evidence: Evidence) -> Iterator[RootCause]:
-    """Yield a note for each of the emptiest nodes that cluster-autoscaler, if it runs, would remove but for a rule."""
+    """Yield a note for each of the emptiest nodes that a rule keeps its autoscaler from removing."""
     nodes = [node for node in list_nodes(evidence.state) if not is_control_plane(node)]
-    if len(nodes) < 2 or not detect_cluster_autoscaler(evidence.state):
+    if len(nodes) < 2 or not (rules := RemovalRules(evidence.state)).owners:
         return
-    shares, api = _measure_nodes(evidence), EvictionApi(evidence.state)
-    for node in sorted(nodes, key=lambda node: shares[node.name])[: min(len(nodes) - 1, _MAX_EMPTY_NODES)]:
-        is_idle = shares[node.name] < _UNDERUSED and not evidence.is_recent(get_created_us(node), OPERATION_US)
-        if is_idle and not node.spec.unschedulable and (reasons := list(_list_reasons_to_keep(evidence, api, node))):
-            key = ("Node", "", node.name)
-            text = f"Only {shares[node.name]:.0%} of it is requested, but {'; '.join(reasons[:3])}."
-            advice = (
-                "If the node should go, its pods' budgets must allow an eviction, and its kube-system pods need one. "
-                f"Annotate other pods that may be evicted with {SAFE_TO_EVICT}=true. "
-                "podium what-if drain shows whether they fit elsewhere."
-            )
-            title = f"cluster-autoscaler keeps the underused {format_key(key)}"
+    shares = _measure_nodes(evidence)
+    owned = sorted((node for node in nodes if node.name in rules.owners), key=lambda node: shares[node.name])
+    for node in owned[: min(len(nodes) - 1, _MAX_EMPTY_NODES)]:
+        is_idle = shares[node.name] < THRESHOLD and not evidence.is_recent(get_created_us(node), OPERATION_US)
+        if is_idle and not node.spec.unschedulable and (reasons := list(islice(rules.list_reasons(node), 3))):
+            key, owner = ("Node", "", node.name), rules.owners[node.name]
+            text = f"Only {shares[node.name]:.0%} of it is requested, but {'; '.join(reasons)}."
+            advice = f"{_ADVICE[owner]} podium what-if scale-down shows which nodes can go."
+            title = f"{owner[2]} keeps the underused {format_key(key)}"
             yield RootCause(text, advice, "kept-node", key, title, "simulated", progress=Progress.NOTE)
-
-
-def _list_reasons_to_keep(evidence: Evidence, api: EvictionApi, node: Node) -> Iterator[str]:
-    if node.annotations.get(SCALE_DOWN_DISABLED) == "true":
-        yield f"it is annotated `{SCALE_DOWN_DISABLED}`"
-    for info in evidence.state.cluster.pods_on(node.name):
-        if reason := next(list_protections(info.pod, api), ""):
-            yield f"pod `{info.key}` {reason}"
 
 
 def _measure_nodes(evidence: Evidence) -> dict[str, float]:

@@ -49,7 +49,8 @@ def review_autoscalers(baseline: Baseline, run: Run) -> AutoscalerReview:
     if not baseline.autoscalers and not any(state.objects("NodePool")):
         return review
     _review_pool_changes(review, run)
-    if state.settings.get_autoscaling().mode == "off":
+    nodes = _list_launched(baseline, run)  # a scale-down adds its replacements while autoscalers are off
+    if state.settings.get_autoscaling().mode == "off" and not nodes:
         names = join_words([key[2] for key in baseline.autoscalers] or [KARPENTER[2]])
         review.assumptions.append(f"No node is added by {names}.")
         return review
@@ -63,7 +64,7 @@ def review_autoscalers(baseline: Baseline, run: Run) -> AutoscalerReview:
         )
     if state.settings.get_autoscaling().unavailable:
         review.assumptions.append("The cloud supplies no new nodes in the lost zone, or of the lost type.")
-    if nodes := _list_launched(baseline, run):
+    if nodes:
         _review_launches(review, baseline, state, nodes)
     return review
 
@@ -119,7 +120,8 @@ def _list_pool_assumptions(state: SimulationState, pools: Sequence[NodePool]) ->
             "Without --instance-types, new nodes have the types of today's nodes, in any of their zones. Karpenter may "
             "choose others, and so another number of nodes."
         )
-    yield "Karpenter's consolidation, drift and expiry are not played, and startup taints are assumed to go."
+    if state.settings.get_autoscaling().mode != "off":
+        yield "Karpenter's consolidation, drift and expiry are not played, and startup taints are assumed to go."
 
 
 def _review_group(review: AutoscalerReview, group: NodeGroup) -> None:

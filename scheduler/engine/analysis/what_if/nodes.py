@@ -1,6 +1,6 @@
 """Selects the nodes that a question names, and adds copies of nodes as an autoscaler would."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import count
 
 from scheduler.engine.analysis.what_if.question import Question
@@ -8,6 +8,7 @@ from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.errors import Invalid
 from scheduler.engine.labels.parser import parse
 from scheduler.engine.objects import Node
+from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.node_copies import build_node_copy, list_taken_node_names
 from scheduler.engine.state.nodes import with_cordon
 from scheduler.engine.state.objects import list_nodes
@@ -39,17 +40,25 @@ def set_cordon(run: Run, name: str, cordoned: bool) -> None:
 
 
 def add_copies(run: Run, originals: Iterable[str]) -> list[str]:
-    """Add a healthy, empty copy of each node and return the names. Each is cordoned until its DaemonSet pods
-    are bound.
-    """
-    state, names = run.after, []
-    taken = list_taken_node_names(state)
+    """Add a healthy, empty copy of each node and return the names."""
+    return add_nodes(run, _build_copies(run, originals))
+
+
+def _build_copies(run: Run, originals: Iterable[str]) -> Iterator[list[Manifest]]:
+    taken = list_taken_node_names(run.after)
     numbers: dict[str, count[int]] = {}
     for original in originals:
         stem = original[:50].rstrip("-.")
         free = (f"{stem}-new-{number}" for number in numbers.setdefault(stem, count(1)))
-        names.append(next(name for name in free if name not in taken))
-        node, *others = build_node_copy(state, run.before.get_manifest(("Node", "", original)), names[-1])
+        name = next(name for name in free if name not in taken)
+        yield build_node_copy(run.after, run.before.get_manifest(("Node", "", original)), name)
+
+
+def add_nodes(run: Run, machines: Iterable[Sequence[Manifest]]) -> list[str]:
+    """Add nodes, each followed by its other objects, and return the names. DaemonSet pods get their room first."""
+    names = []
+    for node, *others in machines:
+        names.append(node["metadata"]["name"])
         for manifest in (with_cordon(node, True), *others):
             run.add(manifest["kind"], manifest)
     if names:

@@ -224,6 +224,8 @@ class Result(Struct):
     not_checked: list[str] = []
     launches: list[Launch] = []
     condition: str = ""
+    warnings: list[Finding] = []
+    saving: float | None = None
 
     @property
     def headline(self) -> str:
