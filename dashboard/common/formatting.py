@@ -1,11 +1,11 @@
 """Formatting of values for display: kubectl-style ages, Kubernetes quantities and clock times."""
 
-from collections.abc import Sequence
 from datetime import UTC, datetime
 
 from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.formatting import age, count, join_words
 from scheduler.engine.formatting import format_amount as quantity
+from scheduler.exports.short_names import common_prefix_length
 
 __all__ = [
     "age",
@@ -23,12 +23,6 @@ __all__ = [
 SECOND_US = 1_000_000
 
 WALL_CLOCK_US = 10**15  # the year 2001
-
-
-def common_prefix_length(names: Sequence[str]) -> int:
-    """Return the length of the common prefix of `names`, which must not be empty."""
-    low, high = min(names), max(names)
-    return next((i for i, (a, b) in enumerate(zip(low, high, strict=False)) if a != b), min(len(low), len(high)))
 
 
 def cores_about(milli: int) -> str:

@@ -19,6 +19,7 @@ from django.views.decorators.http import require_safe
 
 from dashboard.common.branches import origin_of
 from dashboard.common.formatting import clock
+from dashboard.common.navigation import STEPPING_PAGES
 from scheduler import store
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster, Event, Profile
@@ -94,6 +95,7 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
         "can_write": may_write(request.user) and at is None and not hasattr(cluster, "mirror"),
         "may_import": may_create(request.user) or not request.user.is_authenticated,
         "at": at,
+        "is_stepping": cluster is not None and page in STEPPING_PAGES,
         "clock": clock(cluster.now_us, cluster.start_us) if cluster else "",
         "scheduler_names": scheduler_names(cluster) if cluster else [],
         "origin": origin_of(cluster, request) if cluster else None,

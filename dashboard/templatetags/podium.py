@@ -1,6 +1,7 @@
 """Shared template tags and filters: icons, meters, number and name formatting, and sortable column headers."""
 
 import re
+from datetime import UTC, datetime
 
 from django import template
 from django.http import HttpRequest, QueryDict
@@ -10,7 +11,10 @@ from django.utils.html import conditional_escape, format_html, format_html_join
 from django.utils.safestring import SafeString, mark_safe
 
 from dashboard.common import formatting as text
+from dashboard.common.navigation import Navigation, build_navigation
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.explain.placement import format_signed as in_points
+from scheduler.exports.node_map import MapLayout
 from scheduler.models import Cluster
 
 register = template.Library()
@@ -32,11 +36,33 @@ def icon(name: str, more: str = "") -> SafeString:
     )
 
 
+@register.simple_tag(takes_context=True)
+def get_navigation(context: template.Context) -> Navigation:
+    cluster, at, page = (context.get(name) for name in ("cluster", "at", "page"))
+    return build_navigation(cluster or None, at, str(page or ""), may_import=bool(context.get("may_import")))
+
+
+@register.filter
+def describe_snapshot(cluster: Cluster) -> str:
+    """Say when the cluster's state was taken, and whether a simulation has changed it since."""
+    if cluster.is_demo or cluster.start_us < text.WALL_CLOCK_US:
+        return "Demo" if cluster.is_demo else "Snapshot"
+    taken = datetime.fromtimestamp(cluster.start_us // SECOND_US, UTC)
+    simulated = f", then {text.count(cluster.cycle, 'simulated cycle')}" if cluster.cycle else ""
+    return f"Snapshot of {taken.day} {taken:%b %Y %H:%M} UTC{simulated}"
+
+
 @register.simple_tag
 def pod_link(cluster: Cluster, key: str) -> SafeString:
     """Render a link to the page of the pod `key` (namespace/name), without checking that the pod exists."""
     namespace, _, name = key.partition("/")
     return format_html('<a href="{}">{}</a>', reverse("pod", args=(cluster.name, namespace, name)), key)
+
+
+@register.inclusion_tag("common/_cluster_map.html")
+def cluster_map(layout: MapLayout, cluster: Cluster | None = None, title: str = "") -> dict[str, object]:
+    """Render a map from `arrange_maps`. With a `cluster`, the tiles of its nodes link to their pages."""
+    return {"map": layout, "cluster": cluster, "title": title}
 
 
 @register.simple_tag

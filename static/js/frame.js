@@ -72,6 +72,9 @@ const now = document.querySelector('a[data-now]');
 if (now) bind('End', 'go to the latest event', () => now.click());
 if (base) {
   for (const [letter, place, text] of [
+    ['D', 'problems/', 'problems'],
+    ['W', 'workloads/', 'workloads'],
+    ['I', 'what-if/', 'what-if: release, outage, drain, scale up or down, profile'],
     ['B', '', 'board'],
     ['Q', 'queue/', 'queue'],
     ['P', 'pods/', 'pods'],

@@ -56,11 +56,20 @@ export function startTransport(
   }
   paintOn(store, all);
   const give = (command) => () => send(store, base, { command });
-  bind('B', 'back one event', () => {
-    if (store.state.cluster.seq > 1) location.href = `${base}?at=${store.state.cluster.seq - 1}`;
-  });
-  bind('E', 'step one event', give('event'));
-  bind('I', 'run at max speed until idle (up to 1,000 cycles)', () => runFlatOut(store, base, IDLE));
+  if (document.documentElement.dataset.stepping) {
+    bind('B', 'back one event', () => {
+      if (store.state.cluster.seq > 1) location.href = `${base}?at=${store.state.cluster.seq - 1}`;
+    });
+    bind('E', 'step one event', give('event'));
+    bind('I', 'run at max speed until idle (up to 1,000 cycles)', () => runFlatOut(store, base, IDLE));
+    bind('S', 'step one cycle', give('step'));
+    bind('⇧S', 'step one phase', give('step-phase'));
+    bind('X', 'advance to the next timer', give('advance'));
+    bind('Space', 'run or pause', () =>
+      send(store, base, { command: runs(store.state) ? 'pause' : 'run' }),
+    );
+    order('run until', 'bound, idle, cycle=+10, time=+30s, active=0 …', (until) => send(store, base, { command: 'run', until }));
+  }
   bind('Z', 'undo the last action', give('undo'));
   bind('Ctrl Z', 'undo the last action', give('undo')); // listed beside Z
   bind('Ctrl ⇧Z', 'redo the last undone action', give('redo'));
@@ -68,13 +77,6 @@ export function startTransport(
     location.href = `${base}time/${past ? `?at=${store.state.cluster.seq}` : ''}#h-undo`;
   });
   bind('⇧B', 'create a branch from here immediately', () => branch(store, base));
-  bind('S', 'step one cycle', give('step'));
-  bind('⇧S', 'step one phase', give('step-phase'));
-  bind('X', 'advance to the next timer', give('advance'));
-  bind('Space', 'run or pause', () =>
-    send(store, base, { command: runs(store.state) ? 'pause' : 'run' }),
-  );
-  order('run until', 'bound, idle, cycle=+10, time=+30s, active=0 …', (until) => send(store, base, { command: 'run', until }));
   order('cordon', 'node', (node) => send(store, base, { command: 'cordon', node }));
   order('uncordon', 'node', (node) => send(store, base, { command: 'uncordon', node }));
   for (const verb of ['drain', 'edit', 'clone', 'delete'])

@@ -59,7 +59,7 @@ def test_a_total_opens_to_its_formula_and_an_undone_cycle_is_hollow_on_every_pag
     card.get_by_role("button", name="Total").click()
     expect(card.locator(".total-figure")).to_be_visible()
 
-    page.goto(re.sub("cycles/1/$", "pods/", page.url))
+    page.goto(re.sub("cycles/1/$", "queue/", page.url))
     marks = page.locator("event-timeline .tl a")
     expect(marks).to_have_count(2)
     page.keyboard.press("Control+z")
@@ -70,5 +70,5 @@ def test_a_total_opens_to_its_formula_and_an_undone_cycle_is_hollow_on_every_pag
     marks.nth(1).hover()
     expect(page.locator(".tl-tip")).to_contain_text("Open cycle 1")
     marks.nth(1).click()
-    page.wait_for_url(re.compile(r"/pods/\?at=\d+$"))
+    page.wait_for_url(re.compile(r"/queue/\?at=\d+$"))
     expect(page.locator("event-timeline .chip")).to_contain_text("event")

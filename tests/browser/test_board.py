@@ -214,7 +214,7 @@ def test_a_crowded_board_shows_every_queue_full_names_and_full_nodes(visit, site
     ]
     elsewhere(lambda: a_cluster(nodes=2, pods=60, name="demo", more=more))
     page = board(visit())
-    expect(page.locator("connection-chip")).to_have_text("Snapshot · PausedIn process")
+    expect(page.locator("connection-chip")).to_have_text("PausedIn process")
     expect(page.locator(".node-tile[data-full] .node-tile-name")).to_have_text("busy")
     name = page.locator(".pod-card[data-next] .pod-card-name")
     expect(name).to_contain_text("/long-name-")

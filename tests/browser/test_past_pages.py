@@ -24,14 +24,14 @@ def test_links_and_keys_keep_to_the_past_and_end_leaves_it(visit, cluster, write
     expect(page).to_have_url(re.compile(rf"/pods/default/web-0/\?at={cluster.seq}$"))
     page.wait_for_load_state()  # keys are heard once the scripts are there
     page.keyboard.press("g")
-    page.keyboard.press("n")
-    expect(page).to_have_url(re.compile(rf"/nodes/\?at={cluster.seq}$"))
+    page.keyboard.press("c")
+    expect(page).to_have_url(re.compile(rf"/cycles/\?at={cluster.seq}$"))
     expect(page.locator(".topbar [data-command=step]")).to_have_attribute("title", re.compile("The past is read-only"))
     page.keyboard.press("End")
-    expect(page).to_have_url(re.compile(r"/nodes/$"))
+    expect(page).to_have_url(re.compile(r"/cycles/$"))
 
 
-@pytest.mark.parametrize("path", ["", "pods/"])
+@pytest.mark.parametrize("path", ["", "queue/"])
 def test_the_foot_of_a_phone_has_room_for_the_number_of_a_late_event(visit, cluster, writer, path):
     elsewhere(services.run_speed, cluster.pk, 0.01)  # the longest name of a speed
     page = visit().log_in().open(f"/c/demo/{path}?at={cluster.seq - 1}")

@@ -162,7 +162,7 @@ def test_controllers_are_turned_on_where_they_are_off(visit, cluster, writer):
 
 def test_the_list_leads_to_the_page(visit, cluster):
     page = visit().open("/c/rollout/time/")  # a light page: nothing of it is in the way of the next
-    page.get_by_role("link", name="UDs").click()
+    page.get_by_role("link", name="UnitedDeployments").or_(page.get_by_role("link", name="UDs")).first.click()
     page.wait_for_url("**/uniteddeployments/", wait_until="domcontentloaded")
     page.get_by_role("region", name="Table of UnitedDeployments").get_by_role("link", name="storefront").click()
     page.wait_for_url(f"**{ADDRESS}", wait_until="domcontentloaded")

@@ -141,5 +141,4 @@ def test_the_page_of_a_pod_that_stands_open_follows_its_attempts(visit, site):
     expect(row).to_contain_text("Running")
     expect(row).to_contain_text("1/1")
     page.set_viewport_size({"width": 390, "height": 844})
-    expect(page.get_by_role("group", name="Simulation controls")).to_be_visible()
     assert page.evaluate("document.documentElement.scrollWidth") <= 390

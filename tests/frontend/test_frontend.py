@@ -26,7 +26,12 @@ SHEETS = [sheet for sheet in sorted(CSS.rglob("*.css")) if sheet.name not in NOT
 NUMBERED = r"(?:f|h|o|pt|s|skeleton-)\d+|sall"  # colours and widths, whose names are put together
 GIVEN = {
     word
-    for folder, pattern in (("templates", "*.html"), ("static/js", "*.js"), ("dashboard", "*.py"))
+    for folder, pattern in (
+        ("templates", "*.html"),
+        ("static/js", "*.js"),
+        ("dashboard", "*.py"),
+        ("scheduler/exports", "*.py"),
+    )
     for file in (ROOT / folder).rglob(pattern)
     for word in re.findall(r"[a-z][\w-]*", file.read_text())
 }

@@ -8,11 +8,11 @@ import numpy as np
 from numpy.typing import NDArray
 
 from dashboard.common.colours import OwnerStyles
-from dashboard.common.formatting import common_prefix_length
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.nodes import is_down
+from scheduler.exports.short_names import common_prefix, common_suffix
 from scheduler.selectors.cache import LRUCache
 
 CACHED_CLUSTERS = 8
@@ -90,23 +90,3 @@ def _zones(names: list[str], facts: list[Facts]) -> list[tuple[str, NDArray[np.i
     for at in sorted(range(len(names)), key=names.__getitem__):
         rows.setdefault(facts[at].zone, []).append(at)
     return [(zone, np.array(rows[zone])) for zone in sorted(rows, key=lambda name: (not name, name))]
-
-
-def common_prefix(names: list[str]) -> int:
-    """Return the length of the names' common prefix up to its last separator: 5 for `node-007` and `node-012`."""
-    if len(names) < 2:
-        return 0
-    same = common_prefix_length(names)
-    return max(names[0].rfind(separator, 0, same) for separator in "-._") + 1
-
-
-def common_suffix(names: list[str], prefix: int) -> int:
-    """Return the length of the names' common domain suffix, such as `.example.com`.
-
-    Return 0 if removing it and the first `prefix` characters would leave a name empty.
-    """
-    if len(names) < 2:
-        return 0
-    turned = [name[::-1] for name in names]
-    length = turned[0].rfind(".", 0, common_prefix_length(turned)) + 1
-    return length if prefix + length < min(map(len, names)) else 0

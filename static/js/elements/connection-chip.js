@@ -3,7 +3,7 @@ import { h, icon } from '../dom.js';
 
 const LOOKS = {
   connecting: ['chip', 'Connecting', 'Connecting to the server'],
-  live: ['chip chip-ok', 'Running', 'The simulation is running on a snapshot of the cluster'],
+  live: ['chip chip-ok', 'Simulating', 'The simulation is running on a snapshot of the cluster'],
   paused: ['chip', 'Paused', 'The simulation is paused. This is a snapshot, not a live cluster'],
   mirror: ['chip', 'Mirror', 'This cluster follows a live one. The banner says whether it is current'],
   reconnecting: [
@@ -28,14 +28,14 @@ class ConnectionChip extends HTMLElement {
   }
 
   update({ link, cluster }) {
-    const { mirror } = document.documentElement.dataset;
+    const { mirror, stepping } = document.documentElement.dataset;
     const look = link.state === 'live' && cluster.wanted !== 'running' ? (mirror ? 'mirror' : 'paused') : link.state;
     const key = `${look} ${cluster.executor}`;
     this.since = link.state === 'reconnecting' ? link.since : 0;
     if (key === this.drawn) return;
     this.drawn = key;
     const [looks, word, title] = LOOKS[look];
-    this.word = h('span', {}, link.state === 'live' && !mirror ? h('span', { class: 'connection-source' }, 'Snapshot · ') : '', word);
+    this.word = h('span', {}, word);
     const parts = [
       h(
         'span',
@@ -44,7 +44,7 @@ class ConnectionChip extends HTMLElement {
         this.word,
       ),
     ];
-    if (!mirror && cluster.executor in EXECUTORS) {
+    if (stepping && !mirror && cluster.executor in EXECUTORS) {
       const [executor, why] = EXECUTORS[cluster.executor];
       parts.push(h('span', { class: 'chip chip-line hide-m', title: why }, icon('info'), h('span', {}, executor)));
     }

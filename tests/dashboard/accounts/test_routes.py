@@ -26,6 +26,7 @@ from scheduler.services.cases import case_create
 from scheduler.services.restrictions import restrict_cluster
 from scheduler.services.tokens import create_api_token
 from scheduler.services.what_if_tasks import run_waiting_tasks
+from tests.autoscaler_inputs import a_type, encode
 from tests.dashboard.roles import create_user
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.sensitive import build_objects
@@ -148,6 +149,8 @@ def request(client, route, method, url):
             response = client.get(url, QUERIES.get(route.name, {}))
         elif route.name == "api-v1:start-import":
             response = client.post(url, {"name": "new", "file": SimpleUploadedFile("new.yaml", b"{}")})
+        elif route.name == "api-v1:replace-instance-types":
+            response = client.post(url, {"instance_types": SimpleUploadedFile("types.json", encode([a_type()]))})
         elif route.name in FORMS:
             response = client.post(url, FORMS[route.name])
         else:  # refusals in JSON are quicker to render

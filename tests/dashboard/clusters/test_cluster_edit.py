@@ -87,6 +87,6 @@ def test_a_visitor_is_asked_to_log_in(cluster):
 
 def test_every_page_names_the_same_scheduler(cluster):
     browser = Client(SERVER_NAME="localhost")
-    for address in ("/c/demo/", "/c/demo/pods/", "/c/demo/queue/", "/c/demo/profiles/"):
+    for address in ("/c/demo/", "/c/demo/cycles/", "/c/demo/queue/", "/c/demo/time/"):
         page = browser.get(address).content.decode()
         assert "<profile-name>default-scheduler</profile-name>" in page, address

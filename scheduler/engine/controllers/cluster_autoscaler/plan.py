@@ -228,7 +228,7 @@ def _describe_unready(state: SimulationState, nodes: Sequence[Node]) -> str:
     """Say how many nodes are not ready, if that is more than the autoscaler tolerates."""
     unready = sum(is_down(node) and not _is_booting(state, node) for node in nodes)
     is_too_many = unready > _UNREADY_COUNT and 100 * unready > _UNREADY_PERCENT * len(nodes)
-    return f"{unready:,} of {len(nodes):,} nodes are not ready" if is_too_many else ""
+    return f"{count(unready, 'node is', 'nodes are')} not ready, out of {len(nodes):,}" if is_too_many else ""
 
 
 def _is_booting(state: SimulationState, node: Node) -> bool:

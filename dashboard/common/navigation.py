@@ -1,0 +1,75 @@
+"""The groups of links in the navigation, and the pages on which the simulation can be stepped."""
+
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from django.urls import reverse
+
+from scheduler.models import Cluster
+
+
+class Page(NamedTuple):
+    """`name` is what a view passes to `show`. `short` is the label in the narrow navigation, if it differs."""
+
+    name: str
+    label: str
+    icon: str
+    short: str = ""
+
+
+class Link(NamedTuple):
+    page: Page
+    url: str
+
+
+@dataclass(frozen=True)
+class Navigation:
+    """`groups` and `others` are always shown, and `settings` in a menu."""
+
+    groups: dict[str, list[Link]]
+    others: list[Link]
+    settings: list[Link]
+    current: str
+
+    @property
+    def is_in_settings(self) -> bool:
+        return any(link.page.name == self.current for link in self.settings)
+
+
+_GROUPS = {
+    "Diagnose": (
+        Page("problems", "Problems", "warn"),
+        Page("workloads", "Workloads", "table"),
+        Page("pods", "Pods", "pod"),
+        Page("nodes", "Nodes", "node"),
+        Page("what-if", "What-if", "compare"),
+    ),
+    "Simulate": (
+        Page("board", "Board", "board"),
+        Page("queue", "Queue", "wait"),
+        Page("cycles", "Cycles", "cycle"),
+        Page("uniteddeployments", "UnitedDeployments", "ud", "UDs"),
+    ),
+}
+_SETTINGS = (Page("profiles", "Profiles", "profile"), Page("time", "Time", "clock"), Page("export", "Export", "export"))
+STEPPING_PAGES = frozenset({*(page.name for page in _GROUPS["Simulate"]), "time"})
+"""The pages that have the clock, the transport, the timeline and their keys."""
+
+
+def build_navigation(cluster: Cluster | None, at: int | None, current: str, *, may_import: bool) -> Navigation:
+    def link(page: Page) -> Link:
+        assert cluster is not None
+        return Link(page, reverse(page.name, args=(cluster.name,)) + (f"?at={at}" if at else ""))
+
+    imports = [Link(Page("import", "Import", "import"), reverse("import"))] * may_import
+    learn = Link(Page("learn", "Learn", "learn"), reverse("learn"))
+    tools = [
+        Link(Page("api", "API", "file"), reverse("api-v1:reference")),
+        Link(Page("admin", "Admin", "admin"), reverse("admin:index")),
+    ]
+    if cluster is None:
+        return Navigation(
+            {}, [Link(Page("clusters", "Clusters", "board"), reverse("home")), *imports, learn], tools, current
+        )
+    groups = {title: list(map(link, pages)) for title, pages in _GROUPS.items()}
+    return Navigation(groups, [learn], [*map(link, _SETTINGS), *imports, *tools], current)

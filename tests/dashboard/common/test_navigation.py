@@ -1,0 +1,30 @@
+"""The navigation, and where the simulation can be stepped."""
+
+import re
+
+import pytest
+
+from tests.scheduler.builders import a_cluster
+
+
+@pytest.fixture
+def cluster(db):
+    return a_cluster(nodes=1, pods=1)
+
+
+@pytest.mark.parametrize(
+    ("path", "is_stepping"), [("", True), ("queue/", True), ("problems/", False), ("pods/", False)]
+)
+def test_only_the_pages_that_simulate_have_the_clock_and_the_transport(browser, cluster, path, is_stepping):
+    page = browser.get(f"/c/{cluster.name}/{path}").content.decode()
+    found = {part in page for part in ("<cluster-clock", "<run-controls", "<event-timeline", "data-stepping")}
+    assert found == {is_stepping}
+
+
+def test_the_pages_are_in_two_groups_and_keep_the_event_that_is_shown(browser, cluster):
+    page = browser.get(f"/c/{cluster.name}/pods/?at={cluster.seq}").content.decode()
+    rail = page[page.index('<nav class="rail"') :].partition("</nav>")[0]
+    diagnose, simulate = re.findall(r'role="group" aria-label="(\w+)">(.*?)</div>', rail, re.DOTALL)
+    assert (diagnose[0], simulate[0]) == ("Diagnose", "Simulate")
+    assert re.findall(r"/([\w-]+)/\?at=\d", diagnose[1]) == ["problems", "workloads", "pods", "nodes", "what-if"]
+    assert "/api/v1/docs" in rail

@@ -1,0 +1,57 @@
+"""The node map that answers and reports share."""
+
+from django.template.loader import render_to_string
+from msgspec.structs import replace
+
+from scheduler.engine.analysis.node_tiles import NodeTile, list_tiles
+from scheduler.exports.node_map import MAX_POOLS, WIDTH, arrange_maps
+from tests.engine.what_if.asking import load
+from tests.engine.what_if.manifests import node, pod
+
+
+def list_labels(layout):
+    return {zone: [[placed.label for placed in cell.tiles] for cell in cells] for zone, cells in layout.zones}
+
+
+def test_a_tile_has_the_place_the_load_and_the_state_of_its_node():
+    nodes = [node("a", "z1", labels={"pool": "web"}), node("b", unschedulable=True)]
+    first, second = list_tiles(load([*nodes, pod("p", "a", "1")]))
+    assert first == NodeTile("a", "z1", "web", cpu=25, pods=1)
+    assert (second.state, second.pods) == ("cordoned", 0)
+
+
+def test_zones_are_rows_and_pools_are_columns_without_what_all_names_share():
+    tiles = [
+        NodeTile(f"ip-10-0-{number}-7.ec2.internal", f"us-east-1{zone}", pool)
+        for number, (zone, pool) in enumerate(["ax", "ay", "by", "by"])
+    ]
+    added = NodeTile("general-x7k2p", "us-east-1a", "y", state="added")
+    before, after = arrange_maps(tiles, [*tiles, added])
+    assert list_labels(before) == {"1a": [["0-7"], ["1-7"]], "1b": [[], ["2-7", "3-7"]]}
+    assert list_labels(after)["1a"] == [["0-7"], ["1-7", "x7k2p"]]
+    assert before.pools == after.pools == [("x", 4), ("y", 8)]
+
+
+def test_a_large_map_shows_the_nodes_that_matter_and_counts_the_rest():
+    tiles = [NodeTile(f"n{number:04}") for number in range(1_000)]
+    changed = [replace(tile, state="lost") if number >= 900 else tile for number, tile in enumerate(tiles)]
+    before, after = (layout.zones[0][1][0] for layout in arrange_maps(tiles, changed))
+    assert [placed.tile.name for placed in before.tiles] == [f"n{900 + number:04}" for number in range(WIDTH - 1)]
+    assert (before.folded, after.folded) == ([("", "989 other")], [("", "900 other"), ("lost", "+89 lost")])
+
+
+def test_the_smallest_of_many_pools_share_a_column():
+    (layout,) = arrange_maps([NodeTile(f"n{number}", pool=f"p{number}") for number in range(20)])
+    assert (len(layout.pools), layout.pools[-1][0], sum(width for _, width in layout.pools)) == (
+        MAX_POOLS,
+        "others",
+        WIDTH,
+    )
+
+
+def test_a_map_without_nodes_is_empty_and_names_stay_text():
+    assert arrange_maps([])[0].zones == []
+    (layout,) = arrange_maps([NodeTile("n", "<z>", "<p>", detail="<d>", pods=2, stuck=1)])
+    page = render_to_string("common/_cluster_map.html", {"map": layout})
+    assert not any(text in page for text in ("<z>", "<p>", "<d>"))
+    assert ("dot-stuck" in page, "dot-moved" in page) == (True, False)
