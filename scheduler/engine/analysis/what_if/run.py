@@ -236,7 +236,7 @@ class Run(SettlingRun):
 
         def rank(queued: QueuedPod) -> tuple[int, float]:
             if queued.key not in ranks:
-                size, number = measure_size(queued.pod), zlib.crc32(queued.key.encode())
+                size, number = _measure(queued.pod), zlib.crc32(queued.key.encode())
                 place = {SMALLEST_FIRST: size, LARGEST_FIRST: -size}.get(self.seed, draw(self.seed, number, 0, 2**32))
                 ranks[queued.key] = -queued.pod.priority, place
             return ranks[queued.key]
@@ -259,9 +259,7 @@ class Run(SettlingRun):
         """Return the items ordered by this run's seed: unchanged, by the size of their largest pod, or shuffled."""
         found = list(items)
         if self.seed in (SMALLEST_FIRST, LARGEST_FIRST):
-            found.sort(
-                key=lambda one: max(map(measure_size, get_pods(one)), default=0), reverse=self.seed == LARGEST_FIRST
-            )
+            found.sort(key=lambda one: max(map(_measure, get_pods(one)), default=0), reverse=self.seed == LARGEST_FIRST)
         elif self.seed:
             ranks = [draw(self.seed, self.after.seq, number, 2**32) for number in range(len(found))]
             found = [found[number] for number in sorted(range(len(found)), key=ranks.__getitem__)]
@@ -375,7 +373,7 @@ def needs_copy(state: Simulation, pod: Pod) -> bool:
     return not is_orphan(pod) and not objects.has_active_controller(state, pod)
 
 
-def measure_size(pod: Pod) -> float:
+def _measure(pod: Pod) -> float:
     """Return the size of a pod's requests, counting 4 GiB as one core, as on general-purpose nodes."""
     requests = pod_requests(pod)
     return requests.get(CPU, 0) / 1000 + requests.get(MEMORY, 0) / 2**32

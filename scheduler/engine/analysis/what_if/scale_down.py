@@ -42,21 +42,20 @@ def simulate_scale_down(baseline: Baseline, question: Question, seeds: int) -> O
     state, has_autoscalers = baseline.state, bool(baseline.autoscalers) and not question.no_autoscaler
     rules = _read_rules(baseline, has_autoscalers)
     plan, selected = Plan(rules.owners), set(select_nodes(state, question))
-    plan.kept = {node.name: "It is not selected." for node in list_nodes(state) if node.name not in selected}
+    nodes = {node.name: node for node in list_nodes(state)}
+    plan.kept = dict.fromkeys(nodes.keys() - selected, "It is not selected.")
     if has_autoscalers and not (question.nodes or question.selector):
         plan.kept |= dict.fromkeys(selected - rules.owners.keys(), _UNMANAGED)
         selected &= rules.owners.keys()
     for name in selected:
-        if rule := next(rules.list_lasting_reasons(get_node(state, name)), ""):
+        if rule := next(rules.list_lasting_reasons(nodes[name]), ""):
             plan.keep(name, rule)
     candidates, lower_bound = selected - plan.kept.keys(), compute_lower_bound(state)
     packer = Packer(baseline, rules.owners)
     if consolidated := candidates & rules.machines.keys():  # Karpenter acts sooner than cluster-autoscaler
         Consolidation(baseline, rules, packer, plan, consolidated).run()
-    drained = [get_node(state, name) for name in candidates - consolidated]
-    tried = len(consolidated) + plan_drains(
-        baseline, rules, packer, plan, drained, len(list_nodes(state)) - lower_bound
-    )
+    drained = [nodes[name] for name in candidates - consolidated]
+    tried = len(consolidated) + plan_drains(baseline, rules, packer, plan, drained, len(nodes) - lower_bound)
     if not question.seeds and sum(len(state.cluster.pods_on(name)) for name in plan.nodes) > LARGE_PODS:
         seeds, size = 1, len(plan.nodes)
         margin = plan.nodes[size - int(size * MARGIN) :] if size < tried else []
@@ -65,7 +64,7 @@ def simulate_scale_down(baseline: Baseline, question: Question, seeds: int) -> O
     outcome = verify_plan(baseline, plan, seeds, question.group_by)
     result, outcome.repeat = outcome.result, False
     result.nodes_removed = result.nodes_affected = plan.nodes
-    result.nodes_kept = [Finding("Node", "", name, cause) for name, cause in sorted(plan.kept.items())]
+    result.nodes_kept = [Finding("Node", "", name, cause) for name, cause in sorted(plan.kept.items()) if name in nodes]
     result.warnings = [kept for kept in result.nodes_kept if kept.name in plan.warned]
     result.lower_bound, result.saving = lower_bound, _compute_saving(rules, plan)
     result.assumptions += list_assumptions(rules, selected)
@@ -110,7 +109,7 @@ def _compute_saving(rules: RemovalRules, plan: Plan) -> float | None:
     known = [price for price in prices if price is not None]
     if not known or len(known) < len(plan.nodes):
         return None
-    return round(sum(known) - sum(replacement.price for replacement in plan.replacements), 6)
+    return round(sum(known) - sum(replacement.price for replacement in plan.list_replacements()), 6)
 
 
 def _summarize(result: Result, plan: Plan) -> str:

@@ -14,7 +14,7 @@ from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.nodes import get_node
 from scheduler.engine.analysis.what_if.removal.harm import find_harm
 from scheduler.engine.analysis.what_if.removal.packing import Packer
-from scheduler.engine.analysis.what_if.removal.plan import Plan
+from scheduler.engine.analysis.what_if.removal.plan import Disruption, Plan
 from scheduler.engine.analysis.what_if.removal.replacements import (
     NO_PRICES,
     NOT_CHECKED,
@@ -260,21 +260,16 @@ class Consolidation:
             return False
         new, added = self._launcher.launch(move.claim, self._types[move.claim.pool]) if move.claim else (None, [])
         claims = [get_key("NodeClaim", node.machine.claim) for node in move.nodes if node.machine.claim]
-        if stuck := self._packer.remove(names, deleted=claims, added=added, largest_first=True):
+        if stuck := self._packer.remove(names, deleted=claims, added=added):
             harm = stuck.cause if stuck.is_harm else f"kube-scheduler disagrees with its simulation. {stuck.cause}"
             self._disputes.setdefault(stuck.node, harm)
             self._refusals[frozenset(names)] = _Refusal(harm)
             if not move.nodes[0].eviction_cost:
                 self._hold(stuck.node, harm)
             return False
-        superseded = [old for old in plan.replacements if old.name in names]
-        original = [name for name in names if name in self._rules.machines]
-        plan.nodes += original
-        plan.replacements = [old for old in plan.replacements if old.name not in names]
+        plan.nodes += [name for name in names if name in self._rules.machines]
+        plan.disruptions.append(Disruption({node.name: node.price or 0 for node in move.nodes}, new))
         if new:
-            new.replaces = {name: self._prices[name] or 0 for name in original}
-            new.replaces |= {name: price for old in superseded for name, price in old.replaces.items()}
-            plan.replacements.append(new)
             self._prices[new.name] = new.price
             self._open.add(new.name)
         self._survey()

@@ -9,7 +9,6 @@ from msgspec.structs import replace
 
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.removal.harm import needs_room
-from scheduler.engine.analysis.what_if.run import measure_size
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
@@ -41,7 +40,6 @@ class Packer:
         *,
         deleted: Sequence[ObjectKey] = (),
         added: Sequence[tuple[str, KubernetesObject]] = (),
-        largest_first: bool = False,
     ) -> Stuck | None:
         """Remove the nodes, or change nothing and return the first that has a pod without a place.
 
@@ -61,7 +59,7 @@ class Packer:
             cluster.delete(*key)
         for kind, new in added:
             cluster.add(kind, new)
-        for pod in sorted(moving, key=measure_size, reverse=True) if largest_first else moving:
+        for pod in moving:
             if message := self._place(cluster, pod):
                 return Stuck(pod.node_name, f"{self.name_pod(pod)} would not fit elsewhere: {message.rstrip('.')}")
         self.cluster, self._evictions = cluster, evictions

@@ -3,28 +3,35 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from scheduler.engine.formatting import capitalize
+from scheduler.engine.formatting import capitalize, list_some
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 
 
-@dataclass
+@dataclass(frozen=True)
 class Replacement:
-    """A node that Karpenter launches in place of others. `replaces` has the hourly price of each of today's nodes."""
+    """A node that Karpenter launches in place of others. Its own manifest is the first."""
 
     name: str
     manifests: list[Manifest]
     price: float
-    replaces: dict[str, float] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Disruption:
+    """The nodes that Karpenter removes at once, with their hourly prices. Some may be earlier replacements."""
+
+    prices: dict[str, float]
+    replacement: Replacement | None = None
 
 
 @dataclass
 class Plan:
-    """`nodes` are in the order of their removal. `warned` are the kept nodes that their autoscaler may remove."""
+    """`nodes` are today's nodes that go, in order. `warned` are the kept nodes that their autoscaler may remove."""
 
     owners: Mapping[str, ObjectKey]
     nodes: list[str] = field(default_factory=list)
-    replacements: list[Replacement] = field(default_factory=list)
+    disruptions: list[Disruption] = field(default_factory=list)
     kept: dict[str, str] = field(default_factory=dict)
     warned: set[str] = field(default_factory=set)
     not_checked: list[str] = field(default_factory=list)
@@ -42,14 +49,23 @@ class Plan:
         else:
             self.keep(name, harm)
 
+    def list_replacements(self) -> list[Replacement]:
+        """Return the replacements that are not removed again."""
+        removed = {name for disruption in self.disruptions for name in disruption.prices}
+        launched = (disruption.replacement for disruption in self.disruptions)
+        return [new for new in launched if new and new.name not in removed]
+
     def drop_kept(self) -> None:
-        """Take the kept nodes out of the plan, with each replacement that then saves nothing and its other nodes."""
-        for replacement in list(self.replacements):
-            held = [name for name in replacement.replaces if name in self.kept]
-            rest = {name: price for name, price in replacement.replaces.items() if name not in self.kept}
-            if held and sum(rest.values()) <= replacement.price:
-                self.replacements.remove(replacement)
-                for name in rest:
-                    self.hold(name, f"it would be replaced together with {held[0]}, which must stay")
-            replacement.replaces = rest
-        self.nodes = [name for name in self.nodes if name not in self.kept]
+        """Take the kept nodes out of the plan, with each disruption that then saves nothing."""
+        disruptions, unlaunched = [], set[str]()
+        for old in self.disruptions:
+            rest = {
+                name: price for name, price in old.prices.items() if name not in self.kept and name not in unlaunched
+            }
+            if rest and (old.replacement is None or old.replacement.price < sum(rest.values())):
+                disruptions.append(Disruption(rest, old.replacement))
+            elif old.replacement:
+                unlaunched.add(old.replacement.name)
+                others = list_some(name for name in old.prices if name not in rest)
+                self.kept |= dict.fromkeys(rest, f"Karpenter would merge it with {others}, which this plan leaves out.")
+        self.disruptions, self.nodes = disruptions, [name for name in self.nodes if name not in self.kept]

@@ -10,7 +10,8 @@ from typing import cast
 
 import msgspec
 
-from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.baseline import BASE_STEPS, Baseline
+from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.analysis.what_if.nodes import get_node
 from scheduler.engine.analysis.what_if.removal.plan import Replacement
 from scheduler.engine.controllers.karpenter.claims import advance_claim, create_claim
@@ -103,7 +104,7 @@ class Launcher:
     """Launches replacements as Karpenter's controller does, in a run of their own, where DaemonSets give them pods."""
 
     def __init__(self, baseline: Baseline) -> None:
-        self._run = baseline.start_run("Launching a replacement")
+        self._run = Run(baseline.state, max_steps=BASE_STEPS + baseline.max_steps)  # --max-steps is for one run
 
     def launch(
         self, claim: PlannedClaim, types: Sequence[InstanceType]
