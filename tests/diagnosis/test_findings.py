@@ -6,7 +6,9 @@ import random
 import pytest
 
 from scheduler.engine.analysis.diagnosis.signatures import SIGNATURES, match_signature
+from scheduler.engine.objects import merge_patch
 from scheduler.manifests.events import normalize_event
+from tests.autoscaler_inputs import a_pool
 from tests.diagnosis.objects import (
     HOUR,
     MOUNT,
@@ -896,6 +898,15 @@ def test_underused_node_that_an_autoscaler_keeps_is_a_note(diagnose, name, codes
     report = diagnose([N1, N2, owner, assigned(f"{name}-0", owner, cpu="1"), assigned("bare", nodeName="n2")])[1]
     assert [finding["code"] for finding in report["findings"]] == codes
     assert all("default/bare has no controller" in finding["chain"][-1]["text"] for finding in report["findings"])
+
+
+@pytest.mark.parametrize(("policy", "codes"), [("WhenEmpty", ["kept-node"]), ("WhenEmptyOrUnderutilized", [])])
+def test_underused_node_that_karpenter_keeps_is_a_note(diagnose, policy, codes):
+    owner, pool = workload(), a_pool(spec={"disruption": {"consolidationPolicy": policy, "consolidateAfter": "0s"}})
+    managed = merge_patch(N1, {"metadata": {"labels": {"karpenter.sh/nodepool": "general"}}})
+    findings = diagnose([managed, N2, pool, owner, assigned(owner=owner)])[1]["findings"]
+    assert [finding["code"] for finding in findings] == codes
+    assert all("NodePool general has consolidationPolicy" in finding["chain"][-1]["text"] for finding in findings)
 
 
 def test_operator_is_asked_before_its_budget_is_overridden(diagnose):

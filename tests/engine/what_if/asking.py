@@ -5,13 +5,13 @@ import json
 from scheduler.engine.analysis.expansion import initialize_unapplied, list_unapplied
 from scheduler.engine.analysis.what_if.analysis import Analysis
 from scheduler.engine.analysis.what_if.question import Question
-from scheduler.engine.simulation.batch import load_simulation
+from scheduler.engine.simulation.batch import START_US, load_simulation
 from scheduler.manifests.release import read_release
 from scheduler.manifests.sources import Source
 
 
-def load(objects, configuration=None):
-    simulation = load_simulation(json.loads(json.dumps(objects)), configuration or {})
+def load(objects, configuration=None, start_us=START_US):
+    simulation = load_simulation(json.loads(json.dumps(objects)), configuration or {}, start_us=start_us)
     initialize_unapplied(simulation, list_unapplied(objects))
     return simulation
 
@@ -21,11 +21,11 @@ def read(manifests):
     return read_release([Source("release.json", content=text.encode())])
 
 
-def ask(objects, kind, manifest=None, config=None, **fields):
+def ask(objects, kind, manifest=None, config=None, start_us=START_US, **fields):
     """Tries one seed, unless `seeds` says otherwise. Also checks that the source is not changed."""
     if manifest is not None:
         fields["release"] = read(manifest)
-    simulation = load(objects, config)
+    simulation = load(objects, config, start_us)
     before = simulation.seq, dict(simulation.pods), list(simulation.objects("Node"))
     result = Analysis(simulation, Question(kind, **{"seeds": 1, **fields})).answer()
     assert (simulation.seq, dict(simulation.pods), list(simulation.objects("Node"))) == before

@@ -121,6 +121,7 @@ def in_kube_system(objects):
         (one_pod(**volume(hostPath={"path": "/data"})), "hostPath"),
         (one_pod({f"{AUTOSCALER}safe-to-evict-local-volumes": "a, local"}, **volume(emptyDir={})), ""),
         (in_kube_system(one_pod()), "kube-system"),
+        (one_pod({f"{AUTOSCALER}safe-to-evict": "on-completion"}), "on-completion"),
         (in_kube_system([*one_pod(), budget("web", maxUnavailable=1)]), ""),
         ([*one_pod(), budget("web", minAvailable=1)], "allows no disruptions"),
         (one_pod(nodeSelector={HOSTNAME: "n1"}), "would not fit"),

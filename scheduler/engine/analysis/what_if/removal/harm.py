@@ -38,7 +38,7 @@ def _list_harm(state: Simulation, node: Node, pod: Pod, owner: ObjectKey | None)
     if is_unreachable(node):
         yield "cannot be evicted, because the node is unreachable"
     if safe in ("false", "on-completion"):
-        yield f"is annotated {SAFE_TO_EVICT}={safe}, which this version ignores on it"
+        yield f"is annotated {SAFE_TO_EVICT}={safe}, which cluster-autoscaler ignores in this case"
     if not needs_room(pod, owner):
         return
     if (controller := get_controller(pod)) is None:

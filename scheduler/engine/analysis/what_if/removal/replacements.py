@@ -11,9 +11,9 @@ from typing import cast
 import msgspec
 
 from scheduler.engine.analysis.what_if.baseline import BASE_STEPS, Baseline
-from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.analysis.what_if.nodes import get_node
 from scheduler.engine.analysis.what_if.removal.plan import Replacement
+from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.controllers.karpenter.claims import advance_claim, create_claim
 from scheduler.engine.karpenter.catalog import Market, find_cheapest, get_catalog, list_offerings
 from scheduler.engine.karpenter.labels import INSTANCE_TYPE
