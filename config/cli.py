@@ -7,7 +7,6 @@ import os
 import sys
 from collections.abc import Callable
 from contextlib import suppress
-from difflib import get_close_matches
 from functools import partial
 from itertools import takewhile
 from pathlib import Path
@@ -21,6 +20,7 @@ from django.db import DatabaseError
 
 from config import __version__
 from config.env import env_bool
+from config.usage_errors import add_suggestions, suggest
 
 VERSION = f"podium {__version__}"
 # These run without a database or a data directory.
@@ -43,6 +43,7 @@ GROUPS = {
     "Get started": {
         "up": "Start the dashboard and everything it needs",
         "demo": "Create the demo cluster",
+        "completion": "Print a completion script for bash, zsh or fish",
     },
     "Import and export": {
         "import-cluster": "Store a cluster from files or from an API server",
@@ -72,7 +73,7 @@ GROUPS = {
     },
 }
 COMMANDS = [name for group in GROUPS.values() for name in group]
-OFFLINE_COMMANDS = {name for group in OFFLINE_GROUPS.values() for name in group}
+OFFLINE_COMMANDS = {"completion", *(name for group in OFFLINE_GROUPS.values() for name in group)}
 FILE_COMMANDS = ("diagnose", "explain", "simulate", "what-if", "dump", "plan")
 # Needed to operate an installed copy, so `podium` accepts them without listing them.
 ACCOUNT_COMMANDS = ["changepassword", "clearsessions", "createsuperuser"]
@@ -95,6 +96,8 @@ def _customize_command(command: BaseCommand, name: str) -> BaseCommand:
     command.get_version = lambda: VERSION  # type: ignore[method-assign]
     if name.replace("_", "-") in COMMANDS:
         command.suppressed_base_arguments = DJANGO_OPTIONS
+    create_parser = command.create_parser
+    command.create_parser = lambda *names, **options: add_suggestions(create_parser(*names, **options))  # type: ignore[method-assign]
     command.execute = partial(_execute_command, command.execute, name.replace("_", "-"))  # type: ignore[method-assign]
     return command
 
@@ -142,7 +145,7 @@ def main() -> None:
         arguments = [arguments[1], "--help"]
     name = arguments[0].replace("_", "-")
     if name not in (*COMMANDS, *DJANGO_COMMANDS, "version", "--version"):
-        suggestion = "".join(f" Did you mean {match}?" for match in get_close_matches(name, COMMANDS, n=1))
+        suggestion = suggest(name, COMMANDS)
         print(f"error: unknown command {arguments[0]!r}.{suggestion} See `{program} --help`.", file=sys.stderr)
         sys.exit(USAGE_ERROR)
     os.environ["DJANGO_SETTINGS_MODULE"] = "config.settings"  # the shell may name another project's

@@ -54,3 +54,28 @@ def test_offline_commands_ignore_server_settings_and_create_no_data_directory(tm
 
 def test_the_first_import_creates_the_database(tmp_path):
     assert 'Cluster "mine" imported' in manage(tmp_path / "home", "import-cluster", "mine", "-f", CLUSTER)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "hint"),
+    [
+        (["what-if", "outgae"], "Did you mean outage?"),
+        (["what-if", "outage", "--each", "zone", "--ouput", "json"], "Did you mean --output?"),
+        (["diagnose", "-o", "jsno"], "Did you mean json?"),
+        (["diagnose", "--zzzz"], "unrecognized arguments: --zzzz\n"),
+    ],
+)
+def test_a_mistyped_option_or_value_gets_a_suggestion(capsys, arguments, hint):
+    with pytest.raises(SystemExit, match="2"):
+        cli.Dispatcher(["podium", *arguments]).execute()
+    assert hint in capsys.readouterr().err
+
+
+def test_bash_completes_commands_questions_options_and_values(tmp_path):
+    (tmp_path / "script").write_text(manage(tmp_path / "home", "completion", "bash"))
+    lines = ("podium wha", "podium what-if out", "podium what-if outage --wi", "podium diagnose -o j")
+    ask = 'ask() { COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _shtab_podium; }'
+    script = "\n".join(["source ./script", ask, *(f'ask {line}; echo "${{COMPREPLY[*]}}"' for line in lines)])
+    output = subprocess.run(["bash", "-c", script], cwd=tmp_path, capture_output=True, text=True).stdout
+    assert output.split() == ["what-if", "outage", "--within-budget", "json"]
+    assert not (tmp_path / "home").exists()

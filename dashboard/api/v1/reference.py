@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 from django.http import HttpRequest, HttpResponse
 
 from dashboard.api.v1.errors import STATUSES
+from dashboard.api.v1.examples import format_curl
 from dashboard.common.views import show
 
 Json = dict[str, Any]
@@ -34,7 +35,9 @@ def render_reference(request: HttpRequest, document: Json) -> HttpResponse:
     for path, operations in document["paths"].items():
         for method, operation in operations.items():
             described = _describe_operation(operation, schemas)
-            groups.setdefault(operation["tags"][0], []).append({**described, "method": method.upper(), "path": path})
+            example = format_curl(described["id"], method.upper(), request.build_absolute_uri("/").rstrip("/"), path)
+            described |= {"method": method.upper(), "path": path, "example": example}
+            groups.setdefault(operation["tags"][0], []).append(described)
     types = ["Error", *(operation["result"].schema for group in groups.values() for operation in group)]
     tables: dict[str, list[Field]] = {}
     for name in types:  # grows with the schemas that these refer to

@@ -1,0 +1,43 @@
+"""Adds "Did you mean …?" to argparse's errors about a mistyped option or value."""
+
+import re
+from argparse import SUPPRESS, ArgumentParser, _SubParsersAction
+from collections.abc import Iterable, Iterator
+from difflib import get_close_matches
+from functools import partial
+from typing import NoReturn, TypeVar
+
+Parser = TypeVar("Parser", bound=ArgumentParser)
+_INVALID_CHOICE = re.compile(r"invalid choice: '(.*)' \(choose from (.*)\)$")
+_UNKNOWN_OPTION = re.compile(r"unrecognized arguments: (?:.* )??(--[\w-]+)")
+
+
+def suggest(word: str, known: Iterable[str]) -> str:
+    """Return a sentence, with a leading space, that names the closest known word, or "" if none is close."""
+    return "".join(f" Did you mean {match}?" for match in get_close_matches(word, list(known), n=1) if match != word)
+
+
+def add_suggestions(parser: Parser) -> Parser:
+    parsers = list(list_parsers(parser))
+    for each in parsers:
+        each.error = partial(_report_error, each, parsers)  # type: ignore[method-assign]
+    return parser
+
+
+def list_parsers(parser: ArgumentParser) -> Iterator[ArgumentParser]:
+    """Yield the parser and those of its subcommands."""
+    yield parser
+    for action in parser._actions:
+        for child in action.choices.values() if isinstance(action, _SubParsersAction) else ():
+            yield from list_parsers(child)
+
+
+def _report_error(parser: ArgumentParser, parsers: list[ArgumentParser], message: str) -> NoReturn:
+    hint = ""
+    if found := _INVALID_CHOICE.search(message):
+        hint = suggest(found[1], found[2].replace("'", "").split(", "))
+    elif found := _UNKNOWN_OPTION.match(message):
+        actions = (action for each in parsers for action in each._actions if action.help != SUPPRESS)
+        flags = {flag.lstrip("-") for action in actions for flag in action.option_strings if flag.startswith("--")}
+        hint = suggest(found[1].lstrip("-"), flags).replace("mean ", "mean --")
+    type(parser).error(parser, f"{message}.{hint}" if hint else message)
