@@ -11,9 +11,11 @@ from django.utils.html import conditional_escape, format_html, format_html_join
 from django.utils.safestring import SafeString, mark_safe
 
 from dashboard.common import formatting as text
+from dashboard.common.links import get_object_url
 from dashboard.common.navigation import Navigation, build_navigation
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.explain.placement import format_signed as in_points
+from scheduler.engine.objects import ObjectKey
 from scheduler.exports.node_map import MapLayout
 from scheduler.models import Cluster
 
@@ -50,6 +52,13 @@ def describe_snapshot(cluster: Cluster) -> str:
     taken = datetime.fromtimestamp(cluster.start_us // SECOND_US, UTC)
     simulated = f", then {text.count(cluster.cycle, 'simulated cycle')}" if cluster.cycle else ""
     return f"Snapshot of {taken.day} {taken:%b %Y %H:%M} UTC{simulated}"
+
+
+@register.simple_tag
+def object_link(cluster: Cluster | None, key: ObjectKey) -> SafeString:
+    """Render an object's `namespace/name`, as a link if it has a page. A report has no `cluster`, and no links."""
+    name, url = "/".join(filter(None, key[1:])), get_object_url(cluster, key) if cluster else ""
+    return format_html('<a class="mono" href="{}">{}</a>', url, name) if url else format_html("<code>{}</code>", name)
 
 
 @register.simple_tag
