@@ -23,8 +23,8 @@ EXPENSIVE_ROUTES = frozenset(
         "list-cycle-nodes", "scheduler_node_delete",
     }
 )  # fmt: skip
-EXPENSIVE_POST_ROUTES = frozenset({"scheduler_node_changelist", "scheduler_node_delete"})
-"""The admin's node actions, which simulate a drain or a deletion in a POST request."""
+EXPENSIVE_POST_ROUTES = frozenset({"scheduler_node_changelist", "scheduler_node_delete", "what-if-branch", "pod-fix"})
+"""The admin's node actions and the results of branches, which simulate in a POST request."""
 MAX_WAIT_SECONDS = 30
 RETRY_AFTER_SECONDS = 2
 REJECTION_DELAY_SECONDS = 0.25  # slows down a client that ignores Retry-After

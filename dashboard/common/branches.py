@@ -55,5 +55,5 @@ def _get_parent_url(request: HttpRequest, branch: str, origin: str) -> str:
 
 def announce_branch(request: HttpRequest, origin: str, branch: Cluster) -> None:
     template = '{}: {}. The branch is paused. {} is unchanged: <a href="{}">go back</a>.'
-    what, way_back = branch.description.rstrip("."), reverse("board", args=(origin,))
+    what, way_back = branch.description.rstrip(".?"), reverse("board", args=(origin,))
     messages.success(request, format_html(template, branch.name, what, origin, way_back))

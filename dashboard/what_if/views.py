@@ -1,4 +1,4 @@
-"""Views that start a what-if analysis, follow and manage its job, and compare two cluster states."""
+"""Views that start a what-if analysis, and follow and manage its job."""
 
 from functools import partial
 from typing import Any
@@ -13,15 +13,12 @@ from django.views.decorators.http import require_POST
 
 from dashboard.access import may_read_imported
 from dashboard.common.autoscaler_fields import convert_uploads
-from dashboard.common.branches import announce_branch
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, past_view, show
 from dashboard.what_if import forms, presenters
 from scheduler import store
-from scheduler.engine.analysis.what_if.comparison import compare_states
 from scheduler.engine.analysis.what_if.question import OPTIONS
 from scheduler.engine.analysis.what_if.result import Result
-from scheduler.engine.errors import Invalid, PodiumError, Refused
-from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.manifests.list_writer import yaml_text
 from scheduler.models import Cluster
@@ -62,7 +59,7 @@ def start_job(request: HttpRequest, cluster: str) -> HttpResponseBase:
         raise PermissionDenied("Log in to run an analysis.")
     row, at = cluster_or_404(cluster), request.POST.get("at", "")
     try:
-        seq = _read_seq(row, at)
+        seq = read_seq(row, at)
         with store.reading(row.pk, seq) as simulation:
             configuration = simulation.configuration
         fields = forms.read_fields(request.POST, request.FILES.get("file"), row, configuration)
@@ -83,14 +80,14 @@ def _describe(error: Exception) -> str:
     return f"{_FIELD_LABELS.get(error.path, error.path.replace('_', ' ').capitalize())}: {error.message}"
 
 
-def _read_seq(cluster: Cluster, text: str) -> int:
+def read_seq(cluster: Cluster, text: str) -> int:
     seq = parse_whole_number(text.strip()) if text.strip() else cluster.seq
     if not seq or seq > cluster.seq:
         raise PageNotFound(f"Event {text[:20]} not found in `{cluster.name}`. The latest event is {cluster.seq}.")
     return seq
 
 
-def _get_job(request: HttpRequest, cluster: Cluster, number: int) -> WhatIfJob:
+def get_job(request: HttpRequest, cluster: Cluster, number: int) -> WhatIfJob:
     if not may_read_imported(request):  # even on a demo, a job can hold somebody's release
         raise PermissionDenied("Log in to view analyses.")
     try:
@@ -108,13 +105,13 @@ def _may_delete(request: HttpRequest, job: WhatIfJob) -> bool:
     return may_delete(request.user) or (request.user.is_authenticated and job.user_id == request.user.pk)
 
 
-def _may_branch(request: HttpRequest) -> bool:
+def may_branch(request: HttpRequest) -> bool:
     return may_write(request.user) and may_create(request.user)
 
 
 @cluster_view
 def show_job(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
-    job = _get_job(request, cluster, number)
+    job = get_job(request, cluster, number)
     context = presenters.present_result(msgspec.convert(job.result, Result)) if job.result else {}
     objects = job.question.get("release", {}).get("objects", [])
     return show(
@@ -129,27 +126,27 @@ def show_job(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespons
         may_cancel=_may_cancel(request, job),
         may_delete=_may_delete(request, job),
         has_dropped_values=what_if.has_dropped_values(job),
-        may_branch=_may_branch(request),
+        may_branch=may_branch(request),
         **context,
     )
 
 
 @cluster_view
 def get_progress(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
-    job = _get_job(request, cluster, number)
+    job = get_job(request, cluster, number)
     return json_response({"finished": job.is_finished, **what_if.get_progress(job)})
 
 
 @cluster_view
 def get_result(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
-    if (result := _get_job(request, cluster, number).result) is None:
+    if (result := get_job(request, cluster, number).result) is None:
         raise PageNotFound(f"Analysis {number} has no result.")
     return json_response(result)
 
 
 @require_POST
 def cancel_job(request: HttpRequest, cluster: str, number: int) -> HttpResponseBase:
-    job = _get_job(request, cluster_or_404(cluster), number) if request.user.is_authenticated else None
+    job = get_job(request, cluster_or_404(cluster), number) if request.user.is_authenticated else None
     if job is None or not _may_cancel(request, job):
         raise PermissionDenied("Only the user who started an analysis, or one who may change clusters, can cancel it.")
     what_if.cancel_job(job)
@@ -158,52 +155,9 @@ def cancel_job(request: HttpRequest, cluster: str, number: int) -> HttpResponseB
 
 @require_POST
 def delete_job(request: HttpRequest, cluster: str, number: int) -> HttpResponseBase:
-    job = _get_job(request, cluster_or_404(cluster), number) if request.user.is_authenticated else None
+    job = get_job(request, cluster_or_404(cluster), number) if request.user.is_authenticated else None
     if job is None or not _may_delete(request, job):
         raise PermissionDenied("Only the user who started an analysis, or one who may delete clusters, can delete it.")
     what_if.delete_job(job)
     messages.success(request, f"Deleted analysis {number}.")
     return redirect("what-if", cluster)
-
-
-@require_POST
-def open_branch(request: HttpRequest, cluster: str, number: int) -> HttpResponseBase:
-    if not _may_branch(request):
-        raise PermissionDenied("You do not have permission to create branches.")
-    job = _get_job(request, cluster_or_404(cluster), number)
-    try:
-        branch = what_if.open_branch(job, request.POST.get("domain", ""), request.user.get_username())
-    except PodiumError as error:
-        messages.error(request, str(error))
-        return redirect("what-if-job", cluster, number)
-    announce_branch(request, cluster, branch)
-    if what_if.has_dropped_values(job):
-        messages.warning(request, "The branch has placeholders instead of the release's sensitive values.")
-    if job.result["depends_on_ties"]:
-        messages.warning(
-            request, "This verdict depends on ties. The branch plays the first seed, which may end differently."
-        )
-    return redirect("board", branch.name)
-
-
-@cluster_view
-def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
-    """Compare `base` at `base_event` with this cluster at `event`. Redirects to the address that names both events."""
-    name = request.GET.get("base", "") or cluster.name
-    base = None if "\0" in name else get_visible_clusters(request.user).filter(name=name).first()
-    if base is None:
-        raise PageNotFound(f"Cluster `{name[:63]}` not found.")
-    given = request.GET.get("base_event", ""), request.GET.get("event", "")
-    base_seq, seq = _read_seq(base, given[0]), _read_seq(cluster, given[1])
-    if not all(given):
-        return redirect(f"{request.path}?base={base.name}&base_event={base_seq}&event={seq}")
-    result = compare_states(_load_state(base, base_seq), _load_state(cluster, seq))
-    context = presenters.present_result(result)
-    return show(request, "what_if/compare.html", "what-if", cluster, before=base, base_seq=base_seq, seq=seq, **context)
-
-
-def _load_state(cluster: Cluster, seq: int) -> Simulation:
-    try:
-        return store.state_at(cluster.pk, seq)
-    except (LookupError, Refused) as error:
-        raise PageNotFound(str(error)) from None

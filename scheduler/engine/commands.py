@@ -109,6 +109,12 @@ class ActivatePods(_Command, tag="activate", frozen=True):
     keys: tuple[str, ...]
 
 
+class FailPods(_Command, tag="fail", frozen=True):
+    """Attempts these pods of activeQ out of turn, but only those that fit no node and would preempt nothing."""
+
+    keys: tuple[str, ...]
+
+
 class ChangeProfile(_Command, tag="profile", frozen=True):
     """Replaces the scheduler configuration (a KubeSchedulerConfiguration v1 as JSON).
 
@@ -144,6 +150,7 @@ Command: TypeAlias = (
     | AdvanceClock
     | AdvanceToNextTimer
     | ActivatePods
+    | FailPods
     | ChangeProfile
     | LoadScenario
     | CancelScenario

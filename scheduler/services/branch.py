@@ -1,5 +1,6 @@
 """Creates branches: new clusters that copy another cluster's history up to an event and then evolve independently."""
 
+import re
 from itertools import chain
 
 import msgspec
@@ -25,20 +26,23 @@ from scheduler.services.retention import summarize_for_branch
 from scheduler.services.sql import columns_of
 
 NAME_LENGTH = 63
+_NAME_WORDS, _NAME_LETTERS = 4, 30
 MAX_BRANCHES = 1000  # of one event
 
 
-def cluster_branch(cluster_id: int, seq: int | None = None, name: str = "", actor: str = "") -> Cluster:
+def cluster_branch(
+    cluster_id: int, seq: int | None = None, name: str = "", actor: str = "", change: str = ""
+) -> Cluster:
     """Create a paused cluster from a copy of this cluster's log up to event `seq` (None for the latest).
 
-    A branch of a mirror gets only the recent history. The default name is like `demo-at-120`. Raises `Refused`,
-    `Invalid` for a bad name, and `Cluster.DoesNotExist`.
+    A branch of a mirror gets only the recent history. The default name is like `demo-at-120`, or has the first words
+    of the `change` that the branch is for. Raises `Refused`, `Invalid` for a bad name, and `Cluster.DoesNotExist`.
     """
     origin = Cluster.objects.get(pk=cluster_id)
     seq = origin.seq if seq is None else seq
     if not 0 < seq <= origin.seq:
         raise Refused(f"Event {seq} not found in {origin.name}: the latest event is {origin.seq}.")
-    branch = validate_cluster(Cluster(name=name or branch_name(origin.name, seq)))
+    branch = validate_cluster(Cluster(name=name or branch_name(origin.name, seq, change)))
     branch.description = f"Branch of {origin.name} at event {seq}" + (f", by {actor}" if actor else "")
     branch.parent, branch.parent_seq = origin, seq
     simulation = load_settled_state(cluster_id, seq)
@@ -77,9 +81,10 @@ def _log_coverage(branch: Cluster, coverage: Coverage) -> None:
     branch.refresh_from_db()
 
 
-def branch_name(origin: str, seq: int) -> str:
+def branch_name(origin: str, seq: int, change: str = "") -> str:
     """Return an unused branch name such as `demo-at-120` or `demo-at-120-2`, shortening `origin` if necessary."""
-    ending = f"-at-{seq}"
+    words = "-".join(re.findall("[a-z0-9]+", change.lower())[:_NAME_WORDS])[:_NAME_LETTERS].rstrip("-")
+    ending = f"-{words}" if words else f"-at-{seq}"
     stem = f"{origin[: NAME_LENGTH - len(ending) - 5].rstrip('-')}{ending}"
     taken = set(Cluster.objects.filter(name__startswith=stem).values_list("name", flat=True))
     names = (stem if number == 1 else f"{stem}-{number}" for number in range(1, MAX_BRANCHES))

@@ -20,15 +20,16 @@ from scheduler.services.commit import write
 TITLE_LENGTH = 120
 
 
-def fix_branch(cluster_id: int, seq: int, pod: str, fix_id: str, actor: str = "") -> Cluster:
+def fix_branch(cluster_id: int, seq: int, pod: str, fix_id: str, actor: str = "", *, named: bool = False) -> Cluster:
     """Create a branch at event `seq` and apply a suggested fix to it, leaving the pod or its replacement pending.
 
-    Raises `Refused` (also if the fix does not apply to that state), `Invalid`, `Cluster.DoesNotExist`.
+    With `named`, the branch is named after the fix. Raises `Refused` (also if the fix does not apply to that state),
+    `Invalid`, `Cluster.DoesNotExist`.
     """
     with store.reading(cluster_id, seq) as simulation:
         fix = find_fix(simulation, pod, fix_id)
         plan = plan_fix(simulation, pod, fix.edits, simulation)
-    branch = cluster_branch(cluster_id, seq, actor=actor)
+    branch = cluster_branch(cluster_id, seq, actor=actor, change=strip_markup(fix.title) if named else "")
     try:
         write(branch.pk, lambda state: _apply_fix(state, pod, plan), actor=actor)
     except PodiumError:

@@ -9,16 +9,18 @@ from typing import Any, TypedDict, Unpack
 
 from django.db import OperationalError
 
+from scheduler.engine.analysis.diagnosis.reported import ReportIndex
 from scheduler.engine.analysis.dry_run import DryRun
 from scheduler.engine.analysis.expansion import find_expandable, list_unapplied
 from scheduler.engine.cluster.node_info import NodeInfo
-from scheduler.engine.commands import Command, DeleteObject, InitializeObjects
+from scheduler.engine.commands import Command, DeleteObject, FailPods, InitializeObjects
 from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count
 from scheduler.engine.notices import Notice, build_omission
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.profile import Profiles
+from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.policies import find_forbidden
@@ -51,6 +53,7 @@ from scheduler.models import Cluster
 from scheduler.services.clusters import BeforeCommit, cluster_create, validate_cluster
 from scheduler.services.commit import execute
 
+MAX_REPEATED_FAILURES = 500
 ONE_CYCLE_A_SECOND = 0.01  # a cycle takes 10 ms of virtual time: the first run can be watched
 _CONFIGURATION_DROPPED = build_omission(
     "configuration-unused", "The scheduler configuration cannot be anonymised and is not used."
@@ -147,6 +150,7 @@ def _import(
     def whole(stored: Cluster, simulation: Simulation) -> None:
         report.warnings += reader.unknown.list_notices() + seen.list_notices() + _list_overcommit_warnings(simulation)
         report.warnings += _initialize_unapplied(stored, simulation, supply.unapplied, actor)
+        _repeat_failures(stored, simulation, actor)
         if before_commit is not None:
             before_commit(Imported(report, stored))
 
@@ -243,6 +247,15 @@ def _initialize_unapplied(cluster: Cluster, simulation: Simulation, keys: list[O
         *refused.notice("Objects that the API server would refuse", "They were not created."),
         *idle.notice("Workloads without pods", "Controllers are off. Switch them on to create the pods."),
     ]
+
+
+def _repeat_failures(cluster: Cluster, simulation: Simulation, actor: str) -> None:
+    """Attempt the pods that the real scheduler reported as unschedulable, so that they are in that queue here too."""
+    reports = ReportIndex(simulation)
+    waiting = (queued.pod for queued in simulation.queue.list_queue(ACTIVE))
+    if keys := [pod.key for pod in waiting if reports.find_scheduling_failure(pod)][:MAX_REPEATED_FAILURES]:
+        execute(cluster.pk, FailPods(tuple(keys)), actor=actor)
+        cluster.refresh_from_db()
 
 
 def _list_overcommit_warnings(simulation: Simulation) -> list[Notice]:

@@ -214,10 +214,11 @@ def describe_job(job: WhatIfJob, *, reveal: bool = False) -> dict[str, Any]:
     }
 
 
-def open_branch(job: WhatIfJob, target: str = "", actor: str = "") -> Cluster:
+def open_branch(job: WhatIfJob, target: str = "", actor: str = "", *, named: bool = False) -> Cluster:
     """Create a paused branch of the cluster with the job's what-if change applied and no pod scheduled yet.
 
-    `target` selects one of the analyzed failure domains, such as a zone. Raises Refused.
+    `target` selects one of the analyzed failure domains, such as a zone. With `named`, the branch is named after the
+    question. Raises Refused.
     """
     tasks = job.tasks.filter(target=[target], seed=0) if target else job.tasks.filter(is_main=True)
     task = tasks.first() if job.state == WhatIfState.DONE else None
@@ -229,8 +230,9 @@ def open_branch(job: WhatIfJob, target: str = "", actor: str = "") -> Cluster:
     if job.drops_values:
         _check_placeholders(job, steps)
     title = f"{job.title} ({target})" if target else job.title
-    inputs = msgspec.convert(job.question, Question).autoscaler_inputs
-    branch = cluster_branch(job.cluster_id, job.seq, actor=actor)
+    question = msgspec.convert(job.question, Question)
+    inputs, change = question.autoscaler_inputs, f"{question.kind} {target}" if named else ""
+    branch = cluster_branch(job.cluster_id, job.seq, actor=actor, change=change)
     try:
         write(branch.pk, lambda state: start_branch(state, steps, "what-if", inputs), actor=actor)
     except Exception:

@@ -6,11 +6,12 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from dashboard.common.branches import announce_branch
+from dashboard.common.results import play_branch
 from dashboard.common.views import asked_number, asked_seq, cluster_view, json_response, refuse
 from dashboard.pods.presenters.fixes import fixes
 from scheduler import services, store
 from scheduler.engine.analysis.fixes.plan import find_workload
-from scheduler.engine.analysis.workloads import summarize_workload
+from scheduler.engine.analysis.workloads import find_pod_controller, find_top_owner, summarize_workload
 from scheduler.engine.errors import Invalid, PluginError, Refused
 from scheduler.models import Cluster
 from scheduler.services.access import may_create, may_view_sensitive, may_write
@@ -22,6 +23,7 @@ NOT_ALLOWED = "Creating a branch requires permission to add and change clusters.
 class FixRequest(msgspec.Struct, forbid_unknown_fields=True):
     fix: str
     seq: int
+    play: bool = False
 
 
 @cluster_view
@@ -66,7 +68,8 @@ def _may_branch(request: HttpRequest) -> bool:
 def fix_branch(request: HttpRequest, cluster: str, namespace: str, name: str) -> JsonResponse:
     """Create a branch with a fix applied, and return the pod's URL there as JSON.
 
-    The request body is `{"fix": id, "seq": n}`, with values from fixes.json.
+    The request body is `{"fix": id, "seq": n}`, with values from fixes.json. With `"play": true`, the branch is run
+    to its end, and the URL is that of its result.
     """
     if not _may_branch(request):
         return refuse(NOT_ALLOWED, 403)
@@ -78,7 +81,11 @@ def fix_branch(request: HttpRequest, cluster: str, namespace: str, name: str) ->
         order = msgspec.json.decode(request.read(BODY_LIMIT + 1), type=FixRequest)
         row = Cluster.objects.only("pk").get(name=cluster)
         pod, actor = f"{namespace}/{name}", request.user.get_username()
-        branch = services.fix_branch(row.pk, order.seq, pod, order.fix, actor=actor)
+        branch = services.fix_branch(row.pk, order.seq, pod, order.fix, actor=actor, named=order.play)
+        if order.play:
+            with store.reading(row.pk, order.seq) as before:
+                workload = find_top_owner(before, find_pod_controller(before, before.pods[pod]))
+            address = play_branch(request, branch, workload)
     except msgspec.DecodeError as error:
         return refuse(f"Invalid fix: {error}.", 400)
     except Cluster.DoesNotExist:
@@ -89,6 +96,7 @@ def fix_branch(request: HttpRequest, cluster: str, namespace: str, name: str) ->
         return refuse(f"{error}.", 400)
     except (Refused, PluginError) as error:
         return refuse(str(error), 409)
-    announce_branch(request, cluster, branch)
-    address = reverse("pod", args=(branch.name, namespace, _find_replacement(row, order.seq, branch, pod)))
+    if not order.play:
+        announce_branch(request, cluster, branch)
+        address = reverse("pod", args=(branch.name, namespace, _find_replacement(row, order.seq, branch, pod)))
     return JsonResponse({"ok": True, "cluster": branch.name, "seq": branch.seq, "address": address})

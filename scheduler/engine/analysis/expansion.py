@@ -20,6 +20,7 @@ from scheduler.engine.commands import (
 )
 from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.controllers.writing import read_status_count, status_of
+from scheduler.engine.events import Event
 from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import ObjectKey, Pod, Workload, key_of, kind_of
 from scheduler.engine.objects.base import get_key
@@ -203,6 +204,18 @@ def wait_for_rollout(simulation: Simulation) -> Wait:
     """Return a driver wait function that advances the clock while the cluster is settling, for at most `ROLLOUT_US`."""
     deadline_us = simulation.now_us + ROLLOUT_US
     return lambda state: state.next_timer_us if state.now_us < deadline_us and is_settling(state, deadline_us) else None
+
+
+def play_to_end(simulation: Simulation, max_steps: int) -> list[Event]:
+    """Play the simulation's scenario, then let it settle, and return the events."""
+    deadline_us = max((step.at_us for _, step in simulation.agenda.steps()), default=simulation.now_us) + ROLLOUT_US
+
+    def wait(state: Simulation) -> int | None:
+        is_busy = len(state.agenda) or is_settling(state, deadline_us)
+        return state.next_timer_us if is_busy and state.now_us < deadline_us else None
+
+    steps = Driver(simulation, wait=wait).iterate_steps(budget=Budget(steps=max_steps))
+    return [event for events in steps for event in events]
 
 
 def is_settling(state: Simulation, patience_us: int) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from scheduler.engine.commands import FinishCycle, PopPod, ReachPhase, Schedule
+from scheduler.engine.commands import FailPods, FinishCycle, PopPod, ReachPhase, Schedule
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.phases import PHASES, UNSCHEDULABLE_PHASES
 from scheduler.engine.errors import Invalid, Refused
@@ -13,7 +13,7 @@ from scheduler.engine.framework.cluster_event import ASSIGNED_POD_ADD
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.plugins import get_enabled_plugins
-from scheduler.engine.queue.entry import IN_FLIGHT, QueuedPod
+from scheduler.engine.queue.entry import ACTIVE, IN_FLIGHT, QueuedPod
 from scheduler.engine.queue.in_flight import Change
 from scheduler.engine.simulation import volumes as simulation_volumes
 from scheduler.engine.simulation.devices import deallocate_claim, find_conflict, reserve_claims
@@ -62,6 +62,20 @@ def schedule(state: SimulationState, command: Schedule) -> None:
     pop(state, command)
     if state.open_cycle is not None:
         _finish(state, state.cycle_for_open().run())
+
+
+def fail_pods(state: SimulationState, command: FailPods) -> None:
+    for key in command.keys:
+        queued = state.queue.get_queued(key)
+        if queued is None or queued.place != ACTIVE or state.open_cycle is not None:
+            continue
+        pod = queued.pod
+        if pod.nominated_node_name or pod.is_terminating or get_enabled_plugins(state.get_profile(pod)).fault:
+            continue
+        decision = state.new_cycle(pod).run()
+        if decision.outcome == "unschedulable" and not (decision.nominated_node or decision.deallocated_claim):
+            state.emit(CycleStarted(state.last_cycle + 1, key, queued.entry.attempts + 1, ACTIVE))
+            _finish(state, decision)
 
 
 # --- the end of a cycle -----------------------------------------------------------------------------------------------

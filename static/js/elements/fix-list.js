@@ -81,7 +81,7 @@ class FixList extends HTMLElement {
     this.words.replaceChildren(...drawn(summary(answer, this.found)));
     if (this.dataset.pod) announce(this.words.textContent);
     this.foot.hidden = answer.can_branch || !this.found.some(({ outcome }) => outcome === 'fits');
-    this.foot.textContent = 'Opening a fix as a branch requires permission to add and change clusters.';
+    this.foot.textContent = 'Showing a result creates a branch, which requires permission to add and change clusters.';
   }
 
   fail({ error, status }) {
@@ -112,7 +112,7 @@ class FixList extends HTMLElement {
   async branch(fix, button) {
     button.dataset.state = 'busy';
     button.disabled = true;
-    const answer = await branchWith(`${this.address}fixes/`, { fix: fix.id, seq: this.seq });
+    const answer = await branchWith(`${this.address}fixes/`, { fix: fix.id, seq: this.seq, play: true });
     if (answer.ok) {
       location.href = answer.address;
       return;

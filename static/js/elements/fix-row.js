@@ -14,7 +14,7 @@ const ACTIONS = { change: '', add: 'new', delete: 'deleted', restart: 'recreated
 export function fixRow(fix, { open, branch }) {
   const [look, sign, word] = VERDICTS[fix.outcome];
   const button = fix.outcome === 'fits' && branch
-    ? h('button', { class: 'button', type: 'button', onclick: ({ currentTarget }) => branch(fix, currentTarget) }, icon('branch'), 'Open branch')
+    ? h('button', { class: 'button', type: 'button', onclick: ({ currentTarget }) => branch(fix, currentTarget) }, icon('branch'), 'Show result')
     : null;
   const links = podLinks(fix, document.documentElement.dataset.base);
   return h(

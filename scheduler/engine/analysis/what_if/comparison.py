@@ -1,19 +1,30 @@
 """Compares two states as they are, such as a cluster and its branch, in the shape of a what-if result."""
 
+from typing import NamedTuple
+
+from msgspec import to_builtins
+from msgspec.structs import replace
+
+from scheduler.engine.analysis.expansion import is_settling, play_to_end
 from scheduler.engine.analysis.what_if.allocation import compare_allocation
 from scheduler.engine.analysis.what_if.assessment import FAILING, describe_shortfall, summarize_damage
+from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.profile import measure_side
+from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.analysis.what_if.result import (
     Difference,
     Finding,
     Result,
+    Verdict,
     WorkloadResult,
     merge_by_owner,
 )
 from scheduler.engine.analysis.workloads import WorkloadSummary, count_all_replicas, count_replicas
+from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.owners import MANAGED
@@ -27,10 +38,7 @@ def compare_states(before: Simulation, after: Simulation, group_by: str = "") ->
     lost = {node.name for node in list_nodes(after) if is_down(node)}
     old, new = _count(before), _count(after)
     result = Result("ok", question="What differs?")
-    is_settled = not (after.can_schedule or after.has_pods_in_backoff or len(after.work.readying) or len(after.agenda))
-    is_settled = is_settled and all(
-        key in after.work.failures or key[0] == "UnitedDeployment" for key in after.work.reconciles
-    )
+    is_settled = not (after.can_schedule or len(after.agenda) or is_settling(after, after.now_us))
     for key in {**old, **new}:
         was = old.get(key) or WorkloadSummary(key)
         if was.ready < was.desired:
@@ -38,7 +46,7 @@ def compare_states(before: Simulation, after: Simulation, group_by: str = "") ->
         result.workloads.append(_judge(after, key, was, new.get(key), is_settled))
     result.workloads = merge_by_owner(result.workloads)
     if not is_settled:
-        result.unknowns.append("The second state has not settled: it has queued pods, or steps yet to be played.")
+        result.unknowns.append("The later state has not settled: it has queued pods, or steps yet to be played.")
     if any(one.status in FAILING for one in result.workloads):
         result.verdict = "fails"
     elif result.unknowns:
@@ -56,10 +64,53 @@ def compare_states(before: Simulation, after: Simulation, group_by: str = "") ->
     changed = sum(one.status != "unaffected" for one in result.workloads)
     result.summary = {
         "ok": f"No workload runs worse. {count(changed, 'workload')} changed.",
-        "fails": f"The second state is worse: {summarize_damage(result)}.",
-        "unknown": "The second state has not settled yet.",
+        "fails": f"The change leaves {summarize_damage(result)}.",
+        "unknown": "The simulation has not finished. Run it on the board, then compare again.",
     }[result.verdict]
     return result
+
+
+def compare_with_settled(parent: Simulation, branch: Simulation, question: Question | None, max_steps: int) -> Result:
+    """Compare a branch that has run with what its parent comes to without the change, so that only that differs.
+
+    `question` is the one that the branch plays, or None for a fix.
+    """
+    if question:
+        settled = Baseline(parent, inputs=question.autoscaler_inputs).state
+    else:
+        settled = fork(parent, autoscalers=True)
+        autoscaling = replace(parent.settings.get_autoscaling(), mode=branch.settings.get_autoscaling().mode)
+        settings = replace(parent.settings, controllers=branch.settings.controllers, autoscaling=autoscaling)
+        settled.handle(ChangeProfile(settled.configuration, to_builtins(settings)))
+        play_to_end(settled, max_steps)
+    result = compare_states(settled, branch)
+    result.assumptions = ["Before is the parent once its own Pending pods have been tried, so only the change differs."]
+    return result
+
+
+class FixResult(NamedTuple):
+    """Whether a change fixed a workload. `text` is sentences, with the workload's name in backticks."""
+
+    verdict: Verdict
+    word: str
+    text: str
+
+
+def describe_fix(result: Result, workload: str) -> FixResult | None:
+    """Say what became of the workload `KIND/NAMESPACE/NAME` in a comparison, or return None if it is not there."""
+    found = next((row for row in result.workloads if "/".join(row.key) == workload), None)
+    if found is None or result.verdict == "unknown":
+        return None
+    name = f"`{found.namespace}/{found.name}`"
+    if found.kind == "Pod":
+        text = f"{name} is {'scheduled' if found.after else 'not scheduled'}."
+    else:
+        text = f"{found.after:,} of {count(found.desired, 'replica')} of {name} scheduled."
+    if found.after < max(found.desired, 1):
+        return FixResult("fails", "Not fixed", text)
+    if result.verdict == "fails":
+        return FixResult("unknown", "Fixed, with harm", f"{text} {result.summary}")
+    return FixResult("ok", "Fixed", f"{text} No workload runs worse.")
 
 
 def _count(state: Simulation) -> dict[ObjectKey, WorkloadSummary]:

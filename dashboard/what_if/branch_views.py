@@ -1,0 +1,118 @@
+"""Views that open a what-if analysis as a branch, compare two cluster states, and replay a branch."""
+
+from typing import Any
+
+import msgspec
+from django.contrib import messages
+from django.core.exceptions import PermissionDenied
+from django.http import HttpRequest, HttpResponseBase
+from django.shortcuts import redirect
+from django.views.decorators.http import require_POST
+
+from dashboard.access import may_read_imported
+from dashboard.common import actions
+from dashboard.common.branches import announce_branch
+from dashboard.common.results import play_branch
+from dashboard.common.views import PageNotFound, asked_number, cluster_or_404, cluster_view, show
+from dashboard.what_if import presenters
+from dashboard.what_if.views import get_job, may_branch, read_seq
+from scheduler import store
+from scheduler.engine.analysis.what_if.comparison import compare_states, compare_with_settled, describe_fix
+from scheduler.engine.analysis.what_if.question import Question
+from scheduler.engine.analysis.what_if.result import VERDICTS, Result
+from scheduler.engine.errors import PodiumError, Refused
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models import Cluster
+from scheduler.models.what_if import WhatIfJob
+from scheduler.services import what_if
+from scheduler.services.restrictions import get_visible_clusters
+from scheduler.services.settling import MAX_STEPS
+from scheduler.services.undo import undo_to
+
+
+@require_POST
+def open_branch(request: HttpRequest, cluster: str, number: int) -> HttpResponseBase:
+    """Create a branch with the job's change. With `play`, run it and show its result instead of its board."""
+    if not may_branch(request):
+        raise PermissionDenied("You do not have permission to create branches.")
+    job = get_job(request, cluster_or_404(cluster), number)
+    domain, plays = request.POST.get("domain", ""), "play" in request.POST
+    try:
+        branch = what_if.open_branch(job, domain, request.user.get_username(), named=plays)
+        address = play_branch(request, branch, job=job.pk, domain=domain) if plays else branch.get_absolute_url()
+    except PodiumError as error:
+        messages.error(request, str(error))
+        return redirect("what-if-job", cluster, number)
+    if not plays:
+        announce_branch(request, cluster, branch)
+    if what_if.has_dropped_values(job):
+        messages.warning(request, "The branch has placeholders instead of the release's sensitive values.")
+    if job.result["depends_on_ties"]:
+        messages.warning(
+            request, "This verdict depends on ties. The branch plays the first seed, which may end differently."
+        )
+    return redirect(address)
+
+
+@cluster_view
+def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
+    """Compare `base` at `base_event` with this cluster at `event`. Redirects to the address that names both events.
+
+    `start` marks the result of a branch that was run from that event, for a `workload` or a `job` and its `domain`.
+    """
+    name = request.GET.get("base", "") or cluster.name
+    base = None if "\0" in name else get_visible_clusters(request.user).filter(name=name).first()
+    if base is None:
+        raise PageNotFound(f"Cluster `{name[:63]}` not found.")
+    given = request.GET.get("base_event", ""), request.GET.get("event", "")
+    base_seq, seq = read_seq(base, given[0]), read_seq(cluster, given[1])
+    if not all(given):
+        return redirect(f"{request.path}?base={base.name}&base_event={base_seq}&event={seq}")
+    before, after, start = _load_state(base, base_seq), _load_state(cluster, seq), asked_number(request, "start", 0)
+    context: dict[str, Any] = {"before": base, "base_seq": base_seq, "seq": seq, "start": start}
+    if start:
+        job = _find_job(request, base)
+        question = msgspec.convert(job.question, Question) if job else None
+        result = compare_with_settled(before, after, question, MAX_STEPS)
+        if job:
+            _keep_verdict(result, msgspec.convert(job.result, Result), request.GET.get("domain", ""))
+        context |= {"job": job, "fix": describe_fix(result, request.GET.get("workload", ""))}
+    else:
+        result = compare_states(before, after)
+    return show(request, "what_if/compare.html", "what-if", cluster, **context, **presenters.present_result(result))
+
+
+def _find_job(request: HttpRequest, base: Cluster) -> WhatIfJob | None:
+    jobs = WhatIfJob.objects.filter(cluster=base, pk=asked_number(request, "job", 0))
+    return job if may_read_imported(request) and (job := jobs.first()) and job.result else None
+
+
+def _keep_verdict(result: Result, analysis: Result, domain: str) -> None:
+    """Keep the analysis's verdict if it is worse: a branch plays one seed, and shows no blockers or unknowns."""
+    outcome = next((found for found in analysis.domains if found.name == domain), analysis)
+    if VERDICTS.index(outcome.verdict) < VERDICTS.index(result.verdict):
+        result.verdict, result.summary = outcome.verdict, outcome.summary
+        result.blockers, result.unknowns = analysis.blockers, [*result.unknowns, *analysis.unknowns]
+    result.not_checked = analysis.not_checked
+
+
+def _load_state(cluster: Cluster, seq: int) -> Simulation:
+    try:
+        return store.state_at(cluster.pk, seq)
+    except (LookupError, Refused) as error:
+        raise PageNotFound(str(error)) from None
+
+
+@require_POST
+def replay(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    """Take a branch back to event `start`, where its change was made, unless it has changed since event `end`."""
+    actions.check(request)
+    row = cluster_or_404(cluster)
+    start, end = (read_seq(row, request.POST.get(name, "")) for name in ("start", "end"))
+    try:
+        if start < end:
+            undo_to(row.pk, start, request.user.get_username(), end)
+        messages.success(request, "The change is made, and nothing has been scheduled yet. Step or run to replay it.")
+    except PodiumError as error:
+        messages.error(request, str(error))
+    return redirect("board", row.name)
