@@ -16,7 +16,9 @@ from dashboard.common.navigation import Navigation, build_navigation
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.explain.placement import format_signed as in_points
 from scheduler.engine.objects import ObjectKey
+from scheduler.exports.charts.chart import Chart
 from scheduler.exports.node_map import MapLayout
+from scheduler.exports.tables import Name
 from scheduler.models import Cluster
 
 register = template.Library()
@@ -72,6 +74,19 @@ def pod_link(cluster: Cluster, key: str) -> SafeString:
 def cluster_map(layout: MapLayout, cluster: Cluster | None = None, title: str = "") -> dict[str, object]:
     """Render a map from `arrange_maps`. With a `cluster`, the tiles of its nodes link to their pages."""
     return {"map": layout, "cluster": cluster, "title": title}
+
+
+@register.inclusion_tag("common/_chart.html")
+def chart(drawing: Chart, cluster: Cluster | None = None) -> dict[str, object]:
+    """Render a chart as inline SVG. With a `cluster`, Plotly takes over the drawing and names become links."""
+    return {"chart": drawing, "cluster": cluster}
+
+
+@register.filter
+def linked(text: str, cluster: Cluster | None) -> SafeString:
+    """Render text, as a link if it is a `Name` whose object has a page."""
+    url = get_object_url(cluster, text.key) if cluster and isinstance(text, Name) and text.key else ""
+    return format_html('<a href="{}">{}</a>', url, text) if url else conditional_escape(text)
 
 
 @register.simple_tag

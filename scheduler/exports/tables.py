@@ -2,12 +2,25 @@
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from typing import Self
 
 from scheduler.engine.formatting import strip_controls
+from scheduler.engine.objects import ObjectKey
 from scheduler.exports.markdown import escape_markdown
 
 INDENT = "  "
 GAP = "  "
+
+
+class Name(str):
+    """The text that names an object. Pages link it to the object's page, unless `key` is None."""
+
+    key: ObjectKey | None
+
+    def __new__(cls, text: str, key: ObjectKey | None = None) -> Self:
+        name = super().__new__(cls, text)
+        name.key = key
+        return name
 
 
 @dataclass
@@ -27,6 +40,11 @@ class Table:
     def status(self) -> int | None:
         """The index of the "Status" or "Verdict" column, or None if there is none."""
         return next((column for column, name in enumerate(self.head) if name in ("Status", "Verdict")), None)
+
+    @property
+    def labelled_rows(self) -> list[list[tuple[str, str]]]:
+        """Each cell with the name of its column, which a narrow screen shows beside it."""
+        return [list(zip(self.head, row, strict=True)) for row in self.rows]
 
 
 def format_terminal_table(table: Table, indent: str = INDENT) -> list[str]:
