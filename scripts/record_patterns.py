@@ -118,6 +118,7 @@ def queue_of(cluster: Any) -> dict[str, Any]:
 def details_of(cluster: Any, number: int, cycles: dict[str, Any]) -> dict[str, Any]:
     from dashboard.cycles.presenters.explain import explain_cell
     from dashboard.cycles.presenters.loading import attempt_of
+    from dashboard.cycles.presenters.map_reduce import build_map_reduce
     from dashboard.cycles.presenters.topology import topology
     from scheduler.selectors.cycles import cycle_record
 
@@ -125,7 +126,7 @@ def details_of(cluster: Any, number: int, cycles: dict[str, Any]) -> dict[str, A
     assert record is not None
     with attempt_of(cluster, record) as made:
         cell = explain_cell(made, cycles["placed"]["winner"], "NodeResourcesFit")
-        return {"cell": cell, "topology": topology(made)}
+        return {"cell": cell, "topology": topology(made), "map_reduce": build_map_reduce(made)}
 
 
 def manifests() -> list[dict[str, Any]]:

@@ -234,6 +234,40 @@ class ExplainedCell(TypedDict):
     filters: list[ExplainedFilter]
 
 
+class ScoreColumn(PluginColumn):
+    raw_range: list[int] | None  # lowest and highest raw score of all feasible nodes; None before Map
+
+
+class MapRange(TypedDict):
+    """The feasible nodes `first` to `last` (exclusive) that one Map task scored."""
+
+    first: int
+    last: int
+    worker: str  # "core" in process, and "" if no task was recorded
+    shown: int  # how many of them have a row
+
+
+class ConstantScore(TypedDict):
+    name: str
+    points: int | None  # weighted; None before Reduce
+
+
+class MapReduceView(TypedDict):
+    """The plugins that tell a cycle's nodes apart, and their scores for a sample of each Map task's nodes."""
+
+    number: int
+    algorithms: list[ScoreColumn]
+    rows: ScoreRows  # in the order found
+    feasible: int
+    ranges: list[MapRange]
+    execution: str  # sentences on where Map ran
+    skipped: list[str]
+    constant: list[ConstantScore]  # plugins that give every node the same score
+    examples: list[ExplainedCell | FailedCell]  # by column, for the best node; [] before Map
+    winner: str
+    tie: Tie | None
+
+
 class SpreadDomain(TypedDict):
     value: str
     pods: int  # that the selector matches, on nodes that count

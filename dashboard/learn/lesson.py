@@ -23,7 +23,9 @@ PENDING = "Pending"
 LANES = ("ActiveQ", "BackoffQ", "Unschedulable", "Gated", "on a node")
 
 Ask = Literal["where", "next", "lane", "victim", "count"]
-Theme = Literal["resources", "labels", "spread", "affinity", "scores", "queues", "preemption", "UnitedDeployments"]
+Theme = Literal[
+    "basics", "resources", "labels", "spread", "affinity", "scores", "queues", "preemption", "UnitedDeployments"
+]
 
 THEMES: tuple[Theme, ...] = get_args(Theme)
 
@@ -50,7 +52,7 @@ class Head(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     `ask` is the question type: "where" `pod` is scheduled, which pod is popped "next", which queue ("lane") `pod` ends
     in, which pod is the "victim" of `pod`, or the "count" of pods in a UnitedDeployment's `subset`. `scenario` holds
-    timed steps as in a scenario file.
+    timed steps as in a scenario file. `picture` shows `pod` on the queue diagram, or its scores as Map and Reduce.
     """
 
     apiVersion: Literal["podium.dev/v1"]  # noqa: N815 - as in every Kubernetes object
@@ -72,6 +74,7 @@ class Head(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     settings: Manifest = {}
     seed: int = 1
     source: Source | None = None
+    picture: Literal["", "queues", "map-reduce"] = ""
 
     @property
     def paragraphs(self) -> list[str]:

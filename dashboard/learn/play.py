@@ -63,7 +63,7 @@ class Played:
 def play(lesson: Lesson, task: Task | None = None) -> Played:
     """Simulate a lesson until it is idle, with the change of `task` if given. Raise `Refused` if it exceeds a limit."""
     head = lesson.head
-    played = Played(_create_simulation(lesson, lesson.objects if task is None else lesson.changed(task)))
+    played = Played(create_simulation(lesson, lesson.objects if task is None else lesson.changed(task)))
     simulation = played.simulation
 
     def decide(cycle: Cycle) -> Decision:
@@ -80,13 +80,13 @@ def play(lesson: Lesson, task: Task | None = None) -> Played:
     def is_too_large() -> bool:
         return len(played.popped) > MAX_ATTEMPTS or len(simulation.pods) > MAX_PODS
 
-    driver = Driver(simulation, wait=_wait_for_changes, decide=decide)
+    driver = Driver(simulation, wait=wait_for_changes, decide=decide)
     if driver.run_until(is_too_large, Budget(steps=MAX_TIMERS)) is not RunOutcome.IDLE:
         raise Refused("the simulation exceeds the time or pod limit for a lesson")
     return played
 
 
-def _create_simulation(lesson: Lesson, objects: list[Manifest]) -> Simulation:
+def create_simulation(lesson: Lesson, objects: list[Manifest]) -> Simulation:
     """Create a simulation with the lesson's objects and scenario. Pending pods are added 1 µs apart to fix
     their order.
     """
@@ -105,6 +105,6 @@ def _create_simulation(lesson: Lesson, objects: list[Manifest]) -> Simulation:
     return simulation
 
 
-def _wait_for_changes(simulation: Simulation) -> int | None:
+def wait_for_changes(simulation: Simulation) -> int | None:
     """Return the next timer's time if a scenario step or controller is due, or None to end the run without retries."""
     return simulation.next_timer_us if len(simulation.agenda) or is_controller_due(simulation, QUIET_US) else None

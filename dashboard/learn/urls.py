@@ -13,6 +13,7 @@ urlpatterns = [
     path("learn/new/", editor.case_new, name="case-new"),
     path("learn/<slug:slug>/", lessons.lesson_page, name="lesson"),
     path("learn/<slug:slug>.yaml", editor.case_file, name="case-file"),
+    path("learn/<slug:slug>/journey.json", lessons.journey_json, name="lesson-journey"),
     path("learn/<slug:slug>/edit/", editor.case_edit, name="case-edit"),
     path("learn/<slug:slug>/delete/", editor.case_remove, name="case-delete"),
     path("learn/<slug:slug>/open/", lessons.lesson_open, name="lesson-open"),

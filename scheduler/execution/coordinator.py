@@ -16,7 +16,7 @@ from scheduler.execution import presence
 from scheduler.execution.exchange import Exchange
 from scheduler.execution.jobs import Executor, InProcess, Job, Workers
 from scheduler.execution.progress import Observer, ProgressReporter
-from scheduler.execution.ranges import split_ranges
+from scheduler.execution.ranges import format_range, split_ranges
 from scheduler.execution.redis import Unavailable
 from scheduler.execution.report import Recorder, TaskTime, save_report
 from scheduler.execution.tasks import map_range, map_whole, reduce_row
@@ -134,7 +134,7 @@ def _range_jobs(cycle: Cycle, size: int | None) -> list[Job]:
         Job(
             name=f"map:{first}",
             kind="map",
-            label=_label(first, last),
+            label=format_range(first, last),
             length=last - first,
             task=map_range,
             args=(first, last, collects),
@@ -184,11 +184,6 @@ def _reduce_job(cycle: Cycle, name: str, row: Int64Array) -> Job:
 
 def _normalizes(cycle: Cycle, name: str) -> bool:
     return cycle.scoring is not None and cycle.scoring.plugins[name].implements("normalize")
-
-
-def _label(first: int, last: int) -> str:
-    """Format a half-open range of node indexes for display, counting from 1."""
-    return f"nodes {first + 1}–{last}" if last - first > 1 else f"node {last}"
 
 
 def _choose_executor(cycle: Cycle, cluster_id: int) -> Executor:

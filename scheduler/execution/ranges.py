@@ -1,5 +1,7 @@
 """Splits a cycle's feasible nodes into ranges, one per map task."""
 
+import re
+
 from django.conf import settings
 
 MAX_TASKS = 200
@@ -18,3 +20,14 @@ def split_ranges(rows: int, size: int | None = None) -> list[tuple[int, int]]:
     if size and wanted == count:
         return [(first, min(first + size, rows)) for first in range(0, rows, size)]
     return [(rows * i // count, rows * (i + 1) // count) for i in range(count)]
+
+
+def format_range(first: int, last: int) -> str:
+    """Format a half-open range of node indexes as a task's label, counting from 1."""
+    return f"nodes {first + 1}–{last}" if last - first > 1 else f"node {last}"
+
+
+def parse_range(label: str) -> tuple[int, int] | None:
+    """Return the range that `format_range` made this label from, or None for the label of another task."""
+    found = re.fullmatch(r"nodes? (\d+)(?:–(\d+))?", label)
+    return (int(found[1]) - 1, int(found[2] or found[1])) if found else None

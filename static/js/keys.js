@@ -6,7 +6,7 @@ import { byKeys } from './keyboard.js';
 const ORDER = [
   'S', '⇧S', 'E', 'I', 'Space', 'X', 'B', 'Z', 'Ctrl Z', 'Ctrl ⇧Z', '⇧B', 'N', '[',
   ']', ',', '.', 'Home', 'End', 'A', 'D', '+', '-', '1', '2', '3', '4',
-  'T', 'V', 'M', '↑ ↓ ← →', '→', '←', 'Enter', 'J', 'K', 'Esc', '/', 'P', 'F',
+  'R', 'T', 'V', 'M', '↑ ↓ ← →', '→', '←', 'Enter', 'J', 'K', 'Esc', '/', 'P', 'F',
   'Y', '⇧Y', '⇧D', 'Ctrl K', 'G D', 'G W', 'G I', 'G B', 'G Q', 'G P', 'G N', 'G U', 'G C', 'G T', '?',
 ];
 const bindings = []; // {key, text, run | null, works()}: key as '⇧S', 'Space', 'G B'

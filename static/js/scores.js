@@ -17,6 +17,19 @@ export function column(cycle, at, layer) {
   return { kind: 'value', values: sound(cycle, at, weighed) };
 }
 
+const collapsed = new WeakMap();
+
+// The cycle without the columns of skipped plugins; the same object for the same cycle.
+export function withoutSkipped(cycle) {
+  if (!collapsed.has(cycle)) {
+    const keep = (columns = []) => columns.filter((_, at) => cycle.algorithms[at].state !== 'skip');
+    const layers = ['raw', 'normalized', 'weighted', 'failed'].map((layer) => [layer, keep(cycle.rows[layer])]);
+    const algorithms = keep(cycle.algorithms);
+    collapsed.set(cycle, algorithms.length ? { ...cycle, algorithms, rows: { ...cycle.rows, ...Object.fromEntries(layers) } } : cycle);
+  }
+  return collapsed.get(cycle);
+}
+
 // The row that reduce returned; an algorithm without one is settled as soon as every range is back.
 export function normalizedOf(cycle, at) {
   const { raw, normalized } = cycle.rows;
@@ -76,7 +89,7 @@ export const scaleOf = (cycle) =>
     ),
   );
 
-// Row indices in the order to show. `sort`: total, name, zone, or the index of an algorithm. Binned rows stay last.
+// Row indices in the order to show. `sort`: total, name, zone, or the name of a plugin. Binned rows stay last.
 export function order(cycle, totals, sort, layer) {
   const { names, zones, bins } = cycle.rows;
   const rows = names.map((_, row) => row);
@@ -86,8 +99,9 @@ export function order(cycle, totals, sort, layer) {
   };
   const byTotal = (a, b) => (totals ? totals[b] - totals[a] : 0) || winnerFirst(cycle, a, b) || a - b;
   let compare = by[sort] ?? byTotal;
-  if (typeof sort === 'number') {
-    const { values } = column(cycle, sort, layer);
+  const at = cycle.algorithms.findIndex(({ name }) => name === sort);
+  if (at >= 0) {
+    const { values } = column(cycle, at, layer);
     if (values) compare = (a, b) => (values[b] ?? -Infinity) - (values[a] ?? -Infinity) || byTotal(a, b);
   }
   return rows.sort((a, b) => (bins[a] > 1) - (bins[b] > 1) || (bins[a] > 1 ? a - b : compare(a, b)));

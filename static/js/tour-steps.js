@@ -1,4 +1,5 @@
 // What the tour of the board shows. `at`: where each step stands, best first; a step of which nothing is on screen is left out.
+// `place`: the queue in which the step shows the pod of the first lesson.
 import { byKeys } from './keyboard.js';
 
 const TOP_BAR = 64; // px; what stands in it is spoken of from below, so that the bar stays in sight
@@ -7,7 +8,25 @@ export const STEPS = [
   {
     title: 'The board',
     text: 'The board shows the scheduling queues, the current cycle and the nodes.',
-    at: ['#queues', '.board-tabs'],
+    at: ['#queues', '.board-tabs', 'folded-pane'],
+  },
+  {
+    title: 'ActiveQ',
+    text: 'Follow an example pod; your cluster does not change. New pods wait in ActiveQ, highest priority first.',
+    at: ['#queues [data-lane="active"]', '.board-tabs', 'folded-pane'],
+    place: 'active',
+  },
+  {
+    title: 'Unschedulable',
+    text: 'No node has room, so the pod is set aside until a cluster event could help it.',
+    at: ['#queues [data-lane="unschedulable"]', '.board-tabs', 'folded-pane'],
+    place: 'unschedulable',
+  },
+  {
+    title: 'BackoffQ',
+    text: 'A node is added, but the pod first waits out the backoff from its failure: 8 s here, 1 s by default. An idle scheduler may retry it sooner.',
+    at: ['#queues [data-lane="backoff"]', '.board-tabs', 'folded-pane'],
+    place: 'backoff',
   },
   {
     title: 'Step through a cycle',
@@ -20,7 +39,7 @@ export const STEPS = [
   },
   {
     title: 'Inspect a score',
-    text: `Rows are nodes and columns are plugins. ${byKeys('Click a score, or press M and Enter,', 'Tap a score')} to see how it was calculated.`,
+    text: `Rows are nodes and columns are plugins. ${byKeys('Click a score, or press M and Enter,', 'Tap a score')} to see how it was calculated. Map and reduce shows each step of the scoring side by side.`,
     without: {
       at: '.cyc-say, #cycle',
       title: 'Cycle results',

@@ -1,4 +1,4 @@
-// The tour of the board: six notes beside real parts of the page, which stays usable meanwhile. Shown once by itself.
+// The tour of the board: notes beside real parts of the page, which stays usable meanwhile. Shown once by itself.
 import { h, icon, setText } from './dom.js';
 import { offer } from './keys.js';
 import { fresh, leave, left, remember } from './tour-kept.js';
@@ -47,10 +47,17 @@ function hidden(element) {
   return top < pane.top - 2 || bottom > pane.bottom + 2;
 }
 
+async function loadJourney() {
+  const response = await fetch(`${ROOT}learn/three-queues/journey.json`).catch(() => null);
+  const body = response?.ok ? await response.json().catch(() => null) : null;
+  return body && Object.assign(document.createElement('queue-journey'), body);
+}
+
 class Tour {
   constructor() {
     this.title = h('h2', { id: 'tour-title' });
     this.text = h('p', { id: 'tour-text' });
+    this.picture = h('div', { class: 'tour-picture' });
     this.figure = h('span', { class: 'dim' });
     this.back = h('button', { class: 'button', type: 'button', onclick: (event) => this.press(event, -1) }, 'Back');
     this.next = h('button', { class: 'button button-primary', type: 'button', onclick: (event) => this.press(event, 1) });
@@ -61,6 +68,7 @@ class Tour {
       { class: 'tour', tabindex: '-1', 'aria-labelledby': 'tour-title', 'aria-describedby': 'tour-text', onkeydown: (event) => this.key(event), onclose: () => this.closed() },
       h('div', { class: 'tour-head' }, this.title, close),
       h('div', { 'aria-live': 'polite' }, this.text),
+      this.picture,
       h('div', { class: 'tour-foot' }, this.figure, h('span', { class: 'push' }), this.back, this.next),
     );
     document.body.append(this.ring, this.dialog);
@@ -108,6 +116,22 @@ class Tour {
     setText(this.next, this.at === steps.length - 1 ? 'Done' : 'Next');
     this.back.hidden = this.back.disabled = this.at === 0;
     if (hidden(element)) element.scrollIntoView({ block: 'nearest', behavior: 'instant' });
+    this.showJourney(step);
+    this.put();
+  }
+
+  // The engine plays the first lesson, so this works for visitors and on mirrors too.
+  async showJourney(step) {
+    if (!step.place) return this.picture.replaceChildren();
+    this.journey ??= loadJourney();
+    const journey = await this.journey;
+    if (this.step !== step || !this.dialog.open) return;
+    if (!journey) {
+      this.journey = null;
+      return this.picture.replaceChildren(h('p', { class: 'no', role: 'alert' }, 'The example could not be loaded.'));
+    }
+    if (!journey.isConnected) this.picture.replaceChildren(journey);
+    journey.show(journey.frames.findIndex(({ place }) => place === step.place));
     this.put();
   }
 
@@ -136,6 +160,7 @@ class Tour {
   closed() {
     clearInterval(this.timer);
     this.ring.hidden = true;
+    this.picture.replaceChildren();
     const target = this.before?.isConnected && this.before !== document.body ? this.before : document.getElementById('page');
     target.focus({ preventScroll: true });
   }

@@ -43,7 +43,7 @@ def test_the_table_holds_every_figure_of_the_layer(visit, cluster, site, key, la
     cycle = data(page, site)
     expect(page.locator(".matrix-twin tbody tr")).to_have_count(len(cycle["rows"]["names"]))
     for row, name in enumerate(cycle["rows"]["names"]):
-        expected = [str(column[row]) if column else "skip" for column in cycle["rows"][layer]]
+        expected = [str(column[row]) for column in cycle["rows"][layer] if column]
         line = page.locator(".matrix-twin tbody tr").filter(has=page.get_by_role("link", name=name, exact=True))
         assert line.locator("td").all_inner_texts() == [str(cycle["rows"]["totals"][row]), *expected]
 
@@ -85,7 +85,8 @@ def test_a_cell_is_explained_by_keyboard_down_to_its_score(visit, cluster, site)
     page = opened(visit())
     cycle = data(page, site)
     fit = [one["name"] for one in cycle["algorithms"]].index("NodeResourcesFit")
-    for key in ("m", *["ArrowRight"] * fit, "Enter"):
+    skipped = sum(one["state"] == "skip" for one in cycle["algorithms"][:fit])
+    for key in ("m", *["ArrowRight"] * (fit - skipped), "Enter"):
         page.keyboard.press(key)
     card = page.locator("explain-card")
     expect(card).to_contain_text("NodeResourcesFit")

@@ -64,3 +64,18 @@ def test_a_case_file_is_dropped_and_mended(visit: Any, writer: Any) -> None:
     page.get_by_role("button", name="Add the lesson").click()
     expect(page.get_by_role("heading", level=1)).to_have_text("Fragmented CPU")
     expect(page).to_have_url(f"{visitor.site.url}/learn/fragmented-cpu/")
+
+
+def test_the_first_two_lessons_use_the_queue_diagram_and_the_heatmap(visit: Any) -> None:
+    visitor = visit(color_scheme="light", reduced_motion="reduce")
+    page = visitor.open("/learn/three-queues/?guess=BackoffQ")
+    for place in ("active", "unschedulable", "backoff"):
+        expect(page.locator("queue-graph [data-current]")).to_have_attribute("data-place", place)
+        page.get_by_role("button", name="Next move").click()
+    found = violations(page)
+    visitor.open("/learn/map-reduce-select/?guess=a-1")
+    expect(page.locator("map-reduce .heatmaplayer")).to_have_count(3)
+    page.get_by_role("group", name="Normalized columns").get_by_role("button", name="PodAff").click()
+    expect(page.locator(".map-reduce-lead")).to_contain_text("InterPodAffinity")
+    expect(page.locator(".map-reduce-card[data-part=weighted]")).to_contain_text("100 × 2 = 200")
+    assert found + violations(page) + too_wide(page, (390,)) == []

@@ -133,15 +133,15 @@ def test_the_tour_is_shown_once_walked_by_arrows_and_found_again(visit, cluster)
     visitor = visit(color_scheme="light", tour=True)
     page = visitor.open("/c/demo/")
     tour = page.locator("dialog.tour")
-    expect(tour).to_contain_text("1 of 6")
+    expect(tour).to_contain_text("1 of 9")
     expect(tour).to_be_focused()
     page.keyboard.press("Space")  # runs, as the tour says
     expect(page.locator("run-note:visible").first).to_contain_text("Log in")
-    expect(tour).to_contain_text("1 of 6")
+    expect(tour).to_contain_text("1 of 9")
     before = page.locator("#cycle").bounding_box()
-    for step in range(2, 7):
+    for step in range(2, 10):
         page.keyboard.press("ArrowRight")
-        expect(tour).to_contain_text(f"{step} of 6")
+        expect(tour).to_contain_text(f"{step} of 9")
     assert page.locator("#cycle").bounding_box() == before
     page.keyboard.press("Escape")
     expect(tour).not_to_be_visible()
@@ -150,9 +150,9 @@ def test_the_tour_is_shown_once_walked_by_arrows_and_found_again(visit, cluster)
     expect(tour).to_have_count(0)
     page.keyboard.press("?")
     page.get_by_role("button", name="Take the tour").click()
-    expect(tour).to_contain_text("1 of 6")
+    expect(tour).to_contain_text("1 of 9")
     page.set_viewport_size(PHONE)
-    expect(tour).to_contain_text("of 6")
+    expect(tour).to_contain_text("of 9")
     assert tour.bounding_box()["x"] >= 0
     assert not too_wide(page, (390,))
 

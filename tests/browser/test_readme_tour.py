@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 from scheduler.execution import alive
 from scheduler.management.bootstrap import create_demo
 from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.looks import violations
 from tests.scheduler.running import Started
 from tests.services import wait_until
 
@@ -59,39 +60,61 @@ def test_the_tour(demo, visit):
     expect(page.locator("explain-card .explain-part").first).to_contain_text("cpu")
     page.keyboard.press("Escape")
 
+    # The same cycle as Map and Reduce: each bracket is a task of a real worker, and the queues return afterwards.
+    page.keyboard.press("r")
+    expect(page.locator("map-reduce .heatmaplayer")).to_have_count(3)
+    expect(page.locator(".map-reduce-task")).to_have_text([re.compile(r"worker w\d+ \d+ of 1[23]")] * 4)
+    expect(page.locator(".map-reduce-total[data-state=win]")).to_have_text("448chosen")
+    expect(page.locator(".map-reduce-foot")).to_be_in_viewport()
+    expect(active).to_be_hidden()
+    assert violations(page) == []
+    page.keyboard.press("r")
+
     # Step 2 also offers one phase at a time.
     page.keyboard.press("Shift+S")
-    expect(page.locator("cycle-says")).to_contain_text(re.compile(r"Scheduling \S+\."))
+    expect(page.locator(".phase-about")).to_have_text("Pop takes the first pod from ActiveQ.")
     expect(page.get_by_role("button", name="Step one phase")).not_to_have_attribute("aria-busy", "true")
 
-    # 4. Run, speed up, and open a waiting pod and a placed one.
-    page.keyboard.press("Space")
-    expect(active).not_to_have_text("15")
-    page.locator(".topbar .run-speed").select_option("1")
-    expect(active).to_have_text("0")
-    page.get_by_role("button", name="Pause").click()
-    expect(page.get_by_role("button", name="Pause")).to_be_hidden()
+    # 4. Step until a pod moves from ActiveQ to Unschedulable, then open it and a scheduled one.
+    def find_card(lane):
+        return page.locator(f"[data-lane={lane}] [data-key='{WAITING}']")
+
+    expect(find_card("active")).to_be_visible()
+    for number in range(2, 7):
+        page.keyboard.press("s")
+        expect(page.locator("cycle-head")).to_contain_text(re.compile(f"Cycle {number}(scheduled|unschedulable)"))
+    expect(find_card("unschedulable")).to_be_visible()
     visitor.open(f"/c/demo/pods/{WAITING}/")
     expect(page.get_by_role("heading", level=1)).to_contain_text("taint")
     expect(page.locator("main")).to_contain_text("0/60 nodes are available")
     visitor.open(f"/c/demo/pods/{PLACED}/")
     expect(page.locator("main")).to_contain_text("ImageLocality")
 
-    # 5. Remove a node's only taint in the admin: the open board moves the pod.
+    # 5. Remove a node's only taint in the admin: the open board moves the pod to BackoffQ, and a run counts down.
     open_section(page, "Board")
     wait_until_live(page)
-    retried = page.locator(f":is([data-lane=active], [data-lane=backoff]) [data-key='{WAITING}']")
-    expect(retried).to_have_count(0)
     admin = visit().log_in_by_form().open("/admin/scheduler/node/?q=gpu-a-01")
     click_and_load(admin.get_by_role("link", name="gpu-a-01").first)
     admin.locator(".field-taints [data-row-drop]").click()
     admin.get_by_role("button", name="Save", exact=True).click()
     expect(admin.locator(".messagelist")).to_contain_text("Changed node")
-    expect(retried).to_have_count(1)
+    countdown = find_card("backoff").locator(".mono")
+    expect(countdown).to_have_text(re.compile(r"1\.\d{3}s"))
+    expect(countdown).to_be_in_viewport()
+    before = countdown.inner_text()
+    page.keyboard.press("Space")
+    expect(countdown).not_to_have_text(before)
+    page.locator(".topbar .run-speed").select_option("1")  # only to save the test's time
+    expect(active).to_have_text("0")
+    expect(find_card("backoff")).to_have_count(0)
+    page.get_by_role("button", name="Pause").click()
+    expect(page.get_by_role("button", name="Pause")).to_be_hidden()
 
     # 6. The queue's graph and the pod's history name the event.
     open_section(page, "Queue")
-    expect(page.get_by_role("link", name=re.compile("Unschedulable to .*NodeUpdateNodeTaint")).first).to_be_visible()
+    expect(
+        page.get_by_role("link", name=re.compile("Unschedulable to BackoffQ.*NodeUpdateNodeTaint")).first
+    ).to_be_visible()
     visitor.open(f"/c/demo/pods/{WAITING}/?tab=history")
     expect(page.get_by_role("heading", name="Retry history")).to_be_visible()
     expect(page.locator("#story")).to_contain_text("TaintToleration")

@@ -41,9 +41,9 @@ const within = (box, one) => ({ left: box.left + one, top: box.top + one, right:
 function overlaps(made) {
   const found = [];
   const boxes = made.places.map(({ name, box }) => [`box ${name}`, rect(box)]);
-  const labels = made.lines.filter(({ label }) => label).flatMap(({ key, label }) => [
-    [key, 'count', rect(label.pill)],
-    ...label.texts.map(({ text, box }) => [key, text, rect(box)]),
+  const labels = made.lines.flatMap(({ key, label, caption }) => [
+    ...(label ? [[key, 'count', rect(label.pill)]] : []),
+    ...(caption ?? label.texts).map(({ text, box }) => [key, text, rect(box)]),
   ]);
   labels.forEach(([key, what, label], at) => {
     const told = `${what} of ${key}`;
@@ -91,9 +91,10 @@ test('each kind of move alone, with the usual ones, covers nothing', () => {
   for (const key of ALL) assert.deepEqual(overlaps(graph(flow([...USED, key], 3, LONG, 99), 1000, measure)), [], key);
 });
 
-test('the usual lines are there before anybody went, and carry no count', () => {
+test('the usual lines are there before anybody went, and carry words but no count', () => {
   const { lines, places } = graph(flow([]), 1300, measure);
   assert.ok(lines.some(({ key, edge, label }) => key === 'active>in_flight' && edge === null && label === null));
+  assert.ok(lines.every(({ caption }) => caption.length && caption.every(({ text }) => !text.includes('…'))));
   assert.ok(!places.some(({ name }) => name === 'gated' || name === 'gone'));
 });
 

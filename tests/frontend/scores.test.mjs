@@ -67,7 +67,7 @@ test('rows are sorted by total, name, zone or a column, the winner first among e
   assert.deepEqual(order(made, [7, 3, 7], 'total', 'normalized'), [2, 0, 1]);
   assert.deepEqual(order(made, [7, 3, 7], 'name', 'normalized'), [0, 1, 2]);
   assert.deepEqual(order(made, [7, 3, 7], 'zone', 'normalized'), [2, 1, 0]);
-  assert.deepEqual(order(made, [7, 3, 7], 0, 'normalized'), [1, 2, 0]);
+  assert.deepEqual(order(made, [7, 3, 7], made.algorithms[0].name, 'normalized'), [1, 2, 0]);
 });
 
 test('binned rows stay last in their own order', () => {

@@ -9,9 +9,9 @@ const box = (left, top, width, height) => ({ left, top, width, height, right: le
 const apart = (rect, { x, y }) =>
   x >= rect.right || x + size.width <= rect.left || y >= rect.bottom || y + size.height <= rect.top;
 
-test('there are six steps, and each is told at the first of its places that is on screen', () => {
+test('there are nine steps, and each is told at the first of its places that is on screen', () => {
   const all = present((selector) => selector);
-  assert.equal(all.length, 6);
+  assert.equal(all.length, 9);
   assert.deepEqual(all.map(({ element }) => element), STEPS.map(({ at }) => at[0]));
 });
 
@@ -26,8 +26,8 @@ test('where no node was scored the cells are not spoken of', () => {
 test('a step of which nothing is on screen is left out, one with a second place is not', () => {
   const found = present((selector) => (selector.includes('run-controls') || selector === '.matrix-win' ? null : selector));
   assert.deepEqual(found.map(({ step }) => step.title).includes('Step through a cycle'), false);
-  assert.equal(found.length, 5);
-  assert.equal(found[1].element, 'score-matrix .cell-open');
+  assert.equal(found.length, 8);
+  assert.equal(found[4].element, 'score-matrix .cell-open');
 });
 
 for (const [where, rect] of [

@@ -71,7 +71,7 @@ def rows_found(made: Attempt, search: str, limit: int) -> ScoreRows:
 def scores_of(made: Attempt) -> ScoreMatrix:
     """Return the cycle's raw, normalized and weighted scores. Scores of phases not yet reached are None."""
     empty = [None] * len(made.names)
-    scored, scores = made.scored, made.scores
+    scored, scores = made.scored, made.scores if made.shows("Sum") else None
     if made.cycle.error and not scored and not made.lost:
         return ScoreMatrix([], made.zone, empty, empty, empty, failed=[{}] * len(empty))
     return ScoreMatrix(

@@ -15,7 +15,7 @@ from scheduler.engine.runtime.overrides import explain_raw_score
 from scheduler.selectors.attempts import Attempt
 
 
-def explain_cell(made: Attempt, node: str, algorithm: str) -> ExplainedCell | FailedCell:
+def explain_cell(made: Attempt, node: str, algorithm: str, *, with_filters: bool = True) -> ExplainedCell | FailedCell:
     """Return the calculation of a plugin's raw, normalized and weighted score for a node, or the plugin's error.
 
     Raise `NoSuchCell` if the plugin did not score the node.
@@ -43,7 +43,7 @@ def explain_cell(made: Attempt, node: str, algorithm: str) -> ExplainedCell | Fa
         "steps": _raw(made, algorithm, place),
         "reduce": step_lines(explain_normalize(made.cycle, algorithm, raw, place)) if reduced else [],
         "weigh": _weigh(normalized, weight) if normalized is not None else [],
-        "filters": filters_of(made, int(made.cycle.feasible[place])),
+        "filters": filters_of(made, int(made.cycle.feasible[place])) if with_filters else [],
     }
 
 

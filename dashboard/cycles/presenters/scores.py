@@ -1,7 +1,7 @@
 """Converts a cycle's scores to heatmap rows, best node first. In large clusters, lower ranks are merged into bins."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import numpy as np
@@ -34,6 +34,14 @@ class ScoreMatrix:
     winner: int | None = None  # index into names
     failed: Sequence[Mapping[int, str]] = ()  # per plugin: index into names → error message
 
+    def select_columns(self, columns: Sequence[int]) -> "ScoreMatrix":
+        raw, normalized, weighted = (
+            [layer[at] for at in columns] for layer in (self.raw, self.normalized, self.weighted)
+        )
+        return replace(
+            self, raw=raw, normalized=normalized, weighted=weighted, failed=[self.failed[at] for at in columns]
+        )
+
 
 def score_rows(scores: ScoreMatrix) -> ScoreRows:
     order = row_order(scores)
@@ -63,24 +71,29 @@ def score_rows(scores: ScoreMatrix) -> ScoreRows:
 
 def found_rows(scores: ScoreMatrix, search: str, limit: int) -> ScoreRows:
     """Return unbinned rows for the best `limit` nodes whose names contain `search`, with their overall ranks."""
-    order = row_order(scores)
     needle = search.casefold()
-    places = [at for at, row in enumerate(order.tolist()) if needle in scores.names[row].casefold()][:limit]
-    picked = order[places]
+    return pick_rows(
+        scores, [row for row in row_order(scores).tolist() if needle in scores.names[row].casefold()][:limit]
+    )
+
+
+def pick_rows(scores: ScoreMatrix, picked: list[int]) -> ScoreRows:
+    """Return unbinned rows for the nodes at these indexes, with their overall ranks."""
 
     def column(values: Int64Array | None) -> list[int] | None:
         return None if values is None else values[picked].tolist()
 
+    totals = scores.totals
     return {
-        "names": [scores.names[row] for row in picked.tolist()],
-        "zones": [scores.zone(row) for row in picked.tolist()],
+        "names": [scores.names[row] for row in picked],
+        "zones": [scores.zone(row) for row in picked],
         "raw": _layer(column, scores.raw),
         "normalized": _layer(column, scores.normalized),
         "weighted": _layer(column, scores.weighted),
-        "failed": [[cells.get(row) for row in picked.tolist()] if cells else None for cells in scores.failed],
-        "totals": column(scores.totals),
-        "rank": None if scores.totals is None else ranks(scores.totals[order])[places].tolist(),
-        "bins": [1] * len(places),
+        "failed": [[cells.get(row) for row in picked] if cells else None for cells in scores.failed],
+        "totals": column(totals),
+        "rank": None if totals is None else (np.sort(-totals).searchsorted(-totals[picked]) + 1).tolist(),
+        "bins": [1] * len(picked),
     }
 
 

@@ -14,6 +14,7 @@ from dashboard.common.views import PageNotFound, asked_number, json_response, pa
 from dashboard.cycles.presenters.cycle import rows_found, tie_draws
 from dashboard.cycles.presenters.explain import NoSuchCell, explain_cell, explain_node
 from dashboard.cycles.presenters.loading import attempt_of, load_cycle_view
+from dashboard.cycles.presenters.map_reduce import SAMPLED_ROWS, build_map_reduce
 from dashboard.cycles.presenters.node_results import list_node_results, list_rejected_nodes
 from dashboard.cycles.presenters.scores import score_table
 from dashboard.cycles.presenters.topology import topology
@@ -106,6 +107,14 @@ def rows_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespon
     """Return the scores of up to 200 nodes whose names contain `?q=` as JSON, best first."""
     with attempted(cluster, number) as made:
         return json_response(rows_found(made, request.GET.get("q", "").strip(), MAX_SEARCH_RESULTS))
+
+
+@past_view
+def map_reduce_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
+    """Return the map and reduce view with about `?limit=` nodes, up to 500, as JSON. `view` is null without scores."""
+    limit = min(MAX_NODES, asked_number(request, "limit", SAMPLED_ROWS))
+    with attempted(cluster, number) as made:
+        return json_response({"view": build_map_reduce(made, limit)})
 
 
 @past_view

@@ -1,6 +1,7 @@
 """Views that list lessons, show a lesson with its result, and create a cluster from a lesson."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 from itertools import groupby
 from typing import Any
 
@@ -13,12 +14,15 @@ from django.shortcuts import redirect
 from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
-from dashboard.common.views import PageNotFound, show
+from dashboard.common.views import PageNotFound, json_response, show
 from dashboard.cycles.presenters.explain import NoSuchCell
+from dashboard.cycles.presenters.map_reduce import build_map_reduce
+from dashboard.learn.journey import load_journey
 from dashboard.learn.lesson import THEMES, Lesson, library
 from dashboard.learn.lookup import CaseError, Found, find, find_neighbours
 from dashboard.learn.page import explain_score, outcome
 from dashboard.learn.picture import picture
+from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
 from scheduler.manifests.sensitive import mask_values
@@ -73,7 +77,25 @@ def lesson_page(request: HttpRequest, slug: str) -> HttpResponse:
     context["may_change"] = case is not None and may_change_case(request.user, case)
     if guess or context["present"]:
         context |= _played(request, lesson, guess)
+    context |= _build_picture(lesson, is_revealed="played" in context)
     return show(request, "learn/lesson.html", "learn", **context)
+
+
+def _build_picture(lesson: Lesson, *, is_revealed: bool) -> dict[str, Any]:
+    """Return the context for the lesson's picture, which replaces the stages. Before the answer it shows the start."""
+    if lesson.head.picture == "queues" and (frames := load_journey(lesson)):
+        return {"journey": frames[: None if is_revealed else 1], "last": None}
+    if lesson.head.picture == "map-reduce" and (last := outcome(lesson).decisive):
+        made = last.made if is_revealed else replace(last.made, reached=PHASES.index("Map"))
+        if view := build_map_reduce(made, unrecorded="Lessons are scored in process."):
+            return {"map_reduce": view, "last": None}
+    return {}
+
+
+@require_safe
+def journey_json(request: HttpRequest, slug: str) -> HttpResponse:
+    """Return the way of a lesson's pod through the queues as JSON. The tour plays that of the first lesson."""
+    return json_response({"frames": load_journey(get_lesson_or_404(slug, request.user).lesson)})
 
 
 def _played(request: HttpRequest, lesson: Lesson, guess: str) -> dict[str, Any]:

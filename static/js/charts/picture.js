@@ -11,7 +11,7 @@ const SAYS = {
   weighted: 'normalized scores times weights',
   total: 'totals and their weighted parts',
 };
-const MEANS = 'Dark is low, yellow is high; pale: equal on all nodes; hatched: skipped, not run for this pod.';
+const MEANS = 'Dark is low, yellow is high; pale: equal on all nodes. Skipped plugins are left out.';
 
 export function savePicture(cluster, cycle, { layer, order }, form) {
   const colours = lookOfFile();

@@ -50,11 +50,12 @@ export const noNodes = () =>
 
 const TILES = ['squares: pods by owner; + means more', 'bars: cpu, then memory or the busiest extended resource', 'yellow with a left edge: nearly full (85% or more requested)'];
 const FULL = [{ share: 0.9, look: '', full: true }, 'nearly full'];
-const LEADS = [{ share: 0.2, look: '', marked: true }, 'highest score'];
+const LEADS = [{ share: 0.2, look: '', chosen: true }, 'chosen'];
+const TIED = [{ share: 0.2, look: '', marked: true }, 'tied with it'];
 const REFUSED = [{ share: 0, look: 'off' }, 'rejected'];
 
 // What the marks of a view mean; `view`: tiles or map.
 export const key = (view) =>
   view === 'map'
-    ? [scale('cpu'), ...[LEADS, REFUSED, CORDONED, DOWN, FULL, OVER].map((one) => sign(...one))]
+    ? [scale('cpu'), ...[LEADS, TIED, REFUSED, CORDONED, DOWN, FULL, OVER].map((one) => sign(...one))]
     : TILES.map((words) => h('span', {}, words));

@@ -3,6 +3,7 @@ import { h, icon } from '../dom.js';
 import { morph } from '../morph.js';
 import { shortcut, withKey } from '../keyboard.js';
 import { bind } from '../keys.js';
+import { MAP_REDUCE, toggleView } from './board-view.js';
 import { bindPhaseKeys } from './phase-keys.js';
 
 const OUTCOMES = {
@@ -17,6 +18,7 @@ class CycleHead extends HTMLElement {
     this.base = base;
     bind(',', 'previous cycle', () => this.turn(-1));
     bind('.', 'next cycle', () => this.turn(1));
+    bind('R', 'map and reduce view', () => toggleView(store));
     bindPhaseKeys(store);
     if (!store.state.past)
       bind('End', 'go to the latest cycle', () => store.dispatch({ type: 'shown', cycle: null }));
@@ -33,10 +35,10 @@ class CycleHead extends HTMLElement {
     else this.store.dispatch({ type: 'command', command: { error: `Cycle ${wanted} could not be loaded.` } });
   }
 
-  update({ shown, cycle, progress, cluster }) {
+  update({ shown, cycle, progress, cluster, ui }) {
     const now = shown ?? cycle;
     const ahead = now && progress?.cycle > cycle.number && cluster.wanted !== 'running' ? progress.cycle : 0;
-    const key = now ? `${now.number} ${now.outcome} ${now.phase} ${cycle.number} ${Boolean(shown)} ${ahead}` : '';
+    const key = now ? `${now.number} ${now.outcome} ${now.phase} ${cycle.number} ${Boolean(shown)} ${ahead} ${ui.scores}` : '';
     if (key === this.drawn) return;
     this.drawn = key;
     if (!now) return this.replaceChildren(h('h2', {}, 'Cycle'));
@@ -73,11 +75,24 @@ class CycleHead extends HTMLElement {
             'Latest',
           )
         : '',
+      h(
+        'button',
+        {
+          class: 'button cycle-view',
+          type: 'button',
+          'aria-pressed': String(ui.scores === MAP_REDUCE),
+          'aria-keyshortcuts': shortcut('R'),
+          title: withKey('Raw, normalized and weighted scores side by side', 'R'),
+          onclick: () => toggleView(this.store),
+        },
+        icon('compare'),
+        h('span', {}, 'Map and reduce'),
+      ),
       arrow('Previous cycle', ',', 'left', -1, now.number <= 1),
       arrow('Next cycle', '.', 'right', 1, now.number >= cycle.number),
       h('a', { class: 'button button-quiet', href: `${this.base}cycles/${now.number}/`, 'aria-label': 'Open' }, icon('link'), h('span', { class: shown ? 'hide-s' : null }, 'Open')),
     );
-    if (held && (held.disabled || !held.isConnected)) this.querySelector('button:enabled, a').focus({ preventScroll: true });
+    if (held && (held.disabled || !held.isConnected)) this.querySelector('button:enabled:not(.cycle-view), a').focus({ preventScroll: true });
   }
 }
 

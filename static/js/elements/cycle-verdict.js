@@ -37,7 +37,7 @@ class CycleVerdict extends HTMLElement {
       h('span', {}, `attempt ${cycle.attempt}`),
       unknown ? '' : h('span', {}, `${count(cycle.feasible)} of ${plural(cycle.node_count, 'node')} feasible`),
       !unknown && cycle.evaluated < cycle.node_count
-        ? h('span', { title: 'Filtering stops when enough feasible nodes are found' }, `${count(cycle.evaluated)} evaluated`)
+        ? h('span', { title: 'Filtering stops when enough feasible nodes are found' }, `${count(cycle.evaluated)} evaluated, ${count(cycle.node_count - cycle.evaluated)} not`)
         : '',
       spent ? h('span', { class: 'mono', title: SPENT }, milliseconds(spent)) : '',
       h('span', {}, 'at ', h('span', { class: 'mono' }, clock(cycle.popped_us, cluster.start_us))),

@@ -46,7 +46,7 @@ const layers = ({ raw, normalized, weighted, weight }) =>
     { class: 'layers' },
     layer('raw', raw),
     h('i', { 'aria-hidden': 'true' }, '→'),
-    layer('normalised', normalized),
+    layer('normalized', normalized),
     h('i', { 'aria-hidden': 'true' }, '→'),
     layer(`× ${weight}`, weighted),
   );

@@ -4,18 +4,10 @@ import { h, icon, parted, redraw } from '../dom.js';
 import { count, plural } from '../format.js';
 import { shortcut } from '../keyboard.js';
 import { adding, mayImport } from '../origin.js';
+import { PHASE_SENTENCES } from '../phase-sentences.js';
 import { ROOT } from '../site.js';
 
-// The framework's words, and plain ones.
-const STEPS = [
-  ['Pop', 'takes the first pod from ActiveQ.'],
-  ['Filter', 'finds feasible nodes and records why others are rejected.'],
-  ['Map', 'scores the feasible nodes with each plugin.'],
-  ['Reduce', 'normalizes each plugin’s scores to 0–100.'],
-  ['Sum', 'adds the weighted scores for each node.'],
-  ['Select', 'picks the highest total, breaking ties at random.'],
-  ['Bind', 'assigns the pod to the node. If no node is feasible, PostFilter tries preemption.'],
-];
+const STEPS = ['Pop', 'Filter', 'Map', 'Reduce', 'Sum', 'Select', 'Bind'];
 const COMMANDS = {
   step: ['Step the first cycle', 'S', 'step'],
   'step-phase': ['Step a phase', '⇧S', 'phase'],
@@ -54,7 +46,7 @@ class FirstCycle extends HTMLElement {
         'section',
         { class: 'first-steps', 'aria-labelledby': 'h-first' },
         h('h3', { id: 'h-first' }, 'Phases of a scheduling cycle'),
-        h('ol', {}, STEPS.map(([name, what]) => h('li', {}, h('b', {}, name), ' ', h('span', {}, what)))),
+        h('ol', {}, STEPS.map((name) => h('li', {}, h('b', {}, name), ' ', h('span', {}, PHASE_SENTENCES[name])))),
       ),
       h(
         'p',

@@ -25,10 +25,10 @@ function head(cycle, algorithm, at, ui, store) {
       type: 'button',
       class: 'matrix-head',
       'data-state': state,
-      'aria-pressed': String(ui.sort === at),
+      'aria-pressed': String(ui.sort === algorithm.name),
       disabled: skip,
       title: `${algorithm.name}, ${algorithm.whole_list ? `${WHOLE_LIST}, ` : ''}weight ${algorithm.weight}${MORE[state] ?? ': sort by this plugin'}`,
-      onclick: () => store.dispatch({ type: 'ui', ui: { sort: ui.sort === at ? 'total' : at } }),
+      onclick: () => store.dispatch({ type: 'ui', ui: { sort: ui.sort === algorithm.name ? 'total' : algorithm.name } }),
     },
     h('span', { class: 'matrix-head-name' }, algorithm.short),
     h('b', {}, `×${algorithm.weight}`),
@@ -47,7 +47,7 @@ function stateOf(cycle, algorithm, at, layer) {
   if (algorithm.state === 'raw') return ['wait', 'next', 'wait'];
   if (algorithm.state === 'waiting') return ['wait', '', 'wait'];
   if (shown.kind === 'value' && cycle.rows.names.length > 1 && flat(shown.values)) return ['', 'equal', 'flat'];
-  return algorithm.state === 'set' ? ['', 'Normal\u00adized', 'ok'] : ['', 'Not normal\u00adized', ''];
+  return algorithm.state === 'set' ? ['', 'scaled', 'ok'] : ['', 'unscaled', ''];
 }
 
 export function totalHead({ settled, of, final, failed }) {

@@ -12,7 +12,7 @@ function rankOf(cycle, sums, row) {
 }
 
 // `zone-b` beside node names is told by its last part.
-const shortZone = (zone) => zone.slice(Math.max(zone.lastIndexOf('-'), zone.lastIndexOf('/')) + 1);
+export const shortZone = (zone) => zone.slice(Math.max(zone.lastIndexOf('-'), zone.lastIndexOf('/')) + 1);
 
 export function labelRow(node, cycle, row, sums, base) {
   if (!node)

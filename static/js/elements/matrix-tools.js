@@ -39,7 +39,7 @@ export function matrixTools(ui, large) {
   const sort = h('select', {
     class: 'select select-quiet',
     'aria-label': 'Sort rows',
-    onchange: () => ui({ sort: Number.isNaN(Number(sort.value)) ? sort.value : Number(sort.value) }),
+    onchange: () => ui({ sort: sort.value }),
   });
   const facts = h('span', { class: 'dim hide-s matrix-facts' });
   const find = h('input', {
@@ -69,13 +69,14 @@ export function matrixTools(ui, large) {
     const choices = [
       ...SORTS,
       ...cycle.algorithms.flatMap((algorithm, at) =>
-        column(cycle, at, 'raw').kind === 'skip' ? [] : [[at, `by ${algorithm.short}`]],
+        column(cycle, at, 'raw').kind === 'skip' ? [] : [[algorithm.name, `by ${algorithm.short}`]],
       ),
     ];
     const key = choices.map(([, text]) => text).join();
     if (key !== sort.drawn) sort.replaceChildren(...choices.map(([value, text]) => h('option', { value }, text)));
     sort.drawn = key;
-    if (sort.value !== String(chosen.sort)) sort.value = String(chosen.sort);
+    const value = choices.some(([one]) => one === chosen.sort) ? chosen.sort : 'total'; // this cycle may skip the plugin
+    if (sort.value !== value) sort.value = value;
     setText(facts, `${plural(cycle.node_count, 'node')} → ${count(cycle.feasible)} feasible`);
   };
   return { root, find, show };

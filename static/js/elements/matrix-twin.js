@@ -24,7 +24,7 @@ export function twin(cycle, rows, ui, sums, { store, base, explain }) {
         {},
         sorter('node', 'name', ui, store, 'stick'),
         sorter(sums.final || sums.failed || (cycle.outcome !== 'open' && !cycle.whole) ? 'total' : 'so far', 'total', ui, store, 'n'),
-        ...cycle.algorithms.map((one, at) => sorter(`${one.short} ×${one.weight}`, at, ui, store, 'n', one.name)),
+        ...cycle.algorithms.map((one) => sorter(`${one.short} ×${one.weight}`, one.name, ui, store, 'n', one.name)),
       ),
     ),
     h('tbody', {}, body),

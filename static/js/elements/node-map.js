@@ -1,5 +1,5 @@
 // A zone of many nodes as one picture: a square a node, shade its requested cpu, one path a shade.
-import { h, s } from '../dom.js';
+import { h, icon, s } from '../dom.js';
 import { plural } from '../format.js';
 import { shades } from './node-shades.js';
 import { isNearlyFull } from './node-tile.js';
@@ -13,7 +13,8 @@ export function nodeMap(group, base) {
     look: tile.state === 'not_ready' ? 'down' : tile.state === 'cordoned' || tile.verdict ? 'off' : '',
     slash: tile.state === 'cordoned',
     full: isNearlyFull(tile),
-    marked: tile.lead || tile.tie,
+    marked: tile.tie,
+    chosen: tile.lead,
   }));
   const high = Math.ceil(group.tiles.length / ACROSS) * PITCH;
   const picture = s(
@@ -25,6 +26,7 @@ export function nodeMap(group, base) {
     },
     shades(cells, ACROSS, PITCH),
   );
+  const lead = group.tiles.find((tile) => tile.lead);
   const tip = h('p', { class: 'node-map-tip' });
   picture.addEventListener('pointermove', (event) => {
     tip.textContent = words(tileAt(picture, event, group));
@@ -34,7 +36,7 @@ export function nodeMap(group, base) {
     const tile = tileAt(picture, event, group);
     if (tile) location.href = `${base}nodes/${tile.name}/`;
   });
-  return h('div', { class: 'node-map-group' }, picture, tip);
+  return h('div', { class: 'node-map-group' }, picture, lead && h('p', { class: 'node-map-chosen mono' }, icon('star'), lead.name), tip);
 }
 
 function tileAt(picture, event, group) {

@@ -2,6 +2,7 @@
 import { h, icon } from '../dom.js';
 import { morph } from '../morph.js';
 import { milliseconds } from '../format.js';
+import { PHASE_SENTENCES } from '../phase-sentences.js';
 import { showPhase } from './phase-keys.js';
 
 const NAMES = [
@@ -40,7 +41,8 @@ class PhaseStrip extends HTMLElement {
     const now = phases.findIndex((phase) => phase.state === 'run');
     const last = phases.findLastIndex((phase) => phase.state === 'done' || phase.state === 'fail');
     const items = phases.map((phase, at) => item(phase, at === (now >= 0 ? now : last), now));
-    morph(this, h('nav', { class: 'phase-strip', 'aria-label': 'Phases of this cycle' }, h('ol', {}, items)));
+    const about = cycle?.outcome === 'open' ? h('p', { class: 'phase-about' }, h('b', {}, cycle.phase), ` ${PHASE_SENTENCES[cycle.phase]}`) : '';
+    morph(this, h('nav', { class: 'phase-strip', 'aria-label': 'Phases of this cycle' }, h('ol', {}, items)), about);
   }
 }
 
@@ -64,7 +66,7 @@ function item(phase, current, running) {
       'data-now': current && running < 0,
       'aria-current': current && running >= 0 ? 'step' : null,
       'data-name': phase.state === 'idle' ? null : phase.name,
-      title: `${[phase.name, phase.note, timeOf(phase)].filter(Boolean).join(', ')}${phase.state === 'idle' ? '' : ': click to view the cycle after this phase ([ and ])'}`,
+      title: `${phase.name} ${PHASE_SENTENCES[phase.name]}\n${[phase.name, phase.note, timeOf(phase)].filter(Boolean).join(', ')}${phase.state === 'idle' ? '' : ': click to view the cycle after this phase ([ and ])'}`,
     },
     h(
       'span',

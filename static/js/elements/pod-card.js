@@ -4,6 +4,8 @@ import { morph } from '../morph.js';
 import { age, count, left, splitKey } from '../format.js';
 import { backoffOf } from '../waiting.js';
 
+const LONG_NAME = 22; // letters that fit beside the figures
+
 // Empty, until `patchCard` says whose it is.
 export function podCard(base) {
   const parts = {
@@ -21,7 +23,7 @@ export function podCard(base) {
 function rename(node, key) {
   const [namespace, name] = splitKey(key);
   [`${namespace}/`, name].forEach((text, at) => setText(node.parts.name.children[at], text));
-  setProps(node, { href: `${node.base}pods/${key}/`, 'data-key': key });
+  setProps(node, { href: `${node.base}pods/${key}/`, 'data-key': key, 'data-long': name.length > LONG_NAME });
 }
 
 const opens = (card) => `${card.key}: click to check it against all nodes; click again to open it`;

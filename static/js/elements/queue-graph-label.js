@@ -14,16 +14,29 @@ export function labelOf(edge, { x, y, room, beside, most }, measure) {
   const whole = count(edge.count);
   const figure = wide(whole) <= most ? whole : SHORT.format(edge.count);
   const width = wide(figure);
+  const slot = { x, y, room, beside };
+  const texts = placeTexts(slot, width, (free) => told(edge, free, measure, beside), measure);
+  return { pill: [x - width / 2, y - HALF, width, 2 * HALF], figure, texts };
+}
+
+// The texts of a line without moves, which has no count.
+export function captionOf(lines, slot, measure) {
+  const choose = (free) => lines.map((text) => fit(text, '', free, measure)).filter(Boolean);
+  return placeTexts({ ...slot, y: slot.beside ? slot.y : slot.y - HALF + 2 }, 0, choose, measure);
+}
+
+// `width`: of the count. `choose(free)`: the texts that fit into so many px.
+function placeTexts({ x, y, room, beside }, width, choose, measure) {
   const start = beside ? x + width / 2 + 8 : x;
   const free = beside ? room[1] - start : room[1] - room[0] - 2 * AIR;
-  const texts = told(edge, free, measure, beside).map((text, at) => {
+  const texts = choose(free).map((text, at) => {
     const foot = beside ? y - 2 + at * LINE : y + FIRST + at * LINE;
     const long = measure(text);
     const left = beside ? start : x - long / 2;
     return { text, x: start, y: foot, anchor: beside ? 'start' : 'middle', box: [left, foot - 10, long, LINE] };
   });
   if (beside && texts.length === 1) texts[0].y += 6;
-  return { pill: [x - width / 2, y - HALF, width, 2 * HALF], figure, texts };
+  return texts;
 }
 
 // One cause: its name and what it means. More: the first two with their counts, and how many others there are.

@@ -1,7 +1,7 @@
 // The picture of the queues for a width: boxes, lines with their points, and labels that cover none of them. Pure.
 import { arrange } from './queue-graph-boxes.js';
-import { labelOf } from './queue-graph-label.js';
-import { USUAL, keyOf, routeOf } from './queue-graph-routes.js';
+import { captionOf, labelOf } from './queue-graph-label.js';
+import { CAPTIONS, USUAL, keyOf, routeOf } from './queue-graph-routes.js';
 
 // From the left end of a box of a column to a line that leaves it upwards or downwards.
 const STEP_IN = { outside: 24, queues: 34 };
@@ -10,8 +10,8 @@ const NEAR = 10; // px between words and what they must not touch
 
 const isAside = (key) => key === 'new>gated' || key === 'gated>gone'; // a step in the column left of the queues
 
-// {width, height, places: [{name, box, count}], lines: [{key, d, points, edge, label}], others: [edge]} of a flow.
-// `edge` and `label` are null where nobody went yet; `others` are moves that no line is drawn for.
+// {width, height, places: [{name, box, count}], lines: [{key, d, points, edge, label, caption}], others: [edge]} of a flow.
+// `edge` and `label` are null where nobody went yet, and `caption` elsewhere; `others` are moves that no line is drawn for.
 export function graph(flow, width, measure) {
   const edges = new Map(flow.edges.map((edge) => [keyOf(edge), edge]));
   const keys = [...new Set([...USUAL, ...edges.keys()])].filter(routeOf);
@@ -21,7 +21,9 @@ export function graph(flow, width, measure) {
   const lines = keys.map((key) => {
     const points = pointsOf(key, made);
     const edge = edges.get(key) ?? null;
-    return { key, d: path(points), points, edge, label: edge && labelOf(edge, slotOf(key, points, made), measure) };
+    const slot = slotOf(key, points, made);
+    const caption = edge ? null : captionOf(CAPTIONS[key], slot, measure);
+    return { key, d: path(points), points, edge, label: edge && labelOf(edge, slot, measure), caption };
   });
   return { width, height: made.height, places, lines, others: flow.edges.filter((edge) => !routeOf(keyOf(edge))) };
 }

@@ -5,40 +5,36 @@ import { WORDS } from './queue-words.js';
 
 export function placeOf(name, href) {
   const parts = { box: s('rect', { rx: 6 }), title: s('text', { class: 'title' }), figure: s('text', { class: 'figure' }) };
-  return Object.assign(s('a', { href, 'data-place': name }, ...Object.values(parts)), { parts });
+  return Object.assign(s('a', { ...linkTo(href), 'data-place': name }, ...Object.values(parts)), { parts });
 }
 
-// `href`: null for a line on which nobody went yet.
-export function lineOf(href) {
+// `href`: null where there is no page to go to. Without `edge`, nobody went along the line yet.
+export function lineOf(edge, href) {
   const path = s('path', { 'marker-end': 'url(#arrow)' });
-  if (!href) return Object.assign(s('g', { 'data-empty': true }, path), { parts: { path } });
-  const parts = {
-    title: s('title'),
-    path,
-    pill: s('rect', { rx: 8 }),
-    figure: s('text', { class: 'figure' }),
-    first: s('text', { class: 'why' }),
-    second: s('text', { class: 'why' }),
-  };
-  return Object.assign(s('a', { href }, ...Object.values(parts)), { parts });
+  const [first, second] = [s('text', { class: 'why' }), s('text', { class: 'why' })];
+  if (!edge) return Object.assign(s('g', { 'data-empty': true }, path, first, second), { parts: { path, first, second } });
+  const parts = { title: s('title'), path, pill: s('rect', { rx: 8 }), figure: s('text', { class: 'figure' }), first, second };
+  return Object.assign(s('a', linkTo(href), ...Object.values(parts)), { parts });
 }
 
-export function setLine(node, { d, edge, label }) {
+const linkTo = (href) => (href ? { href } : { role: 'img' });
+
+export function setLine(node, { d, edge, label, caption }) {
   const { title, path, pill, figure, first, second } = node.parts;
   setProps(path, { d });
+  for (const [at, text] of [first, second].entries()) {
+    const one = (caption ?? label.texts)[at];
+    setText(text, one?.text ?? '');
+    if (one) setProps(text, { x: one.x.toFixed(1), y: one.y.toFixed(1), 'text-anchor': one.anchor });
+  }
   if (!edge) return;
   const known = node.count;
   node.count = edge.count;
   setText(title, causes(edge));
-  const [[x, y, width, height], words] = [label.pill, label.texts];
+  const [x, y, width, height] = label.pill;
   setProps(pill, { x: x.toFixed(1), y: y.toFixed(1), width, height });
   setText(figure, label.figure);
   setProps(figure, { x: (x + width / 2).toFixed(1), y: (y + height / 2 + 4).toFixed(1) });
-  for (const [at, text] of [first, second].entries()) {
-    const one = words[at];
-    setText(text, one?.text ?? '');
-    if (one) setProps(text, { x: one.x.toFixed(1), y: one.y.toFixed(1), 'text-anchor': one.anchor });
-  }
   setProps(second, { 'data-meaning': edge.causes.length === 1 });
   setProps(node, { 'aria-label': causes(edge), 'data-fresh': known !== undefined && known !== edge.count });
 }

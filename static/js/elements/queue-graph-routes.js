@@ -6,19 +6,21 @@ const STEPS = ['backoff>active', 'unschedulable>backoff', 'unschedulable>error_b
 const LOOPS = ['error_backoff>active', 'unschedulable>active']; // the outer one first
 
 // Lines that every cluster has are always drawn, faint until somebody went there; others appear with their first pod.
-export const USUAL = [
-  'new>active',
-  'active>in_flight',
-  'in_flight>bound',
-  'in_flight>unschedulable',
-  'in_flight>backoff',
-  'in_flight>error_backoff',
-  'backoff>active',
-  'error_backoff>active',
-  'backoff>in_flight',
-  'unschedulable>active',
-  'unschedulable>backoff',
-];
+// Until then, each says when a pod takes it.
+export const CAPTIONS = {
+  'new>active': ['A new pod'],
+  'active>in_flight': ['Pop', 'next in queue'],
+  'in_flight>bound': ['Bind'],
+  'in_flight>unschedulable': ['No node fits'],
+  'in_flight>backoff': ['No node fits,', 'but an event came'],
+  'in_flight>error_backoff': ['An error'],
+  'backoff>active': ['The backoff expires'],
+  'error_backoff>active': ['The backoff expires'],
+  'backoff>in_flight': ['Early pop', 'ActiveQ is empty'],
+  'unschedulable>active': ['An event or the flush', 'after the backoff'],
+  'unschedulable>backoff': ['An event may help', 'during the backoff'],
+};
+export const USUAL = Object.keys(CAPTIONS);
 
 export const keyOf = ({ source, target }) => `${source}>${target}`;
 

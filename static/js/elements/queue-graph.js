@@ -11,6 +11,7 @@ const [LEAST, MOST] = [820, 1500]; // px: a narrower element shows the table, a 
 const LETTERS = 11; // px, the height of words on lines
 
 class QueueGraph extends HTMLElement {
+  // Without `base`, as in a lesson, there are no links and no table.
   start(store, { base }) {
     this.store = store;
     this.base = base;
@@ -21,7 +22,7 @@ class QueueGraph extends HTMLElement {
     this.twin = h('div', { class: 'data-table-wrap', tabindex: '0', role: 'region', 'aria-label': 'Table of moves' });
     this.replaceChildren(this.plot, this.others, this.twin);
     this.buttons = document.querySelectorAll('[data-graph-view]');
-    bind('T', 'diagram or table', () => this.turn());
+    if (base) bind('T', 'diagram or table', () => this.turn());
     for (const button of this.buttons) button.addEventListener('click', () => this.turn(button.dataset.graphView));
     this.measure = measuring(this);
     this.width = this.clientWidth;
@@ -40,7 +41,7 @@ class QueueGraph extends HTMLElement {
   }
 
   update({ flow, ui }) {
-    const narrow = this.width > 0 && this.width < LEAST;
+    const narrow = Boolean(this.base) && this.width > 0 && this.width < LEAST;
     const table = narrow || ui.view === 'table';
     for (const button of this.buttons) {
       setProps(button, { 'aria-pressed': String((button.dataset.graphView === 'table') === table) });
@@ -57,15 +58,15 @@ class QueueGraph extends HTMLElement {
   }
 
   draw({ width, height, places, lines, others }) {
-    setProps(this.plot, { viewBox: `0 0 ${width} ${height}`, 'aria-label': spoken(places) });
+    setProps(this.plot, { viewBox: `0 0 ${width} ${height}`, 'aria-label': spoken(places, this.base) });
     keyed(this.lines, lines, ({ key, edge }) => `${key}${edge ? '' : ' nobody'}`, (one) => this.line(one), setLine);
-    keyed(this.places, places, ({ name }) => name, ({ name }) => placeOf(name, placeHref(this.base, name)), setPlace);
+    keyed(this.places, places, ({ name }) => name, ({ name }) => placeOf(name, this.base && placeHref(this.base, name)), setPlace);
     setProps(this.others, { hidden: !others.length });
     setText(this.others, `Shown only in the table: ${others.map(between).join(', ')}.`);
   }
 
   line({ edge }) {
-    return lineOf(edge && `${this.base}moves/?${new URLSearchParams({ from: edge.source, to: edge.target, ...this.at() })}`);
+    return lineOf(edge, edge && this.base && `${this.base}moves/?${new URLSearchParams({ from: edge.source, to: edge.target, ...this.at() })}`);
   }
 
   at() {
@@ -76,9 +77,9 @@ class QueueGraph extends HTMLElement {
 
 const between = ({ source, target, count: moves }) => `${WORDS[source]} to ${WORDS[target]} ${count(moves)}`;
 
-function spoken(places) {
+function spoken(places, base) {
   const all = places.filter((one) => one.count !== null).map((one) => `${WORDS[one.name]} ${count(one.count)}`);
-  return `Queues and moves. ${all.join(', ')}. Each line links to its moves. The table has the same data.`;
+  return `Queues and moves. ${all.join(', ')}.${base && ' Each line links to its moves. The table has the same data.'}`;
 }
 
 // How wide a text on a line is, in px.

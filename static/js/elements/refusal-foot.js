@@ -14,7 +14,7 @@ class RefusalFoot extends HTMLElement {
 
   update(state) {
     const cycle = state.shown ?? state.cycle;
-    const key = cycle ? [cycle, state.ui.layer, state.ui.view] : [];
+    const key = cycle ? [cycle, state.ui.layer, state.ui.view, state.ui.scores] : [];
     if (this.drawn && this.drawn.length === key.length && this.drawn.every((value, at) => value === key[at])) return;
     this.drawn = key;
     morph(
@@ -24,9 +24,10 @@ class RefusalFoot extends HTMLElement {
             'div',
             { class: 'cyc-foot' },
             refused(cycle, this.base),
-            state.ui.view === 'heatmap' && !cycle.scoring_skipped && cycle.rows.names.length
-              ? legend(cycle, state.ui.layer)
-              : '',
+            unevaluated(cycle),
+            state.ui.scores === 'map-reduce' || cycle.scoring_skipped || !cycle.rows.names.length
+              ? ''
+              : h('div', { class: 'legend' }, state.ui.view === 'heatmap' && legend(cycle, state.ui.layer), skipped(cycle)),
           )
         : '',
     );
@@ -60,15 +61,26 @@ function refused(cycle, base) {
   );
 }
 
+function unevaluated({ evaluated, node_count: nodes, feasible }) {
+  if (!evaluated || !feasible || evaluated >= nodes) return '';
+  return h('p', {}, h('b', {}, `${count(nodes - evaluated)} of ${plural(nodes, 'node')} not evaluated`), `: Filter stops at ${plural(feasible, 'feasible node')}.`);
+}
+
+function skipped({ algorithms }) {
+  const columns = algorithms.filter(({ state }) => state === 'skip');
+  const title = `Not run for this pod: ${columns.map(({ name }) => name).join(', ')}`;
+  return columns.length > 0 && h('span', { title }, `Skipped: ${columns.map(({ short }) => short).join(', ')}`);
+}
+
 function unrefused(cycle) {
   if (cycle.lost) return 'Filter results can no longer be recomputed';
-  if (cycle.evaluated) return 'No nodes rejected';
+  if (cycle.evaluated) return cycle.evaluated < cycle.node_count ? `None of ${plural(cycle.evaluated, 'evaluated node')} rejected` : 'No nodes rejected';
   return cycle.outcome === 'open' ? 'Filter has not run yet' : 'Filter did not run';
 }
 
 function legend(cycle, layer) {
   if (layer === 'total')
-    return h('div', { class: 'legend' }, h('span', {}, 'Each bar shows the weighted scores that make up a total.'));
+    return h('span', {}, 'Each bar shows the weighted scores that make up a total.');
   const most = Math.max(1, ...cycle.algorithms.map((one) => (one.state === 'skip' ? 0 : one.weight)));
   const ends = {
     raw: ['least', 'column maximum'],
@@ -77,12 +89,7 @@ function legend(cycle, layer) {
   }[layer];
   const stops = Array.from({ length: 21 }, (_, at) => h('i', { class: `h${String(at).padStart(2, '0')}` }));
   const sample = (looks, text, ring = null) => h('span', {}, h('i', { class: looks, 'data-ring': ring }), text);
-  return h(
-    'div',
-    { class: 'legend' },
-    h('span', {}, ends[0], h('span', { class: 'legend-scale', 'aria-hidden': 'true' }, stops), ends[1]),
-    ...extras(cycle, layer, sample),
-  );
+  return [h('span', {}, ends[0], h('span', { class: 'legend-scale', 'aria-hidden': 'true' }, stops), ends[1]), ...extras(cycle, layer, sample)];
 }
 
 // Looks that this cycle does not have need no words.
@@ -92,7 +99,6 @@ function extras(cycle, layer, sample) {
   const fewer = (at) => layer === 'raw' && cycle.algorithms[at].lower_is_better;
   return [
     kinds.some((one, at) => one.kind === 'value' && best(one.values, fewer(at)).length) && sample('cell h20', 'Highest score', ''),
-    kinds.some((one) => one.kind === 'skip') && sample('cell cell-skip', 'skipped for this pod'),
     cycle.score_failures && sample('cell cell-fail', 'failed'),
     kinds.some((one) => one.kind === 'raw') && sample('cell cell-raw', 'raw, before Reduce'),
     kinds.some((one) => one.kind === 'wait') && sample('cell cell-wait', 'in progress'),

@@ -2,7 +2,7 @@
 import { h, icon, redraw, setText, announce } from '../dom.js';
 import { morph } from '../morph.js';
 import { plural } from '../format.js';
-import { leaderOf, order, totalsOf } from '../scores.js';
+import { leaderOf, order, totalsOf, withoutSkipped } from '../scores.js';
 import { heads, totalHead } from './matrix-heads.js';
 import { MatrixWindow } from './matrix-window.js';
 import { TOTAL, twin } from './matrix-twin.js';
@@ -28,7 +28,7 @@ class ScoreMatrix extends HTMLElement {
     const ui = (change) => store.dispatch({ type: 'ui', ui: change });
     this.explain = (row, at) => {
       const { rows, algorithms } = this.cycle;
-      if (rows.bins[row] === 1) explain?.(this.cycle, rows.names[row], at === TOTAL ? null : algorithms[at].name);
+      if (rows.bins[row] === 1) explain?.(this.whole, rows.names[row], at === TOTAL ? null : algorithms[at].name);
     };
     this.search = new MatrixSearch(store, base);
     bindKeys(this, ui);
@@ -70,6 +70,7 @@ class ScoreMatrix extends HTMLElement {
   }
 
   update(state) {
+    if (state.ui.scores === 'map-reduce') return; // the board shows that view instead
     const cycle = this.search.of(state.shown ?? state.cycle, state);
     const running = !this.large && state.cluster.wanted === 'running';
     const key = [cycle, running, state.ui.layer, state.ui.view, state.ui.sort, state.ui.find, state.ui.cell];
@@ -77,7 +78,8 @@ class ScoreMatrix extends HTMLElement {
     this.drawn = key;
     this.hidden = !cycle;
     if (!cycle) return;
-    this.cycle = this.arrivals.of(cycle);
+    this.whole = cycle;
+    this.cycle = this.arrivals.of(withoutSkipped(cycle));
     this.ui = state.ui;
     this.running = running;
     this.words(cycle, state.ui);

@@ -1,8 +1,10 @@
 // The board: queues, cycle, cluster and timeline, kept live.
 import { startTransport } from '../transport.js';
 import { explainer } from '../explain.js';
+import { MAP_REDUCE } from '../elements/board-view.js';
 import '../elements/board-tabs.js';
 import '../elements/queue-lanes.js';
+import '../elements/queue-journey.js'; // for the tour
 import '../elements/cycle-head.js';
 import '../elements/run-wait.js';
 import '../elements/incoming-nodes.js';
@@ -10,6 +12,7 @@ import '../elements/first-cycle.js';
 import '../elements/cycle-says.js';
 import '../elements/phase-strip.js';
 import '../elements/score-matrix.js';
+import '../elements/map-reduce.js';
 import '../elements/tie-draw.js';
 import '../elements/filter-funnel.js';
 import '../elements/scheduler-message.js';
@@ -19,15 +22,16 @@ import '../elements/pod-answers.js';
 import '../elements/explain-card.js';
 
 const PANELS =
-  'board-tabs, queue-lanes, cycle-head, run-wait, incoming-nodes, first-cycle, cycle-says, phase-strip, score-matrix, tie-draw, filter-funnel, scheduler-message, refusal-foot, node-grid, pod-answers, explain-card';
+  'board-tabs, folded-pane, queue-lanes, cycle-head, run-wait, incoming-nodes, first-cycle, cycle-says, phase-strip, score-matrix, map-reduce, tie-draw, filter-funnel, scheduler-message, refusal-foot, node-grid, pod-answers, explain-card';
 
 const server = JSON.parse(document.getElementById('state').textContent);
 const drawer = document.getElementById('explain');
 const picked = new URLSearchParams(location.search).get('pod')?.match(/^[a-z0-9-]+\/[a-z0-9][a-z0-9.-]*$/)?.[0];
+const scores = new URLSearchParams(location.search).get('view') === MAP_REDUCE ? MAP_REDUCE : 'heatmap';
 const narrow = matchMedia('(max-width: 600px)').matches;
 
 startTransport(server, {
-  ui: { view: narrow ? 'table' : 'heatmap', ...(picked ? { picked, tab: 'cluster' } : {}) },
+  ui: { scores, view: narrow ? 'table' : 'heatmap', ...(picked ? { picked, tab: 'cluster' } : {}) },
   panels: PANELS,
   whole: true,
   past: server.cluster.seq < server.cluster.head_seq,

@@ -3,11 +3,12 @@ import { startTransport } from '../transport.js';
 import { explainer } from '../explain.js';
 import { bind } from '../keys.js';
 import { savePicture } from '../charts/picture.js';
-import { order, totalsOf } from '../scores.js';
+import { order, totalsOf, withoutSkipped } from '../scores.js';
 import { totalOf } from '../total.js';
 import { getClusterName } from '../site.js';
 import '../elements/cycle-verdict.js';
 import '../elements/phase-strip.js';
+import '../elements/map-reduce.js';
 import '../elements/podium-bars.js';
 import '../elements/filter-funnel.js';
 import '../elements/preemption-table.js';
@@ -21,7 +22,7 @@ import '../elements/task-gantt.js';
 import '../elements/scheduler-message.js';
 
 const PANELS =
-  'cycle-verdict, phase-strip, podium-bars, filter-funnel, preemption-table, score-matrix, explain-card, weight-sliders, refusal-table, topology-tables, refused-nodes, task-gantt, scheduler-message';
+  'cycle-verdict, phase-strip, map-reduce, podium-bars, filter-funnel, preemption-table, score-matrix, explain-card, weight-sliders, refusal-table, topology-tables, refused-nodes, task-gantt, scheduler-message';
 
 const server = JSON.parse(document.getElementById('state').textContent);
 const narrow = matchMedia('(max-width: 600px)').matches;
@@ -43,7 +44,7 @@ for (const [key, rel, text] of [
 const pictures = document.querySelectorAll('[data-picture]');
 for (const button of pictures) {
   button.addEventListener('click', () => {
-    const { cycle, ui } = store.state;
+    const [cycle, { ui }] = [withoutSkipped(store.state.cycle), store.state];
     const rows = order(cycle, totalsOf(cycle).totals, ui.sort, ui.layer);
     savePicture(getClusterName(base), cycle, { layer: ui.layer, order: rows }, button.dataset.picture);
   });
@@ -58,6 +59,7 @@ const showSide = () => {
   side.toggleAttribute('hidden', cycle.outcome !== 'open' && !scored(store.state));
   for (const button of pictures) button.hidden = !cycle.rows.names.length;
   side.parentElement.toggleAttribute('data-few', cycle.rows.names.length <= FEW_ROWS);
+  document.getElementById('map-reduce').hidden = !cycle.rows.names.length || Boolean(cycle.scoring_skipped || cycle.score_failures);
   document.getElementById('podium').hidden = cycle.outcome !== 'open' && !cycle.podium.length;
   document.getElementById('refused').hidden = !cycle.lost && !cycle.refusals.length;
   document.getElementById('timings').hidden = !cycle.tasks.length;

@@ -4,6 +4,7 @@ import '../elements/cycle-verdict.js';
 import '../elements/phase-strip.js';
 import '../elements/filter-funnel.js';
 import '../elements/score-matrix.js';
+import '../elements/map-reduce.js';
 import '../elements/podium-bars.js';
 import '../elements/explain-card.js';
 import '../elements/weight-sliders.js';
@@ -27,7 +28,7 @@ export function cycleSections(sample) {
     { title: 'phase-strip', note: 'filled as it completes', wide: true, specimens: every('phase-strip', { popped: 'popped', running: 'reducing', placed: 'placed', 'rejected, then PostFilter': 'refused' }) },
     {
       title: 'score-matrix',
-      note: 'distinct styles for 0, skipped, rejected and in progress',
+      note: 'distinct styles for 0, not scored, failed and in progress',
       wide: true,
       columns: 'two',
       specimens: [
@@ -37,13 +38,14 @@ export function cycleSections(sample) {
         matrix('total by plugin', 'placed', { layer: 'total' }),
         matrix('Map in progress', 'mapping', { layer: 'raw' }),
         matrix('Reduce in progress', 'reducing', { layer: 'normalized' }),
-        matrix('skipped columns, a tie', 'tied', { layer: 'normalized' }),
+        matrix('skipped plugins, a tie', 'tied', { layer: 'normalized' }),
         matrix('a score failed', 'failed', { layer: 'normalized' }),
         matrix('only one node passed', 'single', {}),
         matrix('no node passed', 'refused', {}),
         matrix('table view', 'placed', { view: 'table', layer: 'weighted' }),
       ],
     },
+    { title: 'map-reduce', note: 'raw, normalized and weighted scores', wide: true, specimens: [{ text: 'placed', tag: 'map-reduce', draw: (element) => element.show(sample.map_reduce) }] },
     { title: 'refusal-foot', note: 'under the matrix', specimens: every('refusal-foot', { 'with its legend': 'placed', refused: 'refused' }) },
     { title: 'cycle-says', note: 'in the board layout', specimens: every('cycle-says', { placed: 'placed', 'tie-break': 'tied', refused: 'refused' }) },
     { title: 'filter-funnel', note: 'nodes left, filter by filter', specimens: every('filter-funnel', { 'some pass': 'placed', 'none passes': 'refused', lost: 'lost' }) },

@@ -4,6 +4,8 @@ import { patchCard, podCard } from '../elements/pod-card.js';
 import '../elements/queue-lanes.js';
 import '../elements/lane-table.js';
 import '../elements/queue-graph.js';
+import '../elements/queue-journey.js';
+import '../elements/incoming-nodes.js';
 
 const SECOND = 1_000_000;
 const CYCLE = 'Reduce, cycle 3';
@@ -15,6 +17,8 @@ export function queueSections(sample) {
   const backoff = { backoff_start_us: now - 2 * SECOND, backoff_end_us: now + 2 * SECOND };
   const card = (text, lane, one, arrived = false) => ({ text, make: () => cardOf(one, lane, now, arrived) });
   const empty = board.lanes.map((lane) => ({ ...lane, count: 0, cards: [] }));
+  const frame = { now_us: now, place: 'backoff', card: { ...first('backoff'), ...backoff }, sentence: 'The pod moves to BackoffQ: a node was added.' };
+  const incoming = { count: 1, nodes: [{ name: 'general-dpcg6', machine: 'demo.small, north-1a', due_us: now + 42 * SECOND, has_joined: false }] };
   return [
     {
       title: 'pod-card',
@@ -59,6 +63,12 @@ export function queueSections(sample) {
       wide: true,
       specimens: [{ text: 'with moves', tag: 'queue-graph', ui: { view: 'graph' } }],
     },
+    {
+      title: 'queue-journey',
+      note: 'in the tour and in lessons',
+      specimens: [{ text: 'in backoff', tag: 'queue-journey', draw: (element) => Object.assign(element, { frames: [frame] }).show(0) }],
+    },
+    { title: 'incoming-nodes', note: 'from an autoscaler', specimens: [{ text: 'one node', tag: 'incoming-nodes', state: { cluster: { ...board.cluster, incoming } } }] },
   ];
 }
 

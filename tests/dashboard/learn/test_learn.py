@@ -1,5 +1,7 @@
 """The case library: every answer is what the engine says, and a case is a cluster that can be opened."""
 
+import re
+
 import pytest
 from django.test import Client
 
@@ -86,3 +88,35 @@ def test_a_case_with_a_scenario_plays_it(admin_client):
     cycle_step(cluster.pk)
     assert cluster.events.filter(kind="ScenarioLoaded").count() == 1
     assert cluster.pod_set.get(name="big").queue == "unschedulable"
+
+
+def test_the_queues_and_map_reduce_come_first(browser):
+    assert re.findall(r'data-lesson="(.+?)"', browser.get("/learn/").content.decode())[:2] == list(LESSONS)[:2]
+    assert [lesson.head.title for lesson in LESSONS.values()][:2] == ["The three queues", "Map, reduce, select"]
+
+
+@pytest.mark.parametrize(
+    ("slug", "places"),
+    [
+        ("three-queues", ["active", "unschedulable", "backoff", "active", "bound"]),
+        ("hint", ["active", "unschedulable", "unschedulable"]),
+        ("hint-helps", ["active", "unschedulable", "active", "bound"]),
+    ],
+)
+def test_a_journey_follows_the_pod_and_is_hidden_until_the_guess(browser, slug, places):
+    frames = browser.get(f"/learn/{slug}/journey.json").json()["frames"]
+    assert [frame["place"] for frame in frames] == places
+    assert browser.get(f"/learn/{slug}/").context["journey"] == frames[:1]
+    assert browser.get(f"/learn/{slug}/", {"guess": LESSONS[slug].head.answer}).context["journey"] == frames
+
+
+def test_a_lesson_without_a_pod_has_no_journey(browser):
+    assert browser.get("/learn/priority/journey.json").json() == {"frames": []}
+
+
+def test_the_raw_scores_are_shown_before_the_guess_and_mislead(browser):
+    view = browser.get("/learn/map-reduce-select/").context["map_reduce"]
+    assert (view["winner"], view["rows"]["totals"], any(view["rows"]["normalized"])) == ("", None, False)
+    sums = [sum(row) for row in zip(*view["rows"]["raw"], strict=True)]
+    assert view["rows"]["names"][sums.index(max(sums))] == "a-1"
+    assert browser.get("/learn/map-reduce-select/", {"guess": "a-1"}).context["map_reduce"]["winner"] == "c-1"

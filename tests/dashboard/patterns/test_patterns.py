@@ -3,7 +3,7 @@
 import pytest
 
 from dashboard.board.schemas import BoardState
-from dashboard.cycles.schemas import CycleView
+from dashboard.cycles.schemas import CycleView, MapReduceView
 from dashboard.patterns.views import parts
 from dashboard.queue.schemas import Flow, QueueRules
 from tests.dashboard.shapes import faults
@@ -12,7 +12,10 @@ ANEW = "run scripts/record_patterns.py: a payload has changed"
 CYCLES = [(f"cycles.{name}", CycleView) for name in ("placed", "tied", "refused", "preempting")]
 
 
-@pytest.mark.parametrize(("path", "shape"), [("board", BoardState), ("flow", Flow), ("rules", QueueRules), *CYCLES])
+@pytest.mark.parametrize(
+    ("path", "shape"),
+    [("board", BoardState), ("flow", Flow), ("rules", QueueRules), ("map_reduce", MapReduceView), *CYCLES],
+)
 def test_the_sample_has_what_elements_are_given(path, shape):
     value = parts()["sample"]
     for name in path.split("."):

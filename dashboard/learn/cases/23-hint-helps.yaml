@@ -10,6 +10,7 @@ ask: where
 pod: shop/big
 choices: [node-a, node-b, Pending]
 answer: node-b
+picture: queues
 explanation: |
   The pod fits on the new node, so the `NodeResourcesFit` queueing hint returns Queue. Its 1 s backoff has expired, so
   it moves directly to ActiveQ and is retried without waiting for the 5-minute flush.

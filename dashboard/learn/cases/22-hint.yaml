@@ -9,6 +9,7 @@ question: >-
 ask: lane
 pod: shop/big
 answer: Unschedulable
+picture: queues
 explanation: |
   Adding a node can help a pod that `NodeResourcesFit` rejected, so the plugin's queueing hint checks whether the pod
   fits on that node. 4 CPU is not enough: the hint returns QueueSkip, and the pod is not retried.
