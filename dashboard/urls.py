@@ -18,6 +18,7 @@ from dashboard.profiles import urls as profiles
 from dashboard.queue import urls as queue
 from dashboard.uniteddeployments import urls as uniteddeployments
 from dashboard.what_if import urls as what_if
+from dashboard.workloads import urls as workloads
 
 cluster_patterns = [
     *board.cluster_patterns,
@@ -32,6 +33,7 @@ cluster_patterns = [
     *queue.cluster_patterns,
     *uniteddeployments.cluster_patterns,
     *what_if.cluster_patterns,
+    *workloads.cluster_patterns,
 ]
 
 urlpatterns = [

@@ -1,1 +1,1 @@
-"""The Problems page and the list of workloads."""
+"""The Problems page."""

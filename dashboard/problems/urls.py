@@ -7,6 +7,4 @@ from dashboard.problems import views
 cluster_patterns = [
     path("problems/", views.list_problems, name="problems"),
     path("problems/<slug:finding>/fix/", views.show_fix, name="problem-fix"),
-    path("workloads/", views.list_workloads, name="workloads"),
-    path("workloads/controllers/", views.enable_controllers, name="enable-controllers"),
 ]

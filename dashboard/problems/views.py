@@ -1,24 +1,18 @@
-"""Problems by root cause, and all workloads with their replica counts."""
+"""Problems by root cause."""
 
 from dataclasses import replace
-from functools import partial
 from typing import Any
 
-from django.http import HttpRequest, HttpResponse, HttpResponseBase
+from django.http import HttpRequest, HttpResponse
 from django.shortcuts import render
-from django.urls import reverse
-from django.views.decorators.http import require_POST
 
-from dashboard.common import actions
-from dashboard.common.views import cluster_or_404, paged, past_view, show
-from scheduler import services, store
+from dashboard.common.views import paged, past_view, show
+from scheduler import store
 from scheduler.engine.analysis.diagnosis.causes import Remedy
 from scheduler.engine.analysis.diagnosis.findings import Finding
 from scheduler.engine.analysis.diagnosis.pods import Outcome
-from scheduler.engine.analysis.diagnosis.reported import is_pending
 from scheduler.engine.analysis.diagnosis.suggestions import convert_fix, leads_with_search
 from scheduler.engine.analysis.fixes.kubectl import add_context
-from scheduler.engine.analysis.workloads import summarize_workloads
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
@@ -85,31 +79,3 @@ def show_fix(request: HttpRequest, cluster: Cluster, finding: str) -> HttpRespon
     fix = search_fix(cluster, found)
     remedy = _present_remedy(convert_fix(fix), get_context(cluster.pk)) if fix else None
     return render(request, "problems/_remedy.html", {"remedy": remedy})
-
-
-@past_view
-def list_workloads(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    with store.reading(cluster.pk, cluster.seq) as simulation:
-        summaries, controllers = summarize_workloads(simulation), simulation.settings.controllers
-    keys = sorted((key for key in summaries if key[0] not in ("Pod", "Node")), key=lambda key: (key[1:], key[0]))
-    page = paged(request, [summaries[key] for key in keys if _matches(request, key)])
-    return show(
-        request,
-        "problems/workloads.html",
-        "workloads",
-        cluster,
-        rows=[(one, sum(map(is_pending, one.pods))) for one in page],
-        paging=page,
-        total=len(keys),
-        incomplete=sum(summaries[key].ready < summaries[key].desired for key in keys),
-        offers_controllers=bool(keys) and not controllers,
-    )
-
-
-@require_POST
-def enable_controllers(request: HttpRequest, cluster: str) -> HttpResponseBase:
-    actions.check(request)
-    row = cluster_or_404(cluster)
-    enable = partial(services.controllers_switch, row.pk, request.user.get_username(), on=True)
-    message = "Controllers enabled. Run the simulation to create the missing pods."
-    return actions.apply_and_redirect(request, row, enable, message, reverse("workloads", args=(row.name,)))

@@ -1,0 +1,1 @@
+"""Views of the workloads feature."""
