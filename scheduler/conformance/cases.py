@@ -60,6 +60,8 @@ def cases_of(path: Path) -> Iterator[Case]:
         yield _vector(path.parent.name, name, data)
     elif "instanceTypes" in data and "objects" in data:
         yield Case("karpenter", name, data["expected"], partial(run_karpenter_vector, data))
+    elif "instanceTypes" in data and "cluster" in data:
+        yield Case("karpenter-loops", name, data.get("expected"), None)  # a what-if question or a dump to diagnose
     elif "version" in data and "objects" in data:
         yield Case(data["version"], name, data["expected"], lambda: report_attempt(replay_attempt(data)))
     elif "valid" in data and "about" in data:

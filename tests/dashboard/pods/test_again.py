@@ -33,7 +33,7 @@ def test_a_pod_that_came_with_its_node_is_told_where_it_would_go(browser, cluste
     text = told(browser, "came")
     assert "It would be scheduled to huge , not to small , which is " in text
     assert re.search(r"margin −\d+", text)  # its own node stands first, as in the table above, and is behind
-    assert re.search(r"points here small there huge weight", text)
+    assert re.search(r"points small huge weight", text)
     assert "small current node" in text
     assert f"Dry run at event {cluster.seq}," in text
 
