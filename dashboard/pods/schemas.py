@@ -260,6 +260,14 @@ class FixReplicas(TypedDict):
     pending: int
 
 
+class AddedNode(TypedDict):
+    name: str
+    autoscaler: str
+    pool: str
+    instance_type: str
+    price: float | None  # per hour
+
+
 class TriedFix(TypedDict):
     id: str
     kind: str
@@ -282,6 +290,7 @@ class TriedFix(TypedDict):
     risk: Literal["low", "medium", "high", "destructive"]
     risks: list[str]
     replicas: FixReplicas | None
+    added_nodes: list[AddedNode]
 
 
 class Fixes(TypedDict):

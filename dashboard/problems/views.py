@@ -11,12 +11,12 @@ from scheduler import store
 from scheduler.engine.analysis.diagnosis.causes import Remedy
 from scheduler.engine.analysis.diagnosis.findings import Finding
 from scheduler.engine.analysis.diagnosis.pods import Outcome
-from scheduler.engine.analysis.diagnosis.suggestions import convert_fix, leads_with_search
+from scheduler.engine.analysis.diagnosis.suggestions import convert_fix, has_pool_remedies, leads_with_search
 from scheduler.engine.analysis.fixes.kubectl import add_context
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
-from scheduler.selectors.problems import get_audit, search_fix
+from scheduler.selectors.problems import get_audit, search_fix, try_pool_fixes
 from scheduler.services.coverage import load_input_notices
 from scheduler.services.mirrors import get_context
 
@@ -53,6 +53,7 @@ def _matches_finding(request: HttpRequest, finding: Finding) -> bool:
 
 
 def _build_row(finding: Finding, context: str) -> dict[str, Any]:
+    is_deferred = has_pool_remedies(finding)  # the page fetches them with their results
     return {
         "finding": finding,
         "symptoms": [
@@ -60,9 +61,9 @@ def _build_row(finding: Finding, context: str) -> dict[str, Any]:
             for symptom in finding.symptoms[:LISTED_WORKLOADS]
         ],
         "more": len(finding.symptoms[LISTED_WORKLOADS:]),
-        "remedies": [_present_remedy(remedy, context) for remedy in finding.cause.remedies],
+        "remedies": [] if is_deferred else [_present_remedy(remedy, context) for remedy in finding.cause.remedies],
         "searched_pod": finding.searchable and finding.searchable.pods[0].partition("/")[2],
-        "leads_with_search": leads_with_search(finding),
+        "leads_with_search": is_deferred or leads_with_search(finding),
     }
 
 
@@ -76,6 +77,9 @@ def show_fix(request: HttpRequest, cluster: Cluster, finding: str) -> HttpRespon
     found = next((candidate for candidate in get_audit(cluster).findings if candidate.id == finding), None)
     if found is None:
         return render(request, "problems/_remedy.html", {"is_gone": True})
+    if has_pool_remedies(found):
+        remedies = [_present_remedy(remedy, get_context(cluster.pk)) for remedy in try_pool_fixes(cluster, found)]
+        return render(request, "problems/_remedies.html", {"finding": found, "remedies": remedies or [None]})
     fix = search_fix(cluster, found)
     remedy = _present_remedy(convert_fix(fix), get_context(cluster.pk)) if fix else None
     return render(request, "problems/_remedy.html", {"remedy": remedy})

@@ -9,7 +9,7 @@ from scheduler.engine.analysis.diagnosis.causes import Remedy, format_key
 from scheduler.engine.analysis.diagnosis.findings import Audit, Finding, audit_problems
 from scheduler.engine.analysis.diagnosis.pods import Diagnosis, Outcome
 from scheduler.engine.analysis.diagnosis.problems import Problem
-from scheduler.engine.analysis.diagnosis.suggestions import convert_fix, leads_with_search
+from scheduler.engine.analysis.diagnosis.suggestions import convert_fix, is_new_fix, leads_with_search
 from scheduler.engine.analysis.fixes.kubectl import add_context
 from scheduler.engine.formatting import join_sentences, list_some, strip_controls, strip_markup
 from scheduler.exports.markdown import escape_markdown
@@ -88,7 +88,8 @@ class ProblemReport:
 
     def _list_suggestions(self, finding: Finding) -> Iterator[Detail]:
         cause, problem = finding.cause, finding.searchable
-        found = [convert_fix(fix)] if problem and (fix := self.fixes.get(problem)) else []
+        fix = self.fixes.get(problem) if problem else None
+        found = [convert_fix(fix)] if fix and is_new_fix(finding, fix) else []
         first, later = (found, []) if leads_with_search(finding) else (cause.remedies, found)
         for number, remedy in enumerate(first):
             yield from self._describe_remedy("Or" if number else "Best fix", remedy)

@@ -16,16 +16,18 @@ from scheduler.manifests.diff import LEFT_OUT, report_change
 
 
 class Fixes:
-    """Finds and formats suggested fixes for the pending pods of a simulation."""
+    """Finds and formats suggested fixes for the pending pods of a simulation. A pod that `awaits_node` gets none."""
 
-    def __init__(self, simulation: Simulation, context: str = "") -> None:
-        self.simulation, self.context = simulation, context
+    def __init__(self, simulation: Simulation, context: str = "", *, awaits_node: bool = False) -> None:
+        self.simulation, self.context, self.awaits_node = simulation, context, awaits_node
 
     def of(self, key: str) -> tuple[Search, list[Tried]]:
         """Simulate candidate fixes for the pod `key`, and return the search and its ranked results.
 
         Raises `Refused` or `PluginError`.
         """
+        if self.awaits_node:
+            raise Refused("No fix is needed: the pod waits for a new node.")
         search = Search(self.simulation, key)
         return search, ranked(list(search.tried()))
 

@@ -4,6 +4,7 @@ scores.
 
 from collections.abc import Iterator
 
+from scheduler.engine.analysis.autoscaling.outlook import Outlook
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.pending.conflict import Conflict
 from scheduler.engine.explain.placement import describe_outcome
@@ -45,6 +46,7 @@ def format_explanation(explained: Explained, node: str = "") -> list[str]:
         return [*lines, f"{pod.key} is SchedulingGated: {why} ({explained.held.plugin})."]
     lines.append(strip_markup(describe_outcome(cycle, "would be scheduled to")))
     lines += details
+    lines += _format_outlook(diagnosis.outlook) if diagnosis and diagnosis.outlook else []
     lines += _format_conflict(explained.conflict) if explained.conflict else []
     if cycle.decision is not None and cycle.decision.message:
         lines += ["", f"Scheduler message: {cycle.decision.message}"]
@@ -58,6 +60,19 @@ def _describe_trouble(explained: Explained) -> list[str]:
     if diagnosis is None:
         return []
     return [strip_controls(f"Problem: {diagnosis.reason}"), *format_details(diagnosis)]
+
+
+def _format_outlook(outlook: Outlook) -> list[str]:
+    def list_lines() -> Iterator[str]:
+        width = max((len(row.outcome) for row in outlook.rows), default=0)
+        for row in outlook.rows:
+            yield strip_controls(strip_markup(f"  {row.outcome:{width}}  {row.text}"))
+            steps = [(f"{left:,}", strip_controls(text)) for left, text in row.counts]
+            yield from (f"{'':{width + 2}}{line}" for line in align_columns(steps, right=(0,)) if steps)
+        yield from format_sentences((*outlook.doubts, *outlook.notes))
+
+    counted = " (with the instance types left after each condition)" * any(row.steps for row in outlook.rows)
+    return section(f"Node autoscaling{counted}", list_lines())
 
 
 def _format_conflict(conflict: Conflict) -> list[str]:

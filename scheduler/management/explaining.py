@@ -75,8 +75,10 @@ class Explained:
         placement, and with the diagnosis if it adds anything.
         """
         extra: dict[str, Any] = {"forbidden": self.forbidden} if self.forbidden else {}
-        if self.diagnosis and (self.diagnosis.reported or self.diagnosis.depends_on_others or not self.has_result):
-            extra["diagnosis"] = self.diagnosis.as_json()
+        if (found := self.diagnosis) and (
+            found.reported or found.depends_on_others or found.outlook or not self.has_result
+        ):
+            extra["diagnosis"] = found.as_json()
         if self.placement:
             extra["placement"] = self.placement.as_json()
         if self.conflict and self.has_result:

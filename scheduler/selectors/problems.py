@@ -6,10 +6,11 @@ from typing import Any
 
 from scheduler import store
 from scheduler.engine.analysis.diagnosis.audit import audit_cluster
+from scheduler.engine.analysis.diagnosis.causes import Remedy
 from scheduler.engine.analysis.diagnosis.findings import Audit, Finding
 from scheduler.engine.analysis.diagnosis.pods import Diagnosis
 from scheduler.engine.analysis.diagnosis.problems import Problem, ProblemFinder
-from scheduler.engine.analysis.diagnosis.suggestions import search_finding
+from scheduler.engine.analysis.diagnosis.suggestions import convert_fix, search_finding, try_pool_remedies
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.objects import Pod
 from scheduler.engine.simulation.simulation import Simulation
@@ -47,6 +48,16 @@ def search_fix(cluster: Cluster, finding: Finding) -> dict[str, Any] | None:
     observed_us = get_observed_us(cluster)
     with store.reading(cluster.pk, cluster.seq) as simulation:
         return search_finding(ProblemFinder(simulation, steps=DRY_RUN_STEPS, observed_us=observed_us), finding)
+
+
+def try_pool_fixes(cluster: Cluster, finding: Finding) -> list[Remedy]:
+    """Return the tried remedies of a finding that `has_pool_remedies`, then the best other fix if none works."""
+    observed_us = get_observed_us(cluster)
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        finder = ProblemFinder(simulation, steps=DRY_RUN_STEPS, observed_us=observed_us)
+        remedies = list(try_pool_remedies(finder, finding).cause.remedies)
+        fix = None if any(remedy.works for remedy in remedies) else search_finding(finder, finding)
+    return [*remedies, convert_fix(fix)] if fix else remedies
 
 
 def diagnose_pods(simulation: Simulation, pods: Collection[Pod], observed_us: int = 0) -> dict[str, Diagnosis]:

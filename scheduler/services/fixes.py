@@ -1,8 +1,9 @@
 """Applies a suggested fix for a pending pod to a new branch of the cluster."""
 
 from scheduler import store
-from scheduler.engine.analysis.fixes.execution import apply_plan, enable_controllers
+from scheduler.engine.analysis.fixes.execution import apply_plan, enable_autoscalers, enable_controllers
 from scheduler.engine.analysis.fixes.plan import Plan, Recreate, Resize, plan_fix
+from scheduler.engine.analysis.fixes.scaling import needs_autoscaler
 from scheduler.engine.analysis.fixes.search import Search
 from scheduler.engine.commands import AddObject, Command, UpdateObject
 from scheduler.engine.errors import PodiumError, Refused
@@ -31,7 +32,7 @@ def fix_branch(cluster_id: int, seq: int, pod: str, fix_id: str, actor: str = ""
         plan = plan_fix(simulation, pod, fix.edits, simulation)
     branch = cluster_branch(cluster_id, seq, actor=actor, change=strip_markup(fix.title) if named else "")
     try:
-        write(branch.pk, lambda state: _apply_fix(state, pod, plan), actor=actor)
+        write(branch.pk, lambda state: _apply_fix(state, pod, plan, needs_autoscaler(fix)), actor=actor)
     except PodiumError:
         cluster_delete(branch.pk)
         raise
@@ -49,8 +50,9 @@ def find_fix(simulation: Simulation, pod: str, fix_id: str) -> Fix:
     raise Refused("This fix no longer applies. Reload the pod page.")
 
 
-def _apply_fix(state: Simulation, pod: str, plan: Plan) -> list[Happened]:
-    events = [event for command in enable_controllers(state) for event in state.handle(command)]
+def _apply_fix(state: Simulation, pod: str, plan: Plan, autoscalers: bool) -> list[Happened]:
+    commands = enable_autoscalers(state) if autoscalers else enable_controllers(state)
+    events = [event for command in commands for event in state.handle(command)]
     recreated = {step.key for step in plan.steps if isinstance(step, Recreate | Resize)}
     apply_plan(state, pod, plan, lambda command: events.extend(state.handle(_admit_command(state, command, recreated))))
     return events

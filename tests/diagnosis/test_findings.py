@@ -188,7 +188,7 @@ CASES = {
             ),
         ],
         "down",
-        "custom-resource",
+        "scale-up-failed",
         "NodeClaim/c",
     ),
     # Pods with a node

@@ -10,9 +10,11 @@ from dashboard.api.v1.errors import describe_responses
 from dashboard.api.v1.parameters import At, ClusterName, ObjectName, Page, Paging, paginate
 from dashboard.pods.presenters.page import attempt_lines, build_pod_page
 from dashboard.pods.views.detail import attempts_of, pod_or_404
+from scheduler.engine.analysis.autoscaling.outlook import RowOutcome
 from scheduler.engine.analysis.diagnosis.findings import Status
 from scheduler.engine.analysis.diagnosis.pods import Outcome
 from scheduler.engine.formatting import strip_markup
+from scheduler.engine.karpenter.narrowing import Stage
 from scheduler.engine.objects import Pod, decode
 from scheduler.selectors.problems import get_audit
 from scheduler.services.coverage import load_input_notices
@@ -47,6 +49,30 @@ class RootCause(Schema):
     chain: list[Link]
 
 
+class NarrowingStep(Schema):
+    stage: Stage
+    key: str
+    text: str
+    left: int = Field(description="The instance types that meet this condition and all earlier ones.")
+
+
+class PoolProspect(Schema):
+    kind: Literal["NodePool", "NodeGroup"]
+    name: str
+    outcome: RowOutcome
+    code: str = Field(description="Why it adds no node; empty if it does.")
+    text: str
+    steps: list[NarrowingStep]
+
+
+class AutoscalingOutlook(Schema):
+    pools: list[PoolProspect] = Field(
+        description="Each pool or group, starting with the one that decides or is nearest."
+    )
+    notes: list[str]
+    doubts: list[str] = Field(description="What the input lacks that might change the answer.")
+
+
 class Diagnosis(Schema):
     outcome: Outcome
     reason: str
@@ -55,6 +81,7 @@ class Diagnosis(Schema):
     disagreement: str = Field(description="The likely reason why the two differ; empty if they agree.")
     root_causes: list[RootCause]
     warnings: list[str]
+    autoscaling: AutoscalingOutlook | None = Field(description="Null unless a node autoscaler looks at the pod.")
 
 
 class Problem(Diagnosis):

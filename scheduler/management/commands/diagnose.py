@@ -12,7 +12,12 @@ from scheduler.engine.analysis.diagnosis.audit import audit_cluster
 from scheduler.engine.analysis.diagnosis.findings import Audit
 from scheduler.engine.analysis.diagnosis.pods import Outcome
 from scheduler.engine.analysis.diagnosis.problems import Problem, ProblemFinder
-from scheduler.engine.analysis.diagnosis.suggestions import search_finding, search_problem, try_remedies
+from scheduler.engine.analysis.diagnosis.suggestions import (
+    search_finding,
+    search_problem,
+    try_pool_remedies,
+    try_remedies,
+)
 from scheduler.engine.analysis.expansion import initialize_unapplied
 from scheduler.engine.notices import NOT_CHECKED
 from scheduler.management import offline
@@ -67,7 +72,8 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
         finder = ProblemFinder(simulation, steps=MAX_ROLLOUT_STEPS, expand=expand, observed_us=given.observed_us)
         audit = audit_cluster(finder, forbidden, namespace)
         if options["fixes"]:
-            audit = replace(audit, findings=try_remedies(simulation, audit.findings))
+            findings = [try_pool_remedies(finder, finding) for finding in audit.findings]
+            audit = replace(audit, findings=try_remedies(simulation, findings))
         if namespace and not audit.problems:
             offline.check_namespace(simulation, namespace)
         notes += [str(notice) for notice in list_input_notices(simulation) if notice.code == NOT_CHECKED]

@@ -107,9 +107,14 @@ exit codes: 0 explained, 1 invalid input, 2 usage error"""
 
         if not one.has_result or (one.diagnosis and one.diagnosis.outcome is Outcome.DISPUTED):
             return None
+        awaits_node = bool(one.diagnosis and one.diagnosis.awaits_node)
         if one.diagnosis and one.diagnosis.loses_to_others:
-            return Fixes(explainer.finder.get_state(one.pod.key), self.context)
-        return Fixes(one.simulation, self.context) if one.simulation and not one.forbidden else None
+            return Fixes(explainer.finder.get_state(one.pod.key), self.context, awaits_node=awaits_node)
+        return (
+            Fixes(one.simulation, self.context, awaits_node=awaits_node)
+            if one.simulation and not one.forbidden
+            else None
+        )
 
     def _build_reports(self, explained: Iterator[Explained], explainer: Explainer) -> Iterator[dict[str, Any]]:
         """Yield a JSON report for each explained pod, or for each workload if there are no pods.

@@ -91,7 +91,7 @@ class RootCause:
     `path` has the links that lead to it, the symptom's side first. `title` is a heading that does not depend on the
     symptom: symptoms whose causes have the same `identity` are one finding. `advice` says what to check or do, and is
     not verified. `since_us` is when the cause began, if known. `allows_search` is false if changing the pod or adding
-    nodes would only distract from the cause.
+    nodes would only distract from the cause. `variant` tells apart causes with the same code and subject.
     """
 
     text: str
@@ -105,10 +105,11 @@ class RootCause:
     progress: Progress = Progress.STUCK
     since_us: int | None = None
     allows_search: bool = True
+    variant: str = ""
 
     @property
-    def identity(self) -> tuple[str, ObjectKey, Progress]:
-        return self.code, self.subject, self.progress
+    def identity(self) -> tuple[str, ObjectKey, Progress, str]:
+        return self.code, self.subject, self.progress, self.variant
 
     @property
     def next_step(self) -> str:

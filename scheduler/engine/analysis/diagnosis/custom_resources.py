@@ -55,8 +55,6 @@ _ADVICE = {
     "PodGroup": "A gang starts only when all its members fit. Add capacity or queue quota for the whole group, lower "
     "its minMember or requests, or wait for other jobs to finish.",
     "Workload": f"{_QUEUE_ADVICE} Repair any missing or inactive queue or flavor.",
-    "NodeClaim": "A node that launches but never registers cannot reach the API server, "
-    "or may not join: check its role, network and boot log. Otherwise, correct what the message names.",
     "NodePool": "Karpenter adds no node from a pool that is not ready. Check its node class.",
 }
 _DAY_US = 24 * 60 * MINUTE_US

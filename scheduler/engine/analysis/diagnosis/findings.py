@@ -13,8 +13,9 @@ from scheduler.engine.analysis.diagnosis.problems import Problem
 from scheduler.engine.analysis.diagnosis.reported import Report
 from scheduler.engine.formatting import age, count, list_some, strip_markup
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.state.work import KARPENTER
 
-_MAX_SEPARATE = 3
+_MAX_SEPARATE, _MAX_POOLS = 3, 6
 _STATES = {
     Outcome.FORBIDDEN: "refused",
     Outcome.NOT_CREATED: "missing",
@@ -129,7 +130,7 @@ class Finding:
         rows = (symptom.problem for symptom in self.symptoms if symptom.problem and symptom.cause.allows_search)
         outcomes = (Outcome.UNSCHEDULABLE, Outcome.GATED, Outcome.UNKNOWN)
         found = next((row for row in rows if row.pods and row.diagnosis.outcome in outcomes), None)
-        return found if self.cause.progress is Progress.STUCK else None
+        return found if self.cause.progress is Progress.STUCK or self.cause.code == "scale-up-unknown" else None
 
     def replace_remedies(self, remedies: Iterable[Remedy]) -> Self:
         first = replace(self.symptoms[0], cause=replace(self.cause, remedies=tuple(remedies)))
@@ -148,6 +149,11 @@ class Finding:
         ]
         details = [("Reported", str(report)) for report in reports]
         details += [("Differs", found.disagreement)] if found.disagreement else []
+        if outlook := found.outlook:
+            named = {link.subject for cause in (self.cause, *found.root_causes) for link in cause.chain}
+            rows = (row for row in outlook.rows[:_MAX_POOLS] if row.key not in named)
+            details += [("Pool" if row.autoscaler == KARPENTER else "Group", row.describe()) for row in rows]
+            details += [*(("Unknown", doubt) for doubt in outlook.doubts), *(("Note", note) for note in outlook.notes)]
         if found.conflict:
             details += [("Involved", party.text) for party in found.conflict.parties]
             details += [("Nearest", node.text) for node in found.conflict.nearest]

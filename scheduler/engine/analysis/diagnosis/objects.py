@@ -4,6 +4,7 @@ from scheduler.engine.analysis.diagnosis.causes import RootCause, format_key
 from scheduler.engine.analysis.diagnosis.custom_resources import get_subject, trace_resource
 from scheduler.engine.analysis.diagnosis.deletions import trace_deletion
 from scheduler.engine.analysis.diagnosis.evidence import Evidence
+from scheduler.engine.analysis.diagnosis.node_claims import trace_node_claim, trace_node_class, trace_pool
 from scheduler.engine.analysis.diagnosis.nodes import trace_node
 from scheduler.engine.analysis.diagnosis.pod_autoscalers import trace_pod_autoscaler
 from scheduler.engine.analysis.diagnosis.reasons import classify_event
@@ -19,6 +20,7 @@ from scheduler.engine.objects import (
     VolumeAttachment,
 )
 from scheduler.engine.objects.base import read_field
+from scheduler.engine.objects.karpenter import NodeClaim, NodeClass, NodePool
 
 
 def trace_object(evidence: Evidence, key: ObjectKey, value: KubernetesObject) -> RootCause | None:
@@ -37,4 +39,10 @@ def trace_object(evidence: Evidence, key: ObjectKey, value: KubernetesObject) ->
         title = f"{format_key(key)} cannot be reclaimed"
         text = f"{title}: {read_field(value.status.message, str, 'its phase is Failed').removesuffix('.')}."
         return RootCause(text, classify_event("VolumeFailedDelete").advice, "volume-failed", key, title)
+    if isinstance(value, NodeClaim):
+        return trace_node_claim(evidence, value.name)
+    if isinstance(value, NodeClass):
+        return trace_node_class(evidence, key, value)
+    if isinstance(value, NodePool) and value.parsed:
+        return trace_pool(evidence, value.name)
     return trace_resource(evidence, key) if isinstance(value, Opaque) else None

@@ -17,8 +17,8 @@ from scheduler.engine.analysis.diagnosis.evidence import (
     is_from_cluster,
     quote,
 )
-from scheduler.engine.analysis.diagnosis.node_autoscalers import trace_autoscaler
 from scheduler.engine.analysis.diagnosis.nodes import trace_unavailable
+from scheduler.engine.analysis.diagnosis.pool_refusals import REFUSAL_CODES
 from scheduler.engine.analysis.diagnosis.reasons import classify_event
 from scheduler.engine.analysis.diagnosis.reported import Report
 from scheduler.engine.analysis.diagnosis.rollouts import count_outdated, trace_stale_pod
@@ -33,6 +33,7 @@ from scheduler.engine.objects import Container, Node, Pod, PodSpec, ResourceRequ
 from scheduler.engine.objects.base import get_key, namespace_of, read_field
 from scheduler.engine.objects.pods import is_daemon
 from scheduler.engine.state.owners import controller_of
+from scheduler.engine.state.work import AUTOSCALER
 from scheduler.engine.values.requests import is_extended_resource, pod_requests
 from scheduler.engine.values.taints import first_untolerated
 
@@ -174,18 +175,27 @@ def _trace_mutation(evidence: Evidence, pod: Pod, differences: list[str]) -> Roo
     return RootCause(text, advice, "mutated", subject, title, "simulated", allows_search=allows_search)
 
 
-def rank_causes(evidence: Evidence, pod: Pod, causes: list[RootCause]) -> list[RootCause]:
-    """Add the reports of queues and autoscalers to the causes of a pod that found no node, the most direct first.
+def rank_causes(evidence: Evidence, pod: Pod, causes: list[RootCause], scaling: RootCause | None) -> list[RootCause]:
+    """Add a queue's report and an autoscaler's cause to those of a pod that found no node, the most direct first.
 
     A node that is on its way makes other causes moot, and a limit matters unless something specific is broken.
     """
-    held, scaling = trace_holders(evidence, get_key("Pod", pod)), trace_autoscaler(evidence, pod)
+    held = trace_holders(evidence, get_key("Pod", pod))
     direct = [cause for cause in causes if cause.code not in _REMOVAL_CODES]
     removals = [cause for cause in causes if cause.code in _REMOVAL_CODES]
     queued = [held] if held and held.progress is not Progress.NOTE else []
-    if scaling and scaling.code != "no-node-group":
-        is_about_pod = [cause for cause in direct if cause.subject[0] != "Node" and scaling.progress.is_problem]
-        return list(dict.fromkeys([*is_about_pod, scaling, *direct, *queued, *removals]))
+    if scaling and any(cause.code == "no-resource" for cause in direct) and scaling.subject[0] != AUTOSCALER:
+        direct.sort(key=lambda cause: cause.code == "no-resource")  # a pool may have no node with the device yet
+        place = sum(cause.code != "no-resource" and scaling.progress.is_problem for cause in direct)
+        return [*direct[:place], scaling, *direct[place:], *queued, *removals]
+    if scaling and scaling.code not in REFUSAL_CODES:
+        is_weak = scaling.code == "scale-up-unknown"
+        first = [
+            cause
+            for cause in direct
+            if scaling.progress.is_problem and (cause.subject[0] != "Node" or (is_weak and cause.progress.is_problem))
+        ]
+        return list(dict.fromkeys([*first, scaling, *direct, *queued, *removals]))
     return [*direct, *queued, *removals, *filter(None, [scaling])]
 
 
@@ -196,13 +206,15 @@ def choose_cause(evidence: Evidence, pod: Pod, conflict: Conflict | None, causes
     own = _trace_conflict(evidence, pod, conflict)
     is_misspelt = any(party.role == "near-match" for party in conflict.blocker.parties)
     is_shortage = conflict.blocker.reason.code is ReasonCode.INSUFFICIENT_RESOURCE
-    vague = ("no-resource",) if is_shortage else ("no-node-group", "autoscaler-limit", "custom-resource")
+    vague: tuple[str, ...] = ("no-resource",) if is_shortage else ("no-node-group", "custom-resource")
+    vague += REFUSAL_CODES if any(cause.code == "no-resource" for cause in causes) else ()
     is_about_nodes = conflict.blocker.reason.code in _NODE_STATE_CODES
     for cause in causes:
         is_aside = (cause.code in _REMOVAL_CODES and not is_about_nodes) or (
             cause.code == "no-scheduler" and not cause.allows_search
         )
-        is_vaguer = is_misspelt and cause.code in vague
+        is_hearsay = cause.code == "autoscaler-limit" and cause.source == "reported" and not is_shortage
+        is_vaguer = is_misspelt and (cause.code in vague or is_hearsay)
         if not is_aside and not is_vaguer:
             ties = (
                 party for party in conflict.parties if party.role == "location" and party.key[0] == "PersistentVolume"

@@ -10,6 +10,7 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.admission.rejections import decode_rejection
+from scheduler.engine.analysis.autoscaling.outlook import Outlook
 from scheduler.engine.analysis.diagnosis import root_causes
 from scheduler.engine.analysis.diagnosis.causes import Progress, Remedy, RootCause
 from scheduler.engine.analysis.diagnosis.containers import trace_assigned
@@ -17,6 +18,7 @@ from scheduler.engine.analysis.diagnosis.creation import trace_missing, trace_sc
 from scheduler.engine.analysis.diagnosis.deletions import trace_deletion
 from scheduler.engine.analysis.diagnosis.evidence import Evidence, find_condition, get_created_us, is_from_cluster
 from scheduler.engine.analysis.diagnosis.failures import is_rejected, read_failure, trace_failed
+from scheduler.engine.analysis.diagnosis.node_autoscalers import correct_outlook, find_outlook, trace_autoscaler
 from scheduler.engine.analysis.diagnosis.objects import trace_object
 from scheduler.engine.analysis.diagnosis.pending import (
     choose_cause,
@@ -95,6 +97,7 @@ class Diagnosis:
     `disagreement` gives the likely reason why the two differ, if they do. `message` is the simulated FitError.
     `depends_on_others` is whether scheduling the other pending pods too changes, or may change, the pod's result.
     `cause` is the one to lead with: one of `root_causes`, or else what the pod's own state or `conflict` shows.
+    `outlook` is what each pool or group of a node autoscaler would do for the pod.
     """
 
     outcome: Outcome
@@ -109,6 +112,7 @@ class Diagnosis:
     depends_on_others: bool = False
     cause: RootCause | None = None
     conflict: Conflict | None = field(default=None, compare=False)
+    outlook: Outlook | None = field(default=None, compare=False)
 
     @property
     def is_pending(self) -> bool:
@@ -119,6 +123,11 @@ class Diagnosis:
             is_next = self.outcome is Outcome.NOT_CREATED and self.cause.code == "not-ready"
             return self.outcome.is_pending and not (is_next or self.outcome is Outcome.NOT_STARTED)
         return self.outcome.is_pending
+
+    @property
+    def awaits_node(self) -> bool:
+        """Whether an autoscaler is adding a node for the pod, or is about to, so that it needs no fix."""
+        return self.cause is not None and self.cause.code == "scale-up"
 
     @property
     def advice(self) -> str:
@@ -184,6 +193,7 @@ class Diagnosis:
             "disagreement": self.disagreement,
             "root_causes": [cause.as_json() for cause in self.root_causes],
             "warnings": [strip_markup(one) for one in self.warnings],
+            "autoscaling": self.outlook and self.outlook.as_json(),
         }
 
 
@@ -312,7 +322,11 @@ class Diagnoser:
         if outcome is Outcome.GATED:
             return replace(found, cause=(cause := trace_gates(evidence, pod)), root_causes=(cause, *causes))
         if not pod.node_name and outcome is not Outcome.SCHEDULABLE:
-            causes = rank_causes(evidence, pod, causes)
+            fits_nowhere = outcome is Outcome.UNSCHEDULABLE or found.conflict is not None
+            outlook = find_outlook(evidence, pod) if fits_nowhere else None
+            scaling = trace_autoscaler(evidence, pod, outlook)
+            found = replace(found, outlook=outlook and correct_outlook(outlook, scaling))
+            causes = rank_causes(evidence, pod, causes, scaling)
         is_held = any(cause.code.startswith(("claim", "no-provisioner")) for cause in causes)
         untried = None if failure or find_condition(pod, "PodScheduled") else trace_untried(evidence, pod)
         if untried and untried.progress.is_problem and not is_held:  # a pod that waits for a claim gets no report

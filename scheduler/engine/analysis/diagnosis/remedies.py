@@ -1,12 +1,20 @@
 """Builds the remedies that several root causes share, with their kubectl commands and risks."""
 
-from typing import Any
+from typing import Any, cast
 
 from scheduler.engine.analysis.diagnosis.causes import Remedy, RiskLevel
-from scheduler.engine.analysis.fixes.kubectl import build_merge_arguments, describe_ownership, format_kubectl
-from scheduler.engine.framework.fixes.change import Patch, Path, Put
+from scheduler.engine.analysis.fixes.kubectl import (
+    build_merge_arguments,
+    describe_ownership,
+    format_kubectl,
+    write_commands,
+)
+from scheduler.engine.analysis.fixes.plan import plan_fix
+from scheduler.engine.analysis.fixes.scaling_risks import assess_scaling
+from scheduler.engine.framework.fixes.change import Fix, Patch, Path, Put
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_controller, get_key
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.state import SimulationState
 
 
@@ -21,6 +29,16 @@ def build_patch_remedy(
         ownership = f"{owner.kind} `{owner.name}` controls it, and will undo this change. Make it there instead."
     warnings = tuple(filter(None, (*risks, ownership)))
     return Remedy(title, risk, warnings, (command,), (Patch(key, edits),))
+
+
+def convert_pool_fix(state: SimulationState, pod: Pod, fix: Fix) -> Remedy:
+    """Return a change of a NodePool or a node group as a remedy that has not been tried."""
+    simulation = cast(Simulation, state)
+    plan = plan_fix(simulation, pod.key, fix.edits, simulation)
+    risks = sorted(dict.fromkeys(assess_scaling(state, fix)), key=lambda risk: -risk.level)
+    texts = (*(risk.text for risk in risks), *(describe_ownership(state, edit.key) for edit in fix.edits), plan.manual)
+    level = cast(RiskLevel, risks[0].level.name.lower())
+    return Remedy(fix.title, level, tuple(filter(None, texts)), tuple(write_commands(simulation, plan)))
 
 
 def build_pod_deletion(pod: Pod, purpose: str, *risks: str, is_replaced: bool = False) -> Remedy:

@@ -31,7 +31,8 @@ BEFORE_BINDING = (
 class Report:
     """A reason and message that the real cluster reported. `source` names the condition, container or Event.
 
-    `type` and `status` are those of a condition; an Event has the type Normal or Warning. `component` sent the Event.
+    `type` and `status` are those of a condition; an Event has the type Normal or Warning. `component` sent the Event,
+    and `about` is the name of its object.
     """
 
     source: str
@@ -42,6 +43,7 @@ class Report:
     at_us: int | None = field(default=None, compare=False)
     component: str = field(default="", compare=False)
     container: str = field(default="", compare=False)
+    about: str = field(default="", compare=False)
 
     @property
     def is_warning(self) -> bool:
@@ -115,7 +117,8 @@ class ReportIndex:
                 read_field(text, str, "")
                 for text in (event.reason, event.message, event.type or "Warning", event.reporting_component)
             )
-            report = Report(source, reason, message, severity, "", parse_time(event.last_timestamp), component)
+            at_us = parse_time(event.last_timestamp)
+            report = Report(source, reason, message, severity, "", at_us, component, about=about.name or "")
             kind = kind_of(about.api_version or "", about.kind or "")
             self._events[kind, namespace_of(event), about.name or ""].append((about.uid, report))
             self._by_reason[reason].append(report)

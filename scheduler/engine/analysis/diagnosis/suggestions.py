@@ -5,6 +5,7 @@ from typing import Any
 
 from scheduler.engine.analysis.diagnosis.causes import Remedy
 from scheduler.engine.analysis.diagnosis.findings import Finding
+from scheduler.engine.analysis.diagnosis.pool_refusals import REFUSAL_CODES
 from scheduler.engine.analysis.diagnosis.problems import Problem, ProblemFinder
 from scheduler.engine.analysis.fixes.report import fix_report
 from scheduler.engine.analysis.fixes.search import Search, ranked
@@ -12,10 +13,14 @@ from scheduler.engine.analysis.what_if.baseline import LARGE_PODS, Baseline
 from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.analysis.what_if.remedies import try_on_drain, try_on_workload
 from scheduler.engine.errors import PluginError, Refused
+from scheduler.engine.framework.fixes.change import Aim, get_aim
+from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
 
 _SEARCH_LEADS = ("conflict", "unschedulable", "rollout-deadlock", "claim-unbound")
 """The codes of the causes that a search for fixes addresses directly."""
+_OF_POOLS = ("autoscaler-limit", "pool-not-ready", *REFUSAL_CODES)
+"""The codes of the causes whose remedies come from the search's fixes that rely on a node autoscaler."""
 
 
 def search_finding(finder: ProblemFinder, finding: Finding) -> dict[str, Any] | None:
@@ -25,14 +30,22 @@ def search_finding(finder: ProblemFinder, finding: Finding) -> dict[str, Any] | 
     """
     if (problem := finding.searchable) is None:
         return None
-    return search_problem(finder, problem, finding.pods if finding.cause.code == "conflict" else problem.pods)
+    return search_problem(finder, problem, _list_pods(finding, problem))
+
+
+def _list_pods(finding: Finding, problem: Problem) -> tuple[str, ...]:
+    return finding.pods if finding.cause.code in ("conflict", *_OF_POOLS) else problem.pods
+
+
+def _get_search(finder: ProblemFinder, problem: Problem, pods: tuple[str, ...]) -> Search:
+    key = problem.pods[0]
+    return finder.evidence.remember(("search", key, pods), lambda: Search(finder.get_state(key), key, pods))
 
 
 def search_problem(finder: ProblemFinder, problem: Problem, pods: tuple[str, ...]) -> dict[str, Any] | None:
     """Return the best simulated fix that schedules all of `pods`, starting from a row's first pod, or None."""
-    key = problem.pods[0]
     try:
-        search = Search(finder.get_state(key), key, pods)
+        search = _get_search(finder, problem, pods)
         effective = ranked([tried for tried in search.tried() if tried.result.fits])
     except (Refused, PluginError):
         return None
@@ -42,12 +55,31 @@ def search_problem(finder: ProblemFinder, problem: Problem, pods: tuple[str, ...
     return {name: value for name, value in fix_report(effective[0], search.pod).items() if name != "edits"}
 
 
+def has_pool_remedies(finding: Finding) -> bool:
+    """Return whether `try_pool_remedies` applies to the finding."""
+    return finding.cause.code in _OF_POOLS and finding.searchable is not None
+
+
+def try_pool_remedies(finder: ProblemFinder, finding: Finding) -> Finding:
+    """Return the finding with the tried changes of a pool, a group or its pods as its remedies, if there are any."""
+    if not has_pool_remedies(finding) or (problem := finding.searchable) is None:
+        return finding
+    try:
+        search = _get_search(finder, problem, _list_pods(finding, problem))
+        found = ranked(search.try_scaling())
+    except (Refused, PluginError):
+        return finding
+    found.sort(key=lambda tried: (tried.result.outcome == "no help", get_aim(tried.fix) is Aim.LAST_RESORT))
+    remedies = [convert_fix(fix_report(tried, search.pod)) for tried in found]
+    return finding.replace_remedies(remedies) if remedies else finding
+
+
 def try_remedies(simulation: Simulation, findings: list[Finding]) -> list[Finding]:
     """Return the findings with the simulated results of their remedies for refused pods and for blocked drains.
 
     A remedy that does not work moves to the end. In a large cluster nothing is tried.
     """
-    get_baseline = cache(lambda: Baseline(simulation))
+    get_baseline = cache(lambda: Baseline(simulation, inputs=AutoscalerInputs()))
 
     def try_remedy(finding: Finding, remedy: Remedy) -> Remedy:
         subject = finding.symptoms[0].subject
@@ -74,8 +106,13 @@ def convert_fix(fix: dict[str, Any]) -> Remedy:
         tuple(fix["risks"]),
         tuple(fix["commands"]),
         result=". ".join(parts) + ".",
-        works=True,
+        works={"fits": True, "no help": False}.get(fix["outcome"]),
     )
+
+
+def is_new_fix(finding: Finding, fix: dict[str, Any]) -> bool:
+    """Return whether a searched fix is not among the finding's remedies."""
+    return all(remedy.title != fix["title"] for remedy in finding.cause.remedies)
 
 
 def leads_with_search(finding: Finding) -> bool:

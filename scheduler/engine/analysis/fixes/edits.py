@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from scheduler.engine.analysis.autoscaling.outlook import NODE_GROUP
+from scheduler.engine.analysis.fixes.group_sizes import build_resize_commands
 from scheduler.engine.analysis.fixes.manifest_editor import Lookup, ManifestEditor
 from scheduler.engine.commands import AddObject, ChangeProfile, Command, DeleteObject, InitializeObjects, UpdateObject
 from scheduler.engine.controllers.initialization import build_add_commands
@@ -25,7 +27,9 @@ def build_commands(
     first, then, editor = list[Command](), list[Command](), ManifestEditor(look_up)
     for edit in edits:
         kind, namespace, name = edit.key
-        if isinstance(edit, Patch):
+        if isinstance(edit, Patch) and kind == NODE_GROUP:
+            first += build_resize_commands(simulation, edit)
+        elif isinstance(edit, Patch):
             first.append(UpdateObject(kind, editor.make(edit)))
             if kind == "StorageClass":  # a new default applies to existing claims
                 first.append(InitializeObjects((edit.key,)))

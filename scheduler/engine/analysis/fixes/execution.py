@@ -50,6 +50,12 @@ def enable_controllers(state: Simulation) -> list[Command]:
     return [ChangeProfile(state.configuration, to_builtins(state.settings) | {"controllers": True})]
 
 
+def enable_autoscalers(state: Simulation) -> list[Command]:
+    """Return the command that lets every node autoscaler which the cluster shows run, if they do not already."""
+    settings = msgspec.structs.replace(state.settings.change_autoscaling(mode="detected"), controllers=True)
+    return [] if settings == state.settings else [ChangeProfile(state.configuration, to_builtins(settings))]
+
+
 def get_daemon_node(pod: Pod) -> str:
     """Return the node that a DaemonSet's pod belongs to, or "" for any other pod."""
     is_daemon = (owner := controller_of(pod)) and owner[0] == "DaemonSet"

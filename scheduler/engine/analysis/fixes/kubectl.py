@@ -175,7 +175,8 @@ def _build_patch(before: Manifest, puts: Sequence[Put]) -> list[str]:
     changes = list(find_differences(before, apply_puts(before, puts)))
     if any(isinstance(part, int) for one in changes for part in one.path):
         items = (one.path[: at + 1] for one in changes for at, part in enumerate(one.path) if isinstance(part, int))
-        names = {(*path, "name"): get_path(before, (*path, "name")) for path in items}
+        labels = ((*path, "key" if path[-2] == "requirements" else "name") for path in items)
+        names = {path: get_path(before, path) for path in labels}
         tests = [{"op": "test", "path": _to_pointer(path), "value": name} for path, name in names.items() if name]
         return ["--type=json", "-p", _encode([*tests, *(_build_operation(before, one) for one in changes)])]
     return build_merge_arguments(changes) if changes else []

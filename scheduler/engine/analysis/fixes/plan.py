@@ -10,6 +10,7 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
+from scheduler.engine.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.engine.analysis.fixes.patches import (
     FROM_PRIORITY_CLASS,
     change_template,
@@ -219,6 +220,8 @@ class _Planner:
         kind, paths = edit.key[0], [one.path for one in edit.puts] if isinstance(edit, Patch) else []
         if isinstance(edit, Arguments):
             return "Edit the scheduler's configuration file."
+        if kind == NODE_GROUP:
+            return "Change it at your provider, or in cluster-autoscaler's --nodes flag."
         if kind == "Node" and not isinstance(edit, Patch):
             return "Add nodes through your provider or autoscaler."
         if kind == "Node" and isinstance(edit, Patch):

@@ -10,6 +10,7 @@ import msgspec
 
 from scheduler.engine.analysis.fixes.kubectl import add_context
 from scheduler.engine.analysis.fixes.manifest_editor import Lookup, ManifestEditor
+from scheduler.engine.analysis.fixes.scaling_trial import describe_added
 from scheduler.engine.analysis.fixes.search import Tried, cost
 from scheduler.engine.analysis.fixes.trial import Moved, Result
 from scheduler.engine.analysis.workloads import WORKLOAD_KINDS
@@ -56,6 +57,7 @@ def fix_report(one: Tried, pod: Pod, context: str = "") -> dict[str, Any]:
         "risk": one.risk.name.lower(),
         "risks": [risk.text for risk in one.risks],
         "replicas": msgspec.to_builtins(result.replicas),
+        "added_nodes": [node._asdict() for node in result.scaling.added],
     }
 
 
@@ -66,6 +68,8 @@ def _moved(pods: Sequence[Moved]) -> list[dict[str, Any]]:
 def describe_result(one: Tried) -> str:
     """Say where the pod is scheduled and how other pods are affected, or why the fix fails."""
     result = one.result
+    if result.outcome == "unfinished" and (doubt := result.scaling.doubt):
+        return f"Inconclusive. {doubt}" if result.left else f"{describe_success(result)}, but that is unsure. {doubt}"
     if result.outcome == "unfinished":
         return "No result within the simulation limit."
     if result.fits:
@@ -92,6 +96,8 @@ def _describe_placement(result: Result) -> str:
     parts = [f"schedules to `{result.node}`"]
     if result.feasible > 1:
         parts = [f"{parts[0]}, one of {count(result.feasible, 'feasible node')}"]
+    if added := describe_added(result.scaling.added):
+        parts = [f"schedules if {added}"]
     parts += [
         part
         for part in (_describe_moves(result.moved), _describe_victims(result.preempted), _describe_other_pods(result))
@@ -126,6 +132,8 @@ def _describe_other_pods(result: Result) -> str:
 
 def _describe_failure(one: Tried) -> str:
     result = one.result
+    if result.scaling.obstacle:
+        return result.scaling.obstacle
     if result.also:
         pods = list_names(key for key, _ in result.also)
         return f"{pods} would be scheduled first and use this capacity"

@@ -11,6 +11,7 @@ from scheduler.engine.analysis.fixes.patches import get_path
 from scheduler.engine.analysis.fixes.plan import Recreate, Resize, find_workload
 from scheduler.engine.analysis.fixes.request_risks import assess_cuts
 from scheduler.engine.analysis.fixes.risk_levels import InherentRisk, Level, Risk
+from scheduler.engine.analysis.fixes.scaling_risks import assess_scaling
 from scheduler.engine.analysis.fixes.trial import Result
 from scheduler.engine.analysis.workloads import find_obstacle, summarize_workload
 from scheduler.engine.controllers.volumes import CLAIM
@@ -62,13 +63,13 @@ def assess_risks(state: Simulation, pod: Pod, fix: Fix, result: Result) -> tuple
     ]
     changed = (step.key for step in result.plan.changes if step.key not in result.plan.unapplied)
     risks += [Risk(Level.LOW, text) for key in changed if (text := describe_ownership(state, key))]
-    risks += assess_cuts(state, pod, fix)
+    risks += [*assess_cuts(state, pod, fix), *assess_scaling(state, fix)]
     if fix.effort >= Effort.GROW and "right-size" not in fix.kind and not any(one.level for one in risks):
         grows = fix.effort == Effort.GROW and any(
             isinstance(edit, Clone | Create) or edit.key[0] != "Pod" for edit in fix.edits
         )
         risks.append(Risk(Level.MEDIUM, "Needs more capacity." if grows else "Relaxes a rule that may be deliberate."))
-    if result.outcome == "unfinished":
+    if result.outcome == "unfinished" and not result.scaling.doubt:
         risks.append(Risk(Level.MEDIUM, "The trial did not end, so the effect on other workloads is unknown."))
     if missing := [_CHECKS[kind] for kind in result.effects.missing_kinds]:
         risks.append(Risk(Level.LOW, f"Not in the input, so not checked: {join_words(missing)}."))

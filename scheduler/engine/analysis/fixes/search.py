@@ -17,6 +17,8 @@ from scheduler.engine.analysis.fixes.replicas import extend_to_replicas, suggest
 from scheduler.engine.analysis.fixes.right_sizing import suggest_right_sizing
 from scheduler.engine.analysis.fixes.risk_levels import Level, Risk
 from scheduler.engine.analysis.fixes.risks import assess_risks
+from scheduler.engine.analysis.fixes.scaling import extend_fix, join_parts, needs_autoscaler
+from scheduler.engine.analysis.fixes.scaling_candidates import suggest_scaling_fixes
 from scheduler.engine.analysis.fixes.trial import Result, apply_edits, prepare_trials, simulate_fix
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError, Refused
@@ -69,6 +71,7 @@ class Search:
         self.simulation, self.key, self.pod = simulation, key, pod
         found = (simulation.pods.get(other) for other in dict.fromkeys(others) if other != key)
         self.others = [other for other in found if other and not other.node_name and is_active(other)]
+        self._tried: dict[int, Tried] = {}
 
     @cached_property
     def cycle(self) -> Cycle:
@@ -84,8 +87,21 @@ class Search:
         found += (
             suggest_right_sizing(self._prepared, NearMisses.of(self.cycle), self.others) if self._is_filtered else []
         )
-        found = [tuple(map(self._repeat, candidate)) for candidate in found]
+        scaling = {fix.id: fix for fix in self._scaling_fixes}
+        if scaling:  # nobody adds an autoscaler's nodes by hand
+            found = [candidate for candidate in found if not any(map(_adds_node, candidate[0].edits))]
+        found = [candidate for candidate in found if candidate[0].id not in scaling]
+        found = [tuple(map(self._repeat, candidate)) for candidate in (*((fix,) for fix in scaling.values()), *found)]
         return found if len(self.cycle.feasible) else [*suggest_rollout_fixes(self._prepared, self.pod), *found]
+
+    @cached_property
+    def _scaling_fixes(self) -> list[Fix]:
+        return suggest_scaling_fixes(self.simulation, self.cycle) if self._is_filtered else []
+
+    def try_scaling(self) -> list[Tried]:
+        """Test only the candidates that rely on a node autoscaler."""
+        candidates = enumerate(self.candidates if self._scaling_fixes else ())
+        return [self.try_candidate(place) for place, candidate in candidates if needs_autoscaler(candidate[0])]
 
     @property
     def _is_filtered(self) -> bool:
@@ -118,12 +134,18 @@ class Search:
             yield self.try_candidate(place)
 
     def try_candidate(self, place: int) -> Tried:
+        if place not in self._tried:
+            self._tried[place] = self._choose_variant(place)
+        return self._tried[place]
+
+    def _choose_variant(self, place: int) -> Tried:
         found = []
         for fix, result in self._try_variants(self.candidates[place]):
             found.append(tried := Tried(place, fix, result, assess_risks(self.simulation, self.pod, fix, result)))
             if result.fits and tried.risk < Level.HIGH:
                 break
-        best = min((tried for tried in found if tried.result.fits), key=lambda tried: tried.risk, default=found[0])
+        fallback = found[-1] if found[-1].result.scaling.doubt else found[0]
+        best = min((tried for tried in found if tried.result.fits), key=lambda tried: tried.risk, default=fallback)
         commands = write_commands(self.simulation, best.result.plan) if best.result.outcome != "no help" else ()
         first = found[0]
         is_fallback = first.result.outcome == "no help" and first.fix.effort < best.fix.effort == Effort.EVICT
@@ -132,6 +154,9 @@ class Search:
 
     def _try_variants(self, candidate: Candidate) -> Iterator[tuple[Fix, Result]]:
         yield (last := self._try(candidate[0]))
+        if needs_autoscaler(candidate[0]):
+            yield from self._try_further(*last)
+            return
         yield from map(self._try, candidate[1:])
         for larger in enlarge_for_competitors(self.simulation, self.key, *last, self._prepared, self.others):
             yield (last := larger)
@@ -142,8 +167,19 @@ class Search:
             if not stronger or stronger[-1].kind != candidate[-1].kind:
                 return
 
+    def _try_further(self, fix: Fix, result: Result) -> Iterator[tuple[Fix, Result]]:
+        """Yield the fix together with the changes of the pool that remove the obstacles which its trial meets next."""
+        parts = [fix]
+        for _ in range(EXTENSIONS):
+            if result.scaling.further is None:
+                return
+            parts = extend_fix(parts, result.scaling.further)
+            fix, result = self._try(join_parts(parts))
+            yield fix, result
+
     def _try(self, fix: Fix) -> tuple[Fix, Result]:
-        return fix, simulate_fix(self.simulation, self.key, fix.edits, self._prepared, self.others)
+        state, scales = self.simulation, needs_autoscaler(fix)
+        return fix, simulate_fix(state, self.key, fix.edits, self._prepared, self.others, autoscalers=scales)
 
     def fix(self, fix_id: str) -> Fix | None:
         """Return the fix with this ID, including variants that only arise from dry runs, or None."""
@@ -157,6 +193,10 @@ def _leaves_node(edit: Edit) -> bool:
     """Return whether an edit only offers another node, which does not help a DaemonSet's pod."""
     if isinstance(edit, Patch):
         return any("nodeAffinity" in one.path for one in edit.puts) and edit.key[0] == "Pod"
+    return _adds_node(edit)
+
+
+def _adds_node(edit: Edit) -> bool:
     return isinstance(edit, Clone) and edit.key[0] == "Node"
 
 

@@ -8,13 +8,16 @@ from typing import Any, Literal, TypeAlias
 
 import msgspec
 
+from scheduler.engine.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.engine.analysis.dry_run import DryRun
 from scheduler.engine.analysis.fixes import effects
 from scheduler.engine.analysis.fixes.edits import build_commands
 from scheduler.engine.analysis.fixes.effects import Effects
 from scheduler.engine.analysis.fixes.execution import apply_plan, enable_controllers, get_daemon_node
+from scheduler.engine.analysis.fixes.group_sizes import build_group_manifest
 from scheduler.engine.analysis.fixes.plan import Plan, find_workload, plan_fix
 from scheduler.engine.analysis.fixes.queue_pruning import drop_unschedulable_pods, fits_anywhere, poppable
+from scheduler.engine.analysis.fixes.scaling_trial import Scaling, review_scaling
 from scheduler.engine.analysis.fixes.trial_run import TrialRun
 from scheduler.engine.analysis.workloads import (
     WorkloadSummary,
@@ -41,7 +44,7 @@ from scheduler.engine.state.objects import decode_manifest, has_active_controlle
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.pod_security import keep_security_defaults
 from scheduler.engine.state.policies import Policies
-from scheduler.engine.state.work import Work
+from scheduler.engine.state.work import AUTOSCALING_KINDS, Work
 
 Outcome: TypeAlias = Literal["fits", "no help", "unfinished"]
 MAX_PODS_AHEAD, MAX_STEPS_AFTER, MAX_ATTEMPTS = 30, 20, 3
@@ -84,7 +87,7 @@ class Result:
     replaced. `also` lists other pending pods that the fix let schedule, with their nodes. If the pod does not fit,
     `rivals` lists the pods that took the capacity, also by preemption. `daemons` are the pods that a new node starts
     with. `effects` is what the fix does to other workloads, and to this one meanwhile. `left` has the pods that
-    the fix had to schedule and did not.
+    the fix had to schedule and did not. `scaling` is what node autoscalers did, if they ran.
     """
 
     outcome: Outcome
@@ -104,6 +107,7 @@ class Result:
     daemons: tuple[Pod, ...] = ()
     effects: Effects = field(default_factory=Effects)
     left: tuple[str, ...] = ()
+    scaling: Scaling = field(default_factory=Scaling)
 
     @property
     def fits(self) -> bool:
@@ -119,7 +123,7 @@ def build_lookup(simulation: Simulation) -> Any:
     def look_up(key: ObjectKey) -> dict[str, Any]:
         if key[0] == CONFIGURATION:
             return profile_of(simulation.configuration, key[2])
-        return simulation.get_manifest(key)
+        return build_group_manifest(simulation, key[2]) if key[0] == NODE_GROUP else simulation.get_manifest(key)
 
     return look_up
 
@@ -146,12 +150,18 @@ def _is_huge(state: Simulation, key: ObjectKey) -> bool:
 
 
 def simulate_fix(
-    base: Simulation, key: str, edits: Sequence[Edit], prepared: Simulation | None = None, others: Sequence[Pod] = ()
+    base: Simulation,
+    key: str,
+    edits: Sequence[Edit],
+    prepared: Simulation | None = None,
+    others: Sequence[Pod] = (),
+    *,
+    autoscalers: bool = False,
 ) -> Result:
     """Test the edits in a dry run and return the result for the pending pod `key`.
 
     Pass the result of `prepare_trials` as `prepared` to reuse it across fixes. The fix fits only if the pending pods
-    `others` are scheduled too.
+    `others` are scheduled too. With `autoscalers`, node autoscalers run as well.
     """
     plan, prepared = Plan(changes=list(edits)), prepared or prepare_trials(base)
     try:
@@ -160,10 +170,12 @@ def simulate_fix(
         if workload and _is_huge(base, workload):
             return Result("unfinished", message="Its workload has too many replicas to simulate.", plan=plan)
         changed = [step.key for step in plan.steps if step.key[0] in MANAGED]
-        run = TrialRun(prepared)
+        run = TrialRun(prepared, autoscalers=autoscalers)
         for changed_key in filter(lambda key: prepared.cluster.get(*key), dict.fromkeys(changed)):
             run.prepare_rollout(changed_key)
         changed += effects.list_affected_daemon_sets(prepared, plan)
+        if autoscalers:
+            return _ScalingTrial(run, key, edits, workload, changed, others).try_plan(plan)
         trial = (
             _RolloutTrial(run, key, edits, workload, changed, others)
             if workload or changed or others
@@ -476,3 +488,25 @@ class _RolloutTrial(_Trial):
             <= (state.now_us + SECOND_US if key in work.failures else limit_us)
         ]
         return state.next_timer_us if any(map(self._is_watched, busy)) else None
+
+
+class _ScalingTrial(_RolloutTrial):
+    """Also waits for node autoscalers. A result that rests on something which the input lacks is inconclusive."""
+
+    def try_plan(self, plan: Plan) -> Result:
+        result, state = super().try_plan(plan), self.state
+        if result.outcome == "unfinished":
+            return result
+        placed = [pod for key in self.run.bound if (pod := state.pod(key)) and self._is_watched(pod_key(pod))]
+        left = filter(None, map(state.pod, result.left))  # a replacement shows more than a pod of the old revision
+        scaling = review_scaling(
+            self.run, placed, min(left, key=lambda pod: pod.key in self.run.before.pods, default=None)
+        )
+        is_open = bool(scaling.doubt) and (result.fits or bool(result.left))
+        return replace(result, outcome="unfinished" if is_open else result.outcome, scaling=scaling)
+
+    def _wait(self, state: Simulation) -> int | None:
+        is_scaling = any(
+            key[0] in AUTOSCALING_KINDS and key not in state.work.failures for key in state.work.reconciles
+        )
+        return state.next_timer_us if is_scaling else super()._wait(state)

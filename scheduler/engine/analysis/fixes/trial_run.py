@@ -6,6 +6,7 @@ from typing import cast
 import msgspec
 
 from scheduler.engine.analysis.dry_run import DryRun
+from scheduler.engine.analysis.fixes.execution import enable_autoscalers
 from scheduler.engine.analysis.fixes.plan import find_workload
 from scheduler.engine.analysis.workloads import build_sample_pod, has_current_template, summarize_workload
 from scheduler.engine.controllers import injection
@@ -17,6 +18,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import disruption, objects
 from scheduler.engine.state.attachments import ClaimUsers, SharedClaim
 from scheduler.engine.state.owners import MANAGED, controller_of
+from scheduler.engine.state.work import KARPENTER_DISRUPTION
 
 _NOT_READY = {"status": {"conditions": [{"type": "Ready", "status": "False"}]}}
 
@@ -29,8 +31,9 @@ class TrialRun(DryRun):
     when it got its node.
     """
 
-    def __init__(self, simulation: Simulation) -> None:
-        super().__init__(simulation)
+    def __init__(self, simulation: Simulation, *, autoscalers: bool = False) -> None:
+        super().__init__(simulation, enable_autoscalers(simulation) if autoscalers else (), autoscalers=autoscalers)
+        self.after.paused_autoscalers |= {KARPENTER_DISRUPTION}  # a fix must not count on the removal of a node
         self.lowest_ready: dict[ObjectKey, int] = {}
         self.broken_budgets: dict[ObjectKey, tuple[int, int]] = {}
         self.shared_claims: list[SharedClaim] = []

@@ -10,10 +10,11 @@ import msgspec
 from scheduler.engine.analysis.diagnosis.budgets import suggest_eviction_remedies
 from scheduler.engine.analysis.diagnosis.causes import Remedy
 from scheduler.engine.analysis.what_if.assessment import FAILING, Assessment, summarize_damage
+from scheduler.engine.analysis.what_if.autoscalers import review_autoscalers
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.drain import play_drain
 from scheduler.engine.analysis.what_if.question import Question
-from scheduler.engine.analysis.what_if.result import Finding, Result, SuggestedFix
+from scheduler.engine.analysis.what_if.result import Finding, Result, SuggestedFix, describe_launches
 from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.analysis.workloads import summarize_workloads
 from scheduler.engine.errors import PodiumError
@@ -55,6 +56,10 @@ def try_on_workload(baseline: Baseline, remedy: Remedy, key: ObjectKey) -> Remed
     )  # fmt: skip
     result = f"{summary.scheduled} of {count(summary.desired, 'replica')} scheduled"
     rest = f"; {len(summary.pending):,} Pending" if summary.pending else "" if works else "; pods are still refused"
+    review = review_autoscalers(baseline, run)
+    result += f" if {added}" if (added := describe_launches(review.launches)) else ""
+    if works and review.launches and review.unknowns:
+        return replace(remedy, result=f"{result}, but that is unsure. {review.unknowns[0]}")
     return replace(remedy, result=f"{result}{rest}.", works=works)
 
 
@@ -69,8 +74,9 @@ def try_on_drain(
     except PodiumError:
         return remedy
     result = play_drain(Assessment(baseline, run), question).result
+    added = describe_launches(result.launches)
     text = {
-        "ok": "The drain finishes.",
+        "ok": f"The drain finishes{f' if {added}' if added else ''}.",
         "fails": f"The drain still fails: {summarize_damage(result)}.",
         "unknown": f"Nothing blocks the drain, but its outcome is unknown: {next(iter(result.unknowns), '')}",
     }
