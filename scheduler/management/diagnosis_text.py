@@ -92,7 +92,9 @@ class ProblemReport:
         found = [convert_fix(fix)] if fix and is_new_fix(finding, fix) else []
         first, later = (found, []) if leads_with_search(finding) else (cause.remedies, found)
         for number, remedy in enumerate(first):
-            yield from self._describe_remedy("Or" if number else "Best fix", remedy)
+            yield from self._describe_remedy(
+                "No help" if remedy.works is False else "Or" if number else "Best fix", remedy
+            )
         if cause.next_step:
             yield Detail("Next", cause.next_step)
         for remedy in later:

@@ -48,7 +48,7 @@ class KarpenterAnonymiser:
             kept |= {"resources": self._rename(read_quantities(status["resources"]))} if "resources" in status else {}
         elif isinstance(given, NodeClaim):
             made["spec"], known = self._rewrite_claim(given.parsed), given.parsed_status
-            kept |= self._rewrite_part(to_builtins(replace(known, conditions=())))
+            kept |= self._rewrite_part(to_builtins(known))
         elif isinstance(given, InstanceTypeCatalog):
             types = tuple(map(self._rewrite_type, given.parsed.instance_types))
             made["spec"] = to_builtins(

@@ -53,7 +53,7 @@ def _doubt_usage(source: SimulationState, grown: SimulationState, pool: NodePool
     reported = read_units(pool.parsed_status.resources)
     for seen, limit in zip(measure_pool_usage(source, pool), measure_pool_usage(grown, pool), strict=True):
         unseen = reported.get(limit.resource, 0) - seen.used
-        if unseen > limit.remaining and reported[limit.resource] > seen.used * _STATUS_TOLERANCE:
+        if unseen > limit.remaining and reported.get(limit.resource, 0) > seen.used * _STATUS_TOLERANCE:
             used, shown = (format_amount(limit.resource, amount) for amount in (seen.used + unseen, seen.used))
             yield (
                 f"NodePool {pool.name} reports {used} {limit.resource} in use, but its nodes in the input have "

@@ -266,7 +266,7 @@ def _trace_refusal(evidence: Evidence, pod: Pod, outlook: Outlook, event: Report
         remedies = _suggest_remedies(evidence, pod, outlook) if cause.subject == row.key else cause.remedies
         return replace(cause, remedies=remedies).prepend(*path, Link(text, "simulated", row.key))
     cause = describe_obstacle(row, outlook.doubts).prepend(*path)
-    is_vague = cause.code in REFUSAL_CODES
+    is_vague = cause.code in (*REFUSAL_CODES, "scale-up-unknown")
     if reported and is_vague and reported.code != "no-node-group" and outlook.doubts:
         is_elsewhere = reported.subject[0] == "NodePool" and reported.subject != row.key
         if not is_elsewhere or POOLS_MISSING in outlook.doubts:

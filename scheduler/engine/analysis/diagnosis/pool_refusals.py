@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from scheduler.engine.analysis.autoscaling.outlook import Prospect
 from scheduler.engine.analysis.autoscaling.pool_answers import OF_MACHINES
 from scheduler.engine.analysis.diagnosis.autoscaler_events import CAPACITY_ADVICE
-from scheduler.engine.analysis.diagnosis.causes import RootCause, format_key
+from scheduler.engine.analysis.diagnosis.causes import Progress, RootCause, format_key
 from scheduler.engine.controllers.cluster_autoscaler.verdicts import GroupVerdict
 from scheduler.engine.formatting import join_sentences, join_words, list_some
 from scheduler.engine.karpenter.results import Refusal
@@ -35,9 +35,11 @@ def describe_obstacle(row: Prospect, doubts: Sequence[str]) -> RootCause:
         assert row.refusal is not None
         code = {"limit": "autoscaler-limit", "unknown-label": "no-node-group"}.get(row.code, "pool-refusal")
         title, advice = f"{format_key(row.key)} {_summarize(row, row.refusal)}", _ADVICE.get(row.code, _SUIT)
-    if doubts and row.code in OF_MACHINES:
-        title += ", as far as the input shows"
     text = join_sentences(row.describe(), *doubts)
+    if doubts and row.code in OF_MACHINES:
+        title = f"Whether {format_key(row.key)} has an instance type for the pod is unknown"
+        advice = "Supply the instance types, or the Events in which Karpenter says what it lacks."
+        return RootCause(text, advice, "scale-up-unknown", row.key, title, "simulated", progress=Progress.UNEXPLAINED)
     variant = title if code in REFUSAL_CODES else ""
     return RootCause(text, advice, code, row.key, title, "simulated", variant=variant)
 

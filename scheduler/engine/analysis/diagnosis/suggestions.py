@@ -19,7 +19,7 @@ from scheduler.engine.simulation.simulation import Simulation
 
 _SEARCH_LEADS = ("conflict", "unschedulable", "rollout-deadlock", "claim-unbound")
 """The codes of the causes that a search for fixes addresses directly."""
-_OF_POOLS = ("autoscaler-limit", "pool-not-ready", *REFUSAL_CODES)
+_OF_POOLS = ("autoscaler-limit", "pool-not-ready", "scale-up-unknown", *REFUSAL_CODES)
 """The codes of the causes whose remedies come from the search's fixes that rely on a node autoscaler."""
 
 

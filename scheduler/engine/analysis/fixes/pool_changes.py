@@ -12,6 +12,7 @@ from scheduler.engine.analysis.autoscaling.refusals import list_label_conflicts
 from scheduler.engine.formatting import format_amount, is_bytes, join_words, list_names
 from scheduler.engine.framework.fixes.change import Aim, Effort, Fix, Patch, Path, Put
 from scheduler.engine.framework.fixes.manifests import apply_puts
+from scheduler.engine.framework.fixes.selectors import is_managed_label
 from scheduler.engine.framework.fixes.typos import find_intended
 from scheduler.engine.karpenter.labels import ALIASES, is_restricted, is_well_known
 from scheduler.engine.karpenter.requirements import Requirement, merge, read_conditions, read_requirement
@@ -102,7 +103,7 @@ def suggest_labels(state: SimulationState, pool: NodePool, pod: Pod) -> Iterator
     """Yield a fix that gives the pool's nodes the labels which the pod requires and the pool does not define."""
     missing = [conflict.wanted for conflict in list_label_conflicts(pool, pod) if conflict.offered is None]
     labels = {wanted.key: min(wanted.values) for wanted in missing if not wanted.is_open}
-    is_possible = len(labels) == len(missing) and not any(map(is_restricted, labels))
+    is_possible = len(labels) == len(missing) and not any(is_restricted(key) or is_managed_label(key) for key in labels)
     if labels and is_possible and not is_meant_for_others(state, pool, pod):
         texts = join_words([f"`{key}={value}`" for key, value in labels.items()])
         puts = [Put((*LABELS, key), value) for key, value in labels.items()]

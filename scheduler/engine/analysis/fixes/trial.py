@@ -403,7 +403,8 @@ class _RolloutTrial(_Trial):
         if waiting := tuple(pod.key for pod in self.others if state.queued(pod.key)):
             run.apply([ActivatePods(waiting)])
         run.run_until(self._drop_bystanders, ROLLOUT_BUDGET, self._wait)
-        if run.deleted and not run.is_exhausted:  # not every deletion wakes a pod, but the periodic retry does
+        # Neither every deletion nor a cluster's first node wakes a pod, but the periodic retry does.
+        if (run.deleted or not len(run.before.cluster.tree)) and not run.is_exhausted:
             run.apply([ActivatePods(tuple(pod.key for pod in self._summarize().pending if state.queued(pod.key)))])
             run.run_until(self._drop_bystanders, ROLLOUT_BUDGET, self._wait)
         summary = self._summarize()

@@ -105,7 +105,7 @@ def suggest_labeling(cycle: CycleContext, wanted: dict[str, str], node: Node) ->
         return
     puts = [Put(("metadata", "labels", key), value) for key, value in wanted.items()]
     texts = join_words([f"`{key}={value}`" for key, value in wanted.items()])
-    if not is_taken and not any(_is_managed(key) for key in wanted):
+    if not is_taken and not any(is_managed_label(key) for key in wanted):
         yield Fix("label", f"Label `{node.name}` with {texts}", node_patch(node.name, *puts), Effort.NODE, len(wanted))
     new_node = f"{describe_model(cycle, node)}, but with {texts}"
     yield add_nodes("add-node", new_node, (clone_node(cycle, node, puts),))
@@ -133,7 +133,7 @@ def any_node_has_label(cycle: CycleContext, key: str, value: str) -> bool:
     return found >= 0 and bool((numbers == found).any())
 
 
-def _is_managed(key: str) -> bool:
+def is_managed_label(key: str) -> bool:
     """Return whether a label key is set by the kubelet or the cloud provider rather than by users."""
     return key.startswith(_MANAGED)
 
