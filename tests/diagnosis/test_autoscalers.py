@@ -4,8 +4,9 @@ import json
 
 import pytest
 
+from scheduler.engine.analysis.autoscaling import forecast
 from tests.autoscaler_inputs import POOL, TYPE, ZONE, require
-from tests.diagnosis.autoscaled import ARCH, CORES, FAMILY, TAINT, Dump
+from tests.diagnosis.autoscaled import ARCH, CORES, EKS, FAMILY, TAINT, Dump
 from tests.engine.karpenter.manifests import GPU, requiring
 from tests.scheduler.commands import run
 
@@ -231,3 +232,102 @@ def test_a_fix_for_the_nearest_pool_gets_every_replica_a_new_node(diagnose, name
     assert remedy["works"] is True
     assert " adds " in remedy["result"]
     assert not finding["fix"]["title"].startswith(("Add one node", "Add **"))
+
+
+def test_a_limit_that_serves_some_replicas_says_how_many(diagnose):
+    finding = diagnose(Dump().change_pool(16).scale(6))
+    assert "room for only 2 of the workload's 6 Pending pods" in tell(finding)
+    assert [(remedy["works"], remedy["result"]) for remedy in finding["remedies"]] == [(None, "")]
+
+
+def test_pods_past_the_bound_of_a_forecast_share_the_cause_and_count_for_the_fix(diagnose, monkeypatch):
+    monkeypatch.setattr(forecast, "MAX_PODS", 2)
+    finding = diagnose(Dump().scale(6))
+    assert (finding["symptoms"][0]["affected"], finding["code"]) == (6, "autoscaler-limit")
+    assert finding["remedies"][0]["title"].endswith("to 24")
+    assert diagnose(roomy().scale(6))["status"] == "unexplained"
+
+
+@pytest.mark.parametrize(
+    ("message", "status", "title"),
+    [
+        (None, "unexplained", "Whether NodePool general has an instance type for the pod is unknown"),
+        ("no instance type has enough resources", "down", "NodePool general has no instance type with enough room"),
+    ],
+)
+def test_without_instance_types_only_karpenter_can_tell_that_a_pod_is_too_large(diagnose, message, status, title):
+    dump = roomy().change_pods({"cpu": "6"})
+    finding = diagnose(dump.refuse(message) if message else dump, with_types=False)
+    assert (finding["status"], finding["title"]) == (status, title)
+    assert "--instance-types" in tell(finding)
+
+
+def test_a_fix_that_needs_an_unknown_instance_type_is_inconclusive(diagnose):
+    remedy = diagnose(roomy().change_pods(nodeSelector={ARCH: "arm64"}), "--fixes", with_types=False)["remedies"][0]
+    assert (remedy["title"], remedy["works"]) == ("Allow kubernetes.io/arch=arm64 in NodePool general", None)
+    assert (remedy["risk"], "multi-platform" in remedy["risks"][0]) == ("high", True)
+
+
+def test_a_fix_of_a_pool_whose_machines_do_not_join_is_inconclusive(call):
+    dump = Dump().set_condition("NodePool", "", "NodeRegistrationHealthy", "False", "RegistrationFailed")
+    findings = call("diagnose", dump, "--fixes", "-o", "json")["findings"]
+    (remedy,) = next(finding["remedies"] for finding in findings if finding["code"] == "autoscaler-limit")
+    assert (remedy["works"], "did not join" in remedy["result"]) == (None, True)
+
+
+def test_a_claim_that_is_not_launched_holds_up_the_pods_of_other_pools(diagnose):
+    dump = (
+        launching()
+        .fail_launch()
+        .drop("Event")
+        .patch("Pod", "worker", {"spec": {"nodeSelector": {POOL: "general", "role": None}}})
+    )
+    dump.patch(
+        "ReplicaSet", "worker", {"spec": {"template": {"spec": {"nodeSelector": {POOL: "general", "role": None}}}}}
+    )
+    finding = diagnose(dump)
+    assert (finding["object"]["kind"], "Karpenter decides nothing" in tell(finding)) == ("NodeClaim", True)
+
+
+def test_a_pod_for_other_nodes_keeps_its_own_conflict_and_gets_no_label_fix(diagnose):
+    dump = roomy().drop("NodeClaim").patch("Node", "", {"metadata": {"labels": {POOL: None, EKS: "system"}}})
+    finding = diagnose(dump.change_pods(nodeSelector={EKS: "system"}), "--fixes")
+    assert (finding["code"], "NodePool general does not match" in tell(finding)) == ("conflict", True)
+    assert "Label" not in finding["fix"]["title"]
+
+
+def test_labelling_a_pool_warns_that_its_nodes_are_replaced(diagnose):
+    (remedy,) = diagnose(roomy().change_pods(nodeSelector={"role": "batch"}))["remedies"]
+    assert (remedy["risk"], "replaces the pool's 3 nodes" in remedy["risks"][0]) == ("high", True)
+
+
+def test_explain_shows_each_pool_with_the_types_left_after_each_step(call):
+    dump = Dump("pool-not-ready")
+    flags = "--pod", f"default/{dump.find('Pod', 'worker')[0]['metadata']['name']}"
+    pools = call("explain", dump, *flags, "-o", "json")["diagnosis"]["autoscaling"]["pools"]
+    assert [(pool["name"], pool["code"]) for pool in pools] == [("batch", "not-ready"), ("general", "unknown-label")]
+    assert [(step["stage"], step["left"]) for step in pools[1]["steps"]][-2:] == [("pool", 5), ("pod", 0)]
+    assert "0  pod: role In [batch]" in call("explain", dump, *flags)
+
+
+@pytest.mark.parametrize(("seconds", "outcome"), [(0, "on-its-way"), (600, "blocked")])
+def test_only_a_pod_whose_node_is_really_coming_needs_no_fix(call, seconds, outcome):
+    report = call("explain", launching().age("NodeClaim", "batch", seconds), "--fixes", "-o", "json")[0]
+    assert report["diagnosis"]["autoscaling"]["pools"][0]["outcome"] == outcome
+    assert bool(report["fixes"]) == bool(seconds)
+
+
+@pytest.mark.parametrize("name", RECORDED)
+def test_an_anonymised_report_has_the_same_status_and_no_names(call, name):
+    report = call("diagnose", Dump(name), "--anonymise", "--fixes", "-o", "json")
+    assert report["findings"][0]["status"] == RECORDED[name][0]
+    assert not [word for word in ("general", "batch", "worker", "mn2xb") if word in json.dumps(report)]
+
+
+def test_a_remedy_for_a_blocked_drain_counts_on_the_autoscaler_as_what_if_does(call):
+    dump = roomy().patch("Node", "node-general-a1", {"spec": {"unschedulable": True}})
+    dump.items = [item for item in dump.items if not item["metadata"]["name"].startswith("api")]
+    spec = {"selector": {"matchLabels": {"app": "web"}}, "maxUnavailable": 0}
+    dump.add({"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "web"}, "spec": spec})
+    remedy = call("diagnose", dump, "--fixes", "-o", "json")["findings"][0]["remedies"][0]
+    assert (remedy["works"], remedy["result"].startswith("The drain finishes if Karpenter adds")) == (True, True)

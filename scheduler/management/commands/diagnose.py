@@ -13,6 +13,7 @@ from scheduler.engine.analysis.diagnosis.findings import Audit
 from scheduler.engine.analysis.diagnosis.pods import Outcome
 from scheduler.engine.analysis.diagnosis.problems import Problem, ProblemFinder
 from scheduler.engine.analysis.diagnosis.suggestions import (
+    is_fixed_as_one,
     search_finding,
     search_problem,
     try_pool_remedies,
@@ -102,7 +103,7 @@ def _search_fixes(finder: ProblemFinder, audit: Audit, *, every_row: bool) -> di
         rows = [symptom.problem for symptom in finding.symptoms if symptom.problem]
         if finding.searchable:
             fix = search_finding(finder, finding)
-            fixes |= dict.fromkeys(rows if finding.cause.code == "conflict" else [finding.searchable], fix)
+            fixes |= dict.fromkeys(rows if is_fixed_as_one(finding) else [finding.searchable], fix)
         for row in rows if every_row else ():
             if row not in fixes and row.diagnosis.outcome in (Outcome.UNSCHEDULABLE, Outcome.GATED):
                 fixes[row] = search_problem(finder, row, row.pods) if finding.searchable else None

@@ -86,6 +86,10 @@ class Forecast:
         self._shared: dict[Hashable, Outlook] = {}
         self._by_family: dict[Hashable, dict[str, Outlook]] = {}
 
+    def extrapolate(self, amount: int) -> int:
+        """Return what all Pending pods need, if the simulated ones need this amount."""
+        return -(-amount * sum(map(len, self._families.values())) // len(self.pods))
+
     def _forecast_pools(self) -> PoolForecast:
         options = read_options(self.state)
         if not find_catalog(self.state):  # the types of today's nodes rarely meet a pool's minValues

@@ -17,6 +17,7 @@ from scheduler.engine.framework.fixes.change import Aim, get_aim
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
 
+MAX_SCALED_PODS = 500
 _SEARCH_LEADS = ("conflict", "unschedulable", "rollout-deadlock", "claim-unbound")
 """The codes of the causes that a search for fixes addresses directly."""
 _OF_POOLS = ("autoscaler-limit", "pool-not-ready", "scale-up-unknown", *REFUSAL_CODES)
@@ -28,13 +29,14 @@ def search_finding(finder: ProblemFinder, finding: Finding) -> dict[str, Any] | 
 
     Equal pods of several owners are fixed together.
     """
-    if (problem := finding.searchable) is None:
+    if (problem := finding.searchable) is None or (finding.cause.code in _OF_POOLS and not has_pool_remedies(finding)):
         return None
-    return search_problem(finder, problem, _list_pods(finding, problem))
+    return search_problem(finder, problem, finding.pods if is_fixed_as_one(finding) else problem.pods)
 
 
-def _list_pods(finding: Finding, problem: Problem) -> tuple[str, ...]:
-    return finding.pods if finding.cause.code in ("conflict", *_OF_POOLS) else problem.pods
+def is_fixed_as_one(finding: Finding) -> bool:
+    """Return whether the finding's searched fix has to schedule the pods of all its rows."""
+    return finding.cause.code in ("conflict", *_OF_POOLS)
 
 
 def _get_search(finder: ProblemFinder, problem: Problem, pods: tuple[str, ...]) -> Search:
@@ -57,7 +59,7 @@ def search_problem(finder: ProblemFinder, problem: Problem, pods: tuple[str, ...
 
 def has_pool_remedies(finding: Finding) -> bool:
     """Return whether `try_pool_remedies` applies to the finding."""
-    return finding.cause.code in _OF_POOLS and finding.searchable is not None
+    return finding.cause.code in _OF_POOLS and finding.searchable is not None and len(finding.pods) <= MAX_SCALED_PODS
 
 
 def try_pool_remedies(finder: ProblemFinder, finding: Finding) -> Finding:
@@ -65,7 +67,7 @@ def try_pool_remedies(finder: ProblemFinder, finding: Finding) -> Finding:
     if not has_pool_remedies(finding) or (problem := finding.searchable) is None:
         return finding
     try:
-        search = _get_search(finder, problem, _list_pods(finding, problem))
+        search = _get_search(finder, problem, finding.pods)
         found = ranked(search.try_scaling())
     except (Refused, PluginError):
         return finding

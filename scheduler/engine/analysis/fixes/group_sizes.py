@@ -2,11 +2,11 @@
 
 from collections.abc import Iterator
 
+from scheduler.engine.analysis.autoscaling.forecast import Forecast
 from scheduler.engine.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.engine.commands import Command
 from scheduler.engine.controllers.cluster_autoscaler.plan import plan_scale_up
 from scheduler.engine.framework.fixes.change import Aim, Effort, Fix, Patch, Put
-from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.settings import NodeGroupSize
 from scheduler.engine.simulation.autoscaler_inputs import MAX_GROUP_SIZE, AutoscalerInputs, build_autoscaler_commands
@@ -15,8 +15,9 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.node_groups import NodeGroup, find_node_groups
 
 
-def suggest_higher_maximum(state: Simulation, group: NodeGroup, pods: list[Pod]) -> Iterator[Fix]:
-    """Yield a fix that gives the group room for these pods, unless something else would stop it."""
+def suggest_higher_maximum(forecast: Forecast, group: NodeGroup) -> Iterator[Fix]:
+    """Yield a fix that gives the group room for the Pending pods, unless something else would stop it."""
+    state, pods = forecast.state, [pod for pod in forecast.pods if not pod.node_name]
     unbounded = fork(state)
     sizes = [
         NodeGroupSize(other.key, 0, len(other.nodes)) for other in find_node_groups(state) if other.key != group.key
@@ -24,7 +25,7 @@ def suggest_higher_maximum(state: Simulation, group: NodeGroup, pods: list[Pod])
     inputs = AutoscalerInputs(node_groups=(NodeGroupSize(group.key, 0, MAX_GROUP_SIZE), *sizes))
     unbounded.settings = inputs.change_settings(state.settings)
     scale_up = plan_scale_up(unbounded, pods).scale_up
-    if scale_up and (size := len(group.nodes) + len(scale_up.nodes)) > (group.max_size or 0):
+    if scale_up and (size := len(group.nodes) + forecast.extrapolate(len(scale_up.nodes))) > (group.max_size or 0):
         is_known = group.max_size is not None
         title = f"Raise the maximum size of node group `{group.key}` to {'' if is_known else 'at least '}**{size}**"
         patch = Patch((NODE_GROUP, "", group.key), (Put(("maxSize",), size),))

@@ -56,7 +56,7 @@ def suggest_pool_fixes(forecast: Forecast, pod: Pod) -> Iterator[Fix]:
             is_unknown = row.outcome == "would-add" and row.verdict.group.max_size is None and not number
             is_full = row.code == "max-size" and outlook and outlook.code == "refused"
             if (is_unknown or is_full) and row.verdict.status and row.verdict.status.is_success:
-                yield from suggest_higher_maximum(forecast.state, row.verdict.group, forecast.pods)
+                yield from suggest_higher_maximum(forecast, row.verdict.group)
         elif row.refusal and (not number or row.code in LIMIT_CODES):
             yield from _change_pool(forecast, row, pod)
 
@@ -69,7 +69,8 @@ def _change_pool(forecast: Forecast, row: Prospect, pod: Pod) -> Iterator[Fix]:
     if row.code == "limit":
         waiting = [other for other in forecast.pods if _is_limited(forecast, other, row)]
         needed = pool_changes.measure_need(forecast.pools, pool) or pool_changes.estimate_need(waiting)
-        yield from pool_changes.suggest_higher_limits(state, pool, needed)
+        totals = {name: forecast.extrapolate(amount) for name, amount in needed.items()}
+        yield from pool_changes.suggest_higher_limits(state, pool, totals)
     elif row.code == "not-ready":
         yield from pool_changes.suggest_node_class(state, pool)
     elif not any(_correct_selector(pool, pod)):

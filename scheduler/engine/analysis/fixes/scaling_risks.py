@@ -7,6 +7,7 @@ from scheduler.engine.analysis.fixes.risk_levels import Level, Risk
 from scheduler.engine.analysis.fixes.scaling import needs_autoscaler
 from scheduler.engine.formatting import count
 from scheduler.engine.framework.fixes.change import Fix, Patch, Put
+from scheduler.engine.karpenter.requirements import read_requirement
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.karpenter import CAPACITY_TYPE_LABEL, NodePool, NodeRequirement
 from scheduler.engine.state.node_pools import group_pool_nodes
@@ -45,7 +46,9 @@ def _assess_requirements(pool: NodePool, put: Put) -> Iterator[Risk]:
                 f"Any pod that does not select `{after.key}` may get the new kind of node, and needs a multi-platform"
             )
             yield Risk(Level.HIGH, f"{text} image. So do DaemonSets. A separate, tainted NodePool avoids that.")
-        elif before != after and after.key == CAPACITY_TYPE_LABEL and "spot" not in before.values:
+        elif after.key == CAPACITY_TYPE_LABEL and read_requirement(after).allows("spot") > read_requirement(
+            before
+        ).allows("spot"):
             yield Risk(
                 Level.HIGH, "Karpenter then prefers spot machines for all pods, and the cloud can take them back."
             )
