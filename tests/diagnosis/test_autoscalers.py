@@ -275,6 +275,11 @@ def test_a_fix_of_a_pool_whose_machines_do_not_join_is_inconclusive(call):
     assert (remedy["works"], "did not join" in remedy["result"]) == (None, True)
 
 
+def test_a_new_claim_does_not_reassure_about_a_pod_that_has_waited_for_hours(call):
+    findings = call("diagnose", launching().age("Pod", "worker", 7200), "-o", "json")["findings"]
+    assert [finding["status"] for finding in findings] == ["unexplained", "waiting"]
+
+
 def test_a_claim_that_is_not_launched_holds_up_the_pods_of_other_pools(diagnose):
     dump = (
         launching()

@@ -20,7 +20,7 @@ from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.instance_types import find_catalog
-from scheduler.engine.state.node_autoscalers import list_own_pods
+from scheduler.engine.state.node_autoscalers import explain_stopped, list_own_pods
 from scheduler.engine.state.node_groups import NodeGroup
 from scheduler.engine.state.node_pools import is_inferred, list_pools
 from scheduler.engine.state.owners import controller_of
@@ -182,9 +182,8 @@ class Forecast:
     def _list_assumptions(self, first: Prospect, has_pools: bool) -> Iterator[str]:
         if has_pools and not find_catalog(self.state) and first.outcome != "on-its-way":
             yield _OBSERVED_TYPES
+        yield from filter(None, [self._states[first.autoscaler]] if first.outcome != "on-its-way" else ())
         if first.outcome == "would-add":
-            if first.autoscaler not in self._visible:
-                yield f"The input has no pods of {first.autoscaler[2]}, which is assumed to run."
             pool = self.pools.pools[first.key[2]] if self.pools and not first.verdict else None
             if pool and not pool.get_condition("Ready") and not is_inferred(pool):
                 yield f"NodePool {pool.name} reports no readiness, and is assumed to be ready."
@@ -193,8 +192,11 @@ class Forecast:
             yield self._cut
 
     @cached_property
-    def _visible(self) -> list[ObjectKey]:
-        return [autoscaler for autoscaler in self._autoscalers if list_own_pods(self.state, autoscaler)]
+    def _states(self) -> dict[ObjectKey, str]:
+        """A sentence for each autoscaler that is not known to run."""
+        states = {key: explain_stopped(self.state, key) for key in self._autoscalers}
+        unseen = (key for key in states if not (states[key] or list_own_pods(self.state, key)))
+        return states | {key: f"The input has no pods of {key[2]}, which is assumed to run." for key in unseen}
 
     def _doubt_growth(self, row: Prospect) -> Iterator[str]:
         if row.verdict:

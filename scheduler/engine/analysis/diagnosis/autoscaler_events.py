@@ -21,6 +21,8 @@ from scheduler.engine.state.provisioning import measure_pool_usage
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 
 PROMISES = ("Nominated", "TriggeredScaleUp")
+REPEATED_US = 4 * OPERATION_US
+"""How long a pod must have waited for a newly promised node not to be its first."""
 CAPACITY_ADVICE = classify_event("FailedScaleUp").advice
 _NAME = r"[a-z0-9][-a-z0-9.]*"
 _NOMINATION = re.compile(rf"(nodeclaim|node)/({_NAME})")
@@ -117,7 +119,7 @@ def _trace_scale_up(evidence: Evidence, pod: Pod, event: Report, link: Link, sub
     has_failed = any(evidence.is_recent(failure.at_us, OPERATION_US) for failure in failures)
     is_overdue = not evidence.is_recent(event.at_us, OPERATION_US)
     created_us = get_created_us(pod)
-    is_repeated = created_us is not None and not evidence.is_recent(created_us, 4 * OPERATION_US)
+    is_repeated = created_us is not None and not evidence.is_recent(created_us, REPEATED_US)
     if not (has_failed or is_overdue or is_repeated):
         return replace(cause, progress=Progress.WAITING, allows_search=False)
     advice = f"{CAPACITY_ADVICE} If machines start but do not join, check their role, network and boot log."
@@ -156,11 +158,15 @@ def _trace_karpenter_refusal(evidence: Evidence, pod: Pod, event: Report, link: 
     title = f"{format_key(key) if name else 'A NodePool'} is at its limit"
     cause = RootCause(link.text, "", "autoscaler-limit", key, title, remedies=(remedy,))
     pool = evidence.state.cluster.get(*key)
-    return _add_limit(evidence, pod, pool, cause) if isinstance(pool, NodePool) else cause
+    if not isinstance(pool, NodePool):
+        return cause
+    identity = "reported limit", name, evidence.find_owner(pod)
+    limit = evidence.remember(identity, lambda: _trace_limit(evidence, pod, pool, cause))
+    return limit.prepend(*cause.chain) if limit else cause
 
 
-def _add_limit(evidence: Evidence, pod: Pod, pool: NodePool, cause: RootCause) -> RootCause:
-    """End the chain with the limits that leave no room for the workload's Pending pods, and suggest higher ones."""
+def _trace_limit(evidence: Evidence, pod: Pod, pool: NodePool, cause: RootCause) -> RootCause | None:
+    """Return the cause with the limits that leave no room for the workload's Pending pods, and higher ones."""
     state, summary = evidence.state, evidence.workloads.get(evidence.find_owner(pod))
     needed, reported = estimate_need(summary.pending if summary else [pod]), read_units(pool.parsed_status.resources)
     usage = (
@@ -168,8 +174,8 @@ def _add_limit(evidence: Evidence, pod: Pod, pool: NodePool, cause: RootCause) -
         for limit in measure_pool_usage(state, pool)
     )
     if not (limits := [limit for limit in usage if limit.remaining < needed[limit.resource]]):
-        return cause
+        return None
     text = f"In {format_key(cause.subject)}, {join_words(list(map(describe_limit, limits)))}."
     title = f"{format_key(cause.subject)} is at its {limits[0].resource} limit"
     remedies = tuple(convert_pool_fix(state, pod, fix) for fix in suggest_higher_limits(state, pool, needed))
-    return replace(cause, text=text, title=title, path=cause.chain, remedies=remedies)
+    return replace(cause, text=text, title=title, remedies=remedies)

@@ -8,6 +8,7 @@ from scheduler.engine.analysis.autoscaling.outlook import NODE_GROUP, Outlook, P
 from scheduler.engine.analysis.autoscaling.pool_answers import OF_MACHINES, POOLS_MISSING
 from scheduler.engine.analysis.diagnosis.autoscaler_events import (
     PROMISES,
+    REPEATED_US,
     find_newest_event,
     link_event,
     list_nominated,
@@ -36,6 +37,7 @@ from scheduler.engine.analysis.diagnosis.remedies import convert_pool_fix
 from scheduler.engine.analysis.diagnosis.reported import Report
 from scheduler.engine.analysis.fixes.pool_changes import is_meant_for_others
 from scheduler.engine.analysis.fixes.scaling import suggest_pool_fixes
+from scheduler.engine.controllers.karpenter.claims import FOR_PODS
 from scheduler.engine.formatting import join_sentences
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
@@ -100,7 +102,7 @@ def _trace_stopped(evidence: Evidence, pod: Pod, outlook: Outlook) -> RootCause 
     state, row = evidence.state, outlook.rows[0]
     name = row.autoscaler
     text = evidence.remember(("stopped", name), lambda: explain_stopped(state, name))
-    suits = row.verdict is not None and row.verdict.status is not None and row.verdict.status.is_success
+    suits = row.code == "limit" or bool(row.verdict and row.verdict.status and row.verdict.status.is_success)
     if not text or (row.outcome == "refused" and not (suits or outlook.doubts)):
         return None
     own: list[ObjectKey] = evidence.remember(
@@ -115,8 +117,7 @@ def _trace_stopped(evidence: Evidence, pod: Pod, outlook: Outlook) -> RootCause 
     path = (_link_row(row),) if row.outcome != "refused" else ()
     if (deeper := evidence.follow_problem(own[:3])) and deeper.progress.is_problem:
         return replace(deeper, allows_search=False).prepend(*path, Link(text, subject=name))
-    advice = f"Start {name[2]}: scale up {format_key(own[0])}, or find out why its pods are not ready."
-    advice = advice if own[0][0] == "Deployment" else f"Find out why {format_key(own[0])} is not ready."
+    advice = f"Find out why {format_key(own[0])} does not run."
     return RootCause(
         text, advice, "autoscaler-stopped", name, f"{name[2]} is not running", path=path, allows_search=False
     )
@@ -127,7 +128,7 @@ def _trace_promise(evidence: Evidence, pod: Pod, outlook: Outlook, event: Report
     if event.reason == "Nominated":
         named = list_nominated(event)
         for key in named:
-            if cause := trace_node_claim(evidence, key[2]):
+            if cause := _trace_claim_of(evidence, pod, key[2]):
                 return cause.prepend(link_event(pod, event))
         is_usable = any(evidence.get_node(key[2]) and not evidence.follow(key) for key in named if key[0] == "Node")
         if is_usable or _has_claims(evidence):
@@ -136,17 +137,31 @@ def _trace_promise(evidence: Evidence, pod: Pod, outlook: Outlook, event: Report
     return None if cause.progress.is_problem and outlook.code == "refused" and not outlook.doubts else cause
 
 
+def _trace_claim_of(evidence: Evidence, pod: Pod, name: str) -> RootCause | None:
+    """Return the state of the pod's NodeClaim. A new one is no comfort to a pod that has outlasted several."""
+    cause, since_us = trace_node_claim(evidence, name), _find_waiting_since(pod)
+    claim = evidence.state.cluster.get(*cause.subject) if cause and not cause.progress.is_problem else None
+    is_old = is_from_cluster(pod) and since_us is not None and not evidence.is_recent(since_us, REPEATED_US)
+    if not (cause and claim and is_old) or FOR_PODS in claim.annotations:
+        return cause
+    text = f"The pod has waited{evidence.describe_age(since_us)}, so earlier nodes may have failed or not suited it."
+    advice = "If a pool or the pod has just been changed, wait. Otherwise read what became of the earlier NodeClaims."
+    title = f"{format_key(cause.subject)} is starting, but its pods have waited long"
+    return RootCause(
+        text, advice, "scale-up-unknown", cause.subject, title, path=cause.chain, progress=Progress.UNEXPLAINED
+    )
+
+
 def _has_claims(evidence: Evidence) -> bool:
     return bool(evidence.state.cluster.objects.get("NodeClaim"))
 
 
 def _trace_starting(evidence: Evidence, pod: Pod, outlook: Outlook, refusal: Report | None) -> RootCause:
     row, node = outlook.rows[0], evidence.get_node(outlook.machine)
-    if cause := trace_node_claim(evidence, outlook.machine):
-        is_refused = refusal and (refusal.at_us or 0) > (cause.since_us or 0) and not cause.progress.is_problem
-        if not (refusal and is_refused):
-            return cause.prepend(_link_row(row))
-        return _trace_dispute(evidence, pod, outlook, refusal)
+    if cause := _trace_claim_of(evidence, pod, outlook.machine):
+        if refusal and (refusal.at_us or 0) > (cause.since_us or 0) and not cause.progress.is_problem:
+            return _trace_dispute(evidence, pod, outlook, refusal)
+        return cause.prepend(_link_row(row))
     title = f"A node is on its way: `{outlook.machine}` is starting"
     cause = RootCause(row.text, "", "scale-up", row.key, title, "simulated", progress=Progress.WAITING)
     if node and STARTING in node.annotations:
@@ -169,7 +184,6 @@ def _trace_addition(evidence: Evidence, pod: Pod, outlook: Outlook, refusal: Rep
     if refusal and (is_overdue or not outlook.is_late):
         return _trace_dispute(evidence, pod, outlook, refusal)
     subject = _name_subject(row)
-    check = f"Check that {name} runs and manages {subject}, and read its log."
     if is_overdue:
         text = (
             f"The simulation and the cluster disagree: the pod has waited{evidence.describe_age(waited_us)}, and no "
@@ -192,6 +206,7 @@ def _trace_addition(evidence: Evidence, pod: Pod, outlook: Outlook, refusal: Rep
             progress=Progress.WAITING,
         )
     code, progress = "scale-up-unknown", Progress.UNEXPLAINED
+    check = f"Check that {name} runs and manages {subject}, and read its log."
     return RootCause(text, check, code, row.key, title, "simulated", (link,), progress=progress, variant=title)
 
 
@@ -248,10 +263,8 @@ def _trace_dispute(evidence: Evidence, pod: Pod, outlook: Outlook, refusal: Repo
 
 def _blame_types(reported: RootCause, row: Prospect, lack: str) -> RootCause:
     """Return the cause for Karpenter's report on a pool's instance types, which it knows better than the input."""
-    title, advice = (
-        f"{format_key(row.key)} {lack}",
-        "Allow more instance types, zones or capacity types, or ask for less.",
-    )
+    title = f"{format_key(row.key)} {lack}"
+    advice = "Allow more instance types, zones or capacity types, or ask for less."
     return replace(reported, advice=advice, code="pool-refusal", subject=row.key, title=title, variant=title)
 
 
