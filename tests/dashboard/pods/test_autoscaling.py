@@ -6,7 +6,6 @@ import pytest
 from django.contrib.auth.models import Permission, User
 
 from scheduler import store
-from scheduler.engine.analysis.expansion import SettlingRun
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
 from scheduler.services.imports import cluster_import
@@ -58,9 +57,8 @@ def test_on_the_branch_of_a_fix_the_autoscaler_adds_the_node(client, load, build
     answer = client.get(f"/c/c/{pod}/fixes.json").json()
     fix = answer["fixes"][0]
     assert (fix["kind"], fix["outcome"], len(fix["added_nodes"])) == (kind, "fits", 1)
-    body = json.dumps({"fix": fix["id"], "seq": answer["seq"]})
+    body = json.dumps({"fix": fix["id"], "seq": answer["seq"], "play": True})
     opened = client.post(f"/c/c/{pod}/fixes/", body, content_type="application/json").json()
     with store.reading(Cluster.objects.get(name=opened["cluster"]).pk) as branch:
-        run = SettlingRun(branch, max_steps=500, autoscalers=True)
-        run.settle()
-        assert all(found.node_name for found in run.after.pods.values())
+        assert all(found.node_name for found in branch.pods.values())
+        assert len(branch.cluster.tree) == 4
