@@ -79,7 +79,8 @@ def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
         context |= {"job": job, "fix": describe_fix(result, request.GET.get("workload", ""))}
     else:
         result = compare_states(before, after)
-    return show(request, "what_if/compare.html", "what-if", cluster, **context, **presenters.present_result(result))
+    context |= presenters.present_result(result, cluster)
+    return show(request, "what_if/compare.html", "what-if", cluster, **context)
 
 
 def _find_job(request: HttpRequest, base: Cluster) -> WhatIfJob | None:

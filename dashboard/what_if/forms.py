@@ -1,4 +1,4 @@
-"""Reads the forms of the What-if page into the fields of a question."""
+"""Reads the forms of the What-if page into the fields of a question, and fills them from a stored one."""
 
 import json
 import re
@@ -6,16 +6,21 @@ from typing import Any
 
 from django.core.files.uploadedfile import UploadedFile
 from django.http import QueryDict
+from msgspec.structs import replace
 
 from scheduler.engine.analysis.what_if.option import Names, Option
-from scheduler.engine.analysis.what_if.question import OPTIONS
+from scheduler.engine.analysis.what_if.question import OPTIONS, Question, Release
 from scheduler.engine.config.decode import API_VERSION, KIND
 from scheduler.engine.errors import Invalid
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.manifests.list_writer import yaml_text
+from scheduler.manifests.sensitive import has_sensitive_values, is_masked
 from scheduler.models import Cluster, Node
 from scheduler.services.what_if import MAX_TEXT_BYTES
 
 _NAME = re.compile(r"[a-z0-9][a-z0-9.-]*")
+_STRATEGIES = ("MostAllocated", "LeastAllocated")
+_DOCUMENTS = {"release": "manifests", "configuration": "configuration", "instance_types": "instance types"}
 
 
 def read_fields(
@@ -41,6 +46,36 @@ def read_fields(
     if "to" not in fields and (strategy := data.get("strategy")):
         fields["to"] = json.dumps(_set_scoring_strategy(configuration, strategy))
     return fields
+
+
+def fill_form(question: Question, configuration: dict[str, Any]) -> dict[str, Any]:
+    """Return the context of the form that asks a stored question again.
+
+    `given` has its fields, and `carried` the options that have no control. `documents` names those that cannot be shown
+    as they were submitted, and so can only be kept or replaced.
+    """
+    options = (name for name, option in OPTIONS.items() if not option.is_document and hasattr(question, name))
+    values = {name: value for name in options if (value := getattr(question, name))}
+    fields = {name: " ".join(value) if isinstance(value, tuple) else str(value) for name, value in values.items()}
+    fields |= {"kind": question.kind, "selector": question.selector or fields.get("nodes", "")}
+    documents = {name: noun for name, noun in _DOCUMENTS.items() if getattr(question, name) is not None}
+    if question.release and _is_plain(question.release):
+        fields["manifest"] = "---\n".join(map(yaml_text, question.release.objects))
+        del documents["release"]
+    for strategy in _STRATEGIES:
+        if question.configuration == _set_scoring_strategy(configuration, strategy):
+            fields["strategy"] = strategy
+            del documents["configuration"]
+    hidden = ("helm_release",) if question.kind == "apply" else ("helm_release", "tool", "scope")
+    carried = {name: fields[name] for name in hidden if name in fields}
+    return {"given": {question.kind.replace("-", "_"): fields}, "carried": carried, "documents": documents}
+
+
+def _is_plain(release: Release) -> bool:
+    """Return whether the release's objects are all that matters of it, and anyone may read them."""
+    rest = replace(release, objects=[], defaulted=[], digests={}, meets_no_values=False, compressed_bytes=0)
+    is_secret = any(has_sensitive_values(manifest) or is_masked(manifest) for manifest in release.objects)
+    return rest == Release() and not is_secret
 
 
 def _parse_value(option: Option, text: str) -> Any:

@@ -1,20 +1,31 @@
-"""View models for the What-if pages: form suggestions, and a result's tables and chart data."""
+"""View models for the What-if pages: form suggestions, a question's inputs, and its result."""
 
-from collections import defaultdict
 from typing import Any
 
+from scheduler import store
 from scheduler.engine.analysis.what_if.allocation import find_group_labels
-from scheduler.engine.analysis.what_if.result import VERDICTS, Allocation, Result
+from scheduler.engine.analysis.what_if.question import Question
+from scheduler.engine.analysis.what_if.result import Result
+from scheduler.engine.formatting import count, list_some
 from scheduler.engine.framework.fixes.manifests import HOSTNAME
 from scheduler.engine.framework.fixes.node_models import is_control_plane
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
-from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.engine.versions import RECORDED_PATCHES
-from scheduler.exports.what_if import build_tables, list_facts
+from scheduler.exports.what_if_page import arrange_answer
+from scheduler.models import Cluster
 
 PAGE_ROWS, SUGGESTED_NODES = 100, 200
-CHART_GROUPS, HEATMAP_WORKLOADS, HEATMAP_DOMAINS = 16, 40, 12
+_INPUTS = {
+    "within_budget": "Passes if the disruption budgets hold",
+    "force": "Deletes pods without a controller",
+    "delete_emptydir_data": "Deletes emptyDir data",
+    "tool": "Applied with {}",
+    "scope": "Scope: {}",
+    "instance_types": "With uploaded instance types",
+    "no_autoscaler": "Only today’s nodes",
+    "max_steps": "Step limit: {:,}",
+}
 
 
 def suggest_answers(simulation: Simulation) -> dict[str, Any]:
@@ -31,60 +42,18 @@ def suggest_answers(simulation: Simulation) -> dict[str, Any]:
     }
 
 
-def present_result(result: Result) -> dict[str, Any]:
-    by_label: defaultdict[str, list[Allocation]] = defaultdict(list)
-    for row in result.allocation:
-        by_label[row.label].append(row)
-    charts = {
-        "allocation": [_build_bars(label, rows) for label, rows in by_label.items()],
-        "heatmap": _build_heatmap(result),
-    }
-    return {"result": result, "facts": list_facts(result), "tables": build_tables(result, PAGE_ROWS), "charts": charts}
+def present_result(result: Result, cluster: Cluster | None = None) -> dict[str, Any]:
+    """Return the context of what_if/_result.html. Only the objects that `cluster` has now are links."""
+    context = arrange_answer(result, PAGE_ROWS, has_controls=True)
+    if cluster:
+        with store.reading(cluster.pk, cluster.seq) as simulation:
+            context["answer"].unlink(lambda key: simulation.cluster.get(*key) is None)
+    return context
 
 
-def _build_bars(label: str, rows: list[Allocation]) -> dict[str, Any]:
-    shown = sorted(sorted(rows, key=lambda row: row.before == row.after)[:CHART_GROUPS], key=lambda row: row.value)
-    return {
-        "label": label,
-        "groups": [row.value or "(none)" for row in shown],
-        "omitted": len(rows) - len(shown),
-        "resources": [
-            {
-                "name": name,
-                "before": [row.before.get_percent(resource) for row in shown],
-                "after": [row.after.get_percent(resource) for row in shown],
-            }
-            for name, resource in (("CPU", CPU), ("Memory", MEMORY))
-        ],
-    }
-
-
-def _build_heatmap(result: Result) -> dict[str, Any] | None:
-    """Return a heatmap of the worst-affected workloads by failure domain, with status and ready pods, or None
-    if empty.
-    """
-    if not result.domains:
-        return None
-    candidates = [one for one in result.workloads if one.status != "unaffected"] or result.workloads
-    workloads = candidates[:HEATMAP_WORKLOADS]
-    worst = sorted(result.domains, key=lambda one: VERDICTS.index(one.verdict))[:HEATMAP_DOMAINS]
-    domains = [one for one in result.domains if one in worst]
-    affected = [{one.key: one for one in domain.workloads} for domain in domains]
-    rows = [
-        {
-            "name": workload.title,
-            "cells": [
-                {"status": one.status, "text": f"{one.status} {one.after}/{one.desired}"}
-                if (one := found.get(workload.key))
-                else {"status": "unaffected", "text": "unaffected"}
-                for found in affected
-            ],
-        }
-        for workload in workloads
-    ]
-    is_partial = len(workloads) < len(candidates) or len(domains) < len(result.domains)
-    return (
-        {"domains": [one.name or "(empty)" for one in domains], "rows": rows, "is_partial": is_partial}
-        if rows
-        else None
-    )
+def list_inputs(question: Question) -> list[str]:
+    """Return the options that a question's title leaves out, in the words of its form."""
+    texts = [text.format(value) for name, text in _INPUTS.items() if (value := getattr(question, name))]
+    if question.release:
+        texts.insert(0, f"Manifests: {count(len(question.release.objects) + len(question.release.others), 'object')}")
+    return texts + [f"Sizes of node groups: {list_some(question.node_groups)}"] * bool(question.node_groups)

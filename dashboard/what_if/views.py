@@ -1,5 +1,6 @@
 """Views that start a what-if analysis, and follow and manage its job."""
 
+import re
 from functools import partial
 from typing import Any
 
@@ -13,13 +14,15 @@ from django.views.decorators.http import require_POST
 
 from dashboard.access import may_read_imported
 from dashboard.common.autoscaler_fields import convert_uploads
+from dashboard.common.downloads import download
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, past_view, show
 from dashboard.what_if import forms, presenters
 from scheduler import store
-from scheduler.engine.analysis.what_if.question import OPTIONS
+from scheduler.engine.analysis.what_if.question import OPTIONS, Question
 from scheduler.engine.analysis.what_if.result import Result
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.exports.what_if_report import render_report
 from scheduler.manifests.list_writer import yaml_text
 from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
@@ -29,21 +32,36 @@ from scheduler.services.restrictions import get_visible_clusters
 from scheduler.services.what_if_storage import MAX_STORED_JOBS
 
 RECENT_JOBS, SHOWN_OBJECTS = 20, 50
-_FIELD_LABELS = {"selector": "Nodes", "like": "Nodes to copy", "to": "Configuration", "to_version": "Version"}
+_FIELD_LABELS = {
+    "selector": "Nodes",
+    "like": "Nodes to copy",
+    "to": "Configuration",
+    "to_version": "Version",
+    "max_steps": "Step limit",
+}
+_PASTED_LINE = re.compile(r"^(?:manifest|configuration):(?:(\d+)(?::\d+)?:)? ", re.MULTILINE)
 
 
 @past_view
 def show_questions(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    return _render_questions(request, cluster)
+    return _render_questions(request, cluster, _get_edited(request, cluster, request.GET.get("edit", "")))
 
 
-def _render_questions(request: HttpRequest, cluster: Cluster, **context: Any) -> HttpResponse:
+def _get_edited(request: HttpRequest, cluster: Cluster, number: str) -> WhatIfJob | None:
+    return get_job(request, cluster, parse_whole_number(number) or 0) if number else None
+
+
+def _render_questions(request: HttpRequest, cluster: Cluster, edited: WhatIfJob | None, **refused: Any) -> HttpResponse:
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        context |= presenters.suggest_answers(simulation)
+        context = presenters.suggest_answers(simulation)
+        if edited:
+            context |= forms.fill_form(msgspec.convert(edited.question, Question), simulation.configuration)
     parent = get_visible_clusters(request.user).filter(pk=cluster.parent_id or 0).first()
     jobs = what_if.list_jobs(cluster)[:RECENT_JOBS] if may_read_imported(request) else []
     deletable = [job.pk for job in jobs if _may_delete(request, job)]
     context |= {
+        **refused,
+        "edited": edited,
         "jobs": jobs,
         "deletable": deletable,
         "stored_jobs": MAX_STORED_JOBS,
@@ -58,17 +76,21 @@ def start_job(request: HttpRequest, cluster: str) -> HttpResponseBase:
     if not request.user.is_authenticated:
         raise PermissionDenied("Log in to run an analysis.")
     row, at = cluster_or_404(cluster), request.POST.get("at", "")
+    edited = _get_edited(request, row, request.POST.get("edit", ""))
     try:
         seq = read_seq(row, at)
         with store.reading(row.pk, seq) as simulation:
             configuration = simulation.configuration
         fields = forms.read_fields(request.POST, request.FILES.get("file"), row, configuration)
         uploads = convert_uploads(request.FILES.getlist("instance_types"))
-        question = what_if.parse_question(fields, partial(what_if.read_objects, row, seq), uploads)
+        keep = set(request.POST.getlist("keep")) - ({"release"} if "manifest" in fields else set())
+        kept = what_if.keep_documents(edited, keep) if edited else None
+        question = what_if.parse_question(fields, partial(what_if.read_objects, row, seq), uploads, kept)
         job = what_if.start_job(row, question, request.user, seq)
     except (Invalid, Refused, LookupError) as error:
         kind = request.POST.get("kind", "").replace("-", "_")
-        response = _render_questions(request, row, given={kind: request.POST.dict() | {"error": _describe(error)}})
+        given = {kind: request.POST.dict() | {"error": _describe(error)}}
+        response = _render_questions(request, row, edited, given=given)
         response.status_code = 400
         return response
     return redirect("what-if-job", row.name, job.pk)
@@ -77,7 +99,12 @@ def start_job(request: HttpRequest, cluster: str) -> HttpResponseBase:
 def _describe(error: Exception) -> str:
     if not isinstance(error, Invalid) or not error.path:
         return str(error)
-    return f"{_FIELD_LABELS.get(error.path, error.path.replace('_', ' ').capitalize())}: {error.message}"
+    label = _FIELD_LABELS.get(error.path, error.path.replace("_", " ").capitalize())
+    return f"{label}: {_PASTED_LINE.sub(_name_line, error.message)}"
+
+
+def _name_line(match: re.Match[str]) -> str:
+    return f"Line {match[1]}: " if match[1] else ""
 
 
 def read_seq(cluster: Cluster, text: str) -> int:
@@ -112,7 +139,7 @@ def may_branch(request: HttpRequest) -> bool:
 @cluster_view
 def show_job(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
     job = get_job(request, cluster, number)
-    context = presenters.present_result(msgspec.convert(job.result, Result)) if job.result else {}
+    context = presenters.present_result(msgspec.convert(job.result, Result), cluster) if job.result else {}
     objects = job.question.get("release", {}).get("objects", [])
     return show(
         request,
@@ -120,6 +147,7 @@ def show_job(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespons
         "what-if",
         cluster,
         job=job,
+        inputs=presenters.list_inputs(msgspec.convert(job.question, Question)),
         progress=what_if.get_progress(job),
         manifest="---\n".join(map(yaml_text, mask_for_user(request.user, objects[:SHOWN_OBJECTS]))),
         more_objects=len(objects[SHOWN_OBJECTS:]),
@@ -139,9 +167,19 @@ def get_progress(request: HttpRequest, cluster: Cluster, number: int) -> HttpRes
 
 @cluster_view
 def get_result(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
+    return json_response(_read_result(request, cluster, number))
+
+
+@cluster_view
+def download_report(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponseBase:
+    report = render_report(msgspec.convert(_read_result(request, cluster, number), Result))
+    return download(request, lambda out: out.write(report), f"what-if-{number}.html", "text/html; charset=utf-8")
+
+
+def _read_result(request: HttpRequest, cluster: Cluster, number: int) -> Any:
     if (result := get_job(request, cluster, number).result) is None:
         raise PageNotFound(f"Analysis {number} has no result.")
-    return json_response(result)
+    return result
 
 
 @require_POST

@@ -12,7 +12,7 @@ WIDTH = 12
 """The tiles in one line of the map."""
 MAX_TILES, MAX_ZONES, MAX_POOLS = 60, 6, 6
 OTHERS = "others"
-_LETTERS, _DOTS, _DOTS_IN_LINE = 8, 24, 12
+_LETTERS, _DOTS, _DOTS_IN_LINE, _LEAST_WIDTH = 8, 24, 12, 9
 _STATE_NAMES = {
     "": "",
     "not-ready": "NotReady",
@@ -80,7 +80,7 @@ def arrange_maps(*sides: Sequence[NodeTile]) -> list[MapLayout]:
         members[zones[tile.zone], pools[tile.pool]].append(tile)
     zone_names, pool_names = (list(dict.fromkeys(groups.values())) for groups in (zones, pools))
     widths = _share_width({pool: max(len(members[zone, pool]) for zone in zone_names) for pool in pool_names})
-    labels, is_large = _shorten_names(list(nodes.values())), len(nodes) > MAX_TILES
+    labels, is_large = _shorten_names(list(nodes.values())), _count_nodes(nodes.values()) > MAX_TILES
     prefix = common_prefix(zone_names)
 
     def build_cell(side: dict[str, NodeTile], zone: str, pool: str) -> Cell:
@@ -88,7 +88,9 @@ def arrange_maps(*sides: Sequence[NodeTile]) -> list[MapLayout]:
         if is_large and len(own) > widths[pool]:
             shown = [tile for tile in sorted(own, key=_rank)[: widths[pool] - 1] if tile.state]
         names = {tile.name for tile in shown}
-        hidden = Counter(side[tile.name].state for tile in own if tile.name in side and tile.name not in names)
+        hidden = Counter[TileState]()
+        for tile in (side[tile.name] for tile in own if tile.name in side and tile.name not in names):
+            hidden[tile.state] += tile.nodes
         return Cell(
             widths[pool],
             [PlacedTile(side[tile.name], labels[tile.name]) for tile in shown if tile.name in side],
@@ -97,12 +99,16 @@ def arrange_maps(*sides: Sequence[NodeTile]) -> list[MapLayout]:
 
     return [
         MapLayout(
-            len(side),
+            _count_nodes(side.values()),
             list(widths.items()),
             [(zone[prefix:], [build_cell(side, zone, pool) for pool in pool_names]) for zone in zone_names],
         )
         for side in ({tile.name: tile for tile in tiles} for tiles in sides)
     ]
+
+
+def _count_nodes(tiles: Iterable[NodeTile]) -> int:
+    return sum(tile.nodes for tile in tiles)
 
 
 def _rank(tile: NodeTile) -> int:
@@ -122,12 +128,15 @@ def _share_width(sizes: dict[str, int]) -> dict[str, int]:
     """Give each pool one tile of a line, and each further tile to the pool that would need the most lines."""
     widths = dict.fromkeys(sizes, 1)
     for _ in range(WIDTH - len(sizes) if sizes else 0):
-        widths[max(sizes, key=lambda pool: sizes[pool] / widths[pool])] += 1
+        pool = max(sizes, key=lambda pool: sizes[pool] / widths[pool])
+        if sizes[pool] <= widths[pool] and sum(widths.values()) >= _LEAST_WIDTH:
+            break  # all fit in one line, and fewer tiles are wider
+        widths[pool] += 1
     return widths
 
 
 def _shorten_names(tiles: list[NodeTile]) -> dict[str, str]:
-    """Return a label for each node, without what all long names share. That of a new node is its last word."""
+    """Return a label for each node, without its pool or what all long names share. A new node has its last word."""
     names = [tile.name for tile in tiles if tile.state != "added"]
     prefix = common_prefix(names) if max(map(len, names), default=0) > _LETTERS else 0
     suffix = common_suffix(names, prefix)
@@ -135,7 +144,9 @@ def _shorten_names(tiles: list[NodeTile]) -> dict[str, str]:
     labels = (
         {tile.name: tile.name for tile in tiles} | labels | {name: name[prefix : len(name) - suffix] for name in names}
     )
-    return {name: label if len(label) <= _LETTERS else f"{label[:3]}…{label[-4:]}" for name, label in labels.items()}
+    for tile in (tile for tile in tiles if len(labels[tile.name]) > _LETTERS):
+        labels[tile.name] = labels[tile.name].removeprefix(f"{tile.pool}-")
+    return labels
 
 
 def _describe_folded(state: TileState, number: int, is_rest: bool) -> str:

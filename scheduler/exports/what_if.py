@@ -1,7 +1,7 @@
 """Turns a what-if result into the tables that the terminal, Markdown, the HTML report and the page all show."""
 
-from collections import defaultdict
-from collections.abc import Iterator
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
 
 from scheduler.engine.analysis.what_if.result import (
     Allocation,
@@ -11,13 +11,15 @@ from scheduler.engine.analysis.what_if.result import (
     Launch,
     Move,
     Result,
+    Subject,
     SuggestedFix,
     WorkloadResult,
     describe_launches,
 )
 from scheduler.engine.formatting import count, format_amount, join_sentences, list_some
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.values.requests import CPU, MEMORY
-from scheduler.exports.tables import Table
+from scheduler.exports.tables import Name, Table
 
 
 def build_tables(result: Result, max_rows: int) -> list[Table]:
@@ -39,9 +41,34 @@ def list_facts(result: Result) -> list[str]:
     return facts + ["depends on ties or ordering"] * result.depends_on_ties
 
 
+def name_subject(subject: Subject) -> Name:
+    return Name(subject.title, subject.key)
+
+
+def name_briefly(subjects: Iterable[Subject]) -> dict[ObjectKey, Name]:
+    """Return each object's name without its kind, unless that alone tells it from another."""
+    names = {subject.key: "/".join(filter(None, subject.key[1:])) for subject in subjects}
+    uses = Counter(names.values())
+    return {key: Name(name if uses[name] == 1 else f"{name} ({key[0]})", key) for key, name in names.items()}
+
+
+def name_node(name: str, otherwise: str = "") -> str:
+    return Name(name, ("Node", "", name)) if name else otherwise
+
+
+def _name_pod(key: str) -> Name:
+    namespace, _, name = key.partition("/")
+    return Name(key, ("Pod", namespace, name))
+
+
+def format_percent(percent: float | None) -> str:
+    return "-" if percent is None else f"{int(percent + 0.5)}%"
+
+
 def _list_tables(result: Result) -> Iterator[Table]:
-    yield Table("Blockers", ("Object", "Node", "Cause"), [[one.title, one.node, one.cause] for one in result.blockers])
-    yield Table("Warnings", ("Node", "Warning"), [[one.name, one.cause] for one in result.warnings])
+    blockers = [[name_subject(one), name_node(one.node), one.cause] for one in result.blockers]
+    yield Table("Blockers", ("Object", "Node", "Cause"), blockers)
+    yield Table("Warnings", ("Node", "Warning"), [[name_node(one.name), one.cause] for one in result.warnings])
     yield Table("Fixes", (), [[_describe_fix(fix)] for fix in result.fixes])
     yield Table("Unknown", (), [[text] for text in result.unknowns[:50]], omitted=len(result.unknowns[50:]))
     domains = [[one.name, f"{one.nodes:,}", one.verdict, _describe_domain(one)] for one in result.domains]
@@ -52,21 +79,25 @@ def _list_tables(result: Result) -> Iterator[Table]:
     yield _build_launches(result)
     head = ("Like", "Nodes", "Verdict", "Zones", "Added capacity", "DaemonSet overhead", "Pods unplaced with N nodes")
     yield Table("Node types", head, [_describe_candidate(one) for one in result.candidates], (1,))
-    unplaceable = [[one.title, one.cause] for best in result.candidates[:1] for one in best.unplaceable]
+    unplaceable = [[name_subject(one), one.cause] for best in result.candidates[:1] for one in best.unplaceable]
     yield Table("No number of these nodes helps", ("Workload", "Cause"), unplaceable)
-    yield Table("Nodes removed", (), [[list_some(result.nodes_removed, 1_000)]] if result.nodes_removed else [])
-    yield Table("Nodes that stay", ("Node", "Blocker"), [[one.name, one.cause] for one in result.nodes_kept])
-    victims = [[one.pod, one.node, one.by, _format_destination(one)] for one in result.preempted]
+    yield Table("Nodes removed", (), [[list_some(sorted(result.nodes_removed), 1_000)]] if result.nodes_removed else [])
+    yield Table("Nodes that stay", ("Node", "Blocker"), [[name_node(one.name), one.cause] for one in result.nodes_kept])
+    victims = [
+        [_name_pod(one.pod), name_node(one.node), _name_pod(one.by), _format_destination(one)]
+        for one in result.preempted
+    ]
     yield Table("Preempted pods", ("Pod", "Node", "Preempted by", "Replacement"), victims)
     yield from _list_comparisons(result)
     if not result.domains:
         moves = [
-            [one.pod, one.node, _format_destination(one)] for one in sorted(result.moves, key=lambda one: bool(one.to))
+            [_name_pod(one.pod), name_node(one.node), _format_destination(one)]
+            for one in sorted(result.moves, key=lambda one: bool(one.to))
         ]
         yield Table("Destinations", ("Pod", "From", "Replacement"), moves)
     allocation = [_describe_allocation(one) for one in result.allocation]
     yield Table("Requested, before → after", ("Label", "Value", "Nodes", "CPU", "Memory"), allocation, (2, 3, 4))
-    existing = [[one.title, one.cause] for one in result.existing_problems]
+    existing = [[name_subject(one), one.cause] for one in result.existing_problems]
     yield Table("Problems that existed before", ("Workload", "Cause"), existing)
     yield Table("Assumptions", (), [[text] for text in result.assumptions])
 
@@ -107,7 +138,8 @@ def _build_workloads(workloads: list[WorkloadResult]) -> Table:
     shown = [one for one in workloads if one.status != "unaffected" or one.more_replicas is not None]
     head = ["Workload", "Status", "Before", "After", "Desired", "Cause"]
     rows = [
-        [one.title, one.status, f"{one.before:,}", f"{one.after:,}", f"{one.desired:,}", one.cause] for one in shown
+        [name_subject(one), one.status, f"{one.before:,}", f"{one.after:,}", f"{one.desired:,}", one.cause]
+        for one in shown
     ]
     if any(one.more_replicas is not None for one in shown):
         head.insert(5, "Room for")
@@ -140,7 +172,8 @@ def _build_differences_table(differences: list[Difference]) -> Table:
     rows = []
     for found in differences:
         gaps = ("" if gap is None else f"{gap:+}" for gap in (found.gap_before, found.gap_after))
-        rows.append([found.pod, found.before or "Pending", found.after or "Pending", found.plugin, found.cause, *gaps])
+        nodes = (name_node(node, "Pending") for node in (found.before, found.after))
+        rows.append([_name_pod(found.pod), *nodes, found.plugin, found.cause, *gaps])
     return Table("Pods that differ", heads[:width], [row[:width] for row in rows], (5, 6) if has_gaps else ())
 
 
@@ -165,7 +198,7 @@ def _format_resources(amounts: dict[str, int]) -> str:
 
 
 def _format_destination(move: Move) -> str:
-    return f"on {move.to}" if move.to else "none"
+    return Name(f"on {move.to}", ("Node", "", move.to)) if move.to else "none"
 
 
 def _describe_allocation(row: Allocation) -> list[str]:
@@ -175,5 +208,5 @@ def _describe_allocation(row: Allocation) -> list[str]:
         row.label,
         row.value or "(none)",
         " → ".join(f"{side.nodes:,}" for side in sides),
-        *(" → ".join("-" if one is None else f"{one:.0f}%" for one in pair) for pair in percentages),
+        *(" → ".join(map(format_percent, pair)) for pair in percentages),
     ]

@@ -7,7 +7,7 @@ from scheduler.exports.tables import format_markdown_table, format_terminal_tabl
 from scheduler.exports.what_if import build_tables, list_facts
 from scheduler.management.text import section
 
-TERMINAL_ROWS, MARKDOWN_ROWS, HTML_ROWS = 25, 50, 1_000
+TERMINAL_ROWS, MARKDOWN_ROWS = 25, 50
 
 
 def format_table(result: Result) -> str:
@@ -27,7 +27,6 @@ def format_markdown(result: Result) -> str:
 
 
 def format_html(result: Result) -> str:
-    from django.template.loader import render_to_string  # slow to import
+    from scheduler.exports.what_if_report import render_report  # Django's templates are slow to import
 
-    context = {"result": result, "facts": list_facts(result), "tables": build_tables(result, HTML_ROWS)}
-    return render_to_string("what_if/report.html", context)
+    return render_report(result)

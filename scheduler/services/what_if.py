@@ -4,7 +4,7 @@ A job only reads its cluster, so it also works on a mirror. `what_if_tasks` runs
 """
 
 import re
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import Any
 
 import msgspec
@@ -50,12 +50,16 @@ _Fields = msgspec.defstruct(
 
 
 def parse_question(
-    data: dict[str, Any], list_objects: ListObjects = lambda kind: (), type_uploads: Iterable[Source] = ()
+    data: dict[str, Any],
+    list_objects: ListObjects = lambda kind: (),
+    type_uploads: Iterable[Source] = (),
+    kept: dict[str, Any] | None = None,
 ) -> Question:
     """Parse and validate a what-if request. Its keys are `kind` and the options of `podium what-if`.
 
     `manifest`, `to` and `instance_types` hold file contents instead of paths. `type_uploads` are more files of instance
-    types, which are completed from the cluster that `list_objects` reads. Raises Invalid, with the key as its path.
+    types, which are completed from the cluster that `list_objects` reads. `kept` is from `keep_documents`, and
+    applies where the request has no such document. Raises Invalid, with the key as its path.
     """
     try:
         fields = msgspec.structs.asdict(msgspec.json.decode(msgspec.json.encode(data), type=_Fields))
@@ -78,9 +82,18 @@ def parse_question(
         fields["configuration"], fields["unsimulated"] = _read_configuration(configuration)
     if type_files := read_type_input(fields.pop("instance_types"), type_uploads):
         fields["instance_types"] = build_catalog(type_files, list_objects)
-    question = Question(**fields)
+    question = Question(**(kept or {}) | fields)
     question.validate()
     return question
+
+
+def keep_documents(job: WhatIfJob, names: Collection[str]) -> dict[str, Any]:
+    """Return the named documents of a job's question, for asking it again. Raises Refused if values were dropped."""
+    if "release" in names and has_dropped_values(job):
+        raise Refused("The sensitive values of these manifests were dropped. Give the manifests again.")
+    question = msgspec.convert(job.question, Question)
+    kept = {name: getattr(question, name) for name in ("release", "configuration", "instance_types") if name in names}
+    return kept | ({"unsimulated": question.unsimulated} if "configuration" in kept else {})
 
 
 def read_objects(cluster: Cluster, seq: int | None, kind: str) -> list[KubernetesObject]:

@@ -20,7 +20,13 @@ pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static")]
 DRAIN = {"kind": "drain", "nodes": ["a1"]}
 CONFIGURATION = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
 EXTENDER = {"extenders": [{"urlPrefix": "http://extender.example", "filterVerb": "filter"}]}
-LABELS = {"selector": "Nodes", "like": "Nodes to copy", "to": "Configuration", "to_version": "Version"}
+LABELS = {
+    "selector": "Nodes",
+    "like": "Nodes to copy",
+    "to": "Configuration",
+    "to_version": "Version",
+    "max_steps": "Step limit",
+}
 
 
 @pytest.fixture

@@ -29,7 +29,7 @@ def test_zones_are_rows_and_pools_are_columns_without_what_all_names_share():
     before, after = arrange_maps(tiles, [*tiles, added])
     assert list_labels(before) == {"1a": [["0-7"], ["1-7"]], "1b": [[], ["2-7", "3-7"]]}
     assert list_labels(after)["1a"] == [["0-7"], ["1-7", "x7k2p"]]
-    assert before.pools == after.pools == [("x", 4), ("y", 8)]
+    assert before.pools == after.pools == [("x", 3), ("y", 6)]
 
 
 def test_a_large_map_shows_the_nodes_that_matter_and_counts_the_rest():

@@ -1,5 +1,6 @@
 """What a map shows of each node: its place, how full it is, and what an answer says about it."""
 
+from collections.abc import Collection
 from typing import Literal
 
 from msgspec import Struct
@@ -21,6 +22,7 @@ class NodeTile(Struct, omit_defaults=True):
 
     An answer sets the rest. Of the pods, `moved` are drawn as ones that move or are new, and `stuck` as ones in
     trouble. `note` is a word in place of the pods, `badge` a few characters in the corner, and `detail` a sentence.
+    `nodes` is above 1 if the tile also stands for others like it, which a large map only counts.
     """
 
     name: str
@@ -35,15 +37,18 @@ class NodeTile(Struct, omit_defaults=True):
     note: str = ""
     badge: str = ""
     detail: str = ""
+    nodes: int = 1
+    has_page: bool = True
 
 
-def list_tiles(state: SimulationState) -> list[NodeTile]:
-    """Return a tile for each node, by name. Nodes that are not ready, starting or cordoned have their state."""
+def list_tiles(state: SimulationState, names: Collection[str] | None = None) -> list[NodeTile]:
+    """Return a tile for each node, or each in `names`, by name. Those not ready, starting or cordoned say so."""
     columns, tiles = state.cluster.peek_snapshot().columns, []
     amounts = {
         name: (columns["requested", name].tolist(), columns["allocatable", name].tolist()) for name in (CPU, MEMORY)
     }
-    for node in sorted(list_nodes(state), key=lambda node: node.name):
+    nodes = (node for node in list_nodes(state) if names is None or node.name in names)
+    for node in sorted(nodes, key=lambda node: node.name):
         row = columns.row_of[node.name]
         cpu, memory = (round(100 * used[row] / total[row]) if total[row] else 0 for used, total in amounts.values())
         pool = next((node.labels[key] for key in list_pool_labels(node.labels)), "")

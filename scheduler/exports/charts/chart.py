@@ -78,6 +78,7 @@ class Chart:
             {
                 "type": "bar",
                 "orientation": "h",
+                "zorder": len(self.traces),
                 "base": [round(box.x, 2) for box in boxes],
                 "x": [round(box.width, 2) for box in boxes],
                 "y": [round(box.y + box.height / 2, 1) for box in boxes],

@@ -12,7 +12,7 @@ from scheduler.exports.tables import Name, Table
 
 MAX_STOPS, MAX_ROWS = 10, 100
 """The most stops in a column, and rows in the table."""
-_LEFT, _RIGHT, _THICKNESS, _GAP = 33.0, 65.0, 1.5, 4
+_LEFT, _RIGHT, _THICKNESS, _GAP = 35.0, 64.0, 1.5, 4
 _POD_HEIGHT, _ALL_PODS_HEIGHT = 28, 170
 _COLOURS = ("own-1", "own-7", "own-4", "own-3", "own-5", "own-6")
 
@@ -73,7 +73,7 @@ def _order_places(routes: Counter[Route], columns: int) -> list[list[_Place]]:
         sums, sizes = Counter[Stop](), Counter[Stop]()
         for route, pods in routes.items():
             if column < len(route):
-                sums[route[column]] += pods * positions[route[column - 1]] if column else 0
+                sums[route[column]] += pods * (positions[route[column - 1]] if column else route[-1].is_problem)
                 sizes[route[column]] += pods
         stops = sorted(sizes, key=lambda stop: (stop.is_problem, stop.is_merged, sums[stop] / sizes[stop], stop))
         positions = {stop: position for position, stop in enumerate(stops)}

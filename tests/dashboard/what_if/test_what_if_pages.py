@@ -18,23 +18,10 @@ from scheduler.models.what_if import WhatIfJob
 from scheduler.services import what_if, what_if_tasks
 from scheduler.services.restrictions import restrict_cluster
 from tests.dashboard.roles import create_user, log_in
-from tests.engine.what_if.manifests import ZONE, budget, deployment, pod, running, workload, zoned_nodes
+from tests.engine.what_if.manifests import ZONE, deployment, zoned_nodes
 
 pytestmark = pytest.mark.django_db
 PAGE = "/c/shop/what-if/"
-
-
-@pytest.fixture
-def cluster():
-    nodes = zoned_nodes()
-    nodes[0]["status"]["nodeInfo"] = {"osImage": "kept"}
-    objects = [*nodes, *running(deployment("web", 3), "a1", "b1", "c1"), budget("web", maxUnavailable=1)]
-    return services.cluster_create("shop", [*objects, workload("DaemonSet", "agent", cpu="100m"), pod("bare", "b1")])
-
-
-@pytest.fixture
-def operator():
-    return log_in(create_user("olga", "operator"))
 
 
 def answer(client, **fields):
@@ -63,7 +50,8 @@ def test_a_job_has_a_task_per_domain_and_seed_and_gives_the_commands_answer(clus
     result = operator.get(f"{PAGE}{job.pk}/result.json").json()
     assert (result["verdict"], result["summary"]) == ("fails", direct.summary)
     page = operator.get(f"{PAGE}{job.pk}/")
-    assert page.context["charts"]["heatmap"]["rows"][0]["cells"][1] == {"status": "down", "text": "down 0/1"}
+    heatmap = page.context["answer"].panels[0].chart.table
+    assert heatmap.rows[0] == ["Pod default/bare", "unaffected 1/1", "down 0/1", "unaffected 1/1"]
     branch = what_if.open_branch(what_if.get_job(cluster, job.pk), "c")
     assert [node.name for node in store.state_at(branch.pk).objects("Node") if node.taints] == ["c1"]
     assert Cluster.objects.get(pk=cluster.pk).seq == cluster.seq
@@ -122,7 +110,7 @@ def test_two_moments_are_compared_at_a_permanent_address(cluster, operator):
         ({"kind": "outage", "selector": "pool=<b>"}, "Nodes: "),
         ({"kind": "drain", "selector": "a1 z9"}, "z9&quot; not found"),
         ({"kind": "drain", "selector": "a1", "surge": "-1"}, "whole number"),
-        ({"kind": "apply", "manifest": "kind: [unclosed"}, "Manifest: "),
+        ({"kind": "apply", "manifest": "kind: [unclosed"}, "Manifest: Line 2: "),
         ({"kind": "apply"}, "manifest is required"),
         ({"kind": "profile", "to": "kind: Other"}, "Configuration: "),
     ],
@@ -154,7 +142,7 @@ def test_a_viewer_can_ask_a_mirror_but_sees_no_sensitive_value(cluster):
         file=SimpleUploadedFile("r.yaml", f"{json.dumps(release)}\n---\n{json.dumps(secret)}".encode()),
     )
     page = viewer.get(f"{PAGE}{job.pk}/").text
-    assert (job.verdict, "TOKEN" in page, "Open as branch" in page) == ("ok", True, False)
+    assert (job.verdict, "TOKEN" in page, "Show result" in page) == ("ok", True, False)
     assert "canary" not in page + json.dumps(what_if.describe_job(job))
     assert "private" not in json.dumps(job.question)
     assert viewer.post(f"{PAGE}{job.pk}/branch/").status_code == 403

@@ -44,7 +44,7 @@ def test_a_deadlock_names_the_budget_and_the_replacement_that_it_waits_for():
     [
         ([pod("bare", "n1")], "unmanaged"),
         (running(deployment("web", 1, **SCRATCH), "n1"), "emptyDir"),
-        ([*running(deployment("web", 1), "n1"), budget("web", minAvailable=1)], "1 must stay"),
+        ([*running(deployment("web", 1), "n1"), budget("web", minAvailable=1)], "1 healthy, 1 required"),
         (
             [*running(deployment("web", 1), "n1"), *(budget("web", name, maxUnavailable=1) for name in "ab")],
             "more than one",

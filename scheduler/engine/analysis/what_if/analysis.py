@@ -12,6 +12,7 @@ from scheduler.engine.analysis.coverage import list_input_notices
 from scheduler.engine.analysis.what_if import apply, drain, outage, profile, scale_down, scale_up
 from scheduler.engine.analysis.what_if.assessment import Outcome, list_existing_problems
 from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.pictures import complete_map
 from scheduler.engine.analysis.what_if.question import Kind, Question
 from scheduler.engine.analysis.what_if.remedies import suggest_drain_fixes
 from scheduler.engine.analysis.what_if.result import (
@@ -146,6 +147,8 @@ class Analysis:
         result.condition = (
             describe_launches(result.launches, at_most=bool(result.domains)) if result.verdict == "ok" else ""
         )
+        if not (result.pictures.before or baseline.run.stop_reason):
+            complete_map(result, baseline.state)
         result.existing_problems = list_existing_problems(baseline)
         version = self.simulation.settings.describe_version()
         unchecked = (str(notice) for notice in notices if not notice.is_omission)

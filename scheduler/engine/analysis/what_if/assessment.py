@@ -13,9 +13,11 @@ from scheduler.engine.analysis.what_if.admission.pods import list_unchecked, rev
 from scheduler.engine.analysis.what_if.allocation import compare_allocation
 from scheduler.engine.analysis.what_if.autoscalers import explain_no_node, review_autoscalers
 from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.pictures import list_changed_nodes, list_later_tiles, list_placements
 from scheduler.engine.analysis.what_if.result import (
     Finding,
     Move,
+    Pictures,
     Result,
     Status,
     Verdict,
@@ -147,6 +149,10 @@ class Assessment:
             launches=scaling.launches,
             nodes_added=len(scaling.launches),
             nodes_removed=scaling.removed,
+            pictures=Pictures(
+                after=list_later_tiles(run.before, state, list_changed_nodes(run.before, state), lost=self.lost),
+                placements=list_placements(run.before, (self.counts[key] for key in self.required)),
+            ),
         )
         repeat = self._may_depend_on_ties(result, placed)
         del snapshot

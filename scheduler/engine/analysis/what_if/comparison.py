@@ -9,6 +9,7 @@ from scheduler.engine.analysis.expansion import is_settling, play_to_end
 from scheduler.engine.analysis.what_if.allocation import compare_allocation
 from scheduler.engine.analysis.what_if.assessment import FAILING, describe_shortfall, summarize_damage
 from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.pictures import complete_map, list_later_tiles, list_placements
 from scheduler.engine.analysis.what_if.profile import measure_side
 from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.analysis.what_if.result import (
@@ -60,6 +61,11 @@ def compare_states(before: Simulation, after: Simulation, group_by: str = "") ->
         for key, pod in before.pods.items()
         if (other := after.pod(key)) and other.node_name != pod.node_name
     ]
+    affected = {row.key for row in result.workloads if row.status != "unaffected"}
+    result.pictures.placements = list_placements(before, (row for row in new.values() if row.owner in affected))
+    newly_lost = lost - {node.name for node in list_nodes(before) if is_down(node)}
+    result.pictures.after = list_later_tiles(before, after, lost=newly_lost)
+    complete_map(result, before)
     result.assumptions.append("The two states are compared as they are. Nothing is simulated.")
     changed = sum(one.status != "unaffected" for one in result.workloads)
     result.summary = {

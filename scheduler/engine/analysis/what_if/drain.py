@@ -11,8 +11,9 @@ from scheduler.engine.analysis.what_if.assessment import Assessment, Outcome, de
 from scheduler.engine.analysis.what_if.autoscalers import check_surge, explain_no_node
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.nodes import add_copies, get_node, select_nodes, set_cordon
+from scheduler.engine.analysis.what_if.pictures import mark_nodes
 from scheduler.engine.analysis.what_if.question import Question
-from scheduler.engine.analysis.what_if.result import Finding
+from scheduler.engine.analysis.what_if.result import Finding, Result
 from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.analysis.what_if.solver import Solver
 from scheduler.engine.analysis.what_if.switchover import switch_primaries
@@ -77,6 +78,7 @@ def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bo
     result = outcome.result
     result.nodes_affected = names
     result.nodes_added, result.nodes_removed = result.nodes_added + len(added), [*result.nodes_removed, *removed]
+    _mark_drained(result, run.after, names)
     what = f"{count(len(names), 'node')} can{'' if result.verdict == 'ok' else 'not'} be"
     what += " replaced" if question.surge else " drained"
     result.summary = {
@@ -85,6 +87,14 @@ def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bo
         "unknown": f"Draining {count(len(names), 'node')}: {summarize_damage(result)}.",
     }[result.verdict]
     return outcome
+
+
+def _mark_drained(result: Result, state: SimulationState, names: Sequence[str]) -> None:
+    left = {name: sum(not is_node_bound(info.pod) for info in state.cluster.pods_on(name)) for name in names}
+    result.pictures.undrained = {name: pods for name, pods in left.items() if pods}
+    emptied = (tile.name for tile in result.pictures.after if tile.state == "cordoned" and left.get(tile.name) == 0)
+    mark_nodes(result, list(emptied), "cordoned", "drained")
+    mark_nodes(result, [blocker.node for blocker in result.blockers if blocker.node], "blocked", "blocked")
 
 
 def split_into_waves(baseline: Baseline, names: Sequence[str]) -> list[Sequence[str]]:
@@ -197,11 +207,11 @@ def _explain_deadlock(
         seen.add(number)
         status, covered = api.get_status(number), list(filter(is_active, index.select(budget)))
         cause = (
-            f"It refuses the eviction of {pod.key}: {status.current_healthy or 0} healthy, and "
-            f"{status.desired_healthy or 0} must stay."
+            f"Eviction of {pod.key} blocked: {status.current_healthy or 0} healthy, "
+            f"{status.desired_healthy or 0} required."
         )
         if not status.expected_pods:
-            cause = f"It refuses the eviction of {pod.key}: it cannot count the expected pods, so it allows nothing."
+            cause = f"Eviction of {pod.key} blocked: the budget cannot count the expected pods, so it allows nothing."
         elif unready := [one for one in covered if not disruption.is_ready(state, one)]:
             key = assessment.find_controller(unready[0])
             replicas = count_replicas(state, key, unready)

@@ -19,6 +19,7 @@ from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.budgets import check_budgets
 from scheduler.engine.analysis.what_if.nodes import get_node, select_nodes
 from scheduler.engine.analysis.what_if.question import Question
+from scheduler.engine.analysis.what_if.recovery import trace_recovery
 from scheduler.engine.analysis.what_if.result import (
     STATUSES,
     VERDICTS,
@@ -118,6 +119,9 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     outcome = assessment.finish()
     outcome.result.nodes_affected = names
     _time_recoveries(assessment, outcome.result, timetable, start_us)
+    outcome.result.pictures.recovery = trace_recovery(
+        assessment, outcome.result, timetable.evictions, start_us, DETECTION_SECONDS
+    )
     outcome.result.budgets_hold = check_budgets(assessment, outcome.result)
     if question.within_budget and outcome.result.budgets_hold:
         outcome.result.verdict = "unknown" if outcome.result.unknowns else "ok"
@@ -357,6 +361,7 @@ def _merge_domains(state: SimulationState, question: Question, parts: Sequence[P
         parts, key=lambda part: (VERDICTS.index(part[1].verdict), -_count_lost_pods(part[1]), -len(part[1].launches))
     )
     label, result = question.each, msgspec.structs.replace(worst, unknowns=[], blockers=[])
+    result.pictures.domain = task.target[0]
     result.domains = [
         Domain(one.target[0], len(part.nodes_affected), part.verdict, part.summary, _list_affected(part), part.launches)
         for one, part in parts

@@ -1,7 +1,7 @@
 """What would another profile or version change? Both sides schedule the same pods onto the emptied nodes."""
 
 from collections import Counter, defaultdict
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import msgspec
 import numpy as np
@@ -10,6 +10,7 @@ from scheduler.engine.analysis.what_if import unknowns
 from scheduler.engine.analysis.what_if.allocation import compare_allocation, get_zone
 from scheduler.engine.analysis.what_if.assessment import Outcome, describe_shortfall, summarize_damage
 from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.pictures import complete_map, list_later_tiles
 from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.analysis.what_if.result import (
     Difference,
@@ -25,7 +26,7 @@ from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Invalid
 from scheduler.engine.explain.placement import find_deciding_plugins
-from scheduler.engine.formatting import count, list_some
+from scheduler.engine.formatting import count, join_words, list_some
 from scheduler.engine.framework.profile import Profile
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import get_key
@@ -90,11 +91,13 @@ def compare_profiles(baseline: Baseline, question: Question, seed: int) -> Outco
     result.differences.sort(key=lambda one: not one.plugin)
     result.sides = [measure_side("current", current.after), measure_side("proposed", proposed.after)]
     result.allocation = compare_allocation(current.after, proposed.after, question.group_by)
+    result.pictures.after = list_later_tiles(current.after, proposed.after)
+    complete_map(result, current.after)
     result.assumptions.append(
         f"Both sides schedule {count(len(pods), 'pod')} from scratch, in the same order, so neither is the "
         "present placement. DaemonSet pods, static pods and bound volumes stay where they are."
     )
-    result.summary = _summarize(result, len(pods))
+    result.summary = _summarize(result, len(pods), _name_change(state.configuration, configuration, question))
     is_close = result.verdict == "fails" or any(side.pending for side in result.sides)
     return Outcome(result, proposed.steps, bool(pods) and (is_close or not baseline.is_large))
 
@@ -221,13 +224,33 @@ def measure_side(name: str, state: Simulation) -> Side:
     return Side(name, int(used.sum()), pending, fragmentation, dict(sorted(zones.items())), single)
 
 
-def _summarize(result: Result, pods: int) -> str:
+def list_strategies(configuration: dict[str, Any]) -> list[str]:
+    """Return the distinct scoring strategies of NodeResourcesFit in a valid configuration's profiles."""
+    strategies = []
+    for profile in configuration.get("profiles") or [{}]:
+        args = {entry.get("name"): entry.get("args") for entry in profile.get("pluginConfig") or ()}
+        strategy = (args.get("NodeResourcesFit") or {}).get("scoringStrategy") or {}
+        strategies.append(strategy.get("type") or "LeastAllocated")
+    return list(dict.fromkeys(strategies))
+
+
+def _name_change(old: dict[str, Any], new: dict[str, Any], question: Question) -> str:
+    """Return what is compared, such as "MostAllocated instead of LeastAllocated"."""
+    before, after = (join_words(list_strategies(configuration)) for configuration in (old, new))
+    if before != after:
+        profile = f"{after} instead of {before}"
+    else:
+        profile = "" if question.configuration is None else f"this configuration (still {after})"
+    return " on ".join(filter(None, [profile, question.to_version and f"Kubernetes {question.to_version}"]))
+
+
+def _summarize(result: Result, pods: int, change: str) -> str:
     current, proposed = result.sides
     damage = "" if result.verdict == "ok" else f": {summarize_damage(result)}"
     if not result.differences:
-        return f"No pod would be placed differently{damage}."
+        return f"With {change}, no pod would be placed differently{damage}."
     return (
-        f"{len(result.differences):,} of {count(pods, 'pod')} would be placed differently, on "
+        f"With {change}, {len(result.differences):,} of {count(pods, 'pod')} would be placed differently, on "
         f"{count(proposed.nodes_used, 'node')} instead of {current.nodes_used:,}{damage}."
     )
 

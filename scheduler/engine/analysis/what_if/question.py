@@ -127,7 +127,7 @@ class Question(msgspec.Struct, frozen=True, omit_defaults=True):
     release: Annotated[Release | None, Option("manifests to apply", "FILE", name="manifest", is_document=True)] = None
     selector: Annotated[str, Option("label selector of the nodes, as for kubectl", "K=V", short="-l")] = ""
     nodes: Annotated[Names, Option("nodes by name", "NAME", long="--node")] = ()
-    each: Annotated[str, Option("lose the nodes of each value of this label in turn", "LABEL")] = ""
+    each: Annotated[str, Option("simulate an outage of each value of this label", "LABEL")] = ""
     surge: Annotated[
         int, Option("replace the nodes N at a time: add N copies, drain N nodes, delete them", "N", MAX_SURGE)
     ] = 0
@@ -242,6 +242,6 @@ def _read_options() -> dict[str, Option]:
 
 
 _OPTIONS_BY_FIELD = _read_options()
-_NAMESPACE = Option("namespace of the manifests that name none", "NAMESPACE", short="-n", name="namespace")
+_NAMESPACE = Option("default namespace of the manifests", "NAMESPACE", short="-n", name="namespace")
 OPTIONS = {option.name: option for option in (*_OPTIONS_BY_FIELD.values(), _NAMESPACE)}
 """All what-if options by name. `namespace` has no `Question` field, because only reading the manifests uses it."""

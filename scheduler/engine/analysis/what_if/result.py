@@ -4,9 +4,10 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable
 from typing import Literal, Self
 
-from msgspec import Struct
+from msgspec import Struct, field
 from msgspec.structs import replace
 
+from scheduler.engine.analysis.node_tiles import NodeTile, TileState
 from scheduler.engine.analysis.workloads import WorkloadSummary
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey
@@ -25,6 +26,7 @@ STATUSES: tuple[Status, ...] = (
     "unaffected",
 )
 """Workload statuses, ordered from worst to best."""
+OTHER_NODES = "*"
 
 
 class Subject(Struct):
@@ -195,6 +197,52 @@ class SuggestedFix(Struct):
     works: bool | None = None
 
 
+class Placement(Subject):
+    """A workload's new pods on `node`, which is "" if they are Pending, and `OTHER_NODES` for all less busy nodes."""
+
+    node: str
+    pods: int
+
+
+class Replacements(Struct):
+    """The lost pods whose replacements get a node this many seconds after an outage."""
+
+    seconds: int
+    pods: int
+    on_new_nodes: bool
+
+
+class Recovery(Struct):
+    """What becomes of the `lost` ready pods of an outage, without DaemonSet pods. Times are seconds after it.
+
+    `evicted` has the first and the last eviction. `unknown` counts the pods of workloads whose outcome is unknown.
+    """
+
+    lost: int
+    detected: int
+    evicted: tuple[int, int] | None = None
+    replacements: list[Replacements] = []
+    unknown: int = 0
+
+
+class Pictures(Struct, omit_defaults=True):
+    """What only the pictures need. Until `complete_map`, `after` has just the changed nodes, and `marks` applies.
+
+    `cpu_by_node` has, for before and after, evenly spaced samples of the nodes' requested percentages, fullest first.
+    `undrained` counts the pods that stay on each node that a drain should have emptied. `domain` is the one
+    of several outages that is shown.
+    """
+
+    before: list[NodeTile] = []
+    after: list[NodeTile] = []
+    cpu_by_node: list[list[int]] = []
+    placements: list[Placement] = []
+    undrained: dict[str, int] = {}
+    recovery: Recovery | None = None
+    domain: str = ""
+    marks: dict[str, tuple[TileState, str]] = {}
+
+
 class Result(Struct):
     verdict: Verdict
     summary: str = ""
@@ -226,6 +274,7 @@ class Result(Struct):
     condition: str = ""
     warnings: list[Finding] = []
     saving: float | None = None
+    pictures: Pictures = field(default_factory=Pictures)
 
     @property
     def headline(self) -> str:

@@ -9,6 +9,7 @@ from scheduler.engine.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.engine.analysis.what_if.assessment import Outcome, summarize_damage
 from scheduler.engine.analysis.what_if.baseline import LARGE_PODS, Baseline
 from scheduler.engine.analysis.what_if.nodes import get_node, select_nodes
+from scheduler.engine.analysis.what_if.pictures import mark_nodes
 from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.analysis.what_if.removal.assumptions import list_assumptions, list_unchecked
 from scheduler.engine.analysis.what_if.removal.consolidation import Consolidation
@@ -66,6 +67,8 @@ def simulate_scale_down(baseline: Baseline, question: Question, seeds: int) -> O
     result.nodes_removed = result.nodes_affected = plan.nodes
     result.nodes_kept = [Finding("Node", "", name, cause) for name, cause in sorted(plan.kept.items()) if name in nodes]
     result.warnings = [kept for kept in result.nodes_kept if kept.name in plan.warned]
+    mark_nodes(result, selected - candidates, "blocked", "kept")
+    mark_nodes(result, plan.warned, "problem", "warning")
     result.lower_bound, result.saving = lower_bound, _compute_saving(rules, plan)
     result.assumptions += list_assumptions(rules, selected)
     result.not_checked = list(

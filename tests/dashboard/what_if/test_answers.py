@@ -1,0 +1,98 @@
+"""The page of a what-if result: its words, links and report, and asking the question again."""
+
+import json
+
+import pytest
+
+from scheduler.exports.page_wording import explain_fit_errors, name_controls
+from scheduler.models.what_if import WhatIfJob
+from tests.dashboard.what_if.test_what_if_pages import PAGE, answer
+from tests.engine.what_if.manifests import deployment
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("cluster")]
+SECRET = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s"}, "stringData": {"a": "private"}}
+
+
+@pytest.mark.parametrize(
+    ("message", "plain"),
+    [
+        (
+            "Pending: 0/9 nodes are available: 4 Insufficient nvidia.com/gpu, 5 node(s) were unschedulable. More.",
+            "Pending: Insufficient nvidia.com/gpu on 4 nodes. Other nodes: cordoned (5). More.",
+        ),
+        ("0/1 nodes are available: 1 node(s) were unschedulable.", "Cordoned on 1 node."),
+        ('0/3 nodes are available: persistentvolumeclaim "a.b" not found.', 'Persistentvolumeclaim "a.b" not found.'),
+        ("0/3 nodes are available: .", "0/3 nodes are available: ."),
+    ],
+)
+def test_a_scheduler_message_is_put_in_plain_words(message, plain):
+    assert explain_fit_errors(message) == plain
+
+
+def test_flags_become_controls_except_those_of_other_programs():
+    assert name_controls("Pass --node-group a:MIN:MAX.") == "Enter a:MIN:MAX in “Sizes of node groups”."
+    assert name_controls("Render it with --include-crds.") == "Render it with --include-crds."
+
+
+def test_a_page_names_its_controls_and_the_json_keeps_the_flags(operator):
+    job = answer(operator, kind="drain", selector="b1")
+    page = operator.get(f"{PAGE}{job.pk}/").text
+    assert ("enable “Delete pods without a controller”" in page, "--force" in page) == (True, False)
+    assert "--force" in job.result["blockers"][0]["cause"]
+    assert '<a href="/c/shop/pods/default/bare/">Pod default/bare</a>' in page
+
+
+def test_only_objects_of_the_cluster_are_links(operator):
+    job = answer(operator, kind="drain", selector="a1", surge="1")
+    page = operator.get(f"{PAGE}{job.pk}/").text
+    assert ("/nodes/a1/" in page, "a1-new-1" in page, "/nodes/a1-new-1/" in page) == (True, True, False)
+
+
+def test_the_report_has_the_pictures_and_the_raw_message_but_loads_nothing(operator):
+    job = answer(operator, kind="apply", manifest=json.dumps(deployment("huge", 1, cpu="64")))
+    report = operator.get(f"{PAGE}{job.pk}/report.html").getvalue().decode()
+    for text in (
+        'class="chart-marks"',
+        'class="cluster-map"',
+        "Insufficient cpu on 3 nodes",
+        "0/3 nodes are available",
+    ):
+        assert text in report
+    assert not any(text in report for text in ("<script", "href=", "@import"))
+
+
+def test_a_result_from_before_pictures_still_opens(operator):
+    job = answer(operator, kind="outage", selector="a1")
+    del job.result["pictures"]
+    job.save()
+    page = operator.get(f"{PAGE}{job.pk}/")
+    assert [panel.title for panel in page.context["answer"].panels] == ["Where the pods go"]
+    assert operator.get(f"{PAGE}{job.pk}/report.html").status_code == 200
+
+
+@pytest.mark.parametrize(
+    "fields",
+    [
+        {"kind": "drain", "selector": "a1 c1", "surge": "1", "force": "on"},
+        {"kind": "profile", "strategy": "MostAllocated", "to_version": "1.35"},
+        {"kind": "profile", "to": "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration"},
+        {"kind": "apply", "manifest": json.dumps(deployment("api", 1)), "tool": "helm3", "helm_release": "shop"},
+        {"kind": "apply", "manifest": f"{json.dumps(deployment('api', 1))}\n---\n{json.dumps(SECRET)}"},
+    ],
+)
+def test_an_unchanged_form_asks_the_same_question_again(operator, fields):
+    job = answer(operator, **fields, seeds="1")
+    page = operator.get(PAGE, {"edit": job.pk})
+    assert (page.text.count("Run simulation"), "private" in page.text) == (1, False)
+    (given,) = page.context["given"].values()
+    response = operator.post(f"{PAGE}start/", given | {"edit": job.pk, "keep": list(page.context["documents"])})
+    again = WhatIfJob.objects.first()
+    for question in (job.question, again.question):
+        for name in ("compressed_bytes", "defaulted"):
+            question.get("release", {}).pop(name, None)
+    assert (response.url, again.question) == (f"{PAGE}{job.pk + 1}/", job.question)
+
+
+@pytest.mark.parametrize("number", ["0", "99", "x", "9" * 30])
+def test_an_analysis_that_does_not_exist_cannot_be_edited(operator, number):
+    assert operator.get(PAGE, {"edit": number}).status_code == 404
