@@ -6,6 +6,7 @@ from typing import NamedTuple
 from django.urls import reverse
 
 from scheduler.models import Cluster
+from scheduler.selectors.problems import peek_problem_count
 
 
 class Page(NamedTuple):
@@ -20,6 +21,7 @@ class Page(NamedTuple):
 class Link(NamedTuple):
     page: Page
     url: str
+    badge: int | None = None
 
 
 @dataclass(frozen=True)
@@ -59,7 +61,8 @@ STEPPING_PAGES = frozenset({*(page.name for page in _GROUPS["Simulate"]), "time"
 def build_navigation(cluster: Cluster | None, at: int | None, current: str, *, may_import: bool) -> Navigation:
     def link(page: Page) -> Link:
         assert cluster is not None
-        return Link(page, reverse(page.name, args=(cluster.name,)) + (f"?at={at}" if at else ""))
+        badge = peek_problem_count(cluster) if page.name == "problems" else None
+        return Link(page, reverse(page.name, args=(cluster.name,)) + (f"?at={at}" if at else ""), badge)
 
     imports = [Link(Page("import", "Import", "import"), reverse("import"))] * may_import
     learn = Link(Page("learn", "Learn", "learn"), reverse("learn"))

@@ -7,7 +7,12 @@ from django.urls import reverse
 
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
+from scheduler.services.access import may_create, may_write
 from scheduler.services.settling import settle_branch
+
+
+def may_branch(request: HttpRequest) -> bool:
+    return may_write(request.user) and may_create(request.user)
 
 
 def play_branch(request: HttpRequest, branch: Cluster, workload: ObjectKey | None = None, **more: object) -> str:

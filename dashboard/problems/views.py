@@ -1,34 +1,44 @@
-"""Problems by root cause."""
+"""Problems by root cause: the page, each finding's simulated fixes and their results, and the report."""
 
 from dataclasses import replace
-from typing import Any
 
-from django.http import HttpRequest, HttpResponse
-from django.shortcuts import render
+from django.contrib import messages
+from django.core.exceptions import PermissionDenied
+from django.http import HttpRequest, HttpResponse, HttpResponseBase
+from django.shortcuts import redirect, render
+from django.urls import reverse
+from django.views.decorators.http import require_POST
 
-from dashboard.common.views import paged, past_view, show
+from dashboard.common.downloads import download, file_stem
+from dashboard.common.findings import present_finding
+from dashboard.common.results import may_branch, play_branch
+from dashboard.common.views import asked_seq, cluster_or_404, paged, past_view, show
 from scheduler import store
-from scheduler.engine.analysis.diagnosis.causes import Remedy
-from scheduler.engine.analysis.diagnosis.findings import Finding
+from scheduler.engine.analysis.diagnosis.findings import Extent, Finding
 from scheduler.engine.analysis.diagnosis.pods import Outcome
-from scheduler.engine.analysis.diagnosis.suggestions import convert_fix, has_pool_remedies, leads_with_search
-from scheduler.engine.analysis.fixes.kubectl import add_context
+from scheduler.engine.analysis.diagnosis.problem_tiles import mark_findings
+from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import strip_markup
-from scheduler.engine.objects import ObjectKey
+from scheduler.exports.node_map import arrange_maps
+from scheduler.exports.problems import list_counters
+from scheduler.management.diagnosis_text import ProblemReport
 from scheduler.models import Cluster
-from scheduler.selectors.problems import get_audit, search_fix, try_pool_fixes
+from scheduler.selectors.past import as_of
+from scheduler.selectors.problems import get_audit, get_remedies
 from scheduler.services.coverage import load_input_notices
+from scheduler.services.fixes import branch_with_remedy
 from scheduler.services.mirrors import get_context
 
-LISTED_PODS, LISTED_WORKLOADS = 20, 50
+SIMULATED_IN_REPORT = 20
 
 
 @past_view
 def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    audit, context = get_audit(cluster), get_context(cluster.pk)
+    audit, context, notices = get_audit(cluster), get_context(cluster.pk), load_input_notices(cluster)
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        controllers = simulation.settings.controllers
-    page = paged(request, [finding for finding in audit.findings if _matches_finding(request, finding)])
+        controllers, tiles = simulation.settings.controllers, mark_findings(simulation, audit.findings)
+    text, counter = request.GET.get("q", "").strip().lower(), request.GET.get("show", "")
+    page = paged(request, [pair for pair in enumerate(audit.findings, 1) if _matches(pair[1], text, counter)])
     lacks_pods = any(problem.diagnosis.outcome is Outcome.NOT_CREATED for problem in audit.problems)
     return show(
         request,
@@ -36,50 +46,68 @@ def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         "problems",
         cluster,
         audit=audit,
-        summary=audit.summarize(),
-        notices=load_input_notices(cluster),
-        rows=[_build_row(finding, context) for finding in page],
+        counters=list_counters(audit),
+        map=arrange_maps(tiles)[0],
+        omissions=[notice for notice in notices if notice.is_omission],
+        notices=[notice for notice in notices if not notice.is_omission],
+        rows=[present_finding(finding, context, number) for number, finding in page],
         paging=page,
+        is_filtered=bool(text) or counter in Extent._fields,
         offers_controllers=not controllers and lacks_pods,
     )
 
 
-def _matches(request: HttpRequest, workload: ObjectKey, reason: str = "") -> bool:
-    return request.GET.get("q", "").strip().lower() in "{} {}/{} {}".format(*workload, reason).lower()
+def _matches(finding: Finding, text: str, counter: str) -> bool:
+    """Return whether the finding has the search text and, if `counter` names one, adds to that counter."""
+    if counter in Extent._fields and not getattr(Extent.measure([finding]), counter):
+        return False
+    title = strip_markup(finding.title)
+    return any(text in "{} {}/{} {}".format(*symptom.subject, title).lower() for symptom in finding.symptoms)
 
 
-def _matches_finding(request: HttpRequest, finding: Finding) -> bool:
-    return any(_matches(request, symptom.subject, strip_markup(finding.title)) for symptom in finding.symptoms)
-
-
-def _build_row(finding: Finding, context: str) -> dict[str, Any]:
-    is_deferred = has_pool_remedies(finding)  # the page fetches them with their results
-    return {
-        "finding": finding,
-        "symptoms": [
-            (symptom, [key.partition("/")[2] for key in symptom.pods[:LISTED_PODS]], len(symptom.pods[LISTED_PODS:]))
-            for symptom in finding.symptoms[:LISTED_WORKLOADS]
-        ],
-        "more": len(finding.symptoms[LISTED_WORKLOADS:]),
-        "remedies": [] if is_deferred else [_present_remedy(remedy, context) for remedy in finding.cause.remedies],
-        "searched_pod": finding.searchable and finding.searchable.pods[0].partition("/")[2],
-        "leads_with_search": is_deferred or leads_with_search(finding),
-    }
-
-
-def _present_remedy(remedy: Remedy, context: str) -> Remedy:
-    return replace(remedy, commands=tuple(add_context(line, context) for line in remedy.commands))
+def _find_finding(cluster: Cluster, finding_id: str) -> Finding | None:
+    return next((finding for finding in get_audit(cluster).findings if finding.id == finding_id), None)
 
 
 @past_view
 def show_fix(request: HttpRequest, cluster: Cluster, finding: str) -> HttpResponse:
-    """Return the best simulated fix for a finding as a fragment of the Problems page."""
-    found = next((candidate for candidate in get_audit(cluster).findings if candidate.id == finding), None)
-    if found is None:
-        return render(request, "problems/_remedy.html", {"is_gone": True})
-    if has_pool_remedies(found):
-        remedies = [_present_remedy(remedy, get_context(cluster.pk)) for remedy in try_pool_fixes(cluster, found)]
-        return render(request, "problems/_remedies.html", {"finding": found, "remedies": remedies or [None]})
-    fix = search_fix(cluster, found)
-    remedy = _present_remedy(convert_fix(fix), get_context(cluster.pk)) if fix else None
-    return render(request, "problems/_remedy.html", {"remedy": remedy})
+    """Return a finding's fixes with their simulated results, as a fragment of a page."""
+    found = _find_finding(cluster, finding)
+    row = found and present_finding(found, get_context(cluster.pk), tried=get_remedies(cluster, found))
+    result_url = f"{reverse('problem-result', args=(cluster.name, finding))}?at={cluster.seq}"
+    return render(request, "problems/fixes.html", {"row": row, "result_url": may_branch(request) and result_url})
+
+
+@require_POST
+def show_result(request: HttpRequest, cluster: str, finding: str) -> HttpResponseBase:
+    """Apply the posted `remedy` of a finding at event `?at=` to a branch, run it, and redirect to its result."""
+    if not may_branch(request):
+        raise PermissionDenied("You do not have permission to create branches.")
+    latest = cluster_or_404(cluster)
+    then = as_of(latest, asked_seq(request, latest) or latest.seq)
+    found, asked = _find_finding(then, finding), request.POST.get("remedy")
+    remedies = get_remedies(then, found) if found else []
+    try:
+        if (remedy := next((fix for fix in remedies if fix.id == asked and fix.is_playable), None)) is None:
+            raise Refused("This fix no longer applies.")
+        branch = branch_with_remedy(then.pk, then.seq, remedy, request.user.get_username())
+        return redirect(play_branch(request, branch, remedy.workload))
+    except PodiumError as error:
+        messages.error(request, strip_markup(str(error)))
+        return redirect("problems", cluster)
+
+
+@past_view
+def download_report(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
+    audit = get_audit(cluster)
+    first, rest = audit.findings[:SIMULATED_IN_REPORT], audit.findings[SIMULATED_IN_REPORT:]
+    tried = [finding.replace_remedies(get_remedies(cluster, finding)) for finding in first]
+    notes = [str(notice) for notice in load_input_notices(cluster)]
+    notes += [f"Fixes were simulated for the first {SIMULATED_IN_REPORT} findings only."] if rest else []
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        tiles = mark_findings(simulation, audit.findings)
+    audit = replace(audit, findings=[*tried, *rest])
+    page = ProblemReport(audit.problems, notes, audit=audit, context=get_context(cluster.pk), tiles=tiles).format_html()
+    return download(
+        request, lambda out: out.write(page), f"{file_stem(cluster)}-problems.html", "text/html; charset=utf-8"
+    )

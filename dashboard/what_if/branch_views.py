@@ -12,10 +12,10 @@ from django.views.decorators.http import require_POST
 from dashboard.access import may_read_imported
 from dashboard.common import actions
 from dashboard.common.branches import announce_branch
-from dashboard.common.results import play_branch
+from dashboard.common.results import may_branch, play_branch
 from dashboard.common.views import PageNotFound, asked_number, cluster_or_404, cluster_view, show
 from dashboard.what_if import presenters
-from dashboard.what_if.views import get_job, may_branch, read_seq
+from dashboard.what_if.views import get_job, read_seq
 from scheduler import store
 from scheduler.engine.analysis.what_if.comparison import compare_states, compare_with_settled, describe_fix
 from scheduler.engine.analysis.what_if.question import Question

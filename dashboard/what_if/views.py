@@ -15,6 +15,7 @@ from django.views.decorators.http import require_POST
 from dashboard.access import may_read_imported
 from dashboard.common.autoscaler_fields import convert_uploads
 from dashboard.common.downloads import download
+from dashboard.common.results import may_branch
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, past_view, show
 from dashboard.what_if import forms, presenters
 from scheduler import store
@@ -27,7 +28,7 @@ from scheduler.manifests.list_writer import yaml_text
 from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services import what_if
-from scheduler.services.access import mask_for_user, may_create, may_delete, may_write
+from scheduler.services.access import mask_for_user, may_delete, may_write
 from scheduler.services.restrictions import get_visible_clusters
 from scheduler.services.what_if_storage import MAX_STORED_JOBS
 
@@ -130,10 +131,6 @@ def _may_cancel(request: HttpRequest, job: WhatIfJob) -> bool:
 
 def _may_delete(request: HttpRequest, job: WhatIfJob) -> bool:
     return may_delete(request.user) or (request.user.is_authenticated and job.user_id == request.user.pk)
-
-
-def may_branch(request: HttpRequest) -> bool:
-    return may_write(request.user) and may_create(request.user)
 
 
 @cluster_view

@@ -9,10 +9,14 @@ from scheduler.engine.analysis.diagnosis.causes import Remedy, format_key
 from scheduler.engine.analysis.diagnosis.findings import Audit, Finding, audit_problems
 from scheduler.engine.analysis.diagnosis.pods import Diagnosis, Outcome
 from scheduler.engine.analysis.diagnosis.problems import Problem
-from scheduler.engine.analysis.diagnosis.suggestions import convert_fix, is_new_fix, leads_with_search
+from scheduler.engine.analysis.diagnosis.suggestions import convert_fix, merge_remedies
 from scheduler.engine.analysis.fixes.kubectl import add_context
+from scheduler.engine.analysis.node_tiles import NodeTile
 from scheduler.engine.formatting import join_sentences, list_some, strip_controls, strip_markup
 from scheduler.exports.markdown import escape_markdown
+from scheduler.exports.node_map import arrange_maps
+from scheduler.exports.problems import list_counters
+from scheduler.exports.stylesheets import read_stylesheets
 from scheduler.exports.tables import Table, format_markdown_table, format_terminal_table
 from scheduler.management.text import chain_commands, section
 
@@ -42,6 +46,7 @@ class ProblemReport:
     """The report that `podium diagnose` prints. `fixes` holds the best fix, or None, for each row that was searched.
 
     Without `audit`, the findings are made from `problems` alone. `context` is the kubeconfig context for commands.
+    `tiles` are the nodes on the map of the HTML report.
     """
 
     problems: list[Problem]
@@ -49,6 +54,7 @@ class ProblemReport:
     fixes: dict[Problem, dict[str, Any] | None] = field(default_factory=dict)
     audit: Audit | None = None
     context: str = ""
+    tiles: list[NodeTile] = field(default_factory=list)
 
     @cached_property
     def _audit(self) -> Audit:
@@ -89,17 +95,15 @@ class ProblemReport:
     def _list_suggestions(self, finding: Finding) -> Iterator[Detail]:
         cause, problem = finding.cause, finding.searchable
         fix = self.fixes.get(problem) if problem else None
-        found = [convert_fix(fix)] if fix and is_new_fix(finding, fix) else []
-        first, later = (found, []) if leads_with_search(finding) else (cause.remedies, found)
-        for number, remedy in enumerate(first):
-            yield from self._describe_remedy(
-                "No help" if remedy.works is False else "Or" if number else "Best fix", remedy
-            )
+        remedies = merge_remedies(finding, [convert_fix(fix)] if fix else [])
+        for number, remedy in enumerate(remedy for remedy in remedies if not remedy.is_workaround):
+            label = "No help" if remedy.works is False else "Or" if number else "Best fix"
+            yield from self._describe_remedy(label, remedy)
         if cause.next_step:
             yield Detail("Next", cause.next_step)
-        for remedy in later:
+        for remedy in (remedy for remedy in remedies if remedy.is_workaround):
             yield from self._describe_remedy("Or", remedy)
-        if problem in self.fixes and not (first or later or cause.advice):
+        if problem in self.fixes and not (remedies or cause.advice):
             yield Detail("Best fix", "None found.")
 
     def _describe_remedy(self, label: str, remedy: Remedy) -> Iterator[Detail]:
@@ -158,7 +162,9 @@ class ProblemReport:
 
         notes = [*(f"{label}: {text}" for label, text in self._list_scope()), *self.notes]
         context = {"summary": self._audit.summarize(), "head": HEAD, "sections": self._build_sections(), "notes": notes}
-        return render_to_string("problems/report.html", context)
+        overview = {"counters": list_counters(self._audit), "map": arrange_maps(self.tiles)[0]}
+        css = read_stylesheets("cluster-map", "problems")
+        return render_to_string("problems/report.html", {**context, **overview, "css": css})
 
 
 def _build_table(sections: list[tuple[list[str], list[Detail]]]) -> Table:

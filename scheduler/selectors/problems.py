@@ -2,7 +2,6 @@
 
 from collections.abc import Collection
 from datetime import datetime
-from typing import Any
 
 from scheduler import store
 from scheduler.engine.analysis.diagnosis.audit import audit_cluster
@@ -10,7 +9,7 @@ from scheduler.engine.analysis.diagnosis.causes import Remedy
 from scheduler.engine.analysis.diagnosis.findings import Audit, Finding
 from scheduler.engine.analysis.diagnosis.pods import Diagnosis
 from scheduler.engine.analysis.diagnosis.problems import Problem, ProblemFinder
-from scheduler.engine.analysis.diagnosis.suggestions import convert_fix, search_finding, try_pool_remedies
+from scheduler.engine.analysis.diagnosis.suggestions import suggest_remedies
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.objects import Pod
 from scheduler.engine.simulation.simulation import Simulation
@@ -21,6 +20,8 @@ from scheduler.selectors.cache import LRUCache
 DRY_RUN_STEPS = 3_000
 _OBSERVATION_STEP = 30  # seconds; ages change between events, but need not be exact
 _audits: LRUCache[tuple[int, datetime, int, int], Audit] = LRUCache(8)
+_counts: LRUCache[tuple[int, datetime, int], int] = LRUCache(256)
+_remedies: LRUCache[tuple[int, datetime, int, str, str], list[Remedy]] = LRUCache(128)
 
 
 def get_observed_us(cluster: Cluster) -> int:
@@ -33,31 +34,32 @@ def get_observed_us(cluster: Cluster) -> int:
 def get_audit(cluster: Cluster) -> Audit:
     observed_us = get_observed_us(cluster)
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        return _audits.get_or_create(
+        audit = _audits.get_or_create(
             (cluster.pk, cluster.created, cluster.seq, observed_us),
             lambda: audit_cluster(ProblemFinder(simulation, steps=DRY_RUN_STEPS, observed_us=observed_us)),
         )
+    _counts.put((cluster.pk, cluster.created, cluster.seq), audit.problem_count)
+    return audit
 
 
 def find_problems(cluster: Cluster) -> list[Problem]:
     return get_audit(cluster).problems
 
 
-def search_fix(cluster: Cluster, finding: Finding) -> dict[str, Any] | None:
-    """Return the best simulated fix for a finding of `get_audit`, or None if none works."""
-    observed_us = get_observed_us(cluster)
-    with store.reading(cluster.pk, cluster.seq) as simulation:
-        return search_finding(ProblemFinder(simulation, steps=DRY_RUN_STEPS, observed_us=observed_us), finding)
+def peek_problem_count(cluster: Cluster) -> int | None:
+    """Return the number of problems if this state has been diagnosed already, because diagnosing can take seconds."""
+    return _counts.get((cluster.pk, cluster.created, cluster.seq))
 
 
-def try_pool_fixes(cluster: Cluster, finding: Finding) -> list[Remedy]:
-    """Return the tried remedies of a finding that `has_pool_remedies`, then the best other fix if none works."""
-    observed_us = get_observed_us(cluster)
-    with store.reading(cluster.pk, cluster.seq) as simulation:
-        finder = ProblemFinder(simulation, steps=DRY_RUN_STEPS, observed_us=observed_us)
-        remedies = list(try_pool_remedies(finder, finding).cause.remedies)
-        fix = None if any(remedy.works for remedy in remedies) else search_finding(finder, finding)
-    return [*remedies, convert_fix(fix)] if fix else remedies
+def get_remedies(cluster: Cluster, finding: Finding) -> list[Remedy]:
+    """Return the remedies of a finding of `get_audit` with their simulated results, the best first."""
+
+    def simulate() -> list[Remedy]:
+        with store.reading(cluster.pk, cluster.seq) as simulation:
+            finder = ProblemFinder(simulation, steps=DRY_RUN_STEPS, observed_us=get_observed_us(cluster))
+            return suggest_remedies(finder, finding)
+
+    return _remedies.get_or_create((cluster.pk, cluster.created, cluster.seq, finding.id, finding.status), simulate)
 
 
 def diagnose_pods(simulation: Simulation, pods: Collection[Pod], observed_us: int = 0) -> dict[str, Diagnosis]:

@@ -1,7 +1,8 @@
 """Applies a suggested fix for a pending pod to a new branch of the cluster."""
 
 from scheduler import store
-from scheduler.engine.analysis.fixes.execution import apply_plan, enable_autoscalers, enable_controllers
+from scheduler.engine.analysis.diagnosis.causes import Remedy
+from scheduler.engine.analysis.fixes.execution import apply_edits, apply_plan, enable_autoscalers, enable_controllers
 from scheduler.engine.analysis.fixes.plan import Plan, Recreate, Resize, plan_fix
 from scheduler.engine.analysis.fixes.scaling import needs_autoscaler
 from scheduler.engine.analysis.fixes.search import Search
@@ -29,14 +30,20 @@ def fix_branch(cluster_id: int, seq: int, pod: str, fix_id: str, actor: str = ""
     """
     with store.reading(cluster_id, seq) as simulation:
         fix = find_fix(simulation, pod, fix_id)
-        plan = plan_fix(simulation, pod, fix.edits, simulation)
-    branch = cluster_branch(cluster_id, seq, actor=actor, change=strip_markup(fix.title) if named else "")
+    return branch_with_remedy(cluster_id, seq, Remedy(fix.title, fix=fix, pod=pod), actor, named=named)
+
+
+def branch_with_remedy(cluster_id: int, seq: int, remedy: Remedy, actor: str = "", *, named: bool = True) -> Cluster:
+    """Create a branch at event `seq` and apply the remedy's fix or edits to it. Raises `Refused` or `Invalid`."""
+    with store.reading(cluster_id, seq) as simulation:
+        plan = plan_fix(simulation, remedy.pod, remedy.fix.edits, simulation) if remedy.fix else None
+    title = strip_markup(remedy.title)[:TITLE_LENGTH]
+    branch = cluster_branch(cluster_id, seq, actor=actor, change=title if named else "")
     try:
-        write(branch.pk, lambda state: _apply_fix(state, pod, plan, needs_autoscaler(fix)), actor=actor)
+        write(branch.pk, lambda state: _apply_remedy(state, remedy, plan), actor=actor)
     except PodiumError:
         cluster_delete(branch.pk)
         raise
-    title = strip_markup(fix.title)[:TITLE_LENGTH]
     branch.description = f"{branch.description}: {title}"[:200]
     branch.applied_fix = title
     Cluster.objects.filter(pk=branch.pk).update(description=branch.description, applied_fix=title)
@@ -50,11 +57,19 @@ def find_fix(simulation: Simulation, pod: str, fix_id: str) -> Fix:
     raise Refused("This fix no longer applies. Reload the pod page.")
 
 
-def _apply_fix(state: Simulation, pod: str, plan: Plan, autoscalers: bool) -> list[Happened]:
-    commands = enable_autoscalers(state) if autoscalers else enable_controllers(state)
+def _apply_remedy(state: Simulation, remedy: Remedy, plan: Plan | None) -> list[Happened]:
+    is_scaled = remedy.fix is None or needs_autoscaler(remedy.fix)  # as in the trial
+    commands = enable_autoscalers(state) if is_scaled else enable_controllers(state)
     events = [event for command in commands for event in state.handle(command)]
-    recreated = {step.key for step in plan.steps if isinstance(step, Recreate | Resize)}
-    apply_plan(state, pod, plan, lambda command: events.extend(state.handle(_admit_command(state, command, recreated))))
+    recreated = {step.key for step in (plan.steps if plan else ()) if isinstance(step, Recreate | Resize)}
+
+    def handle(command: Command) -> None:
+        events.extend(state.handle(_admit_command(state, command, recreated)))
+
+    if plan:
+        apply_plan(state, remedy.pod, plan, handle)
+    else:
+        apply_edits(state, remedy.edits, handle)
     return events
 
 

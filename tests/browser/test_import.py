@@ -38,10 +38,11 @@ def test_file_becomes_a_board(visit, writer, dump):
     assert page.get_by_label("Name of the new cluster").get_attribute("placeholder") == "my-shop"
     page.get_by_role("button", name="Import", exact=True).click()
     expect(page.locator(".frame-messages")).to_contain_text('Cluster "my-shop" imported: 2 objects')
-    expect(page.get_by_role("heading", level=1)).to_have_text("1 problem: 1 workload down, 1 pod Pending.")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("1 problem: Pod default/web-1 cannot be scheduled")
     expect(page.locator("[data-fix]")).to_contain_text("cpu", ignore_case=True)
     is_accessible_and_fits_a_phone(page)
-    page.get_by_role("table").get_by_role("link", name="Board").click()
+    page.get_by_text("Affected objects").click()
+    page.get_by_role("link", name="Show on the board").click()
     expect(page.locator("pod-answers")).to_contain_text("would fit on none of 1 node")
 
 

@@ -18,6 +18,7 @@ from scheduler.models import Cluster, Event, Job, Node, Pod, QueueEntry
 from scheduler.selectors.clock import present_us
 from scheduler.selectors.moves import tally_of
 from scheduler.selectors.past import rows_of
+from scheduler.selectors.problems import peek_problem_count
 from scheduler.services.access import may_delete, may_restrict, may_write
 from scheduler.services.clusters import cluster_delete, cluster_describe
 from scheduler.services.restrictions import DemoVisitor, get_visible_clusters, get_visible_jobs, list_restrictions
@@ -41,6 +42,7 @@ def home(request: HttpRequest) -> HttpResponse:
             "pods": counts[Pod].get(cluster.pk, 0),
             "waiting": counts[QueueEntry].get(cluster.pk, 0),
             "cycles": tally_of(cluster).cycles,
+            "problems": peek_problem_count(cluster),
         }
         for cluster in map(correct_run_state, get_visible_clusters(request.user))
     ]

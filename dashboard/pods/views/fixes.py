@@ -6,7 +6,7 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from dashboard.common.branches import announce_branch
-from dashboard.common.results import play_branch
+from dashboard.common.results import may_branch, play_branch
 from dashboard.common.views import asked_number, asked_seq, cluster_view, json_response, refuse
 from dashboard.pods.presenters.fixes import fixes
 from scheduler import services, store
@@ -14,7 +14,7 @@ from scheduler.engine.analysis.fixes.plan import find_workload
 from scheduler.engine.analysis.workloads import find_pod_controller, find_top_owner, summarize_workload
 from scheduler.engine.errors import Invalid, PluginError, Refused
 from scheduler.models import Cluster
-from scheduler.services.access import may_create, may_view_sensitive, may_write
+from scheduler.services.access import may_view_sensitive
 
 BODY_LIMIT = 1_000
 NOT_ALLOWED = "Creating a branch requires permission to add and change clusters."
@@ -41,7 +41,7 @@ def fixes_json(request: HttpRequest, cluster: Cluster, namespace: str, name: str
                 f"{namespace}/{name}",
                 asked_number(request, "from", 0),
                 is_now=at in (None, cluster.seq),
-                can_branch=_may_branch(request),
+                can_branch=may_branch(request),
                 masked=not may_view_sensitive(request.user),
             )
         except (Refused, PluginError) as error:
@@ -60,10 +60,6 @@ def _find_replacement(cluster: Cluster, seq: int, branch: Cluster, key: str) -> 
     return min(pods, key=lambda one: (one.key in others, one.key != key, bool(one.node_name)), default=pod).name
 
 
-def _may_branch(request: HttpRequest) -> bool:
-    return may_write(request.user) and may_create(request.user)
-
-
 @require_POST
 def fix_branch(request: HttpRequest, cluster: str, namespace: str, name: str) -> JsonResponse:
     """Create a branch with a fix applied, and return the pod's URL there as JSON.
@@ -71,7 +67,7 @@ def fix_branch(request: HttpRequest, cluster: str, namespace: str, name: str) ->
     The request body is `{"fix": id, "seq": n}`, with values from fixes.json. With `"play": true`, the branch is run
     to its end, and the URL is that of its result.
     """
-    if not _may_branch(request):
+    if not may_branch(request):
         return refuse(NOT_ALLOWED, 403)
     if request.content_type != "application/json":
         return refuse("Content-Type must be application/json.", 415)

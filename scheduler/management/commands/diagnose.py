@@ -11,6 +11,7 @@ from scheduler.engine.analysis.coverage import list_input_notices
 from scheduler.engine.analysis.diagnosis.audit import audit_cluster
 from scheduler.engine.analysis.diagnosis.findings import Audit
 from scheduler.engine.analysis.diagnosis.pods import Outcome
+from scheduler.engine.analysis.diagnosis.problem_tiles import mark_findings
 from scheduler.engine.analysis.diagnosis.problems import Problem, ProblemFinder
 from scheduler.engine.analysis.diagnosis.suggestions import (
     is_fixed_as_one,
@@ -83,6 +84,8 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
         self.found_pending = audit.has_problems if options["fail_on"] == "problems" else audit.has_pending
         if options["fixes"]:
             report.fixes = _search_fixes(finder, audit, every_row=options["output"] == "json")
+        if options["output"] == "html":
+            report.tiles = mark_findings(simulation, audit.findings)
         if options["output"] == "json":
             self.stdout.write(msgspec.json.format(msgspec.json.encode(report.as_json())).decode())
         else:

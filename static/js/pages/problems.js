@@ -1,14 +1,22 @@
 // @ts-check
-// Looks up the best fix for each row that scrolls into view, one request at a time.
+// Fetches the simulated fixes of each finding that scrolls into view, one request at a time.
+import { startCopying } from '../copy.js';
 import { fetchWithRetry } from '../retry.js';
 
-/** @param {Element} target */
-async function showBestFix(target) {
-  const link = [...target.childNodes];
-  target.textContent = 'Searching for a fix…';
-  const response = await fetchWithRetry(target.getAttribute('data-fix') ?? '').catch(() => null);
-  const fragment = response?.ok && new DOMParser().parseFromString(await response.text(), 'text/html');
-  target.replaceChildren(...(fragment ? fragment.body.childNodes : link));
+/** @param {Element} finding The row of a finding, or its body on a page that has no rows. */
+async function showFixes(finding) {
+  const target = /** @type {HTMLElement} */ (finding.querySelector('[data-fix]'));
+  const status = Object.assign(document.createElement('p'), { className: 'soft', textContent: 'Simulating fixes…' });
+  const waiting = finding.querySelector('[data-searching]');
+  target.append(status);
+  waiting?.replaceChildren('Searching…');
+  const response = await fetchWithRetry(target.dataset.fix ?? '').catch(() => null);
+  const fragment = response?.ok ? new DOMParser().parseFromString(await response.text(), 'text/html') : null;
+  const [fixes, best] = ['fixes', 'best-fix'].map((id) => fragment?.getElementById(id));
+  status.textContent = 'The fixes could not be simulated. Refresh the page to try again.';
+  waiting?.replaceChildren('Not available');
+  if (fixes) target.replaceChildren(...fixes.childNodes);
+  if (best) finding.querySelector('.problem-fix')?.replaceChildren(...best.childNodes);
 }
 
 let queue = Promise.resolve();
@@ -16,15 +24,19 @@ const observer = new IntersectionObserver((entries) => {
   for (const { target, isIntersecting } of entries) {
     if (!isIntersecting) continue;
     observer.unobserve(target);
-    queue = queue.then(() => (target.isConnected ? showBestFix(target) : undefined));
+    queue = queue.then(() => (target.isConnected ? showFixes(target) : undefined));
   }
 });
 
-function observeRows() {
-  for (const link of document.querySelectorAll('[data-fix]:not([data-observed])')) {
-    link.setAttribute('data-observed', '');
-    observer.observe(link);
+function observeFindings() {
+  for (const fixes of document.querySelectorAll('[data-fix]:not([data-observed])')) {
+    fixes.setAttribute('data-observed', '');
+    observer.observe(/** @type {Element} */ (fixes.closest('.problem') ?? fixes.closest('.finding')));
   }
 }
-observeRows();
-document.addEventListener('swapped', observeRows);
+observeFindings();
+startCopying();
+document.addEventListener('swapped', observeFindings);
+document.addEventListener('submit', ({ submitter }) => {
+  if (submitter?.closest('.remedy')) submitter.textContent = 'Simulating…';
+});

@@ -10,7 +10,9 @@ from scheduler import services
 from scheduler.manifests.describe import SOURCE_ANNOTATION
 from scheduler.manifests.sources import Source
 from scheduler.models import Pod
-from scheduler.services.imports import cluster_import
+from scheduler.selectors.problems import get_audit, get_remedies
+from scheduler.services.imports import DEMOS, cluster_import
+from tests.dashboard.what_if.test_results import deployment, read_heading, running
 from tests.scheduler.builders import a_pod
 from tests.scheduler.commands import run
 from tests.scheduler.test_diagnose_command import NODE, PINNED, REAL, build_workload, edit, own, report
@@ -30,13 +32,18 @@ def test_every_pending_pod_of_a_real_cluster_is_listed(browser):
     ]
     assert sorted(unbound) == (REAL / "pending-pods.txt").read_text().split()
     assert all(f'href="/c/real/pods/{key}/"' in response.text for key in unbound)
-    assert all(row["finding"].status != "unexplained" for row in response.context["rows"])
+    assert all(row.finding.status != "unexplained" for row in response.context["rows"])
     capped = problems["Deployment limited/capped"]
     assert (capped.ready, capped.desired, capped.affected) == (4, 8, 4)
     assert "exceeded quota: quota" in capped.diagnosis.reason
     assert "ExternalProvisioning" in response.text
     assert "Kubelet stopped posting node status" in response.text
     assert len(browser.get("/c/real/problems/?q=limited/").context["rows"]) == 1
+    titles = [row.finding.title for row in response.context["rows"]]
+    assert titles[0] == "Node `small-40` is NotReady"
+    unimportant = next(place for place, title in enumerate(titles) if "batch/filler`" in title)  # priority -10
+    assert titles.index("ResourceQuota `limited/quota` is exhausted") < unimportant
+    assert "By its name" not in response.text  # waiting-for-provisioner is not the provisioner
 
 
 def test_page_suggests_the_fix_that_the_command_does(browser, capsys):
@@ -44,10 +51,61 @@ def test_page_suggests_the_fix_that_the_command_does(browser, capsys):
     (finding,) = json.loads(run(capsys, "diagnose", "--cluster", "c", "--fixes", "-o", "json").out)["findings"]
     address = f"/c/c/problems/{finding['id']}/fix/"
     assert address in browser.get("/c/c/problems/").text
-    remedy = browser.get(address).context["remedy"]
+    remedy = browser.get(address).context["row"].remedies[0]
     assert (remedy.title, remedy.risk) == (finding["fix"]["title"], finding["fix"]["risk"])
     assert "**2** nodes" in remedy.title
-    assert browser.get("/c/c/problems/gone/fix/").context["is_gone"]
+    assert "Show result" not in browser.get(address).text  # the visitor may not create branches
+    assert "This problem has changed" in browser.get("/c/c/problems/gone/fix/").text
+
+
+@pytest.fixture
+def autoscaled():
+    return DEMOS["autoscaled"]("autoscaled")
+
+
+def test_counters_and_the_map_lead_to_their_findings(browser, autoscaled):
+    response = browser.get("/c/autoscaled/problems/")
+    assert [counter.number for counter in response.context["counters"]] == [0, 4, 2, 2]
+    tiles = [placed.tile for _, cells in response.context["map"].zones for cell in cells for placed in cell.tiles]
+    badges = {"general-c-06": "1", "batch-a-01": "2", "batch-b-02": "2", "general-b-04": "3"}
+    assert {tile.name: tile.badge for tile in tiles if tile.badge} == badges
+    for counter, numbers in (("nodes", [1, 3]), ("pending", [2]), ("down", [])):
+        assert [row.number for row in browser.get(f"/c/autoscaled/problems/?show={counter}").context["rows"]] == numbers
+    assert '<span class="rail-badge">3</span>' in browser.get("/c/autoscaled/nodes/").text
+    assert "3 problems" in browser.get("/").text
+
+
+def test_the_result_of_every_fix_is_what_its_trial_promised(admin_client, autoscaled):
+    tried = [(found, fix) for found in get_audit(autoscaled).findings for fix in get_remedies(autoscaled, found)]
+    playable = [(finding, remedy) for finding, remedy in tried if remedy.is_playable]
+    assert [remedy.works for _, remedy in playable] == [True] * 4  # three for the lost node, one for the pool
+    for finding, remedy in playable:
+        page = admin_client.post(f"/c/autoscaled/problems/{finding.id}/result/", {"remedy": remedy.id}, follow=True)
+        assert read_heading(page).startswith("Fixed "), remedy.title
+    page = admin_client.post(f"/c/autoscaled/problems/{finding.id}/result/", {"remedy": "other"}, follow=True)
+    assert "This fix no longer applies." in page.text
+
+
+def test_releasing_the_pods_of_a_lost_node_is_no_help_without_room():
+    lost = edit(NODE, status={"conditions": [{"type": "Ready", "status": "Unknown"}]})
+    *owners, pod = running(deployment("web", 1, "1"), "n1")
+    pod["status"] = {"phase": "Running", "conditions": [{"type": "Ready", "status": "False"}]}
+    cluster = services.cluster_create("c", [lost, *owners, pod])
+    remedies = get_remedies(cluster, get_audit(cluster).findings[0])
+    assert [(remedy.works, "out of service" in remedy.title) for remedy in remedies] == [
+        (True, False),
+        (True, False),
+        (False, True),
+    ]
+
+
+def test_the_report_stands_alone_and_has_the_map_and_the_tried_fixes(browser, autoscaled):
+    response = browser.get("/c/autoscaled/problems/report.html")
+    page = b"".join(response).decode()
+    assert 'filename="autoscaled-problems.html"' in response["Content-Disposition"]
+    assert page.count('class="map-tile"') == 8
+    assert "6 of 6 replicas scheduled" in page
+    assert not any(text in page for text in ("<script", "<link", 'href="/'))
 
 
 def test_unfinished_dry_run_promises_nothing(browser, monkeypatch):

@@ -9,7 +9,7 @@ from scheduler import store
 from scheduler.engine.analysis.what_if.question import Question
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
-from scheduler.selectors.problems import get_audit, search_fix
+from scheduler.selectors.problems import get_audit, get_remedies
 from scheduler.services import what_if
 from scheduler.services.imports import cluster_import
 from scheduler.services.what_if_tasks import run_waiting_tasks
@@ -43,9 +43,9 @@ def test_after_an_import_the_queues_agree_with_the_problems_and_a_fix_ends_on_it
     finding = next(
         found for found in audit.findings if found.searchable and found.searchable.title.endswith("batch/filler")
     )
-    pod, fix = finding.searchable.pods[0], search_fix(cluster, finding)
+    pod, fix = finding.searchable.pods[0], get_remedies(cluster, finding)[0].fix
     assert "after the first attempt" not in admin_client.get(f"/c/real/pods/{pod}/").text
-    order = {"fix": fix["id"], "seq": cluster.seq, "play": True}
+    order = {"fix": fix.id, "seq": cluster.seq, "play": True}
     answer = admin_client.post(f"/c/real/pods/{pod}/fixes/", order, content_type="application/json").json()
     assert re.match(
         r"Fixed (\d+) of \1 replicas of batch/filler scheduled", read_heading(admin_client.get(answer["address"]))

@@ -75,7 +75,8 @@ def _describe_problem(evidence: Evidence, problem: Problem) -> Symptom | None:
     group = (symptom.cause.title, _identify_spec(pod)) if symptom.group else None
     summary = evidence.workloads.get(problem.workload)
     reports = (*list_owner_reports(evidence, pod), *(list_held_rollouts(summary) if summary else ()))
-    return replace(symptom, group=group, reports=reports)
+    is_minor = not pod.node_name and (symptom.subject[0] == "Pod" or (pod.spec.priority or 0) < 0)
+    return replace(symptom, group=group, reports=reports, is_minor=is_minor)
 
 
 def _identify_spec(pod: Pod) -> Hashable:

@@ -5,11 +5,12 @@ All sentences have names in backticks.
 
 from dataclasses import dataclass, replace
 from enum import StrEnum
+from hashlib import sha256
 from typing import Any, Literal, Self, TypeAlias
 
 from scheduler.engine.analysis.fixes.kubectl import add_context
 from scheduler.engine.formatting import strip_markup
-from scheduler.engine.framework.fixes.change import Edit
+from scheduler.engine.framework.fixes.change import Clone, Delete, Fix, Patch
 from scheduler.engine.objects import ObjectKey
 
 Source: TypeAlias = Literal["reported", "simulated"]
@@ -58,19 +59,33 @@ class Link:
 class Remedy:
     """A change that is aimed at a root cause. `result` is empty, and `works` None, unless it was simulated.
 
-    `edits` describe the change to a simulation, if one can try it.
+    `edits` describe the change to a simulation, if one can try it. If a search for the Pending pod `pod` found it,
+    `fix` does instead. `workload` is the top-level workload that it was tried for. A workaround leaves the cause alone.
     """
 
     title: str
     risk: RiskLevel = "low"
     risks: tuple[str, ...] = ()
     commands: tuple[str, ...] = ()
-    edits: tuple[Edit, ...] = ()
+    edits: tuple[Patch | Clone | Delete, ...] = ()
     result: str = ""
     works: bool | None = None
+    workload: ObjectKey = NO_SUBJECT
+    fix: Fix | None = None
+    pod: str = ""
+    is_workaround: bool = False
 
     def __hash__(self) -> int:
         return hash((self.title, self.commands))  # edits can hold mappings
+
+    @property
+    def id(self) -> str:
+        return sha256(ascii((self.title, self.commands)).encode()).hexdigest()[:12]
+
+    @property
+    def is_playable(self) -> bool:
+        """Whether a branch can show its result."""
+        return self.workload != NO_SUBJECT
 
     def as_json(self, context: str = "") -> dict[str, Any]:
         """Return the remedy as JSON data. `context` is the kubeconfig context for its commands."""
@@ -112,6 +127,11 @@ class RootCause:
         return self.code, self.subject, self.progress, self.variant
 
     @property
+    def is_node_fault(self) -> bool:
+        """Whether a node's own state is the cause. A conflict only names the node that came nearest."""
+        return self.subject[0] == "Node" and self.code != "conflict"
+
+    @property
     def next_step(self) -> str:
         """The advice or, for a cause that is only in progress and has none, the advice to wait."""
         return self.advice or (_WAIT if self.progress is Progress.WAITING else "")
@@ -121,8 +141,9 @@ class RootCause:
         return (*self.path, Link(self.text, self.source, self.subject))
 
     def prepend(self, *links: Link) -> Self:
-        """Return the cause with these links at the start of its chain."""
-        return replace(self, path=(*links, *self.path))
+        """Return the cause with these links at the start of its chain. A detour that returns to the last is cut out."""
+        start = self.path.index(links[-1]) + 1 if links and links[-1] in self.path else 0
+        return replace(self, path=(*links, *self.path[start:]))
 
     def as_json(self) -> dict[str, Any]:
         return {

@@ -5,13 +5,13 @@ from collections.abc import Hashable, Iterable
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from hashlib import sha256
-from typing import Any, ClassVar, Self
+from typing import Any, ClassVar, NamedTuple, Self
 
 from scheduler.engine.analysis.diagnosis.causes import Link, Progress, Remedy, RootCause, encode_key, format_key
 from scheduler.engine.analysis.diagnosis.pods import Outcome
 from scheduler.engine.analysis.diagnosis.problems import Problem
 from scheduler.engine.analysis.diagnosis.reported import Report
-from scheduler.engine.formatting import age, count, list_some, strip_markup
+from scheduler.engine.formatting import age, count, join_sentences, list_some, strip_markup
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.state.work import KARPENTER
 
@@ -49,7 +49,8 @@ class Symptom:
 
     For a workload, `ready` and `desired` count replicas, and `affected` the pods in `state`, such as "Pending". `pods`
     names those that exist. `problem` is the workload's row, if it has one. Symptoms with the same `group`, or without
-    one the same cause, are one finding. `reports` are those of the custom resources that own it.
+    one the same cause, are one finding. `reports` are those of the custom resources that own it. A minor symptom is
+    a Pending pod that has no controller or a negative priority.
     """
 
     subject: ObjectKey
@@ -62,6 +63,7 @@ class Symptom:
     problem: Problem | None = None
     group: tuple[Hashable, ...] | None = None
     reports: tuple[Report, ...] = ()
+    is_minor: bool = False
 
     @property
     def status(self) -> Status:
@@ -123,6 +125,11 @@ class Finding:
         text = f"{subject} is {first.state}." if first.subject[0] == "Pod" else text
         is_simulated = first.problem and first.problem.diagnosis.outcome in (Outcome.FORBIDDEN, Outcome.PREEMPTED)
         return (Link(text, "simulated" if is_simulated else "reported", first.subject), *self.cause.chain)
+
+    def describe_briefly(self) -> str:
+        """Return one line to go with the title: the affected workloads or, if the title names them, the cause."""
+        others = [symptom.title for symptom in self.symptoms if format_key(symptom.subject) not in self.title]
+        return f"Affects {list_some(others, 2)}" if others else self.cause.text
 
     @property
     def searchable(self) -> Problem | None:
@@ -220,7 +227,14 @@ def group_symptoms(symptoms: Iterable[Symptom], now_us: int) -> list[Finding]:
         else:
             merged = _build_finding([symptom for members in batch for symptom in members], now_us)
             findings.append(replace(merged, title=f"{merged.title}, like {count(len(batch) - 1, 'other')}"))
-    return sorted(findings, key=lambda finding: (_rank(finding.symptoms[0])[0], -len(finding.pods), finding.title))
+    return sorted(findings, key=_rank_finding)
+
+
+def _rank_finding(finding: Finding) -> tuple[bool, bool, int, bool, int, str]:
+    """Return a sort key: problems before the rest, minor ones last of these, and in one status, node faults first."""
+    is_problem, status = finding.status.is_problem, list(Status).index(finding.status)
+    is_minor = is_problem and {symptom.is_minor for symptom in finding.symptoms if symptom.affected} == {True}
+    return not is_problem, is_minor, status, not finding.cause.is_node_fault, -len(finding.pods), finding.title
 
 
 def _rank(symptom: Symptom) -> tuple[int, bool, float, int, ObjectKey]:
@@ -235,6 +249,33 @@ def _build_finding(symptoms: list[Symptom], now_us: int) -> Finding:
     if ranked[0].cause.code == "conflict":
         title = f"{list_some(map(format_key, subjects), 1)} cannot be scheduled: {title}"
     return Finding(title, ranked, max(now_us - since_us, 0) if since_us else None)
+
+
+class Extent(NamedTuple):
+    """The workloads that problems leave down or degraded, their Pending pods and the unavailable nodes."""
+
+    down: int
+    degraded: int
+    pending: int
+    nodes: int
+
+    @classmethod
+    def measure(cls, findings: Iterable[Finding]) -> Self:
+        symptoms = [symptom for finding in findings if finding.status.is_problem for symptom in finding.symptoms]
+        short = {symptom.subject: symptom.ready for symptom in symptoms if symptom.ready < symptom.desired}
+        down = sum(not ready for ready in short.values())
+        pending = sum(symptom.affected for symptom in symptoms if symptom.state == "Pending")
+        nodes = {symptom.subject for symptom in symptoms if symptom.subject[0] == "Node"}
+        return cls(down, len(short) - down, pending, len(nodes))
+
+    def describe(self) -> str:
+        parts = (
+            f"{count(self.down, 'workload')} down",
+            f"{self.degraded:,} degraded" if self.down else f"{count(self.degraded, 'workload')} degraded",
+            f"{count(self.pending, 'pod')} Pending",
+            f"{count(self.nodes, 'node')} unavailable",
+        )
+        return ", ".join(text for number, text in zip(self, parts, strict=True) if number)
 
 
 @dataclass(frozen=True, slots=True)
@@ -263,19 +304,33 @@ class Audit:
         fits_nowhere = any(problem.diagnosis.outcome is Outcome.UNSCHEDULABLE for problem in self.problems)
         return self.is_incomplete or fits_nowhere or any(finding.status.is_problem for finding in self.findings)
 
+    @property
+    def problem_count(self) -> int:
+        return sum(finding.status.is_problem for finding in self.findings)
+
+    @property
+    def extent(self) -> Extent:
+        return Extent.measure(self.findings)
+
+    def describe_rest(self) -> str:
+        """Say what is under way and is not a problem."""
+        waiting = sum(finding.status is Status.WAITING for finding in self.findings)
+        fitting = sum(row.affected for row in self.problems if row.diagnosis.outcome is Outcome.SCHEDULABLE)
+        return join_sentences(
+            f"{count(waiting, 'thing is', 'things are')} in progress." if waiting else "",
+            f"{count(fitting, 'pending pod')} can be scheduled." if fitting else "",
+        )
+
     def describe_checked(self) -> str:
         return list_some((count(number, noun) for noun, number in self.checked.items() if number), len(self.checked))
 
     def summarize(self) -> str:
         """Return the headline: the problems and their extent, or an all-clear that states its limits."""
-        problems = [finding for finding in self.findings if finding.status.is_problem]
-        waiting = sum(finding.status is Status.WAITING for finding in self.findings)
-        fitting = sum(row.affected for row in self.problems if row.diagnosis.outcome is Outcome.SCHEDULABLE)
+        waiting = any(finding.status is Status.WAITING for finding in self.findings)
         notes = sum(finding.status is Status.NOTE for finding in self.findings)
-        rest = f" {count(waiting, 'thing is', 'things are')} in progress." if waiting else ""
-        rest += f" {count(fitting, 'pending pod')} can be scheduled." if fitting else ""
-        if problems:
-            return f"{count(len(problems), 'problem')}{_describe_extent(problems)}.{rest}"
+        rest = f" {self.describe_rest()}".rstrip()
+        if problems := self.problem_count:
+            return f"{': '.join(filter(None, (count(problems, 'problem'), self.extent.describe())))}.{rest}"
         rest += f" {count(notes, 'note')} may explain what you see." if notes else ""
         if self.is_incomplete:
             lack = "has no nodes" if self.checked.get("node") == 0 else "is incomplete"
@@ -290,19 +345,3 @@ def audit_problems(problems: list[Problem]) -> Audit:
     symptoms = list(filter(None, map(convert_problem, problems)))
     findings = [replace(finding, age_us=None) for finding in group_symptoms(symptoms, 0)]
     return Audit(problems, findings)
-
-
-def _describe_extent(findings: list[Finding]) -> str:
-    symptoms = [symptom for finding in findings for symptom in finding.symptoms]
-    short = {symptom.subject: symptom.ready for symptom in symptoms if symptom.ready < symptom.desired}
-    down = sum(not ready for ready in short.values())
-    pending = sum(symptom.affected for symptom in symptoms if symptom.state == "Pending")
-    nodes = {symptom.subject for symptom in symptoms if symptom.subject[0] == "Node"}
-    parts = [
-        (down, f"{count(down, 'workload')} down"),
-        (len(short) - down, f"{len(short) - down:,} degraded" if down else f"{count(len(short), 'workload')} degraded"),
-        (pending, f"{count(pending, 'pod')} Pending"),
-        (len(nodes), f"{count(len(nodes), 'node')} unavailable"),
-    ]
-    text = ", ".join(text for number, text in parts if number)
-    return f": {text}" if text else ""

@@ -1,6 +1,5 @@
 """Traces a node that is not ready, not initialised, cordoned or being removed to its root cause."""
 
-import shlex
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -13,6 +12,11 @@ from scheduler.engine.analysis.diagnosis.evidence import (
     find_condition,
     get_created_us,
     quote,
+)
+from scheduler.engine.analysis.diagnosis.node_remedies import (
+    OUT_OF_SERVICE,
+    format_taint_command,
+    suggest_node_remedies,
 )
 from scheduler.engine.analysis.diagnosis.reasons import classify_event
 from scheduler.engine.analysis.diagnosis.remedies import suggest_finalizer_remedies
@@ -29,7 +33,6 @@ from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
 from scheduler.engine.state.scale_down_rules import DO_NOT_DISRUPT, forbids_disruption
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT, is_tolerated
-from scheduler.engine.volumes.zones import ZONE
 
 _CONDITION_ADVICE = {
     "DiskPressure": "Free or enlarge the node's disk: images, logs and emptyDirs use it.",
@@ -42,7 +45,6 @@ _CONDITION_ADVICE = {
     ),
 }
 _DRAIN_CODES = ("budget", "overlapping-budgets", "do-not-disrupt", "returning-pod")
-_OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"
 _CORDONED = "is cordoned"
 
 
@@ -78,10 +80,6 @@ def _get_node_key(node: Node) -> ObjectKey:
     return ("Node", "", node.name)
 
 
-def _format_taint(node: Node, change: str) -> str:
-    return shlex.join(["kubectl", "taint", "node", "--", node.name, change])
-
-
 def _describe_condition(evidence: Evidence, node: Node, condition: Report) -> str:
     detail = f" ({quote(condition).removesuffix('.')})" if condition.reason or condition.message else ""
     return (
@@ -108,21 +106,8 @@ def _trace_unready(evidence: Evidence, node: Node, ready: Report) -> RootCause:
             return replace(cause, title=f"{format_key(key)} is starting", progress=Progress.WAITING)
         advice = match[0].advice if match else "Read the logs of the kubelet and the container runtime on the node."
         return replace(cause, advice=advice, path=tuple(_list_warnings(evidence, key)))
-    give_up = Remedy(
-        f"If `{node.name}` is powered off or gone, mark it out of service, so that its pods and volumes are released",
-        "high",
-        ("If the machine still runs, two pods can write to one volume. Remove the taint when the node is repaired.",),
-        (_format_taint(node, f"{_OUT_OF_SERVICE}=nodeshutdown:NoExecute"),),
-    )
-    place = f" in zone `{zone}`" if (zone := node.labels.get(ZONE)) else ""
-    restore = Remedy(
-        f"Bring `{node.name}` and its kubelet back. If the machine no longer exists, delete its Node object, which "
-        f"releases its pods, and add a node like it{place}",
-        "medium",
-        ("If the Node is deleted while the machine still runs, two pods can write to one volume.",),
-    )
     advice = "Most pods are evicted after five minutes, but StatefulSet pods and attached volumes wait for the node."
-    return replace(cause, advice=advice, remedies=(restore, give_up))
+    return replace(cause, advice=advice, remedies=suggest_node_remedies(evidence.state, node))
 
 
 def _trace_start_up(evidence: Evidence, node: Node) -> RootCause | None:
@@ -268,11 +253,11 @@ def _trace_refused_drain(node: Node, pods: list[Pod], cause: RootCause) -> RootC
 
 
 def _trace_leftover_taint(node: Node) -> RootCause | None:
-    taint = next((taint for taint in node.taints if taint.key == _OUT_OF_SERVICE), None)
+    taint = next((taint for taint in node.taints if taint.key == OUT_OF_SERVICE), None)
     if taint is None:
         return None
     key = _get_node_key(node)
-    command = _format_taint(node, f"{taint.key}-")
+    command = format_taint_command(node, f"{taint.key}-")
     remedy = Remedy("If the node is repaired, remove the taint", commands=(command,))
     title = f"{format_key(key)} is marked out of service"
     return RootCause(f"{title}, although it is Ready.", "", "out-of-service", key, title, remedies=(remedy,))

@@ -1,5 +1,6 @@
 """Chooses what to suggest for a finding: remedies for its root cause, and the best simulated fix for its pods."""
 
+from dataclasses import replace
 from functools import cache
 from typing import Any
 
@@ -8,16 +9,17 @@ from scheduler.engine.analysis.diagnosis.findings import Finding
 from scheduler.engine.analysis.diagnosis.pool_refusals import REFUSAL_CODES
 from scheduler.engine.analysis.diagnosis.problems import Problem, ProblemFinder
 from scheduler.engine.analysis.fixes.report import fix_report
-from scheduler.engine.analysis.fixes.search import Search, ranked
+from scheduler.engine.analysis.fixes.search import Search, Tried, ranked
 from scheduler.engine.analysis.what_if.baseline import LARGE_PODS, Baseline
 from scheduler.engine.analysis.what_if.question import Question
-from scheduler.engine.analysis.what_if.remedies import try_on_drain, try_on_workload
+from scheduler.engine.analysis.what_if.remedies import try_on_drain, try_on_workloads
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.framework.fixes.change import Aim, get_aim
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
 
-MAX_SCALED_PODS = 500
+MAX_SCALED_PODS, MAX_SEARCHED = 500, 3
+_TRIED_ON_WORKLOADS = ("refused", "node-not-ready")
 _SEARCH_LEADS = ("conflict", "unschedulable", "rollout-deadlock", "claim-unbound")
 """The codes of the causes that a search for fixes addresses directly."""
 _OF_POOLS = ("autoscaler-limit", "pool-not-ready", "scale-up-unknown", *REFUSAL_CODES)
@@ -29,9 +31,14 @@ def search_finding(finder: ProblemFinder, finding: Finding) -> dict[str, Any] | 
 
     Equal pods of several owners are fixed together.
     """
+    target = _get_search_target(finding)
+    return target and search_problem(finder, *target)
+
+
+def _get_search_target(finding: Finding) -> tuple[Problem, tuple[str, ...]] | None:
     if (problem := finding.searchable) is None or (finding.cause.code in _OF_POOLS and not has_pool_remedies(finding)):
         return None
-    return search_problem(finder, problem, finding.pods if is_fixed_as_one(finding) else problem.pods)
+    return problem, finding.pods if is_fixed_as_one(finding) else problem.pods
 
 
 def is_fixed_as_one(finding: Finding) -> bool:
@@ -46,15 +53,40 @@ def _get_search(finder: ProblemFinder, problem: Problem, pods: tuple[str, ...]) 
 
 def search_problem(finder: ProblemFinder, problem: Problem, pods: tuple[str, ...]) -> dict[str, Any] | None:
     """Return the best simulated fix that schedules all of `pods`, starting from a row's first pod, or None."""
-    try:
-        search = _get_search(finder, problem, pods)
-        effective = ranked([tried for tried in search.tried() if tried.result.fits])
-    except (Refused, PluginError):
+    if not (effective := _list_effective(finder, problem, pods)):
         return None
-    if not effective:
-        return None
+    report = fix_report(effective[0], _get_search(finder, problem, pods).pod)
     # Edits can hold whole manifests, which do not belong in a report that is passed on.
-    return {name: value for name, value in fix_report(effective[0], search.pod).items() if name != "edits"}
+    return {name: value for name, value in report.items() if name != "edits"}
+
+
+def _list_effective(finder: ProblemFinder, problem: Problem, pods: tuple[str, ...]) -> list[Tried]:
+    try:
+        return ranked([tried for tried in _get_search(finder, problem, pods).tried() if tried.result.fits])
+    except (Refused, PluginError):
+        return []
+
+
+def _convert_tried(tried: Tried, search: Search, problem: Problem) -> Remedy:
+    remedy = convert_fix(fix_report(tried, search.pod))
+    return replace(remedy, workload=problem.workload, fix=tried.fix, pod=search.pod.key)
+
+
+def can_simulate(finding: Finding) -> bool:
+    """Return whether `suggest_remedies` may add anything to the finding's own remedies."""
+    return finding.searchable is not None or any(remedy.edits for remedy in finding.cause.remedies)
+
+
+def suggest_remedies(finder: ProblemFinder, finding: Finding) -> list[Remedy]:
+    """Return the finding's own remedies and the best searched fixes, with their simulated results, the best first."""
+    (finding,) = try_remedies(finder.simulation, [try_pool_remedies(finder, finding)])
+    target = _get_search_target(finding)
+    if target is None or (has_pool_remedies(finding) and any(remedy.works for remedy in finding.cause.remedies)):
+        return list(finding.cause.remedies)
+    effective = _list_effective(finder, *target)[:MAX_SEARCHED]
+    return merge_remedies(
+        finding, [_convert_tried(tried, _get_search(finder, *target), target[0]) for tried in effective]
+    )
 
 
 def has_pool_remedies(finding: Finding) -> bool:
@@ -72,12 +104,12 @@ def try_pool_remedies(finder: ProblemFinder, finding: Finding) -> Finding:
     except (Refused, PluginError):
         return finding
     found.sort(key=lambda tried: (tried.result.outcome == "no help", get_aim(tried.fix) is Aim.LAST_RESORT))
-    remedies = [convert_fix(fix_report(tried, search.pod)) for tried in found]
+    remedies = [_convert_tried(tried, search, problem) for tried in found]
     return finding.replace_remedies(remedies) if remedies else finding
 
 
 def try_remedies(simulation: Simulation, findings: list[Finding]) -> list[Finding]:
-    """Return the findings with the simulated results of their remedies for refused pods and for blocked drains.
+    """Return the findings with the simulated results of their remedies for refused pods, lost nodes and blocked drains.
 
     A remedy that does not work moves to the end. In a large cluster nothing is tried.
     """
@@ -90,7 +122,10 @@ def try_remedies(simulation: Simulation, findings: list[Finding]) -> list[Findin
         if finding.cause.code == "budget" and subject[0] == "Node":
             question = Question("drain", nodes=(subject[2],), force=True, delete_emptydir_data=True)
             return try_on_drain(get_baseline(), question, remedy)
-        return try_on_workload(get_baseline(), remedy, subject) if finding.cause.code == "refused" else remedy
+        if finding.cause.code not in _TRIED_ON_WORKLOADS:
+            return remedy
+        affected = (symptom for symptom in finding.symptoms if symptom.cause.identity == finding.cause.identity)
+        return try_on_workloads(get_baseline(), remedy, [symptom.subject for symptom in affected if symptom.affected])
 
     tried = ([try_remedy(finding, remedy) for remedy in finding.cause.remedies] for finding in findings)
     return [
@@ -112,12 +147,17 @@ def convert_fix(fix: dict[str, Any]) -> Remedy:
     )
 
 
-def is_new_fix(finding: Finding, fix: dict[str, Any]) -> bool:
-    """Return whether a searched fix is not among the finding's remedies."""
-    return all(remedy.title != fix["title"] for remedy in finding.cause.remedies)
+def merge_remedies(finding: Finding, searched: list[Remedy]) -> list[Remedy]:
+    """Return the finding's own remedies, then the searched fixes. One that has an own remedy's commands replaces it.
 
-
-def leads_with_search(finding: Finding) -> bool:
-    """Return whether a simulated fix comes before the finding's own remedies and advice."""
-    cause = finding.cause
-    return not cause.remedies and (cause.code in _SEARCH_LEADS or not cause.advice)
+    A searched fix is a workaround if the cause has other remedies or advice, unless the search addresses it directly.
+    """
+    cause, others = finding.cause, list(searched)
+    remedies = []
+    for own in cause.remedies:
+        same = next((fix for fix in others if fix.title == own.title or fix.commands == own.commands != ()), None)
+        others = [fix for fix in others if fix is not same]
+        remedies.append(replace(same, title=own.title, risks=own.risks) if same and not own.result else own)
+    is_direct = not cause.remedies and (cause.code in _SEARCH_LEADS or not cause.advice)
+    remedies += [replace(fix, is_workaround=not is_direct) for fix in others]
+    return sorted(remedies, key=lambda remedy: remedy.works is False)

@@ -1,6 +1,6 @@
 """Apply the steps of a fix's plan to a simulation, for a dry run or a branch."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Any, cast
 
 import msgspec
@@ -77,6 +77,14 @@ def apply_plan(state: Simulation, key: str, plan: Plan, handle: Callable[[Comman
         execution.run_controllers()
     keys = [pod.key for pod in summarize_workload(state, workload).pending] if workload else [key]
     handle(ActivatePods(tuple(one for one in keys if state.queued(one))))
+
+
+def apply_edits(state: Simulation, edits: Iterable[Step], handle: Callable[[Command], object]) -> None:
+    """Apply the edits as they are, through `handle`. Those of objects that are gone are skipped. Raises PodiumError."""
+    execution = _Execution(state, handle)
+    for edit in edits:
+        if state.cluster.get(*edit.key):
+            execution.apply(edit)
 
 
 class _Execution:

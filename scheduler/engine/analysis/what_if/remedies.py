@@ -9,6 +9,7 @@ import msgspec
 
 from scheduler.engine.analysis.diagnosis.budgets import suggest_eviction_remedies
 from scheduler.engine.analysis.diagnosis.causes import Remedy
+from scheduler.engine.analysis.fixes.execution import apply_edits
 from scheduler.engine.analysis.what_if.assessment import FAILING, Assessment, summarize_damage
 from scheduler.engine.analysis.what_if.autoscalers import review_autoscalers
 from scheduler.engine.analysis.what_if.baseline import Baseline
@@ -19,12 +20,13 @@ from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.analysis.workloads import summarize_workloads
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import count, strip_markup
-from scheduler.engine.framework.fixes.change import Patch
-from scheduler.engine.framework.fixes.manifests import apply_puts
 from scheduler.engine.objects import ObjectKey, Pod, PodDisruptionBudget
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.disruption import KIND
 from scheduler.engine.state.evictions import EvictionApi
+from scheduler.engine.state.objects import list_nodes
 
 MAX_BLOCKERS = 3
 _SURGE = Remedy("Add a node like each drained one first (--surge 1)", "medium", ("Needs more capacity meanwhile.",))
@@ -33,29 +35,35 @@ _SURGE = Remedy("Add a node like each drained one first (--surge 1)", "medium", 
 def _start_run(baseline: Baseline, remedies: Iterable[Remedy], seed: int = 0) -> Run:
     """Return a settled run in which these remedies were applied. Raises `PodiumError` if one is invalid."""
     run = baseline.start_run("Trying a fix", seed)
-    for edit in (edit for remedy in remedies for edit in remedy.edits):
-        if isinstance(edit, Patch) and run.after.cluster.get(*edit.key):
-            run.change("update", edit.key, apply_puts(run.after.get_manifest(edit.key), edit.puts))
+    apply_edits(run.after, (edit for remedy in remedies for edit in remedy.edits), lambda command: run.apply([command]))
     run.settle()
     return run
 
 
-def try_on_workload(baseline: Baseline, remedy: Remedy, key: ObjectKey) -> Remedy:
-    """Return the remedy with its effect on the top-level workload `key`, or unchanged if it cannot be simulated."""
-    if not remedy.edits or not all(baseline.state.cluster.get(*edit.key) for edit in remedy.edits):
+def try_on_workloads(baseline: Baseline, remedy: Remedy, keys: list[ObjectKey]) -> Remedy:
+    """Return the remedy with its effect on these top-level workloads, or unchanged if it cannot be simulated."""
+    if not keys or not remedy.edits or not all(baseline.state.cluster.get(*edit.key) for edit in remedy.edits):
         return remedy
     try:
         run = _start_run(baseline, [remedy])
     except PodiumError:
         return remedy
-    summary = summarize_workloads(run.after).get(key)
-    if summary is None or run.is_exhausted:
+    after, keys = summarize_workloads(run.after), list(dict.fromkeys(keys))
+    summaries = [after[key] for key in keys if key in after]
+    if not summaries or run.is_exhausted:
         return remedy
-    works = summary.scheduled >= summary.desired and not summary.pending and not any(
-        member in run.after.work.failures for member in summary.members
-    )  # fmt: skip
-    result = f"{summary.scheduled} of {count(summary.desired, 'replica')} scheduled"
-    rest = f"; {len(summary.pending):,} Pending" if summary.pending else "" if works else "; pods are still refused"
+    down = {node.name for node in list_nodes(run.after) if is_down(node)}
+    lost = [sum(pod.node_name in down and not is_node_bound(pod) for pod in summary.pods) for summary in summaries]
+    scheduled = sum(min(found.scheduled - less, found.desired) for found, less in zip(summaries, lost, strict=True))
+    desired, pending = sum(summary.desired for summary in summaries), sum(len(summary.pending) for summary in summaries)
+    is_refused = any(member in run.after.work.failures for summary in summaries for member in summary.members)
+    gone = len(keys) - len(summaries)
+    works = scheduled >= desired and not (pending or is_refused or gone)
+    result = f"{scheduled:,} of {count(desired, 'replica')} scheduled"
+    result = f"In {len(summaries):,} workloads, {result}" if len(summaries) > 1 else result
+    rest = f"; {pending:,} Pending" if pending else "; pods are still refused" if is_refused else ""
+    rest += f"; nothing recreates {count(gone, 'pod')}" if gone else ""
+    remedy = replace(remedy, workload=summaries[0].key)
     review = review_autoscalers(baseline, run)
     result += f" if {added}" if (added := describe_launches(review.launches)) else ""
     if works and review.launches and review.unknowns:

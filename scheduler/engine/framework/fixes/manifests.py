@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 from itertools import count
 from typing import Any
 
@@ -73,11 +73,14 @@ def _profile(configuration: Manifest, name: str) -> tuple[int, Manifest]:
 
 
 def name_node_copy(cycle: CycleContext, like: str, number: int = 1) -> str:
+    return name_copy(cycle.snapshot.kind("Node"), like, number)
+
+
+def name_copy(taken: Container[str], like: str, number: int = 1) -> str:
     """Return an unused name for a copy of the node `like`: `node-1-copy`, then `node-1-copy-2`.
 
     To name several copies at once, pass `number` 1, 2 and so on.
     """
-    taken = cycle.snapshot.kind("Node")
     stem = f"{like[: MAX_NAME_LENGTH - 12].rstrip('-.')}-copy"
     names = (stem if turn == 1 else f"{stem}-{turn}" for turn in count(1))
     free = (name for name in names if name not in taken)

@@ -1,0 +1,94 @@
+"""Presents a finding for `problems/_finding_body.html`: its cause chain, what it affects and its fixes."""
+
+from dataclasses import dataclass, replace
+from typing import NamedTuple
+
+from scheduler.engine.analysis.diagnosis.causes import Link, Remedy
+from scheduler.engine.analysis.diagnosis.findings import Finding, Symptom
+from scheduler.engine.analysis.diagnosis.suggestions import can_simulate
+from scheduler.engine.analysis.fixes.kubectl import add_context
+from scheduler.engine.objects import ObjectKey
+
+LISTED_PODS, LISTED_WORKLOADS, MAX_DOTS = 20, 50, 12
+_ICONS = {
+    "down": "cross",
+    "degraded": "warn",
+    "stuck": "lock",
+    "unexplained": "help",
+    "waiting": "wait",
+    "note": "info",
+}
+
+
+class Affected(NamedTuple):
+    """A symptom with the keys of its first pods. `more` counts the others."""
+
+    symptom: Symptom
+    pods: list[ObjectKey]
+    more: int
+
+
+class Step(NamedTuple):
+    """A link of the cause chain, with its text split around its object's name. `after` is None if it is not named."""
+
+    link: Link
+    before: str
+    after: str | None
+
+
+@dataclass(frozen=True)
+class FindingView:
+    """`number` is the finding's place in the diagnosis, from 1. The page fetches `remedies` again if `is_deferred`."""
+
+    finding: Finding
+    number: int
+    remedies: list[Remedy]
+    is_deferred: bool
+
+    @property
+    def icon(self) -> str:
+        return _ICONS[self.finding.status]
+
+    @property
+    def chain(self) -> list[Step]:
+        steps = []
+        for link in self.finding.chain:
+            before, name, after = link.text.partition(f"`{'/'.join(filter(None, link.subject[1:]))}`")
+            steps.append(Step(link, before, after) if name and link.subject[2] else Step(link, link.text, None))
+        return steps
+
+    @property
+    def affected(self) -> list[Affected]:
+        return [
+            Affected(symptom, list(map(_get_pod_key, symptom.pods[:LISTED_PODS])), len(symptom.pods[LISTED_PODS:]))
+            for symptom in self.finding.symptoms[:LISTED_WORKLOADS]
+        ]
+
+    @property
+    def more_affected(self) -> int:
+        return len(self.finding.symptoms[LISTED_WORKLOADS:])
+
+    @property
+    def pod_dots(self) -> range:
+        return range(min(sum(symptom.affected for symptom in self.finding.symptoms), MAX_DOTS))
+
+    @property
+    def replica_dots(self) -> list[bool]:
+        """Whether each of the worst workload's replicas is ready. Beyond `MAX_DOTS`, a dot stands for several."""
+        symptom = self.finding.symptoms[0]
+        dots = min(symptom.desired, MAX_DOTS)
+        return [place < symptom.ready * dots // symptom.desired for place in range(dots)]
+
+
+def present_finding(finding: Finding, context: str, number: int = 0, tried: list[Remedy] | None = None) -> FindingView:
+    """`context` is the kubeconfig context for the commands. `tried` has the remedies with their simulated results."""
+    remedies = [
+        replace(remedy, commands=tuple(add_context(line, context) for line in remedy.commands))
+        for remedy in (finding.cause.remedies if tried is None else tried)
+    ]
+    return FindingView(finding, number, remedies, tried is None and can_simulate(finding))
+
+
+def _get_pod_key(pod: str) -> ObjectKey:
+    namespace, _, name = pod.partition("/")
+    return "Pod", namespace, name
