@@ -148,6 +148,9 @@ def _find_lead(result: Result) -> list[str]:
 
 
 def _list_figures(result: Result) -> Iterator[Figure]:
+    if blockers := len(result.blockers):
+        nodes = len({blocker.node for blocker in result.blockers} - {""})
+        yield _count_figure(blockers, "blocker", "", f"on {count(nodes, 'node')}" if nodes else "", "no")
     if result.lower_bound is not None:
         stay = f"{len(result.nodes_kept):,} stay"
         yield _count_figure(len(result.nodes_removed), "node", "removed", stay)
@@ -169,7 +172,7 @@ def _list_figures(result: Result) -> Iterator[Figure]:
 
 def _count_figure(number: int, noun: str, label: str, note: str = "", tone: str = "") -> Figure:
     amount, _, nouns = count(number, noun).partition(" ")
-    return Figure(amount, f"{nouns} {label}", note, tone)
+    return Figure(amount, f"{nouns} {label}".strip(), note, tone)
 
 
 def _list_panels(result: Result, sides: list[str]) -> Iterator[Panel]:
@@ -182,18 +185,23 @@ def _list_panels(result: Result, sides: list[str]) -> Iterator[Panel]:
         yield Panel("Recovery", note, build_timeline(recovery), list_milestones(recovery))
     if result.candidates:
         yield Panel("Pods without a node", "by nodes added", charts.build_attempts(result.candidates[0]))
+    usage, is_profile = pictures.cpu_by_node, sides[0] == "Current"
+    if usage and is_profile:
+        yield _build_usage(usage, sides)
     changed = [row for row in result.workloads if row.status != "unaffected" or row.more_replicas is not None]
-    routes, is_removal = _count_moves(result), bool(result.nodes_affected) and recovery is None
-    replicas = changed and Panel("Replicas", "ready of desired", charts.build_replica_bars(changed))
-    if replicas and not (result.domains or result.candidates or is_removal):
-        yield replicas
-    is_profile = sides[0] == "Current"
+    is_removal = bool(result.nodes_affected) and recovery is None
+    if changed and not (result.domains or result.candidates or is_removal):
+        yield Panel("Replicas", "ready of desired", charts.build_replica_bars(changed))
     if pictures.placements:
         yield Panel("Where the new pods go", "", build_pod_flow(_count_placements(result), ("Workload", "Node")))
-    elif routes and not result.domains and not is_profile:
+    elif not result.domains and (routes := _count_moves(result)):
         yield Panel("Where the pods go", "", build_pod_flow(routes, ("From", "To")))
-    if pictures.cpu_by_node and (is_profile or result.lower_bound is not None):
-        yield Panel("Requested cpu by node", "fullest first", charts.build_node_usage(pictures.cpu_by_node, sides))
+    if usage and result.lower_bound is not None:
+        yield _build_usage(usage, sides)
+
+
+def _build_usage(cpu_by_node: list[list[int]], sides: list[str]) -> Panel:
+    return Panel("Requested cpu by node", "fullest first", charts.build_node_usage(cpu_by_node, sides))
 
 
 def _count_moves(result: Result) -> Counter[Route]:

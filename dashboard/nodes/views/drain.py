@@ -6,8 +6,10 @@ from django.urls import reverse
 from dashboard.common.actions import apply_and_redirect, check, form_view, node_of
 from dashboard.common.views import cluster_or_404, show
 from dashboard.nodes.drain_preview import Preview, delete_preview, drain_preview
+from dashboard.what_if.presenters import present_result
 from scheduler import services, store
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.exports.page_wording import explain_fit_errors
 from scheduler.models import Cluster, Node
 
 _SHOWN_REASONS = 10
@@ -63,5 +65,7 @@ def _render_preview(
 ) -> HttpResponse:
     context = {"node": node, "preview": preview, "verb": verb, "ignore": ignore}
     reasons = preview.rehearsed.list_reasons()
-    context |= {"reasons": reasons[:_SHOWN_REASONS], "more_reasons": len(reasons[_SHOWN_REASONS:])}
+    shown = [explain_fit_errors(reason) for reason in reasons[:_SHOWN_REASONS]]
+    context |= {"reasons": shown, "more_reasons": len(reasons[_SHOWN_REASONS:])}
+    context["answer"] = present_result(preview.result, cluster)["answer"]
     return show(request, "nodes/drain.html", "nodes", cluster, **context)

@@ -145,7 +145,8 @@ def _build_trace(links: _Links, colours: list[str], blocks: dict[_Place, Box], s
 def _list_labels(blocks: dict[_Place, Box], sizes: Counter[_Place], columns: int) -> list[Label]:
     """Label the last column on its right and the others on their left. Nodes lose the domain that they share."""
     nodes = [stop.name for _, stop in blocks if (getattr(stop.name, "key", None) or ("",))[0] == "Node"]
-    domain = nodes[0][-length:] if (length := common_suffix(list(set(nodes)), 0)) else ""
+    dotted = sorted({name for name in nodes if "." in name})
+    domain = dotted[0][-length:] if (length := common_suffix(dotted, 0)) else ""
     labels = []
     for (column, stop), box in blocks.items():
         text = Name(stop.name.removesuffix(domain), getattr(stop.name, "key", None))
