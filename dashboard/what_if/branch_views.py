@@ -94,7 +94,7 @@ def _keep_verdict(result: Result, analysis: Result, domain: str) -> None:
     if VERDICTS.index(outcome.verdict) < VERDICTS.index(result.verdict):
         result.verdict, result.summary = outcome.verdict, outcome.summary
         result.blockers, result.unknowns = analysis.blockers, [*result.unknowns, *analysis.unknowns]
-    result.not_checked = analysis.not_checked
+    result.not_checked, result.warnings = analysis.not_checked, analysis.warnings
 
 
 def _load_state(cluster: Cluster, seq: int) -> Simulation:

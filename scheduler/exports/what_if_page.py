@@ -152,7 +152,7 @@ def _list_figures(result: Result) -> Iterator[Figure]:
         nodes = len({blocker.node for blocker in result.blockers} - {""})
         yield _count_figure(blockers, "blocker", "", f"on {count(nodes, 'node')}" if nodes else "", "no")
     if result.lower_bound is not None:
-        stay = f"{len(result.nodes_kept):,} stay"
+        stay = count(len(result.nodes_kept), "stays", "stay")
         yield _count_figure(len(result.nodes_removed), "node", "removed", stay)
         yield _count_figure(len(result.moves), "pod", "moved")
     if result.saving is not None:
@@ -191,7 +191,8 @@ def _list_panels(result: Result, sides: list[str]) -> Iterator[Panel]:
     changed = [row for row in result.workloads if row.status != "unaffected" or row.more_replicas is not None]
     is_removal = bool(result.nodes_affected) and recovery is None
     if changed and not (result.domains or result.candidates or is_removal):
-        yield Panel("Replicas", "ready of desired", charts.build_replica_bars(changed))
+        note = f", worst {charts.MAX_WORKLOADS} of {len(changed):,}" if len(changed) > charts.MAX_WORKLOADS else ""
+        yield Panel("Replicas", f"ready of desired{note}", charts.build_replica_bars(changed))
     if pictures.placements:
         yield Panel("Where the new pods go", "", build_pod_flow(_count_placements(result), ("Workload", "Node")))
     elif not result.domains and (routes := _count_moves(result)):

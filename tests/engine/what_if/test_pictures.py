@@ -5,8 +5,10 @@ import msgspec
 from scheduler.engine.analysis.what_if.pictures import MAX_ALIKE
 from scheduler.engine.analysis.what_if.result import Replacements
 from scheduler.exports.node_map import arrange_maps
+from scheduler.exports.what_if_page import arrange_answer
 from tests.engine.what_if.asking import ask
 from tests.engine.what_if.manifests import ZONE, budget, deployment, node, pod, running, zoned_nodes
+from tests.engine.what_if.test_scale_down import machines, pool
 
 WEB = [*zoned_nodes(), *running(deployment("web", 3), "a1", "b1", "c1")]
 
@@ -47,3 +49,12 @@ def test_a_large_map_is_stored_in_part_but_counts_every_node():
         200,
         [[("lost", "+89 lost")], [("", "100 nodes")]],
     )
+
+
+def test_a_scale_down_leads_with_its_warnings_and_shows_no_saving_without_prices():
+    result = ask(
+        [pool(), *machines("n1", "n2"), pod("debug", "n1"), *running(deployment("web", 1), "n2")], "scale-down"
+    )
+    answer = arrange_answer(result, 10, has_controls=True)["answer"]
+    assert ([row[0] for row in answer.warnings.rows], get_states(result.pictures.after)["n1"]) == (["n1"], "problem")
+    assert (result.saving, [figure for figure in answer.figures if "hour" in figure.label]) == (None, [])

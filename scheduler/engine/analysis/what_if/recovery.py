@@ -47,11 +47,12 @@ def trace_recovery(
 
 
 def _merge_moments(moments: Counter[tuple[int, bool]]) -> list[Replacements]:
-    """Return at most `MAX_MOMENTS` for each kind of node. Merged pods get the latest of their times."""
+    """Return the first moment and at most `MAX_MOMENTS` more for each kind of node. Merged pods get the latest time."""
     merged = []
     for is_new in (False, True):
         times = sorted(seconds for seconds, kind in moments if kind == is_new)
         size = len(times) // MAX_MOMENTS + 1
-        for group in (times[start : start + size] for start in range(0, len(times), size)):
+        groups = [times[:1], *(times[start : start + size] for start in range(1, len(times), size))]
+        for group in filter(None, groups):
             merged.append(Replacements(group[-1], sum(moments[seconds, is_new] for seconds in group), is_new))
     return merged
