@@ -1,4 +1,4 @@
-"""Each what-if question is answered within four actions from the board."""
+"""Each what-if question is answered within four actions from any page, with its picture on the first screen."""
 
 import json
 
@@ -28,11 +28,11 @@ def test_each_question_takes_at_most_four_actions_and_its_picture_is_on_the_firs
     elsewhere(services.cluster_create, "shop", OBJECTS)
     visitor = visit().log_in()
     visitor.page.set_viewport_size(DESK)
+    page = visitor.open("/c/shop/")
     for question, inputs, verdict, picture in QUESTIONS:
-        page = visitor.open("/c/shop/")
         form = page.get_by_role("form", name=question)
         actions = [
-            lambda: click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="What-if")),  # noqa: B023
+            lambda: click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="What-if")),
             *(lambda one=one: form.get_by_label(one[0]).fill(one[1]) for one in inputs.items()),  # noqa: B023
             form.get_by_role("button").last.click,
         ]
