@@ -19,14 +19,22 @@ from dashboard.uploads import Application, Message, Receive, Send, accepts_html
 EXPENSIVE_ROUTES = frozenset(
     {
         "pod-fixes", "pod-answers", "node-drain", "node-delete", "what-if-compare", "list-problems", "list-findings",
-        "problem-fix", "problems-report", "explain-pod",
+        "problem-fix", "problems-report", "workload-eviction", "explain-pod",
         "list-cycle-nodes", "scheduler_node_delete",
     }
 )  # fmt: skip
 EXPENSIVE_POST_ROUTES = frozenset(
-    {"scheduler_node_changelist", "scheduler_node_delete", "what-if-branch", "pod-fix", "problem-result"}
+    {
+        "scheduler_node_changelist",
+        "scheduler_node_delete",
+        "what-if-branch",
+        "pod-fix",
+        "problem-result",
+        "workload-scale",
+        "workload-add",
+    }
 )
-"""The admin's node actions and the results of branches, which simulate in a POST request."""
+"""The admin's node actions, the results of branches and changes to workloads, which simulate in a POST request."""
 MAX_WAIT_SECONDS = 30
 RETRY_AFTER_SECONDS = 2
 REJECTION_DELAY_SECONDS = 0.25  # slows down a client that ignores Retry-After

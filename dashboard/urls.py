@@ -13,6 +13,7 @@ from dashboard.mirror import urls as mirror
 from dashboard.nodes import urls as nodes
 from dashboard.patterns import urls as patterns
 from dashboard.pods import urls as pods
+from dashboard.pools import urls as pools
 from dashboard.problems import urls as problems
 from dashboard.profiles import urls as profiles
 from dashboard.queue import urls as queue
@@ -28,6 +29,7 @@ cluster_patterns = [
     *mirror.cluster_patterns,
     *nodes.cluster_patterns,
     *pods.cluster_patterns,
+    *pools.cluster_patterns,
     *problems.cluster_patterns,
     *profiles.cluster_patterns,
     *queue.cluster_patterns,

@@ -4,8 +4,13 @@ from urllib.parse import urlencode
 
 from django.urls import NoReverseMatch, reverse
 
-from scheduler.engine.objects import ObjectKey, get_kind
+from scheduler.engine.analysis.pools import POOL_KINDS
+from scheduler.engine.objects import KINDS, ObjectKey, get_kind
 from scheduler.models import Cluster
+from scheduler.selectors.inventory import get_workloads
+
+NO_NAMESPACE = "-"
+"""Stands for the namespace in the address of a cluster-scoped owner."""
 
 
 def get_object_url(cluster: Cluster, key: ObjectKey) -> str:
@@ -19,8 +24,11 @@ def get_object_url(cluster: Cluster, key: ObjectKey) -> str:
             path = reverse("node", args=(cluster.name, name))
         elif kind == "UnitedDeployment":
             path = reverse("uniteddeployment", args=(cluster.name, namespace, name))
-        elif get_kind(kind).is_workload:
-            path, query = reverse("workloads", args=(cluster.name,)), {"q": f"{namespace}/{name}", **query}
+        elif kind in POOL_KINDS:
+            path = reverse("pool", args=(cluster.name, name))
+            query |= {} if kind == "NodePool" else {"kind": kind}  # of pools with one name, the NodePool is the default
+        elif get_kind(kind).is_workload or (kind not in KINDS and key in get_workloads(cluster)):
+            path = reverse("workload", args=(cluster.name, kind, namespace or NO_NAMESPACE, name))
         else:
             return ""
     except NoReverseMatch:  # a name that no address can hold

@@ -20,6 +20,7 @@ from scheduler.exports.charts.chart import Chart
 from scheduler.exports.node_map import MapLayout
 from scheduler.exports.tables import Name
 from scheduler.models import Cluster
+from scheduler.selectors.inventory import get_pools
 
 register = template.Library()
 SHORT, LONG, LINE, WIDE = 20, 28, 44, 64
@@ -72,8 +73,17 @@ def pod_link(cluster: Cluster, key: str) -> SafeString:
 
 @register.inclusion_tag("common/_cluster_map.html")
 def cluster_map(layout: MapLayout, cluster: Cluster | None = None, title: str = "") -> dict[str, object]:
-    """Render a map from `arrange_maps`. With a `cluster`, the tiles of its nodes link to their pages."""
-    return {"map": layout, "cluster": cluster, "title": title}
+    """Render a map from `arrange_maps`. With a `cluster`, its nodes and pools link to their pages."""
+    keys = {pool.key[2]: pool.key for pool in reversed(get_pools(cluster))} if cluster else {}
+    columns = [(Name(name, keys.get(name)), width) for name, width in layout.pools]
+    return {"map": layout, "columns": columns, "cluster": cluster, "title": title}
+
+
+@register.inclusion_tag("common/_pool_links.html")
+def pool_links(cluster: Cluster, node: str = "") -> dict[str, object]:
+    """Render links to the cluster's pools, or to those that have this node."""
+    pools = [pool for pool in get_pools(cluster) if not node or any(own.name == node for own in pool.nodes)]
+    return {"pools": pools, "cluster": cluster}
 
 
 @register.inclusion_tag("common/_chart.html")

@@ -11,18 +11,26 @@ from django.http import HttpRequest
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import mark_safe
 
+from scheduler import store
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, PairRows, QuantityRows, TaintRows
 from scheduler.admin.filters import NamedValues
 from scheduler.admin.form_errors import is_below
 from scheduler.admin.forms import ManifestForm
 from scheduler.admin.node_actions import NodeActions, describe_deletion
+from scheduler.admin.packing import packed
+from scheduler.admin.paths import found
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import format_cpu
+from scheduler.engine.framework.node_labels import HOSTNAME
+from scheduler.engine.state.node_drafts import describe_unusable, draft_node
 from scheduler.engine.state.nodes import with_cordon
 from scheduler.engine.values.quantity import format_bytes
 from scheduler.models import Cluster, Node
 from scheduler.services.node_changes import describe_over_capacity
+from scheduler.services.restrictions import get_visible_clusters
+
+_HOSTNAME = re.compile(r"[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?")
 
 
 class NodeForm(ManifestForm):
@@ -41,7 +49,9 @@ class NodeForm(ManifestForm):
     unschedulable = forms.BooleanField(
         required=False, label="Cordoned", help_text="Mark node as unschedulable. Running pods are not affected."
     )
-    labels = PairRows(help_text="Used by node selectors, affinity and topology spread constraints.")
+    labels = PairRows(
+        help_text="Used by node selectors, affinity and topology spread. A new node also gets its hostname label."
+    )
     taints = TaintRows(
         help_text="NoSchedule blocks pods without a toleration; PreferNoSchedule lowers the node's score."
     )
@@ -55,18 +65,33 @@ class NodeForm(ManifestForm):
 
     capacity_follows = False  # true if capacity was copied from allocatable
 
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        if draft := self.initial.pop("draft", None):  # as `drawn`, it gives way to pasted YAML without a conflict
+            self.initial.update({name: self.initial[name] or found(draft, path) for name, path in self.parts.items()})
+            self.initial.update(manifest=draft, drawn=packed(draft))
+
     def assembled(self, cleaned: dict[str, Any], written: dict[str, Any]) -> dict[str, Any]:
         manifest = super().assembled(cleaned, written)
-        if "allocatable" in written and not self.instance.pk:
-            self.capacity_follows = (
-                manifest["status"].setdefault("capacity", written["allocatable"]) is written["allocatable"]
-            )
+        is_from_rows = not self.checking and "manifest" not in self.edited
+        allocatable = found(manifest, self.parts["allocatable"])
+        if allocatable and not self.instance.pk and (is_from_rows or "allocatable" in written):
+            self.capacity_follows = manifest["status"].setdefault("capacity", allocatable) is allocatable
+        if is_from_rows and not self.instance.pk:
+            _add_hostname_label(manifest)
         return with_cordon(manifest, written["unschedulable"]) if "unschedulable" in written else manifest
 
     def list_admission_errors(self, cluster: Cluster) -> Sequence[Invalid]:
         """Return the validation errors, omitting those for a capacity that was only copied from allocatable."""
         errors = super().list_admission_errors(cluster)
         return [one for one in errors if not (self.capacity_follows and is_below(one.path, "status.capacity"))]
+
+
+def _add_hostname_label(manifest: dict[str, Any]) -> None:
+    """Label the node with its name, as its kubelet would, unless it has the label or the name is too long for one."""
+    name, labels = found(manifest, ("metadata", "name")), found(manifest, ("metadata", "labels")) or {}
+    if isinstance(name, str) and isinstance(labels, dict) and _HOSTNAME.fullmatch(name):
+        manifest["metadata"]["labels"] = {HOSTNAME: name} | labels
 
 
 class StatusFilter(admin.SimpleListFilter):
@@ -106,10 +131,19 @@ class NodeAdmin(NodeActions):
         YAML,
     )
 
+    def get_changeform_initial_data(self, request: HttpRequest) -> dict[str, Any]:
+        """Start from the node that `?like=` names, or from a typical node of the preselected cluster."""
+        initial = super().get_changeform_initial_data(request)
+        visible = {str(pk): pk for pk in get_visible_clusters(request.user).values_list("pk", flat=True)}
+        if initial["cluster"] not in visible:
+            return initial | {"draft": draft_node(None)}
+        with store.reading(visible[initial["cluster"]]) as simulation:
+            return initial | {"draft": draft_node(simulation, request.GET.get("like", ""))}
+
     def save_model(self, request: HttpRequest, obj: Any, form: Any, change: bool) -> None:
         super().save_model(request, obj, form, change)
-        if over := describe_over_capacity(form.result):
-            messages.warning(request, over)
+        for warning in filter(None, (describe_over_capacity(form.result), describe_unusable(form.result))):
+            messages.warning(request, warning)
 
     @admin.display(description="Status", ordering="unschedulable")
     def standing(self, node: Node) -> str:

@@ -5,6 +5,7 @@ from typing import Any
 
 from scheduler import store
 from scheduler.engine.analysis.what_if.preview import EvictionPreview, build_unknown_preview, simulate_evictions
+from scheduler.engine.analysis.what_if.run import Progress
 from scheduler.engine.commands import DeleteNodes, DrainNodes
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.simulation.simulation import Simulation
@@ -31,16 +32,20 @@ def preview_evictions(simulation: Simulation, cluster_id: int, command: DrainNod
 def _simulate_within_limits(
     simulation: Simulation, command: DrainNodes | DeleteNodes, omissions: tuple[str, ...]
 ) -> EvictionPreview:
+    try:
+        return simulate_evictions(simulation, command, limit_preview(simulation), omissions)
+    except PodiumError as error:
+        return build_unknown_preview(simulation, command, str(error))
+
+
+def limit_preview(simulation: Simulation) -> Progress:
+    """Return a progress callback that raises `Refused` when time is up. Raise it at once for too large a cluster."""
     if len(simulation.pods) + len(simulation.cluster.infos) > MAX_OBJECTS:
-        reason = f"The preview is limited to clusters with {MAX_OBJECTS:,} nodes and pods."
-        return build_unknown_preview(simulation, command, reason)
+        raise Refused(f"The preview is limited to clusters with {MAX_OBJECTS:,} nodes and pods.")
     deadline = monotonic() + SECONDS
 
     def check_deadline(*_: object) -> None:
         if monotonic() > deadline:
             raise Refused(f"The preview did not finish within {SECONDS} seconds.")
 
-    try:
-        return simulate_evictions(simulation, command, check_deadline, omissions)
-    except PodiumError as error:
-        return build_unknown_preview(simulation, command, str(error))
+    return check_deadline

@@ -1,4 +1,4 @@
-// What the command palette offers for a text: pages, actions, pods, nodes, cycles. Pure.
+// What the command palette offers for a text: pages, actions, workloads, pools, pods, nodes, cycles. Pure.
 import { age, plural } from './format.js';
 import { ROOT } from './site.js';
 
@@ -26,6 +26,8 @@ export function itemsFor(text, { base, state, found = null, actions, verbs = [],
   const [doing, going] = [false, true].map((leads) => actions.filter(({ key }) => key.startsWith('G ') === leads));
   const groups = [
     { title: 'Commands', items: said },
+    { title: 'Workloads', items: foundPages(found?.workloads, 'table') },
+    { title: 'Pools', items: foundPages(found?.pools, 'node') },
     ...likelierFirst(needle, [
       { title: 'Pods', items: joined(pods(needle, base, state), foundPods(found, base)) },
       { title: 'Nodes', items: joined(nodes(needle, base, state), foundNodes(found, base)) },
@@ -51,6 +53,7 @@ function joined(here, there) {
   return [...here, ...there.filter(({ href }) => !known.has(href))].slice(0, EACH);
 }
 
+const foundPages = (pages, icon) => (pages ?? []).map(({ name, note, url }) => ({ icon, text: name, note, href: url }));
 const foundPods = (found, base) =>
   (found?.pods ?? []).map(({ key, note }) => ({ icon: 'pod', text: key, note, href: `${base}pods/${key}/` }));
 const foundNodes = (found, base) =>

@@ -27,7 +27,7 @@ class Palette {
   constructor() {
     this.input = h('input', {
       type: 'text',
-      placeholder: 'Pod, node, cycle or action',
+      placeholder: 'Workload, pool, pod, node, cycle or action',
       'aria-label': 'Search or command',
       role: 'combobox',
       'aria-expanded': 'true',

@@ -9,7 +9,7 @@ from playwright.sync_api import Page, expect
 
 from dashboard.urls import urlpatterns
 from scheduler import services
-from scheduler.services.imports import rollout_create
+from scheduler.services.imports import autoscaled_create, rollout_create
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import (
     DESK,
@@ -37,6 +37,8 @@ MORE = (
     "/c/demo/time/?at=5",
     "/c/demo/pods/default/web-0/",
     "/c/demo/nodes/?view=map",
+    "/c/autoscaled/workloads/Deployment/batch/render/?yaml=1",
+    "/c/autoscaled/pools/batch/",
 )
 
 
@@ -47,6 +49,7 @@ def cluster(site: Any) -> Any:
     for _ in range(3):
         elsewhere(services.cycle_step, cluster.pk)
     elsewhere(rollout_create)
+    elsewhere(autoscaled_create)
     return cluster
 
 

@@ -23,6 +23,7 @@ from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services import what_if
 from scheduler.services.what_if_tasks import run_waiting_tasks
+from tests.autoscaler_inputs import a_pool
 from tests.scheduler.admin_page import edited, errors, fields_of, opened, page, save
 from tests.scheduler.builders import a_cluster
 from tests.sensitive import CANARY, build_objects, build_pod
@@ -47,7 +48,7 @@ def editor():
 
 @pytest.fixture
 def cluster():
-    return a_cluster(0, 0, 0, "demo", more=build_objects(), settings=Settings(controllers=True))
+    return a_cluster(0, 0, 0, "demo", more=[*build_objects(), a_pool("app")], settings=Settings(controllers=True))
 
 
 @pytest.fixture
@@ -116,8 +117,9 @@ def fetch_dashboard(client, case, **query):
     }
     for name, parameters in list_routes(urls.urlpatterns):
         values["number"] = WhatIfJob.objects.get().pk if name.startswith("what-if") else 1
-        url = reverse(name, kwargs={key: values.get(key, "unknown") for key in parameters})
-        yield name, client.get(url, {"node": "app", "q": "app", "present": "", **query})
+        own = values | ({"kind": "StatefulSet", "name": "db"} if name.startswith("workload") else {})
+        url = reverse(name, kwargs={key: own.get(key, "unknown") for key in parameters})
+        yield name, client.get(url, {"node": "app", "q": "app", "present": "", "yaml": "", **query})
 
 
 def list_admin_urls():
@@ -150,6 +152,7 @@ def test_the_permission_reveals_values_except_in_what_is_made_for_sharing(histor
     client = log_in("trusted", Permission.objects.filter(codename=PERMISSION))
     revealing = {name for name, response in fetch_dashboard(client, case) if CANARY in read_body(response)}
     assert revealing == {
+        "workload",
         "objects",
         "objects-yaml",
         "events",

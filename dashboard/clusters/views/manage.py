@@ -1,5 +1,6 @@
 """List, edit, delete and search clusters."""
 
+from collections.abc import Iterable
 from typing import Any
 
 from django.contrib import messages
@@ -10,12 +11,16 @@ from django.shortcuts import redirect
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
 from dashboard.common.formatting import clock
+from dashboard.common.links import get_object_url
 from dashboard.common.search import search
 from dashboard.common.views import cluster_or_404, json_response, past_view, show
 from scheduler.engine.errors import Invalid
+from scheduler.engine.formatting import count
+from scheduler.engine.objects import ObjectKey
 from scheduler.manifests.kinds import DUMP
 from scheduler.models import Cluster, Event, Job, Node, Pod, QueueEntry
 from scheduler.selectors.clock import present_us
+from scheduler.selectors.inventory import get_pools, get_workloads
 from scheduler.selectors.moves import tally_of
 from scheduler.selectors.past import rows_of
 from scheduler.selectors.problems import peek_problem_count
@@ -128,12 +133,29 @@ def _show(
 
 @past_view
 def find_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
-    """Search pods and nodes for `?q=`, using the search syntax of the list pages.
+    """Search for `?q=`: pods and nodes with the syntax of their lists, and workloads and pools by kind and name.
 
     Return `{"pods": [{"key", "note"}], "nodes": [{"name", "note"}]}` with the first few matches of each.
+    `workloads` and `pools` are lists of `{"name", "note", "url"}`.
     """
     text = request.GET.get("q", "").strip()[:TEXT_LIMIT]
-    return json_response({"pods": _pods(cluster, text), "nodes": _nodes(cluster, text)})
+    found = {"pods": _pods(cluster, text), "nodes": _nodes(cluster, text), "workloads": [], "pools": []}
+    if text:
+        workloads = ((key, f"{key[0]}, {own.ready} ready") for key, own in get_workloads(cluster).items())
+        pools = ((pool.key, f"{pool.noun}, {count(len(pool.nodes), 'node')}") for pool in get_pools(cluster))
+        found |= {"workloads": _find_named(cluster, text, workloads), "pools": _find_named(cluster, text, pools)}
+    return json_response(found)
+
+
+def _find_named(cluster: Cluster, text: str, notes: Iterable[tuple[ObjectKey, str]]) -> list[dict[str, Any]]:
+    """Return the first objects whose kind and name have every word of the text. An exact name comes first."""
+    words = text.lower().split()
+    matches = [(key, note) for key, note in notes if all(word in "/".join(key).lower() for word in words)]
+    matches.sort(key=lambda match: match[0][2] != words[-1].rpartition("/")[2])
+    return [
+        {"name": "/".join(filter(None, key[1:])), "note": note, "url": get_object_url(cluster, key)}
+        for key, note in matches[:EACH]
+    ]
 
 
 def _pods(cluster: Cluster, text: str) -> list[dict[str, Any]]:

@@ -1,4 +1,4 @@
-"""All workloads with their replica counts."""
+"""All workloads with their replica counts, and the switch that enables their controllers."""
 
 from functools import partial
 
@@ -8,29 +8,31 @@ from django.views.decorators.http import require_POST
 
 from dashboard.common import actions
 from dashboard.common.views import cluster_or_404, paged, past_view, show
+from dashboard.workloads.presenters.replicas import build_bar, is_healthy
 from scheduler import services, store
-from scheduler.engine.analysis.diagnosis.reported import is_pending
-from scheduler.engine.analysis.workloads import summarize_workloads
 from scheduler.models import Cluster
+from scheduler.selectors.inventory import get_workloads
+from scheduler.services.addresses import sanitize_redirect
 
 
 @past_view
 def list_workloads(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    workloads, wanted = get_workloads(cluster).values(), request.GET.get("q", "").strip().lower()
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        summaries, controllers = summarize_workloads(simulation), simulation.settings.controllers
-    keys = sorted((key for key in summaries if key[0] not in ("Pod", "Node")), key=lambda key: (key[1:], key[0]))
-    wanted = request.GET.get("q", "").strip().lower()
-    page = paged(request, [summaries[key] for key in keys if wanted in "{} {}/{}".format(*key).lower()])
+        controllers = simulation.settings.controllers
+    matches = [workload for workload in workloads if wanted in workload.title.lower()]
+    matches.sort(key=lambda workload: (is_healthy(workload), is_healthy(workload) or workload.ready > 0))
+    page = paged(request, matches)
     return show(
         request,
         "workloads/list.html",
         "workloads",
         cluster,
-        rows=[(one, sum(map(is_pending, one.pods))) for one in page],
+        rows=[(workload, build_bar(workload)) for workload in page],
         paging=page,
-        total=len(keys),
-        incomplete=sum(summaries[key].ready < summaries[key].desired for key in keys),
-        offers_controllers=bool(keys) and not controllers,
+        total=len(workloads),
+        incomplete=sum(not is_healthy(workload) for workload in workloads),
+        offers_controllers=bool(workloads) and not controllers,
     )
 
 
@@ -40,4 +42,5 @@ def enable_controllers(request: HttpRequest, cluster: str) -> HttpResponseBase:
     row = cluster_or_404(cluster)
     enable = partial(services.controllers_switch, row.pk, request.user.get_username(), on=True)
     message = "Controllers enabled. Run the simulation to create the missing pods."
-    return actions.apply_and_redirect(request, row, enable, message, reverse("workloads", args=(row.name,)))
+    address = sanitize_redirect(request.POST.get("next", "")) or reverse("workloads", args=(row.name,))
+    return actions.apply_and_redirect(request, row, enable, message, address)

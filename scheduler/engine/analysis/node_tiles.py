@@ -9,7 +9,7 @@ from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.node_copies import STARTING
-from scheduler.engine.state.node_groups import list_pool_labels
+from scheduler.engine.state.node_groups import get_pool_name
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU, MEMORY
@@ -51,9 +51,8 @@ def list_tiles(state: SimulationState, names: Collection[str] | None = None) -> 
     for node in sorted(nodes, key=lambda node: node.name):
         row = columns.row_of[node.name]
         cpu, memory = (round(100 * used[row] / total[row]) if total[row] else 0 for used, total in amounts.values())
-        pool = next((node.labels[key] for key in list_pool_labels(node.labels)), "")
         pods = sum(not is_node_bound(info.pod) for info in state.cluster.pods_on(node.name))
-        tile = NodeTile(node.name, zone_of(node), pool, cpu, memory, pods)
+        tile = NodeTile(node.name, zone_of(node), get_pool_name(node), cpu, memory, pods)
         if is_down(node):
             tile.state, tile.note = "not-ready", "NotReady"
         elif STARTING in node.annotations:

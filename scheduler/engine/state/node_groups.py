@@ -103,6 +103,11 @@ def list_pool_labels(keys: Collection[str]) -> list[str]:
     return [key for key in ranked if key in keys]
 
 
+def get_pool_name(node: Node) -> str:
+    """Return the value of the node's most telling pool label, or ""."""
+    return next((node.labels[key] for key in list_pool_labels(node.labels)), "")
+
+
 def find_node_groups(state: SimulationState) -> list[NodeGroup]:
     """Return the node groups, in order of their keys.
 

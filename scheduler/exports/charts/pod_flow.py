@@ -126,6 +126,7 @@ def _build_trace(links: _Links, colours: list[str], blocks: dict[_Place, Box], s
         "arrangement": "fixed",
         "domain": {"y": [1 - span / height, 1]},
         "node": {
+            "align": "left",  # or the band of a route that ends early crosses the others
             "pad": 0,
             "thickness": 8,
             "line": {"width": 0},

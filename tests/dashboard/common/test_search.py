@@ -71,9 +71,10 @@ def test_nodes_are_found(cluster, text, found):
 def test_the_palette_finds_a_few_pods_and_nodes_of_any_page(cluster):
     client = Client(SERVER_NAME="localhost")
     ask = partial(client.get, f"/c/{cluster.name}/find.json")
-    assert ask({"q": "web-9"}).json() == {"pods": [{"key": "shop/web-9", "note": "Running, node-0"}], "nodes": []}
+    nothing = {"pods": [], "nodes": [], "workloads": [], "pools": []}
+    assert ask({"q": "web-9"}).json() == nothing | {"pods": [{"key": "shop/web-9", "note": "Running, node-0"}]}
     assert [one["name"] for one in ask({"q": "spot"}).json()["nodes"]] == ["spot-1"]
-    assert ask({"q": " "}).json() == {"pods": [], "nodes": []}
+    assert ask({"q": " "}).json() == nothing
     assert ask({"q": "web", "at": cluster.seq}).json()["pods"] == ask({"q": "web"}).json()["pods"]
     many = a_cluster(nodes=9, pods=9, bound=0)
     found = client.get(f"/c/{many.name}/find.json?q=-").json()

@@ -1,0 +1,25 @@
+"""The YAML of a stored object, as a page shows it."""
+
+import yaml
+from django.http import HttpRequest
+
+from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.models import Cluster
+from scheduler.selectors.past import is_past, objects_of
+from scheduler.services.access import mask_for_user
+from scheduler.services.admit import kind_of
+from scheduler.services.projection.tables import load_manifest
+
+
+def load_yaml(request: HttpRequest, cluster: Cluster, key: ObjectKey) -> str:
+    """Return the object's manifest, masked for the user, if the page was asked for it with `?yaml`. Otherwise ""."""
+    if "yaml" not in request.GET:
+        return ""
+    if is_past(cluster):
+        named = (found for found in objects_of(cluster) if found["metadata"].get("name") == key[2])
+        manifest = next((found for found in named if key_of(kind_of(found), found) == key), None)
+    else:
+        manifest = load_manifest(cluster.pk, key)
+    return (
+        yaml.safe_dump(mask_for_user(request.user, manifest), sort_keys=False, allow_unicode=True) if manifest else ""
+    )

@@ -1,0 +1,1 @@
+"""Turns a node pool into what its page shows."""

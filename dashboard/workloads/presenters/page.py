@@ -1,0 +1,71 @@
+"""The heading, the facts and the pod flow of a workload's page."""
+
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+
+from dashboard.workloads.presenters.replicas import is_healthy
+from scheduler.engine.analysis.availability import CoveringBudget, find_zone
+from scheduler.engine.analysis.diagnosis.causes import format_key
+from scheduler.engine.analysis.diagnosis.findings import Audit, Finding
+from scheduler.engine.analysis.workloads import WorkloadSummary, build_sample_pod
+from scheduler.engine.formatting import count, format_amount, join_sentences, join_words
+from scheduler.engine.objects import ObjectKey, Workload
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.values.requests import pod_requests
+from scheduler.exports.charts.chart import Chart
+from scheduler.exports.charts.pod_flow import Route, Stop, build_pod_flow
+from scheduler.exports.tables import Name
+
+
+def select_findings(audit: Audit, keys: Collection[ObjectKey]) -> list[Finding]:
+    """Return the findings that have a symptom of one of these objects, worst first."""
+    return [finding for finding in audit.findings if any(symptom.subject in keys for symptom in finding.symptoms)]
+
+
+def write_heading(workload: WorkloadSummary, findings: Sequence[Finding]) -> str:
+    stored, name = workload.members.get(workload.key), "/".join(filter(None, workload.key[1:]))
+    if workload.desired:
+        noun = "replica" if workload.desired == 1 else "replicas"
+        state = f"has **{workload.ready:,} of {workload.desired:,}** {noun} ready"
+    elif workload.pods:
+        state = f"has **{workload.ready:,} of {count(len(workload.pods), 'pod')}** ready"
+    elif isinstance(stored, Workload) and stored.is_finished:
+        state = "has finished"
+    else:
+        state = "has no active pods"
+    explains = (finding for finding in findings if finding.status.is_problem or not is_healthy(workload))
+    cause = next((f"{finding.title.rstrip('.')}." for finding in explains), "")
+    if cause.startswith(subject := f"{format_key(workload.key)} "):
+        cause = f"It {cause.removeprefix(subject)}"
+    return join_sentences(f"`{name}` {state}.", cause)
+
+
+def list_facts(state: SimulationState, workload: WorkloadSummary, budgets: Sequence[CoveringBudget]) -> Iterator[str]:
+    """Yield what all of its pods request and select, and the budgets that the bar cannot show."""
+    pods = workload.pods or list(filter(None, [build_sample_pod(state, workload.key)]))
+    requests = {tuple(sorted(pod_requests(pod).items())) for pod in pods}
+    if len(requests) == 1:
+        amounts = [f"`{format_amount(resource, amount)}` {resource}" for resource, amount in requests.pop() if amount]
+        yield f"each pod requests {join_words(amounts)}" if amounts else "no resource requests"
+    elif requests:
+        yield "its pods differ in their requests"
+    selectors = {",".join(map("=".join, sorted((pod.spec.node_selector or {}).items()))) for pod in pods}
+    if len(selectors) == 1 and (selector := selectors.pop()):
+        yield f"nodeSelector `{selector}`"
+    for budget in budgets:
+        if budget.required is None:
+            yield f"budget `{budget.key[2]}` cannot count its pods"
+        elif not budget.is_exact:
+            yield f"budget `{budget.key[2]}` requires {budget.required:,} of a different set of pods"
+
+
+def draw_placement(state: SimulationState, workload: WorkloadSummary) -> Chart | None:
+    """Return the flow of its pods over zones to nodes, or None if it has and wants none."""
+    source, routes = Stop(workload.key[2]), Counter[Route]()
+    for node, pods in Counter(pod.node_name for pod in workload.pods if pod.node_name).items():
+        key = ("Node", "", node)
+        stop = Stop(Name(node, key if state.cluster.get(*key) else None))
+        routes[source, Stop(find_zone(state, node) or "no zone"), stop] = pods
+    routes[source, Stop("Pending", is_problem=True)] = len(workload.pending)
+    routes[source, Stop("not created", is_problem=True)] = workload.missing
+    return build_pod_flow(+routes, ("Workload", "Zone", "Node")) if routes.total() else None

@@ -1,0 +1,67 @@
+"""Says whether a workload can be scaled, what would undo that, and what comes of a change."""
+
+from dataclasses import dataclass
+
+from scheduler.engine.analysis.what_if.assessment import FAILING
+from scheduler.engine.analysis.what_if.result import Result, describe_launches
+from scheduler.engine.analysis.workloads import WorkloadSummary
+from scheduler.engine.formatting import count, join_sentences, strip_markup
+from scheduler.engine.objects import HorizontalPodAutoscaler, ObjectKey, api_kind, get_kind
+from scheduler.engine.state.autoscalers import clamp_replicas
+
+_UNSCALED = {
+    "DaemonSet": "A DaemonSet runs one pod on each eligible node, and cannot be scaled.",
+    "Job": "A Job has no replicas to scale.",
+    "CronJob": "A CronJob has no replicas to scale.",
+}
+
+
+@dataclass(frozen=True)
+class Scaling:
+    workload: WorkloadSummary
+    autoscaler: HorizontalPodAutoscaler | None
+
+    @property
+    def obstacle(self) -> str:
+        """Why the workload cannot be scaled at all, or ""."""
+        key = self.workload.key
+        if (kind := api_kind(key[0])) in _UNSCALED:
+            return _UNSCALED[kind]
+        if not get_kind(key[0]).is_workload:
+            return f"It cannot be scaled here: the {kind} controller is not simulated, and would undo the change."
+        return "" if key in self.workload.members else f"It cannot be scaled: the {kind} is not in the input."
+
+    @property
+    def caution(self) -> str:
+        if self.autoscaler is None:
+            return ""
+        spec = self.autoscaler.read_spec()
+        return (
+            f"HorizontalPodAutoscaler {self.autoscaler.name} is not simulated. In a real cluster it sets the replicas "
+            f"again, between {spec.min_replicas:,} and {spec.max_replicas:,}, unless they are 0."
+        )
+
+    def check_replicas(self, replicas: int) -> str:
+        """Return why this number is refused, or ""."""
+        if self.autoscaler and (kept := clamp_replicas(self.autoscaler, replicas)) != replicas:
+            name = self.autoscaler.name
+            return f"Not scaled: HorizontalPodAutoscaler {name} would at once set it to {count(kept, 'replica')}."
+        return self.obstacle
+
+
+def describe_outcome(result: Result, key: ObjectKey) -> str:
+    """Say how many replicas a what-if of the changed workload ends with, and why its verdict is not `ok`."""
+    own = next((workload for workload in result.workloads if workload.key == key), None)
+    lead = "Simulated on a copy, with controllers:"
+    if own is None or own.status == "unknown":
+        return strip_markup(join_sentences(f"{lead} {result.summary}", *([own.cause] if own else result.unknowns[:1])))
+    sentences = [f"{lead} {own.after:,} of {count(own.desired, 'replica')} ready."]
+    if own.status in FAILING:
+        sentences.append(own.cause)
+    elif result.verdict != "ok":
+        sentences += [result.summary, *result.unknowns[:1]]
+    if result.launches:
+        sentences.append(f"{describe_launches(result.launches)}.")
+    if result.preempted:
+        sentences.append(f"{count(len(result.preempted), 'pod is', 'pods are')} preempted.")
+    return strip_markup(join_sentences(*sentences))

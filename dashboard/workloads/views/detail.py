@@ -1,0 +1,102 @@
+"""The page of a workload, and the simulated drain that it loads afterwards."""
+
+from django.http import HttpRequest, HttpResponse, HttpResponseBase
+from django.shortcuts import redirect
+from django.urls import reverse
+
+from dashboard.common.links import NO_NAMESPACE, get_object_url
+from dashboard.common.manifests import load_yaml
+from dashboard.common.views import PageNotFound, describe_last_seen, past_view, show
+from dashboard.workloads.presenters import page, survival
+from dashboard.workloads.presenters.replicas import build_marked_bar
+from dashboard.workloads.presenters.scaling import Scaling
+from scheduler import store
+from scheduler.engine.analysis.availability import assess_availability
+from scheduler.engine.analysis.workloads import WorkloadSummary, find_object, find_top_owner
+from scheduler.engine.commands import DrainNodes
+from scheduler.engine.objects import ObjectKey, api_kind
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.state.autoscalers import KIND as AUTOSCALER
+from scheduler.engine.state.autoscalers import find_autoscaler
+from scheduler.engine.state.disruption import is_ready
+from scheduler.models import Cluster
+from scheduler.selectors.evictions import preview_evictions
+from scheduler.selectors.inventory import get_workloads
+from scheduler.selectors.past import is_past
+from scheduler.selectors.problems import get_audit
+
+LISTED_PODS = 50
+
+
+def read_key(kind: str, namespace: str, name: str) -> ObjectKey:
+    return kind, "" if namespace == NO_NAMESPACE else namespace, name
+
+
+def get_workload(cluster: Cluster, key: ObjectKey) -> WorkloadSummary:
+    """Return the top-level owner with this key. Raises `PageNotFound`."""
+    if workload := get_workloads(cluster).get(key):
+        return workload
+    last_seen = "" if is_past(cluster) else describe_last_seen(cluster, "/".join(key))
+    sentence = f"Workload `{'/'.join(filter(None, key))}` not found in cluster `{cluster.name}`. {last_seen}"
+    raise PageNotFound(sentence, (reverse("workloads", args=(cluster.name,)), f"Workloads of {cluster.name}"))
+
+
+@past_view
+def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: str, name: str) -> HttpResponseBase:
+    """Show a top-level owner. What it owns redirects to it, and a UnitedDeployment to its own page."""
+    key = read_key(kind, namespace, name)
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        owner = find_top_owner(simulation, key)
+    if (owner != key or kind == "UnitedDeployment") and (address := get_object_url(cluster, owner)):
+        return redirect(address)
+    workload, audit = get_workload(cluster, key), get_audit(cluster)
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        availability, autoscaler = assess_availability(simulation, workload), find_autoscaler(simulation, key)
+        related = {key, *workload.members, *(budget.key for budget in availability.budgets)}
+        related |= {get_key(AUTOSCALER, autoscaler)} if autoscaler else set()
+        findings = page.select_findings(audit, related | {get_key("Pod", pod) for pod in workload.pods})
+        pods = sorted((is_ready(simulation, pod), pod.key, pod.node_name) for pod in workload.pods)
+        is_unsettled = len(workload.pods) != workload.desired and key in workload.members
+        is_stuck = any(finding.status.is_problem for finding in findings)
+        controllers, stored = simulation.settings.controllers, find_object(simulation, key)
+        context = {
+            "facts": list(page.list_facts(simulation, workload, availability.budgets)),
+            "flow": page.draw_placement(simulation, workload),
+            "offers_controllers": is_unsettled and not controllers and not hasattr(cluster, "mirror"),
+            "offers_run": not is_stuck and bool(workload.pending or (is_unsettled and controllers)),
+        }
+    return show(
+        request,
+        "workloads/detail.html",
+        "workloads",
+        cluster,
+        workload=workload,
+        kind=api_kind(kind),
+        here=request.path,
+        heading=page.write_heading(workload, findings),
+        bar=build_marked_bar(workload, availability.budgets, autoscaler),
+        losses=survival.describe_losses(workload, availability),
+        has_budget=bool(availability.budgets),
+        drained=survival.choose_drained_node(workload),
+        findings=findings,
+        pods=[(("Pod", *pod.split("/", 1)), node, ready) for ready, pod, node in pods[:LISTED_PODS]],
+        scaling=Scaling(workload, autoscaler),
+        is_stored=stored is not None,
+        manifest=load_yaml(request, cluster, get_key(kind, stored)) if stored else "",
+        **context,
+    )
+
+
+@past_view
+def show_eviction(request: HttpRequest, cluster: Cluster, kind: str, namespace: str, name: str) -> HttpResponse:
+    """Show what a drain of the node with most of the workload's pods does to them."""
+    workload = get_workload(cluster, read_key(kind, namespace, name))
+    node = survival.choose_drained_node(workload)
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        if simulation.cluster.get("Node", "", node):
+            check = survival.describe_drain(
+                workload, node, preview_evictions(simulation, cluster.pk, DrainNodes((node,)))
+            )
+        else:
+            check = survival.Check("line", "The drain was not simulated", "The node of its pods is not in the input.")
+    return show(request, "workloads/eviction.html", "workloads", cluster, workload=workload, check=check)

@@ -1,0 +1,101 @@
+"""Views that scale a workload and add a Deployment. Both end on the workload's page, with the simulated outcome."""
+
+import json
+from typing import Any
+
+from django.contrib import messages
+from django.http import HttpRequest, HttpResponseBase
+from django.shortcuts import redirect
+from django.views.decorators.http import require_POST
+from msgspec.structs import replace
+
+from dashboard.common import actions
+from dashboard.common.links import get_object_url
+from dashboard.common.views import cluster_or_404, show
+from dashboard.workloads.forms import MAX_REPLICAS, DeploymentForm
+from dashboard.workloads.presenters.scaling import Scaling, describe_outcome
+from dashboard.workloads.views.detail import get_workload, read_key
+from scheduler import services, store
+from scheduler.engine.analysis.what_if.analysis import Analysis
+from scheduler.engine.analysis.what_if.preview import MAX_STEPS
+from scheduler.engine.errors import Invalid, PodiumError, Refused
+from scheduler.engine.formatting import count
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.state.autoscalers import find_autoscaler
+from scheduler.engine.values.integers import parse_whole_number
+from scheduler.models import Cluster
+from scheduler.selectors.evictions import limit_preview
+from scheduler.selectors.inventory import get_pools
+from scheduler.services.coverage import list_unlogged_omissions
+from scheduler.services.objects import manifest_of
+from scheduler.services.what_if import parse_question
+from scheduler.services.workloads import workloads_scale
+
+_APPLIED_METADATA = ("name", "namespace", "labels", "annotations")
+
+
+@require_POST
+def scale_workload(request: HttpRequest, cluster: str, kind: str, namespace: str, name: str) -> HttpResponseBase:
+    actions.check(request)
+    row, key = cluster_or_404(cluster), read_key(kind, namespace, name)
+    workload, replicas = get_workload(row, key), parse_whole_number(request.POST.get("replicas", "").strip())
+    with store.reading(row.pk, row.seq) as simulation:
+        scaling = Scaling(workload, find_autoscaler(simulation, key))
+    try:
+        if replicas is None or replicas > MAX_REPLICAS:
+            raise Refused(f"Not scaled: enter a whole number from 0 to {MAX_REPLICAS:,}.")
+        if obstacle := scaling.check_replicas(replicas):
+            raise Refused(obstacle)
+        committed = workloads_scale(row.pk, [key], replicas, request.user.get_username())
+    except (Invalid, Refused) as error:
+        messages.error(request, str(error))
+    else:
+        actions.announce_change(request, f"Scaled {name} to {count(replicas, 'replica')}.", committed, row)
+        _announce_outcome(request, row, key, committed)
+        if scaling.caution:
+            messages.warning(request, scaling.caution)
+    return redirect(get_object_url(row, key))
+
+
+@actions.form_view
+def add_deployment(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    actions.check(request)
+    row, form = cluster_or_404(cluster), DeploymentForm(request.POST if request.method == "POST" else None)
+    if form.is_valid():
+        key = ("Deployment", form.cleaned_data["namespace"], form.cleaned_data["name"])
+        try:
+            committed = services.object_create(row.pk, form.build_manifest(), request.user.get_username())
+        except Invalid as error:
+            form.add_rejections(getattr(error, "faults", (error,)))
+        except Refused as error:
+            form.add_error(None, str(error))
+        else:
+            actions.announce_change(request, f"Created Deployment {key[1]}/{key[2]}.", committed, row)
+            _announce_outcome(request, row, key, committed)
+            return redirect(get_object_url(row, key))
+    selectors = sorted({pool.selector for pool in get_pools(row)} - {""})
+    response = show(request, "workloads/add.html", "workloads", row, form=form, selectors=selectors)
+    response.status_code = 400 if form.errors else 200
+    return response
+
+
+def _announce_outcome(request: HttpRequest, cluster: Cluster, key: ObjectKey, committed: services.Committed) -> None:
+    """Say what comes of the change, by applying the changed workload as a release to the state before it."""
+    if not committed.events:
+        return
+    try:
+        manifest = json.dumps(_strip_server_fields(manifest_of(cluster.pk, key)))
+        question = parse_question({"kind": "apply", "manifest": manifest, "tool": "kubectl", "max_steps": MAX_STEPS})
+        with store.reading(cluster.pk, committed.first_seq - 1) as simulation:
+            question = replace(question, unsimulated=list_unlogged_omissions(cluster, simulation.settings))
+            result = Analysis(simulation, question, limit_preview(simulation)).answer()
+    except PodiumError as error:
+        messages.info(request, f"The outcome was not simulated: {error}")
+    else:
+        level = messages.SUCCESS if result.verdict == "ok" else messages.WARNING
+        messages.add_message(request, level, describe_outcome(result, key))
+
+
+def _strip_server_fields(manifest: dict[str, Any]) -> dict[str, Any]:
+    metadata = {name: value for name, value in manifest["metadata"].items() if name in _APPLIED_METADATA}
+    return {name: value for name, value in manifest.items() if name != "status"} | {"metadata": metadata}

@@ -1,0 +1,33 @@
+"""The workloads and node pools of a stored cluster. They are cached until the next event: do not modify them."""
+
+from datetime import datetime
+
+from scheduler import store
+from scheduler.engine.analysis.pools import PoolSummary, summarize_pools
+from scheduler.engine.analysis.workloads import WorkloadSummary, summarize_workloads
+from scheduler.engine.objects import ObjectKey
+from scheduler.models import Cluster
+from scheduler.selectors.cache import LRUCache
+
+_workloads: LRUCache[tuple[int, datetime, int], dict[ObjectKey, WorkloadSummary]] = LRUCache(4)
+_pools: LRUCache[tuple[int, datetime, int], list[PoolSummary]] = LRUCache(4)
+
+
+def get_workloads(cluster: Cluster) -> dict[ObjectKey, WorkloadSummary]:
+    """Return every top-level owner, in order of namespace and name. A pod without a controller is not one."""
+
+    def summarize() -> dict[ObjectKey, WorkloadSummary]:
+        with store.reading(cluster.pk, cluster.seq) as simulation:
+            summaries = summarize_workloads(simulation)
+        keys = sorted((key for key in summaries if key[0] not in ("Pod", "Node")), key=lambda key: (key[1:], key[0]))
+        return {key: summaries[key] for key in keys}
+
+    return _workloads.get_or_create((cluster.pk, cluster.created, cluster.seq), summarize)
+
+
+def get_pools(cluster: Cluster) -> list[PoolSummary]:
+    def summarize() -> list[PoolSummary]:
+        with store.reading(cluster.pk, cluster.seq) as simulation:
+            return summarize_pools(simulation)
+
+    return _pools.get_or_create((cluster.pk, cluster.created, cluster.seq), summarize)

@@ -1,0 +1,215 @@
+"""The list of workloads, the page of one, Scale and New Deployment."""
+
+import html
+
+import pytest
+
+from dashboard.common.links import get_object_url
+from scheduler import services
+from scheduler.models import Cluster
+from scheduler.models.mirror import Mirror
+from scheduler.services.objects import manifest_of
+from tests.dashboard.roles import create_user, log_in
+from tests.engine.what_if.manifests import budget, deployment, node, pod, running, workload, zoned_nodes
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
+WEB, KEY = "/c/c/workloads/Deployment/default/web/", ("Deployment", "default", "web")
+FORM = {"name": "new", "namespace": "default", "image": "app:1", "replicas": "2", "cpu": "1", "memory": "1Gi"}
+
+
+@pytest.fixture
+def operator(browser):
+    return log_in(create_user("somebody", "operator"))
+
+
+def create(*objects, nodes=None):
+    services.cluster_create("c", [*(nodes or zoned_nodes(2)), *objects])
+    return Cluster.objects.get(name="c")
+
+
+def build_web(*nodes, **rest):
+    return running(deployment("web", len(nodes), **rest), *nodes)
+
+
+def build_autoscaler(least, most):
+    target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}
+    spec = {"scaleTargetRef": target, "minReplicas": least, "maxReplicas": most}
+    metadata = {"name": "web", "namespace": "default"}
+    return {"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": metadata, "spec": spec}
+
+
+def build_operated(name, *nodes):
+    controller, *pods = running(workload("StatefulSet", name, len(nodes)), *nodes)
+    reference = {"apiVersion": "example.com/v1", "kind": "Database", "name": "db", "uid": "db", "controller": True}
+    controller["metadata"]["ownerReferences"] = [reference]
+    return [controller, *pods]
+
+
+def read_messages(response):
+    return html.unescape(" ".join(map(str, response.context["messages"])))
+
+
+def test_the_list_links_every_workload_and_starts_with_the_unhealthy(browser):
+    short = running(deployment("zebra", 2), "a1")
+    create(*build_web("a1"), *short, deployment("yak", 1), *build_operated("data", "b1"), pod("bare", "a1"))
+    response = browser.get("/c/c/workloads/")
+    keys = [summary.key for summary, _ in response.context["rows"]]
+    assert [key[2] for key in keys] == ["yak", "zebra", "db", "web"]
+    for key in keys:
+        address = f"/c/c/workloads/{'/'.join(key)}/"
+        assert f'href="{address}"' in response.text
+        assert browser.get(address).status_code == 200
+
+
+def test_what_a_workload_owns_leads_to_its_page(browser):
+    cluster = create(*build_web("a1"), *build_operated("data", "b1"))
+    assert browser.get("/c/c/workloads/ReplicaSet/default/web-1/").url == WEB
+    assert browser.get("/c/c/workloads/StatefulSet/default/data/").url == "/c/c/workloads/Database/default/db/"
+    assert browser.get("/c/c/workloads/Deployment/default/none/").status_code == 404
+    assert get_object_url(cluster, ("Certificate", "default", "db")) == ""
+
+
+@pytest.mark.parametrize(
+    ("objects", "expected"),
+    [
+        ([*build_web("a1", "a2", "b1"), budget("web", minAvailable=2)], [("ok", "a1"), ("no", "zone=a")]),
+        ([*build_web("a1", "b1", "c1"), budget("web", maxUnavailable=1)], [("ok", "a1"), ("ok", "zone=a")]),
+        (build_web("a1", "b1", "b1"), [("line", "b1"), ("line", "zone=b")]),
+        (build_web("b1", "b1"), [("no", "b1"), ("no", "zone=b")]),
+        (  # the budget also counts a pod of another workload, so the worst node is not the one with most of its own
+            [*build_web("a1", "b1"), pod("x", "b1", labels={"app": "web"}), budget("web", minAvailable=2)],
+            [("no", "b1"), ("no", "zone=b")],
+        ),
+    ],
+)
+def test_only_a_budget_that_holds_makes_a_loss_acceptable(browser, objects, expected):
+    create(*objects)
+    losses = browser.get(WEB).context["losses"]
+    assert [(check.tone, check.selector.rpartition("/")[2]) for check in losses] == expected
+
+
+def test_a_pod_without_a_zone_makes_zone_loss_unknown(browser):
+    create(*build_web("a1", "b1", "x"), budget("web", minAvailable=1), nodes=[*zoned_nodes(), node("x")])
+    assert browser.get(WEB).context["losses"][1].title == "Zone loss is unknown"
+
+
+def test_spare_replicas_of_an_operator_do_not_hide_the_loss_of_another_part(browser):
+    create(*build_operated("data", "a1", "a1", "b1"), *build_operated("leader", "c1"))
+    check = browser.get("/c/c/workloads/Database/default/db/").context["losses"][0]
+    assert (check.tone, check.selector) == ("no", "c1")
+    assert "default/leader" in check.text
+
+
+@pytest.mark.parametrize(
+    ("objects", "tone", "words"),
+    [
+        (build_web("a1", "b1"), "ok", "1 of 1 pod on `a1` is rescheduled."),
+        (build_web("a1"), "warn", "no ready pod meanwhile"),
+        (build_web("a1", "b1", "c1", cpu="3"), "no", "leaves pods Pending"),
+        ([*build_web("a1", "b1"), budget("web", minAvailable=2)], "no", "allows no disruptions"),
+        (build_web("gone"), "line", "not in the input"),
+    ],
+)
+def test_one_drain_is_simulated_on_request(browser, objects, tone, words):
+    create(*objects, nodes=zoned_nodes())
+    assert f"{WEB}eviction/" in browser.get(WEB).text
+    check = browser.get(f"{WEB}eviction/").context["check"]
+    assert check.tone == tone
+    assert words in f"{check.title} {check.text}"
+
+
+def test_a_drain_of_too_large_a_cluster_is_not_simulated(browser, monkeypatch):
+    monkeypatch.setattr("scheduler.selectors.evictions.MAX_OBJECTS", 3)
+    create(*build_web("a1", "b1"))
+    assert browser.get(f"{WEB}eviction/").context["check"].title == "The drain was not simulated"
+
+
+def test_the_bar_has_the_budget_and_the_range_of_the_autoscaler(browser):
+    create(*build_web("a1", "b1", "c1"), budget("web", minAvailable=2), build_autoscaler(1, 10))
+    markers = {marker.text: marker.x for marker in browser.get(WEB).context["bar"].markers}
+    assert markers == {"HPA min 1": 10, "disruption budget: min 2": 20, "desired 3": 30, "HPA max 10": 100}
+
+
+@pytest.mark.parametrize(("replicas", "outcome"), [(3, "3 of 3 replicas ready"), (5, "3 of 5 replicas ready")])
+def test_scaling_ends_on_its_outcome_even_without_controllers(operator, replicas, outcome):
+    cluster = create(*build_web("a1", cpu="3"), nodes=zoned_nodes())
+    response = operator.post(f"{WEB}scale/", {"replicas": replicas}, follow=True)
+    assert outcome in read_messages(response)
+    assert f"**1 of {replicas}**" in response.context["heading"]
+    assert "Enable controllers" in response.text
+    assert operator.post("/c/c/workloads/controllers/", {"next": WEB}).url == WEB
+    past = operator.get(f"{WEB}?at={cluster.seq}&yaml=1")
+    assert "replicas: 1" in past.context["manifest"]
+    assert 'name="replicas"' not in past.text
+
+
+@pytest.mark.parametrize("replicas", ["", "-1", "1.5", "x", "1" * 5000, "1", "5"])
+def test_scaling_refuses_bad_numbers_and_those_that_the_autoscaler_would_undo(operator, replicas):
+    cluster = create(*build_web("a1", "b1"), build_autoscaler(2, 4))
+    assert "Not scaled" in read_messages(operator.post(f"{WEB}scale/", {"replicas": replicas}, follow=True))
+    assert manifest_of(cluster.pk, KEY)["spec"]["replicas"] == 2
+
+
+def test_scaling_warns_of_an_autoscaler_and_is_refused_for_an_operator_or_a_mirror(operator):
+    cluster = create(*build_web("a1", "b1"), build_autoscaler(2, 4), *build_operated("data", "b1"))
+    assert "sets the replicas again" in read_messages(operator.post(f"{WEB}scale/", {"replicas": 3}, follow=True))
+    refused = operator.post("/c/c/workloads/Database/default/db/scale/", {"replicas": 3}, follow=True)
+    assert "would undo the change" in read_messages(refused)
+    Mirror.objects.create(cluster=cluster)
+    assert 'name="replicas"' not in operator.post(f"{WEB}scale/", {"replicas": 4}, follow=True).text
+    assert manifest_of(cluster.pk, KEY)["spec"]["replicas"] == 3
+
+
+def test_the_yaml_is_masked(browser):
+    manifest = deployment("web", 0)
+    manifest["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "PASSWORD", "value": "hunter2"}]
+    create(manifest)
+    page = browser.get(f"{WEB}?yaml=1").text
+    assert "PASSWORD" in page
+    assert "hunter2" not in page
+
+
+def test_a_deployment_is_added_without_yaml(operator):
+    cluster = create(nodes=[node("a1", "a", labels={"pool": "x"}), node("b1", "b")])
+    fields = FORM | {"replicas": "5", "node_selector": "pool=x", "zone_spread": "DoNotSchedule"}
+    response = operator.post("/c/c/workloads/new/", fields, follow=True)
+    assert response.redirect_chain == [("/c/c/workloads/Deployment/default/new/", 302)]
+    assert "4 of 5 replicas ready" in read_messages(response)
+    spec = manifest_of(cluster.pk, ("Deployment", "default", "new"))["spec"]["template"]["spec"]
+    assert spec["topologySpreadConstraints"][0]["whenUnsatisfiable"] == "DoNotSchedule"
+
+
+@pytest.mark.parametrize(
+    ("field", "value"),
+    [
+        ("name", "Bad_Name"),
+        ("name", "web"),
+        ("namespace", "a/b"),
+        ("replicas", "-1"),
+        ("cpu", "lots"),
+        ("memory", "-1Gi"),
+        ("node_selector", "pool"),
+        ("node_selector", "pool=<b>"),
+    ],
+)
+def test_a_rejected_deployment_shows_the_error_at_its_field(operator, field, value):
+    cluster = create(deployment("web", 0))
+    response = operator.post("/c/c/workloads/new/", FORM | {field: value})
+    assert (response.status_code, list(response.context["form"].errors)) == (400, [field])
+    assert html.escape(value) in response.text
+    assert Cluster.objects.get(name="c").seq == cluster.seq
+
+
+def test_search_finds_workloads_and_pools(browser):
+    create(deployment("a-web", 0), *build_web("a1"), nodes=[node("a1", labels={"pool": "web"})])
+    found = browser.get("/c/c/find.json?q=web").json()
+    assert [match["name"] for match in found["workloads"]] == ["default/web", "default/a-web"]
+    assert found["workloads"][0]["url"] == WEB
+    assert found["pools"] == [{"name": "web", "note": "Pool, 1 node", "url": "/c/c/pools/web/?kind=Pool"}]
+
+
+def test_each_check_starts_its_what_if(operator):
+    create(*build_web("a1", "b1"))
+    for check in (*operator.get(WEB).context["losses"], operator.get(f"{WEB}eviction/").context["check"]):
+        response = operator.post("/c/c/what-if/start/", {"kind": check.question, "selector": check.selector})
+        assert response.status_code == 302
