@@ -70,7 +70,7 @@ export function describeRange({ first, last, worker, shown }, index) {
 export function describeSelection({ rows: { names, totals }, winner, tie }) {
   if (!totals) return ['Select', 'It waits for the totals.'];
   const [best, next] = totals.toSorted((a, b) => b - a);
-  if (tie) return ['Random tie-break', `${count(tie.count)} nodes have ${best}. Seed ${tie.seed} picked ${winner}.`];
+  if (tie) return ['Random tie-break', `${plural(tie.count, 'node has', 'nodes have')} ${best}. Seed ${tie.seed} picked ${winner}.`];
   if (winner && totals[names.indexOf(winner)] < best) return ['Another choice', `The real scheduler chose ${winner}.`];
   if (best === next) return ['A tie', `Several nodes have ${best}.`];
   return ['No tie', `${names[totals.indexOf(best)]} leads by ${plural(best - next, 'point')}.`];

@@ -61,7 +61,7 @@ async function copyText(event, link) {
     if (!answer.ok) throw new Error(answer.statusText);
     await navigator.clipboard.writeText(await answer.text());
     label.textContent = 'Copied';
-    announce('Anonymized Markdown copied');
+    announce('Anonymised Markdown copied');
   } catch {
     label.textContent = 'Not copied';
     announce('The Markdown could not be copied');

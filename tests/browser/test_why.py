@@ -82,7 +82,7 @@ def test_the_message_and_the_text_for_an_issue_can_be_taken_along(visit, pods):
     expect(page.locator("#live")).to_contain_text("Copied")
     assert "no new claims" not in page.evaluate("navigator.clipboard.readText()")
     page.get_by_role("link", name="Copy for issue").click()
-    expect(page.locator("#live")).to_contain_text("Anonymized Markdown copied")
+    expect(page.locator("#live")).to_contain_text("Anonymised Markdown copied")
     text = page.evaluate("navigator.clipboard.readText()")
     assert text.startswith("### Pod `namespace-")
     assert "n-000" not in text

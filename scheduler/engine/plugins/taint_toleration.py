@@ -305,8 +305,9 @@ def _suggest_for_lasting(
         yield Fix("tolerate", title, patch, Effort.SLIP, len(taints), note=note)
         return
     is_reserved = (has_others or is_control_plane) and not is_alone
-    note = f"{count(nodes, 'node has', 'nodes have')} {'it' if len(taints) == 1 else 'them'}"
-    note += ", to be kept for others." if is_reserved else "."
+    note = f"{count(nodes, 'node has', 'nodes have')} {'it' if len(taints) == 1 else 'them'}."
+    if is_reserved:
+        note = f"{'This taint reserves' if len(taints) == 1 else 'These taints reserve'} {count(nodes, 'node')}."
     effort = Effort.GIVE_UP if is_reserved else Effort.SETTING
     aim = Aim.LAST_RESORT if is_reserved and is_control_plane else Aim.REMEDY
     yield Fix("tolerate", title, patch, effort, len(taints), note=note, aim=aim)

@@ -17,10 +17,10 @@ def list_milestones(recovery: Recovery) -> list[tuple[int, str, str]]:
     stages: list[tuple[Sequence[int], str]] = [((recovery.detected,), "The nodes are marked NotReady")]
     if recovery.evicted:
         stages.append((recovery.evicted, "Pods are evicted as their tolerations end"))
-    for is_new, nodes in ((False, "existing"), (True, "new")):
+    for is_new, place in ((False, "existing nodes"), (True, "new nodes")):
         if group := [moment for moment in recovery.replacements if moment.on_new_nodes == is_new]:
             pods = count(sum(moment.pods for moment in group), "pod is", "pods are")
-            stages.append(((group[0].seconds, group[-1].seconds), f"{pods} replaced on {nodes} nodes"))
+            stages.append(((group[0].seconds, group[-1].seconds), f"{pods} replaced on {place}"))
     milestones = [(times[-1], " to ".join(dict.fromkeys(map(_format, times))), text) for times, text in stages]
     return sorted(milestones, key=lambda milestone: milestone[0])
 

@@ -179,7 +179,7 @@ export class MapReduce extends HTMLElement {
       this.load();
     };
     const more = view.feasible > MOST_ROWS ? 'Show more' : `Show all ${count(view.feasible)}`;
-    const sample = shown < view.feasible ? ` ${count(shown)} of ${plural(view.feasible, 'feasible node')} are shown, with each column’s extremes. ` : ' ';
+    const sample = shown < view.feasible ? ` Showing ${count(shown)} of ${plural(view.feasible, 'feasible node')}, with each column’s extremes. ` : ' ';
     const canToggle = this.cycle && (this.showsAll || shown < view.feasible);
     const button = canToggle && h('button', { class: 'cell-open', type: 'button', onclick: toggle }, this.showsAll ? 'Show fewer' : more);
     return [h('p', {}, view.execution, sample, button), h('p', {}, listOmissions(view))];

@@ -118,7 +118,7 @@ def test_unfinished_dry_run_promises_nothing(browser, monkeypatch):
     ("pod", "sentence", "reason"),
     [
         (a_pod("web", "9"), "is unschedulable", "Unschedulable: Insufficient cpu"),
-        (PINNED, "is Pending on `n1`", "Has a node but has not started"),
+        (PINNED, "is Pending on `n1`", "Not started"),
         (report(a_pod("web"), "<payroll>", "SchedulerError"), "reported SchedulerError", "Reported SchedulerError"),
         (edit(a_pod("web"), metadata={"annotations": SOURCE_ANNOTATION}), "is unknown", "Unknown"),
     ],

@@ -311,7 +311,8 @@ class Diagnoser:
         cause = add_restart_advice(self.evidence, pod, add_rollback(self.evidence, pod, cause))
         if is_pending(pod):
             outcome = Outcome.NOT_STARTED
-            reason = "Has a node but has not started" + (f": {reported[0].reason}" if reported else "")
+            reason = "Node NotReady" if cause.code == "node-not-ready" else "Not started"
+            reason += f": {reported[0].reason}" if reported else ""
         else:
             outcome, reason = (Outcome.RESTARTING, reported[0].reason) if reported else (Outcome.NOT_READY, "Not ready")
         return Diagnosis(outcome, reason, reported=reported, root_causes=(cause,), cause=cause)
