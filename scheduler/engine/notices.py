@@ -47,6 +47,10 @@ class Notice:
         return f"{self.message} ({', '.join(self.objects)}{more})"
 
 
+class MinorNotice(Notice):
+    """A notice that cannot make an answer wrong, so a terminal may only count it."""
+
+
 def build_omission(code: str, message: str) -> Notice:
     return Notice(message, code=code, is_omission=True)
 

@@ -47,6 +47,15 @@ class Table:
         return [list(zip(self.head, row, strict=True)) for row in self.rows]
 
 
+class Row(str):
+    """A line of aligned columns, which keeps its `cells` so that a terminal can fit its `table` to the width."""
+
+    cells: Sequence[str]
+    table: object
+    right: set[int]
+    indent: str
+
+
 def format_terminal_table(table: Table, indent: str = INDENT) -> list[str]:
     """Return the table's lines, without its title. Control characters are removed."""
     rows = [[*map(strip_controls, row)] for row in table.rows]
@@ -71,10 +80,14 @@ def align_columns(rows: Sequence[Sequence[str]], right: Iterable[int] = (), inde
     """Format the rows as lines of aligned columns. `right` holds the indexes of right-aligned columns."""
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     to_right = set(right)
-    return [
-        (indent + GAP.join(_cell(text, widths[at], at in to_right) for at, text in enumerate(row))).rstrip()
-        for row in rows
-    ]
+    lines: list[str] = []
+    for cells in rows:
+        row = Row(
+            (indent + GAP.join(_cell(text, widths[at], at in to_right) for at, text in enumerate(cells))).rstrip()
+        )
+        row.cells, row.table, row.right, row.indent = cells, rows, to_right, indent
+        lines.append(row)
+    return lines
 
 
 def _cell(text: str, width: int, to_right: bool) -> str:

@@ -18,10 +18,10 @@ from scheduler.exports.node_map import arrange_maps
 from scheduler.exports.problems import list_counters
 from scheduler.exports.stylesheets import read_stylesheets
 from scheduler.exports.tables import Table, format_markdown_table, format_terminal_table
-from scheduler.management.text import chain_commands, section
+from scheduler.management.text import Heading, chain_commands, draw_bar, indent_lines, section
 
 HEAD = ("#", "Status", "Root cause", "Pods", "Age")
-_LISTED = 6
+_LISTED, _BAR_WIDTH = 6, 24
 _LABEL_WIDTH = len("Best fix: ")
 
 
@@ -134,15 +134,21 @@ class ProblemReport:
         return [(label, strip_controls(text)) for label, text in scope if text]
 
     def format_table(self) -> str:
-        sections, lines = self._build_sections(), [self._audit.summarize()]
+        return "\n".join(self.list_lines())
+
+    def list_lines(self, *, bars: bool = False) -> list[str]:
+        """Return the lines of the table format. With `bars`, a finding about one workload shows its ready replicas."""
+        sections = self._build_sections()
+        lines: list[str] = [Heading(self._audit.summarize())]
         if sections:
             lines += ["", *format_terminal_table(_build_table(sections), indent="")]
-        for cells, details in sections:
-            lines += ["", f"{cells[0]}  {cells[2]}"]
+        for finding, (cells, details) in zip(self._audit.findings, sections, strict=True):
+            lines += ["", Heading(f"{cells[0]}  {cells[2]}")]
             for label, text, commands in details:
-                lines.append(f"   {f'{label}: ' if label else '':{_LABEL_WIDTH}}{text}")
-                lines += [f"   {'':{_LABEL_WIDTH}}{command}" for command in commands]
-        return "\n".join([*lines, "", *(f"{label}: {text}" for label, text in self._list_scope())])
+                bar = _draw_replicas(finding) if bars and label == "Affects" else ""
+                lines.append(f"   {f'{label}: ' if label else '':{_LABEL_WIDTH}}{text}{bar}")
+                lines += indent_lines(commands, " " * (3 + _LABEL_WIDTH))
+        return [*lines, "", *(f"{label}: {text}" for label, text in self._list_scope())]
 
     def format_markdown(self) -> str:
         sections, lines = self._build_sections(), [f"# {self._audit.summarize()}", ""]
@@ -165,6 +171,13 @@ class ProblemReport:
         overview = {"counters": list_counters(self._audit), "map": arrange_maps(self.tiles)[0]}
         css = read_stylesheets("cluster-map", "problems")
         return render_to_string("problems/report.html", {**context, **overview, "css": css})
+
+
+def _draw_replicas(finding: Finding) -> str:
+    first, *others = finding.symptoms
+    if others or first.desired < 2:
+        return ""
+    return f"  {draw_bar(first.ready, first.desired, min(first.desired, _BAR_WIDTH))}"
 
 
 def _build_table(sections: list[tuple[list[str], list[Detail]]]) -> Table:

@@ -11,7 +11,7 @@ from scheduler.engine.analysis.fixes.trial import build_lookup
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.formatting import count, join_words, strip_markup
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.management.text import chain_commands, section
+from scheduler.management.text import Added, Removed, chain_commands, indent_lines, section
 from scheduler.manifests.diff import LEFT_OUT, report_change
 
 
@@ -63,7 +63,7 @@ class Fixes:
             yield f"  {report['outcome']:{width}}  {strip_markup(report['title'])}"
             lines = [strip_markup(text) for text in (report["told"], report["note"]) if text]
             lines += _list_instructions(report) if report["outcome"] != "no help" else ()
-            yield from (" " * (width + 4) + line for line in lines)
+            yield from indent_lines(lines, " " * (width + 4))
 
 
 def _list_instructions(report: dict[str, Any]) -> Iterator[str]:
@@ -71,13 +71,17 @@ def _list_instructions(report: dict[str, Any]) -> Iterator[str]:
     yield from (f"      {strip_markup(risk)}" for risk in report["risks"][1:])
     if report["commands"]:
         yield "Commands:"
-        yield from (f"  {line}" for line in chain_commands(report["commands"]))
+        yield from indent_lines(chain_commands(report["commands"]), "  ")
     elif report["manual"]:
         yield f"No commands. {strip_markup(report['manual'])}"
     for change in report["changes"]:
         if change["diff"] and change["kind"] != "Node":
             yield f"YAML of {change['kind']} {change['name']}:"
-            yield from (f"  {' ...' if line == LEFT_OUT else line}" for line in change["diff"])
+            yield from indent_lines(map(_format_diff_line, change["diff"]), "  ")
+
+
+def _format_diff_line(line: str) -> str:
+    return " ..." if line == LEFT_OUT else {"+": Added, "-": Removed}.get(line[:1], str)(line)
 
 
 def _untried(search: Search, found: list[Tried]) -> Iterator[str]:

@@ -22,8 +22,11 @@ from scheduler.management.text import format_names, format_sentences, section
 MAX_VICTIMS_SHOWN = 5
 
 
-def format_explanation(explained: Explained, node: str = "") -> list[str]:
-    """Return the text lines that explain one pod. With `node`, include every filter and score step on that node."""
+def format_explanation(explained: Explained, node: str = "", *, concise: bool = False) -> list[str]:
+    """Return the text lines that explain one pod. With `node`, include every filter and score step on that node.
+
+    With `concise`, the scheduler's message is not repeated if the cluster reported the same.
+    """
     pod, cycle, diagnosis = explained.pod, explained.cycle, explained.diagnosis
     if placement := explained.placement:
         steps = format_node_steps(placement.cycle, node) if node and placement.cycle else []
@@ -48,8 +51,9 @@ def format_explanation(explained: Explained, node: str = "") -> list[str]:
     lines += details
     lines += _format_outlook(diagnosis.outlook) if diagnosis and diagnosis.outlook else []
     lines += _format_conflict(explained.conflict) if explained.conflict else []
-    if cycle.decision is not None and cycle.decision.message:
-        lines += ["", f"Scheduler message: {cycle.decision.message}"]
+    if cycle.decision is not None and (message := cycle.decision.message):
+        is_repeated = concise and diagnosis and any(report.message == message for report in diagnosis.reported)
+        lines += ["", "The simulation gives the reported message." if is_repeated else f"Scheduler message: {message}"]
     steps = format_node_steps(cycle, node) if node else []
     return [*lines, *_search(cycle), *_reasons(cycle), *_preemption(cycle), *format_scores(cycle), *steps]
 
@@ -68,7 +72,7 @@ def _format_outlook(outlook: Outlook) -> list[str]:
         for row in outlook.rows:
             yield strip_controls(strip_markup(f"  {row.outcome:{width}}  {row.text}"))
             steps = [(f"{left:,}", strip_controls(text)) for left, text in row.counts]
-            yield from (f"{'':{width + 2}}{line}" for line in align_columns(steps, right=(0,)) if steps)
+            yield from align_columns(steps, right=(0,), indent=" " * (width + 4))
         yield from format_sentences((*outlook.doubts, *outlook.notes))
 
     counted = " (with the instance types left after each condition)" * any(row.steps for row in outlook.rows)

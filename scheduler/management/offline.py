@@ -15,7 +15,7 @@ from scheduler.engine.analysis.expansion import list_unapplied
 from scheduler.engine.config import InvalidConfiguration
 from scheduler.engine.config.adapt import adapt_document
 from scheduler.engine.errors import Invalid
-from scheduler.engine.notices import Notice
+from scheduler.engine.notices import MinorNotice, Notice
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.hooks import list_hooks
@@ -79,6 +79,11 @@ class Input:
     live: Context | None = None  # the live cluster that was read
     observed_us: int = 0  # when a mirror last saw its cluster
 
+    def list_minor_notes(self) -> list[str]:
+        """Return those of the `notes` that cannot make an answer wrong."""
+        minor = {f"warning: {notice}" for notice in self.notices if isinstance(notice, MinorNotice)}
+        return [note for note in self.notes if note in minor or note.startswith("skipped: ")]
+
     def find_start_us(self) -> int:
         found = self.manifests
         return (found.find_newest_us() if isinstance(found, LazyManifests) else newest_us(found)) or START_US
@@ -117,6 +122,7 @@ def add_arguments(
         help="KubeSchedulerConfiguration, or a ConfigMap containing one (default: the default profile)",
     )
     parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and use the rest")
+    parser.add_argument("--show-notes", action="store_true", help="on a terminal, print every note about the input")
     add_version_option(parser)
     parser.add_argument("-o", "--output", choices=formats, default="table")
 

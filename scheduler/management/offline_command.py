@@ -7,18 +7,19 @@ import sys
 from argparse import ArgumentParser, RawDescriptionHelpFormatter
 from collections.abc import Iterable
 from dataclasses import replace
-from typing import Any
+from typing import IO, Any, cast
 
 import django
 from django.apps import apps
-from django.core.management.base import BaseCommand, CommandError, DjangoHelpFormatter
+from django.core.management.base import BaseCommand, CommandError, DjangoHelpFormatter, OutputWrapper
 
 from scheduler.engine.errors import Invalid, PodiumError
+from scheduler.engine.formatting import count
 from scheduler.management import offline, plugin_files
 from scheduler.management.autoscaler_options import format_option_error, read_autoscaler_options
 from scheduler.management.offline import Input, Unreadable
 from scheduler.management.operator_files import use_operators
-from scheduler.management.progress import show_progress
+from scheduler.management.progress import clear_progress, show_progress
 from scheduler.manifests.instance_types.catalog import SuppliedInputs
 from scheduler.manifests.live.kubeconfig import Context, NoKubeconfig, find_context
 from scheduler.manifests.sources import STDIN
@@ -50,6 +51,7 @@ class OfflineCommand(BaseCommand):
 
     lesson = ""
     schedules = True
+    no_color = False
     found_pending: bool | None = None  # for --fail-on; stays None if a closed pipe ends the command early
     requires_system_checks: list[str] = []
 
@@ -60,19 +62,23 @@ class OfflineCommand(BaseCommand):
     def add_arguments(self, parser: ArgumentParser) -> None:
         offline.add_arguments(parser)
 
+    def execute(self, *args: Any, **options: Any) -> Any:
+        self.no_color = options["no_color"] or bool(os.environ.get("NO_COLOR") and not options["force_color"])
+        return super().execute(*args, **options | {"no_color": self.no_color})
+
     def handle(self, *args: Any, **options: Any) -> None:
         try:
             self._note(plugin_files.warnings())
             with use_operators(options.get("operators")):
                 given = self.read_input(options)
-                self._note([*given.notes, given.settings.describe_version()] if self.schedules else given.notes)
+                self._note(self._list_notes(given, folded=self.stderr.isatty() and not options.get("show_notes")))
                 self.answer(given, options)
             self.stdout.flush()
         except Unreadable as error:
-            self.stderr.write(str(error))
+            self.print_lines(str(error).split("\n"), self.stderr)
             sys.exit(FAILED)
         except PodiumError as error:  # the files can be read, but not played
-            self.stderr.write(f"error: {error}")
+            self.print_lines(f"error: {error}".split("\n"), self.stderr)
             sys.exit(FAILED)
         except KeyboardInterrupt:
             self.stderr.write("Stopped.")
@@ -107,9 +113,28 @@ class OfflineCommand(BaseCommand):
                 supplied=supplied,
             )
 
+    def _list_notes(self, given: Input, *, folded: bool) -> list[str]:
+        """Return the notes about the input. If `folded`, those that cannot change an answer are only counted."""
+        version = [given.settings.describe_version()] if self.schedules else []
+        minor = given.list_minor_notes()
+        if not folded or len(minor) < 2:
+            return [*given.notes, *version]
+        summary = f"{count(len(minor), 'note')} on the input (--show-notes)."
+        return [*(note for note in given.notes if note not in minor), " ".join([*version, summary])]
+
     def _note(self, notes: Iterable[str]) -> None:
         for note in notes:
-            self.stderr.write(note, self.style.WARNING)
+            self.print_lines(note.split("\n"), self.stderr)
+
+    def print_lines(self, lines: Iterable[str], stream: OutputWrapper | None = None) -> None:
+        """Print to `stream`, by default standard output. A terminal gets the lines fitted, and a pipe unchanged."""
+        stream = stream or self.stdout
+        clear_progress(self.stderr)
+        if stream.isatty():
+            from scheduler.management.terminal import Terminal
+
+            lines = Terminal(cast(IO[str], stream), no_color=self.no_color).format_lines(lines)
+        stream.write("\n".join(lines), str)
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:
         raise NotImplementedError

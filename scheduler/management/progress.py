@@ -1,20 +1,23 @@
 """Shows the progress of long operations on one terminal line. It prints nothing if the stream is not a terminal."""
 
+import shutil
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
+
+from scheduler.engine.formatting import strip_controls
 
 EVERY_SECONDS = 0.1
 CLEAR = "\r\x1b[K"
 
 
 @contextmanager
-def show_progress(stream: Any) -> Iterator[Callable[[str, int, int], None]]:
+def show_progress(stream: Any, *, quiet: bool = False) -> Iterator[Callable[[str, int, int], None]]:
     """Yield a callback `(stage, done, total)` that shows progress on `stream` if it is a
-    terminal. Total 0 means unknown.
+    terminal. Total 0 means unknown. Set `quiet` while other output leaves unfinished lines there.
     """
-    if not stream.isatty():
+    if quiet or not stream.isatty():
         yield lambda stage, done, total: None
         return
     last = 0.0
@@ -24,13 +27,19 @@ def show_progress(stream: Any) -> Iterator[Callable[[str, int, int], None]]:
         now = time.monotonic()
         if now - last >= EVERY_SECONDS:
             last = now
-            stream.write(f"{CLEAR}{stage} {_amount(done, total)}", ending="")
-            stream.flush()
+            text = strip_controls(f"{stage} {_amount(done, total)}")
+            clear_progress(stream, text[: shutil.get_terminal_size().columns - 1])
 
     try:
         yield report
     finally:
-        stream.write(CLEAR, ending="")
+        clear_progress(stream)
+
+
+def clear_progress(stream: Any, text: str = "") -> None:
+    """Replace the progress line with `text`. Call this before writing anything else to the terminal."""
+    if stream.isatty():
+        stream.write(CLEAR + text, str, ending="")  # standard error would be styled as an error
         stream.flush()
 
 

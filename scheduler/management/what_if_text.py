@@ -1,20 +1,37 @@
 """Renders a what-if result for a terminal, as Markdown and as a self-contained HTML page."""
 
+from msgspec.structs import replace
+
 from scheduler.engine.analysis.what_if.result import Result
 from scheduler.engine.formatting import strip_controls
 from scheduler.exports.markdown import escape_markdown
 from scheduler.exports.tables import format_markdown_table, format_terminal_table
 from scheduler.exports.what_if import build_tables, list_facts
-from scheduler.management.text import section
+from scheduler.management.text import chain_commands, indent_lines, section
 
 TERMINAL_ROWS, MARKDOWN_ROWS = 25, 50
 
 
 def format_table(result: Result) -> str:
-    lines = [result.headline, *filter(None, [result.caveat]), "; ".join(list_facts(result))]
+    return "\n".join(list_lines(result))
+
+
+def list_lines(result: Result, *, on_terminal: bool = False) -> list[str]:
+    """Return the lines of the table format. A terminal also gets pictures, and commands on lines of their own."""
+    opening = [result.headline, *filter(None, [result.caveat]), "; ".join(list_facts(result))]
+    lines, fixes = [*map(strip_controls, opening)], result.fixes
+    if on_terminal:
+        from scheduler.management.outage_text import format_outage  # the charts are slow to import
+
+        lines += format_outage(result.pictures)
+        result = replace(result, fixes=[replace(fix, commands=[]) for fix in fixes])
     for table in build_tables(result, TERMINAL_ROWS):
-        lines += section(table.title, format_terminal_table(table))
-    return "\n".join(map(strip_controls, lines))
+        rows = format_terminal_table(table)
+        if on_terminal and table.title == "Fixes":
+            commands = [indent_lines(chain_commands(fix.commands), "    ") for fix in fixes]
+            rows = [line for row, own in zip(rows, commands, strict=True) for line in (row, *own)]
+        lines += section(table.title, rows)
+    return lines
 
 
 def format_markdown(result: Result) -> str:

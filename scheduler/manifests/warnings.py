@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
-from scheduler.engine.notices import Notice
+from scheduler.engine.notices import MinorNotice, Notice
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.values.requests import is_extended_resource
 from scheduler.manifests.sensitive import MASK, has_sensitive_values, is_masked
@@ -32,9 +32,9 @@ class Names:
         if self.count <= SHOWN:
             self.first.append(name)
 
-    def notice(self, what: str, meaning: str) -> Iterator[Notice]:
+    def notice(self, what: str, meaning: str, kind: type[Notice] = Notice) -> Iterator[Notice]:
         if self.count:
-            yield Notice(f"{what}: {self.count:,}. {meaning}", self.count, tuple(self.first))
+            yield kind(f"{what}: {self.count:,}. {meaning}", self.count, tuple(self.first))
 
 
 def notices(manifests: Iterable[Manifest], schedulers: Iterable[str] = ("default-scheduler",)) -> list[Notice]:
@@ -188,15 +188,15 @@ class _Pods:
             "Pods bound to a missing node", "Their requests are not counted on any node."
         )
         yield from self.finished.notice(
-            "Finished pods (Succeeded or Failed)", "They are listed but do not affect scheduling."
+            "Finished pods (Succeeded or Failed)", "They are listed but do not affect scheduling.", MinorNotice
         )
         yield from self.unlimited.notice(
             "Pods that request devices without a limit",
             "An API server would reject them; Podium counts their requests.",
         )
-        yield from self.deleted.notice("Terminating pods", "Their requests count until they are deleted.")
+        yield from self.deleted.notice("Terminating pods", "Their requests count until they are deleted.", MinorNotice)
         yield from self.others.notice(
-            "Pending pods that use another scheduler (spec.schedulerName)", "They will not be scheduled."
+            "Pending pods that use another scheduler (spec.schedulerName)", "They will not be scheduled.", MinorNotice
         )
 
     def _on_missing(self, nodes: set[str]) -> Names:

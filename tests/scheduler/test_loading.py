@@ -44,7 +44,7 @@ import sys
 from config.cli import run_command
 for name in ("explain", "simulate", "diagnose"):
     run_command(["podium", name, "-f", sys.argv[1]])
-assert not {"celery", "django.contrib.admin", "django.db.models", "redis"} & sys.modules.keys()
+assert not {"celery", "django.contrib.admin", "django.db.models", "redis", "rich"} & sys.modules.keys()
 run_command(["podium", "diagnose", "-f", sys.argv[1], "-o", "html"])
 """
     done = subprocess.run([sys.executable, "-c", code, file], cwd=settings.BASE_DIR, capture_output=True, text=True)

@@ -88,8 +88,10 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
             report.tiles = mark_findings(simulation, audit.findings)
         if options["output"] == "json":
             self.stdout.write(msgspec.json.format(msgspec.json.encode(report.as_json())).decode())
+        elif options["output"] == "table":
+            self.print_lines(report.list_lines(bars=self.stdout.isatty()))
         else:
-            formats = {"table": report.format_table, "markdown": report.format_markdown, "html": report.format_html}
+            formats = {"markdown": report.format_markdown, "html": report.format_html}
             self.stdout.write(formats[options["output"]]())
 
 

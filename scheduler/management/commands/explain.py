@@ -1,16 +1,17 @@
 """`podium explain`: show why a pod is pending, where it would go, or why it is on its node. Needs no database."""
 
+import re
 import sys
 from argparse import ArgumentParser
-from collections.abc import Iterator
+from collections.abc import Hashable, Iterator
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 import msgspec
 
 from scheduler.engine.analysis.diagnosis.pods import Outcome
-from scheduler.engine.analysis.workloads import find_top_owner
-from scheduler.engine.formatting import strip_markup
+from scheduler.engine.analysis.workloads import find_top_owner, list_owners
+from scheduler.engine.formatting import count, list_some, strip_markup
 from scheduler.engine.objects.base import get_key
 from scheduler.management import offline
 from scheduler.management.autoscaler_options import add_autoscaler_options
@@ -21,12 +22,13 @@ from scheduler.management.offline_command import OfflineCommand
 from scheduler.management.placement_text import format_workload_placement
 from scheduler.management.progress import show_progress
 from scheduler.management.targets import parse_target
+from scheduler.management.text import Rule
 from scheduler.management.workload_text import describe_workload, format_workloads
 
 if TYPE_CHECKING:
     from scheduler.management.explain_fixes import Fixes
 
-WIDTH, WRONG_USE = 80, 2
+WIDTH, WRONG_USE, MAX_REPLICAS_NAMED = 80, 2, 10
 
 
 class Command(OfflineCommand):
@@ -93,7 +95,7 @@ exit codes: 0 explained, 1 invalid input, 2 usage error"""
             given, key, workloads=not options["no_workloads"], workload=workload, namespace=options["namespace"]
         )
         self._note(f"warning: {error}" for key, error in explainer.forbidden.items() if key[0] != "Pod")
-        with show_progress(self.stderr) as progress:
+        with show_progress(self.stderr, quiet=options["output"] == "json" and self.stdout.isatty()) as progress:
             found = explainer.explain(node=self.node, sample=options["sample"], progress=progress)
             if options["output"] == "json":
                 self._write_json(self._build_reports(found, explainer), bool(key))
@@ -145,13 +147,31 @@ exit codes: 0 explained, 1 invalid input, 2 usage error"""
 
     def _write_table(self, explained: Iterator[Explained], explainer: Explainer) -> None:
         if explainer.workloads:
-            self.stdout.write("\n".join(format_workloads(explainer.workloads)[1:]))
+            self.print_lines(format_workloads(explainer.workloads)[1:])
         if explainer.placement:
-            self.stdout.write(
-                "\n".join(format_workload_placement(explainer.placement, with_replica=not explainer.pods))
-            )
-        for number, one in enumerate(explained):
-            if number or explainer.workloads:
-                self.stdout.write("\n" + "─" * WIDTH)
-            lines = fixes.format_lines(one.pod.key) if (fixes := self._get_fixes(one, explainer)) else []
-            self.stdout.write("\n".join([*format_explanation(one, self.node), *lines]))
+            self.print_lines(format_workload_placement(explainer.placement, with_replica=not explainer.pods))
+        if self.stdout.isatty():
+            blocks = self._merge_replicas(explained, explainer)
+        else:
+            blocks = ([*format_explanation(one, self.node), *self._format_fixes(one, explainer)] for one in explained)
+        for number, lines in enumerate(blocks):
+            self.print_lines(["", Rule("─" * WIDTH), *lines] if number or explainer.workloads else lines)
+
+    def _format_fixes(self, explained: Explained, explainer: Explainer) -> list[str]:
+        return fixes.format_lines(explained.pod.key) if (fixes := self._get_fixes(explained, explainer)) else []
+
+    def _merge_replicas(self, explained: Iterator[Explained], explainer: Explainer) -> Iterator[list[str]]:
+        """Yield one explanation for the pods of a controller whose explanations differ only in the pod's name."""
+        groups: dict[Hashable, tuple[list[str], list[str]]] = {}
+        for found in explained:
+            pod, lines = found.pod, format_explanation(found, self.node, concise=True)
+            key = get_key("Pod", pod)
+            owners = list_owners(found.simulation or explainer.simulation, key)[1:]
+            alike = (*(owners or [key]), re.sub(rf"{re.escape(pod.key)}(?![\w-])", "", "\n".join(lines)))
+            if alike not in groups:
+                groups[alike] = [*lines, *self._format_fixes(found, explainer)], []
+            groups[alike][1].append(pod.key)
+        for lines, (first, *others) in groups.values():
+            names = list_some(others, MAX_REPLICAS_NAMED)
+            shared = f"{count(len(others) + 1, 'pod')} share this explanation: {first} (shown), {names}."
+            yield [shared, "", *lines] if others else lines

@@ -47,7 +47,10 @@ exit codes: 0 planned, 1 invalid input or failed plan, 2 usage error"""
             raise Unreadable([f"error: {KIND}: {error}"]) from None
         if not planned:
             raise Unreadable([f"error: no {KIND} found in {', '.join(options['filename'])}"])
-        self.stdout.write(_json(planned) if options["output"] == "json" else "\n\n".join(map(_text, planned)))
+        if options["output"] == "json":
+            self.stdout.write(_json(planned))
+        else:
+            self.print_lines([line for one in planned for line in ("", *lines(one))][1:])
         if any(one.faults or one.done.error for one in planned):
             self.stdout.flush()
             raise SystemExit(1)
@@ -56,7 +59,3 @@ exit codes: 0 planned, 1 invalid input or failed plan, 2 usage error"""
 def _json(planned: list[Planned]) -> str:
     reports = [one.as_json() for one in planned]
     return msgspec.json.format(msgspec.json.encode(reports[0] if len(reports) == 1 else reports)).decode()
-
-
-def _text(planned: Planned) -> str:
-    return "\n".join(lines(planned))

@@ -70,12 +70,12 @@ exit codes: 0 simulated, 1 invalid input, 2 usage error, 3 --fail-on matched"""
             self._write_json(run, options)
         else:
             lines = list(self._attempts(run, line, options))
-            self.stdout.write("\n".join(format_run(run, lines)[1:]))
+            self.print_lines(format_run(run, lines)[1:])
 
     def _attempts(
         self, run: Run, report_attempt: Callable[[Cycle, OpenCycle], AttemptReport], options: dict[str, Any]
     ) -> Iterator[AttemptReport]:
-        with show_progress(self.stderr) as progress:
+        with show_progress(self.stderr, quiet=options["output"] == "json" and self.stdout.isatty()) as progress:
             yield from attempts(
                 run,
                 report_attempt,

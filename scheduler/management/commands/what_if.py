@@ -127,7 +127,9 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
             ensure_django()
         if options["output"] == "table":  # the warnings are on the terminal already
             result.assumptions = [text for text in result.assumptions if text not in warnings]
-        self.stdout.write(getattr(what_if_text, f"format_{options['output']}")(result))
+            self.print_lines(what_if_text.list_lines(result, on_terminal=self.stdout.isatty()))
+        else:
+            self.stdout.write(getattr(what_if_text, f"format_{options['output']}")(result))
 
 
 def _add_question_options(parser: ArgumentParser, usage: Usage) -> None:
