@@ -33,7 +33,7 @@ from scheduler.management.version_option import add_version_option
 from scheduler.manifests.configuration import configuration_document, list_extender_notices, select_configuration
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.instance_types.catalog import NOTHING_SUPPLIED, SuppliedInputs
-from scheduler.manifests.kinds import DUMP
+from scheduler.manifests.kinds import DUMP, is_never_stored
 from scheduler.manifests.lazy import LazyManifests
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.live.kubeconfig import Context
@@ -45,6 +45,7 @@ from scheduler.manifests.sources import Budget, Source, opened, sources_of
 from scheduler.manifests.text import as_utf8
 from scheduler.manifests.warnings import notices
 
+_SKIPPED = re.compile(r"skipped: [\d,]+ (\w+): ")
 _FIELD = r"([A-Za-z][\w.\[\]-]*)"
 _PATH = re.compile(rf"{_FIELD}: |decoding \.{_FIELD}: |strict decoding error: unknown field \"{_FIELD}\"")
 
@@ -82,7 +83,7 @@ class Input:
     def list_minor_notes(self) -> list[str]:
         """Return those of the `notes` that cannot make an answer wrong."""
         minor = {f"warning: {notice}" for notice in self.notices if isinstance(notice, MinorNotice)}
-        return [note for note in self.notes if note in minor or note.startswith("skipped: ")]
+        return [note for note in self.notes if note in minor or _is_irrelevant(note)]
 
     def find_start_us(self) -> int:
         found = self.manifests
@@ -100,6 +101,12 @@ class Input:
         """Return a simulation that holds the objects, with the pending pods queued. Raises Invalid."""
         start_us = self.find_start_us()
         return load_admitted(self.admit_objects(), self.configuration, start_us=start_us, settings=self.settings)
+
+
+def _is_irrelevant(note: str) -> bool:
+    """Return whether the note is about skipped objects of a kind that is known not to affect scheduling."""
+    found = _SKIPPED.match(note)
+    return found is not None and is_never_stored(found[1])
 
 
 def add_arguments(

@@ -124,9 +124,13 @@ def test_the_schedulers_message_is_repeated_only_if_it_differs_from_the_reported
 
 
 def test_minor_notes_are_folded_and_those_that_may_change_the_answer_are_not(run):
-    folded, shown = (" ".join(list_visible(run("diagnose", *flag))) for flag in ((), ("--show-notes",)))
+    folded, shown = (
+        " ".join(list_visible(run("diagnose", *flag, more=[build_object("Podd", "typo")])))
+        for flag in ((), ("--show-notes",))
+    )
     assert ("skipped: 1 Secret" in folded, "skipped: 1 Secret" in shown) == (False, True)
     assert "--show-notes" in folded
+    assert "skipped: 1 Podd" in folded
     assert "No pods found in namespace kube-system" in folded
 
 
