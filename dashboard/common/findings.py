@@ -10,6 +10,7 @@ from scheduler.engine.analysis.fixes.kubectl import add_context
 from scheduler.engine.objects import ObjectKey
 
 LISTED_PODS, LISTED_WORKLOADS, MAX_DOTS = 20, 50, 12
+LISTED_FINDINGS = 5
 _ICONS = {
     "down": "cross",
     "degraded": "warn",
@@ -60,7 +61,7 @@ class FindingView:
     @property
     def affected(self) -> list[Affected]:
         return [
-            Affected(symptom, list(map(_get_pod_key, symptom.pods[:LISTED_PODS])), len(symptom.pods[LISTED_PODS:]))
+            Affected(symptom, list(map(get_pod_key, symptom.pods[:LISTED_PODS])), len(symptom.pods[LISTED_PODS:]))
             for symptom in self.finding.symptoms[:LISTED_WORKLOADS]
         ]
 
@@ -89,6 +90,11 @@ def present_finding(finding: Finding, context: str, number: int = 0, tried: list
     return FindingView(finding, number, remedies, tried is None and can_simulate(finding))
 
 
-def _get_pod_key(pod: str) -> ObjectKey:
+def present_findings(findings: list[Finding], context: str) -> list[FindingView]:
+    """Present the first findings, for `common/_cause_and_fixes.html`."""
+    return [present_finding(finding, context) for finding in findings[:LISTED_FINDINGS]]
+
+
+def get_pod_key(pod: str) -> ObjectKey:
     namespace, _, name = pod.partition("/")
     return "Pod", namespace, name

@@ -6,6 +6,7 @@ from django.http import HttpRequest, HttpResponse
 from django.urls import reverse
 from msgspec.structs import replace
 
+from dashboard.common.findings import get_pod_key, present_findings
 from dashboard.common.manifests import load_yaml
 from dashboard.common.views import PageNotFound, past_view, show
 from dashboard.pools.presenters import limits, nodes, waiting
@@ -18,6 +19,7 @@ from scheduler.exports.node_map import arrange_maps
 from scheduler.models import Cluster
 from scheduler.selectors.inventory import get_pools
 from scheduler.selectors.problems import get_audit
+from scheduler.services.mirrors import get_context
 
 LISTED_WORKLOADS = 10
 
@@ -42,6 +44,7 @@ def show_pool(request: HttpRequest, cluster: Cluster, name: str) -> HttpResponse
         shown = min(problems, key=lambda problem: request.GET.get("pod") not in problem.pods, default=None)
         pod = simulation.pod(shown.pods[0]) if shown else None
         cards = nodes.build_cards(simulation, tiles, pod) if 0 < len(tiles) <= nodes.MAX_CARDS else None
+    findings = waiting.select_findings(audit, pool, shown)
     others = (other for other in get_pools(cluster) if other.key != pool.key)
     return show(
         request,
@@ -60,7 +63,8 @@ def show_pool(request: HttpRequest, cluster: Cluster, name: str) -> HttpResponse
         map=arrange_maps(tiles)[0],
         is_stored=is_stored,
         manifest=load_yaml(request, cluster, pool.key),
-        findings=waiting.select_findings(audit, pool, shown),
+        findings=findings,
+        rows=present_findings(findings, get_context(cluster.pk)),
         **(_present_waiting(pool, shown, problems) if shown else {}),
     )
 
@@ -71,7 +75,7 @@ def _present_waiting(pool: PoolSummary, shown: Problem, problems: list[Problem])
     others = [problem for problem in problems if problem is not shown]
     return {
         "shown": shown,
-        "pod": ("Pod", *shown.pods[0].split("/", 1)),
+        "pod": get_pod_key(shown.pods[0]),
         "prospect": prospect,
         "funnel": waiting.build_funnel(prospect) if prospect else [],
         "alternatives": [row for row in rows if row is not prospect],

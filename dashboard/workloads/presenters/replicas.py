@@ -9,8 +9,8 @@ from scheduler.engine.analysis.workloads import WorkloadSummary
 from scheduler.engine.objects import HorizontalPodAutoscaler
 from scheduler.engine.state.autoscalers import list_utilization_targets
 
-MAX_CELLS = 40
-"""Beyond this many replicas, a bar has one block for each state."""
+MAX_CELLS, MAX_WIDE_CELLS = 24, 60
+"""Beyond this many replicas, a small bar or one as wide as the page has one block for each state."""
 _LETTER_WIDTH, _LINE_HEIGHT = 0.95, 16  # a percentage of the narrowest bar that has labels, and pixels
 
 
@@ -38,6 +38,7 @@ class ReplicaBar:
     budget: int | None = None
     markers: list[Marker] = field(default_factory=list)
     range: Cell | None = None
+    max_cells: int = MAX_CELLS
 
     def locate(self, replicas: int) -> float:
         return round(100 * replicas / max(self.size, 1), 2)
@@ -55,7 +56,7 @@ class ReplicaBar:
     def cells(self) -> Iterator[Cell]:
         start, spare = 0, self.size - sum(number for _, number, _ in self.counts)
         for state, number, _ in (*self.counts, ("spare", spare, "")):
-            step = 1 if self.size <= MAX_CELLS else max(number, 1)
+            step = 1 if self.size <= self.max_cells else max(number, 1)
             yield from (Cell(state, self.locate(at), self.locate(step)) for at in range(start, start + number, step))
             start += number
 
@@ -93,6 +94,7 @@ def build_marked_bar(
         measured = (target for target in list_utilization_targets(autoscaler) if target.current is not None)
         usage = next((f" ({found.resource} {found.current}%, target {found.percent}%)" for found in measured), "")
     labels.append((workload.desired, f"desired {workload.desired:,}{usage}"))
+    bar.max_cells = MAX_WIDE_CELLS
     bar.size = max([bar.size, *(replicas for replicas, _ in labels)])
     if autoscaler:
         bar.range = Cell("range", bar.locate(least), bar.locate(most - least))

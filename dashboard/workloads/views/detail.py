@@ -4,6 +4,7 @@ from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
 from django.urls import reverse
 
+from dashboard.common.findings import get_pod_key, present_findings
 from dashboard.common.links import NO_NAMESPACE, get_object_url
 from dashboard.common.manifests import load_yaml
 from dashboard.common.views import PageNotFound, describe_last_seen, past_view, show
@@ -24,6 +25,7 @@ from scheduler.selectors.evictions import preview_evictions
 from scheduler.selectors.inventory import get_workloads
 from scheduler.selectors.past import is_past
 from scheduler.selectors.problems import get_audit
+from scheduler.services.mirrors import get_context
 
 LISTED_PODS = 50
 
@@ -54,16 +56,19 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
         availability, autoscaler = assess_availability(simulation, workload), find_autoscaler(simulation, key)
         related = {key, *workload.members, *(budget.key for budget in availability.budgets)}
         related |= {get_key(AUTOSCALER, autoscaler)} if autoscaler else set()
-        findings = page.select_findings(audit, related | {get_key("Pod", pod) for pod in workload.pods})
+        related |= {get_key("Pod", pod) for pod in workload.pods}
+        findings = page.select_findings(audit, related)
         pods = sorted((is_ready(simulation, pod), pod.key, pod.node_name) for pod in workload.pods)
         is_unsettled = len(workload.pods) != workload.desired and key in workload.members
         is_stuck = any(finding.status.is_problem for finding in findings)
+        work = simulation.work
+        is_due = any(work.reconciles.get_due_us(own) is not None for own in workload.members.keys() - work.failures)
         controllers, stored = simulation.settings.controllers, find_object(simulation, key)
         context = {
             "facts": list(page.list_facts(simulation, workload, availability.budgets)),
             "flow": page.draw_placement(simulation, workload),
             "offers_controllers": is_unsettled and not controllers and not hasattr(cluster, "mirror"),
-            "offers_run": not is_stuck and bool(workload.pending or (is_unsettled and controllers)),
+            "offers_run": bool(workload.pending and not is_stuck) or (is_unsettled and is_due),
         }
     return show(
         request,
@@ -79,7 +84,9 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
         has_budget=bool(availability.budgets),
         drained=survival.choose_drained_node(workload),
         findings=findings,
-        pods=[(("Pod", *pod.split("/", 1)), node, ready) for ready, pod, node in pods[:LISTED_PODS]],
+        rows=present_findings(findings, get_context(cluster.pk)),
+        own=related,
+        pods=[(get_pod_key(pod), node, ready) for ready, pod, node in pods[:LISTED_PODS]],
         scaling=Scaling(workload, autoscaler),
         is_stored=stored is not None,
         manifest=load_yaml(request, cluster, get_key(kind, stored)) if stored else "",

@@ -138,6 +138,7 @@ def test_scaling_ends_on_its_outcome_even_without_controllers(operator, replicas
     assert f"**1 of {replicas}**" in response.context["heading"]
     assert "Enable controllers" in response.text
     assert operator.post("/c/c/workloads/controllers/", {"next": WEB}).url == WEB
+    assert "Run it on the board" in operator.get(WEB).text
     past = operator.get(f"{WEB}?at={cluster.seq}&yaml=1")
     assert "replicas: 1" in past.context["manifest"]
     assert 'name="replicas"' not in past.text
@@ -213,3 +214,11 @@ def test_each_check_starts_its_what_if(operator):
     for check in (*operator.get(WEB).context["losses"], operator.get(f"{WEB}eviction/").context["check"]):
         response = operator.post("/c/c/what-if/start/", {"kind": check.question, "selector": check.selector})
         assert response.status_code == 302
+
+
+def test_the_page_has_the_cause_and_the_fixes_of_problems(browser):
+    create(*running(deployment("web", 1, cpu="9"), ""), pod("other", cpu="1", nodeSelector={"no": "node"}))
+    response = browser.get(WEB)
+    assert "replica ready. It cannot be scheduled: Insufficient cpu" in response.context["heading"]
+    (row,) = response.context["rows"]
+    assert f"/c/c/problems/{row.finding.id}/fix/" in response.text
