@@ -61,11 +61,11 @@ def list_facts(state: SimulationState, workload: WorkloadSummary, budgets: Seque
 
 def draw_placement(state: SimulationState, workload: WorkloadSummary) -> Chart | None:
     """Return the flow of its pods over zones to nodes, or None if it has and wants none."""
-    source, routes = Stop(workload.key[2]), Counter[Route]()
+    source, routes = Stop("all"), Counter[Route]()
     for node, pods in Counter(pod.node_name for pod in workload.pods if pod.node_name).items():
         key = ("Node", "", node)
         stop = Stop(Name(node, key if state.cluster.get(*key) else None))
         routes[source, Stop(find_zone(state, node) or "no zone"), stop] = pods
     routes[source, Stop("Pending", is_problem=True)] = len(workload.pending)
     routes[source, Stop("not created", is_problem=True)] = workload.missing
-    return build_pod_flow(+routes, ("Workload", "Zone", "Node")) if routes.total() else None
+    return build_pod_flow(+routes, ("Replicas", "Zone", "Node")) if routes.total() else None

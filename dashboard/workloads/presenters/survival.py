@@ -107,6 +107,8 @@ def _judge_drain(workload: WorkloadSummary, node: str, preview: EvictionPreview)
     caveats = []
     if workload.ready <= len(evictions):
         caveats.append("It may have no ready pod meanwhile.")
+    if {launch.node for launch in preview.result.launches} & {landing.node for landing in landings}:
+        caveats.append("That needs a new node, which an autoscaler is assumed to deliver.")
     if keys.intersection(preview.others):
         caveats.append("Other evicted pods preempt some of its own.")
     if any(eviction.loses_local_data for eviction in evictions):

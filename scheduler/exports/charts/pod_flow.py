@@ -87,7 +87,7 @@ def _stack_blocks(columns: list[list[_Place]], sizes: Counter[_Place], unit: flo
     heights = [sum(map(slots.__getitem__, places)) for places in columns]
     blocks, height = {}, int(max(heights)) + 1
     for column, places in enumerate(columns):
-        x, y = _LEFT + (_RIGHT - _LEFT) * column / (len(columns) - 1), (height - heights[column]) / 2
+        x, y = _locate_column(column, len(columns)), (height - heights[column]) / 2
         for position, place in enumerate(places):
             colour = _COLOURS[position % len(_COLOURS)] if column == len(columns) - 2 else "bar"
             size = sizes[place] * unit
@@ -95,6 +95,12 @@ def _stack_blocks(columns: list[list[_Place]], sizes: Counter[_Place], unit: flo
             blocks[place] = Box(x, top, _THICKNESS, size, "no-mark" if place[1].is_problem else colour)
             y += slots[place]
     return blocks, height
+
+
+def _locate_column(column: int, columns: int) -> float:
+    """With more than two columns, the first gives up room for the labels of those in between."""
+    left = _LEFT if columns == 2 else _LEFT / 3
+    return left + (_RIGHT - left) * column / (columns - 1)
 
 
 def _choose_band_colour(source: Box, target: Box) -> str:
@@ -151,7 +157,7 @@ def _list_labels(blocks: dict[_Place, Box], sizes: Counter[_Place], columns: int
     labels = []
     for (column, stop), box in blocks.items():
         text = Name(stop.name.removesuffix(domain), getattr(stop.name, "key", None))
-        start = box.x - (_RIGHT - _LEFT) / (columns - 1) + _THICKNESS if column else 0
+        start = _locate_column(column - 1, columns) + _THICKNESS if column else 0
         label = Label(text, start, box.x - start - 1, box.y + box.height / 2, "end", f"{sizes[column, stop]:,}")
         if column == columns - 1:
             label = label._replace(x=box.x + _THICKNESS + 1, width=99 - box.x - _THICKNESS, align="start")

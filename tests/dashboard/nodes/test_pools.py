@@ -21,6 +21,8 @@ def test_a_node_pool_at_its_limit_explains_a_waiting_pod(browser):
     assert [card.has_room for _, cards in context["cards"].zones for card in cards] == [False, False]
     assert [finding.cause.subject for finding in context["findings"]] == [("NodePool", "", "batch")]
     assert "should add" in browser.get("/c/autoscaled/pools/general/").context["heading"]
+    drain = browser.get("/c/autoscaled/workloads/Deployment/batch/render/eviction/").context["check"]
+    assert (drain.tone, "needs a new node" in drain.text) == ("warn", True)
     for address in ("nodes/", "nodes/batch-a-01/"):
         assert 'href="/c/autoscaled/pools/batch/"' in browser.get(f"/c/autoscaled/{address}").text
 
