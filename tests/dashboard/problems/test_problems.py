@@ -82,6 +82,9 @@ def test_the_result_of_every_fix_is_what_its_trial_promised(admin_client, autosc
     for finding, remedy in playable:
         page = admin_client.post(f"/c/autoscaled/problems/{finding.id}/result/", {"remedy": remedy.id}, follow=True)
         assert read_heading(page).startswith("Fixed "), remedy.title
+    # Karpenter also adds two nodes without the pool's fix, under other names.
+    assert (page.context["result"].nodes_added, page.context["result"].nodes_removed) == (1, [])
+    assert "whether the cloud supplies the new nodes" in page.text
     page = admin_client.post(f"/c/autoscaled/problems/{finding.id}/result/", {"remedy": "other"}, follow=True)
     assert "This fix no longer applies." in page.text
 

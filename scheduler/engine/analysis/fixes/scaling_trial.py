@@ -93,7 +93,7 @@ def _review_left(run: DryRun, pod: Pod, added: tuple[AddedNode, ...]) -> Scaling
 
 
 def describe_added(added: Sequence[AddedNode]) -> str:
-    """Return a clause such as "Karpenter adds 2 nodes (m5.large) for 0.192 an hour", or "" if no node is added."""
+    """Return a clause such as "Karpenter adds 2 nodes (m5.large) at a cost of 0.192 per hour", or ""."""
     return join_words(list(_describe_by_autoscaler(added)))
 
 
@@ -102,5 +102,5 @@ def _describe_by_autoscaler(added: Sequence[AddedNode]) -> Iterator[str]:
         own = [node for node in added if node.autoscaler == autoscaler]
         types = list_some(filter(None, (node.instance_type for node in own)))
         prices = [node.price for node in own if node.price is not None]
-        cost = f" for {sum(prices):.4g} an hour" if len(prices) == number else ""
+        cost = f" at a cost of {sum(prices):.4g} per hour" if len(prices) == number else ""
         yield f"{autoscaler} adds {count(number, 'node')}{f' ({types})' if types else ''}{cost}"

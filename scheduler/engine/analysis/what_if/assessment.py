@@ -15,6 +15,7 @@ from scheduler.engine.analysis.what_if.autoscalers import explain_no_node, revie
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.pictures import list_changed_nodes, list_later_tiles, list_placements
 from scheduler.engine.analysis.what_if.result import (
+    POD_STARTS,
     Finding,
     Move,
     Pictures,
@@ -227,7 +228,7 @@ class Assessment:
             )
             self.not_checked.append("what admission webhooks answer")
         if run.bound or self.required:
-            self.not_checked.append("whether new pods start (images, ConfigMaps, Secrets)")
+            self.not_checked.append(POD_STARTS)
         if (run.bound or self.not_checked) and not self.server_judged:
             self.not_checked += list_unchecked(run.before)
 

@@ -10,7 +10,7 @@ from scheduler.engine.analysis.diagnosis.evidence import OPERATION_US, get_creat
 from scheduler.engine.analysis.diagnosis.reported import read_scheduled_condition
 from scheduler.engine.analysis.what_if.allocation import get_zone
 from scheduler.engine.analysis.what_if.baseline import Baseline
-from scheduler.engine.analysis.what_if.result import Finding, Launch
+from scheduler.engine.analysis.what_if.result import CLOUD_CAPACITY, Finding, Launch
 from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.controllers.cluster_autoscaler.doubts import doubt_refusal
 from scheduler.engine.controllers.cluster_autoscaler.plan import plan_scale_up
@@ -106,7 +106,7 @@ def _review_launches(review: AutoscalerReview, baseline: Baseline, state: Simula
     review.assumptions.append(
         f"The cloud is assumed to have capacity and quota, and each new node to be ready in {delay}."
     )
-    review.not_checked.append("whether the cloud supplies the new nodes")
+    review.not_checked.append(CLOUD_CAPACITY)
 
 
 def _list_pool_assumptions(state: SimulationState, pools: Sequence[NodePool]) -> Iterator[str]:

@@ -13,6 +13,8 @@ from scheduler.engine.analysis.what_if.pictures import complete_map, list_later_
 from scheduler.engine.analysis.what_if.profile import measure_side
 from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.analysis.what_if.result import (
+    CLOUD_CAPACITY,
+    POD_STARTS,
     Difference,
     Finding,
     Result,
@@ -20,6 +22,7 @@ from scheduler.engine.analysis.what_if.result import (
     WorkloadResult,
     merge_by_owner,
 )
+from scheduler.engine.analysis.what_if.shared_launches import align_launches
 from scheduler.engine.analysis.workloads import WorkloadSummary, count_all_replicas, count_replicas
 from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.formatting import count
@@ -89,7 +92,9 @@ def compare_with_settled(parent: Simulation, branch: Simulation, question: Quest
         settings = replace(parent.settings, controllers=branch.settings.controllers, autoscaling=autoscaling)
         settled.handle(ChangeProfile(settled.configuration, to_builtins(settings)))
         play_to_end(settled, max_steps)
+    launched = align_launches(settled, branch)
     result = compare_states(settled, branch)
+    result.not_checked = [POD_STARTS, *([CLOUD_CAPACITY] if launched else [])]
     result.assumptions = ["Before is the parent once its own Pending pods have been tried, so only the change differs."]
     return result
 

@@ -15,6 +15,8 @@ from scheduler.engine.objects import ObjectKey
 Verdict = Literal["ok", "fails", "unknown"]
 Status = Literal["down", "degraded", "unknown", "recovers", "updated", "created", "removed", "unaffected"]
 VERDICTS: tuple[Verdict, ...] = ("fails", "unknown", "ok")
+POD_STARTS = "whether new pods start (images, ConfigMaps, Secrets)"
+CLOUD_CAPACITY = "whether the cloud supplies the new nodes"
 STATUSES: tuple[Status, ...] = (
     "down",
     "degraded",
