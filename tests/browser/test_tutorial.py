@@ -46,7 +46,7 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_what_if(visit, wri
 
     click_and_load(button)
     expect(page.locator("h1")).to_contain_text(next(phrases))
-    expect(page.locator('.map-tile[data-state="added"]')).to_be_in_viewport()  # only the one that the fix adds
+    expect(page.locator('.cluster-map [data-state="added"]')).to_be_in_viewport()  # only the one that the fix adds
     expect(page.get_by_role("button", name=next(phrases))).to_be_visible()
     save_picture(page, "result")
 
