@@ -93,13 +93,14 @@ def test_releasing_the_pods_of_a_lost_node_is_no_help_without_room():
     lost = edit(NODE, status={"conditions": [{"type": "Ready", "status": "Unknown"}]})
     *owners, pod = running(deployment("web", 1, "1"), "n1")
     pod["status"] = {"phase": "Running", "conditions": [{"type": "Ready", "status": "False"}]}
-    cluster = services.cluster_create("c", [lost, *owners, pod])
+    cluster = services.cluster_create("c", [lost, *owners, pod, a_pod("bare", nodeName="n1")])
     remedies = get_remedies(cluster, get_audit(cluster).findings[0])
     assert [(remedy.works, "out of service" in remedy.title) for remedy in remedies] == [
         (True, False),
         (True, False),
         (False, True),
     ]
+    assert ["No controller recreates `default/bare`." in remedy.risks for remedy in remedies] == [False, True, True]
 
 
 def test_the_report_stands_alone_and_has_the_map_and_the_tried_fixes(browser, autoscaled):
