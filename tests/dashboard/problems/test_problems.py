@@ -100,6 +100,7 @@ def test_releasing_the_pods_of_a_lost_node_is_no_help_without_room():
         (True, False),
         (False, True),
     ]
+    assert remedies[1].commands == ("kubectl delete node/n1",)
     assert ["No controller recreates `default/bare`." in remedy.risks for remedy in remedies] == [False, True, True]
 
 

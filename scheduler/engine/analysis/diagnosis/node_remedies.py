@@ -11,6 +11,7 @@ from scheduler.engine.framework.fixes.change import Clone, Delete, Patch, Put
 from scheduler.engine.framework.fixes.manifests import name_copy
 from scheduler.engine.objects import Node
 from scheduler.engine.objects.base import get_controller, get_key
+from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.zones import ZONE
@@ -28,7 +29,7 @@ def format_taint_command(node: Node, change: str) -> str:
 
 def suggest_node_remedies(state: SimulationState, node: Node) -> tuple[Remedy, ...]:
     """Return the remedies: to bring the node back, to replace it, and to release its pods."""
-    key, pods = get_key("Node", node), [info.pod for info in state.cluster.pods_on(node.name)]
+    key, pods = identify("Node", node), [info.pod for info in state.cluster.pods_on(node.name)]
     taints = msgspec.to_builtins(list(node.taints))
     recovery = (
         Put(_TAINTS, [taint for taint in taints if taint["key"] not in _UNREADY_TAINTS]),

@@ -7,6 +7,7 @@ from scheduler.engine.commands import AddObject, DeleteObject
 from scheduler.engine.framework.node_labels import HOST_LABEL_NAMES
 from scheduler.engine.objects import Node, merge_patch
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.kinds import identify
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.node_copies import LAUNCHED_BY
 from scheduler.engine.state.objects import list_nodes
@@ -36,7 +37,7 @@ def _identify_shape(node: Node) -> Hashable:
 
 
 def _rename_node(state: Simulation, node: Node, name: str) -> None:
-    key = get_key("Node", node)
+    key = identify("Node", node)
     state.handle(AddObject("Node", merge_patch(state.get_manifest(key), {"metadata": {"name": name}})))
     for info in list(state.cluster.pods_on(node.name)):
         pod = state.get_manifest(pod_key := get_key("Pod", info.pod))
