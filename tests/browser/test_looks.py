@@ -68,7 +68,10 @@ def addresses(patterns: list[Any], before: str = "/") -> Iterator[str]:
 def pages(page: Page, url: str) -> list[str]:
     """Addresses that answer with a page; those of data, parts, commands and of what is not there are left out."""
     asked = {address: page.request.get(url + address, max_redirects=0) for address in (*addresses(urlpatterns), *MORE)}
-    html = [at for at, answer in asked.items() if answer.ok and answer.body()[:9].lower() == b"<!doctype"]
+    shown = {
+        at: answer for at, answer in asked.items() if "attachment" not in answer.headers.get("content-disposition", "")
+    }
+    html = [at for at, answer in shown.items() if answer.ok and answer.body()[:9].lower() == b"<!doctype"]
     assert len(html) >= 18, {address: answer.status for address, answer in asked.items()}
     return html
 

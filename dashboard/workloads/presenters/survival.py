@@ -10,6 +10,8 @@ from scheduler.engine.analysis.diagnosis.causes import format_key
 from scheduler.engine.analysis.what_if.preview import EvictionPreview
 from scheduler.engine.analysis.workloads import WorkloadSummary
 from scheduler.engine.formatting import count, join_sentences
+from scheduler.engine.state.evictions import EvictionApi
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.zones import ZONE
 
 Tone = Literal["ok", "warn", "no", "line"]
@@ -74,8 +76,11 @@ def choose_drained_node(workload: WorkloadSummary) -> str:
     return min(nodes, key=lambda name: (-nodes[name], name), default="")
 
 
-def describe_drain(workload: WorkloadSummary, node: str, preview: EvictionPreview) -> Check:
+def describe_drain(state: SimulationState, workload: WorkloadSummary, node: str, preview: EvictionPreview) -> Check:
     tone, title, text = _judge_drain(workload, node, preview)
+    api = EvictionApi(state)  # the simulation first lets missing replicas start, which a budget may be waiting for
+    if tone in ("ok", "warn") and any(api.check(pod) for pod in workload.pods if pod.node_name == node):
+        tone, text = "warn", join_sentences(text, "Its budget refuses the eviction until more replicas are ready.")
     return Check(tone, title, text, "drain", node)
 
 

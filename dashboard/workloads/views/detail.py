@@ -101,9 +101,8 @@ def show_eviction(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
     node = survival.choose_drained_node(workload)
     with store.reading(cluster.pk, cluster.seq) as simulation:
         if simulation.cluster.get("Node", "", node):
-            check = survival.describe_drain(
-                workload, node, preview_evictions(simulation, cluster.pk, DrainNodes((node,)))
-            )
+            preview = preview_evictions(simulation, cluster.pk, DrainNodes((node,)))
+            check = survival.describe_drain(simulation, workload, node, preview)
         else:
             check = survival.Check("line", "The drain was not simulated", "The node of its pods is not in the input.")
     return show(request, "workloads/eviction.html", "workloads", cluster, workload=workload, check=check)

@@ -107,6 +107,7 @@ def test_spare_replicas_of_an_operator_do_not_hide_the_loss_of_another_part(brow
         (build_web("a1"), "warn", "no ready pod meanwhile"),
         (build_web("a1", "b1", "c1", cpu="3"), "no", "leaves pods Pending"),
         ([*build_web("a1", "b1"), budget("web", minAvailable=2)], "no", "allows no disruptions"),
+        ([*running(deployment("web", 3), "a1", "b1"), budget("web", minAvailable=2)], "warn", "until more replicas"),
         (build_web("gone"), "line", "not in the input"),
     ],
 )
