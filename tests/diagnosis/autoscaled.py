@@ -70,6 +70,12 @@ class Dump:
             self.patch(kind, "api", {"spec": {"template": {"spec": spec}}})
         return self.patch("Pod", "api", {"spec": spec})
 
+    def add_device_plugin(self):
+        """Let the DaemonSet `agent`, which tolerates every taint, run a device plugin."""
+        for pod in (*self.find("Pod", "agent"), self.find("DaemonSet", "agent")[0]["spec"]["template"]):
+            pod["spec"]["containers"][0]["image"] = "example.com/device-plugin:1"
+        return self
+
     def scale(self, replicas):
         model = self.find("Pod", "api")[0]
         names = (f"{model['metadata']['generateName']}{number}" for number in range(replicas - 2))

@@ -127,7 +127,7 @@ FIXES = {
         "Add a toleration for team=data:NoSchedule",
     ),
     "taint of the pool with the device": (
-        lambda: roomy().add_pool("gpu", taints=[TAINT], limit=0).change_pods({GPU: "1"}),
+        lambda: roomy().add_pool("gpu", taints=[TAINT], limit=0).add_device_plugin().change_pods({GPU: "1"}),
         "NodePool gpu has the untolerated taint",
         "Add a toleration for team=data:NoSchedule, and raise the cpu limit of NodePool gpu to 8",
     ),

@@ -1,15 +1,20 @@
 """Finds the node autoscalers that a cluster's input shows, and the signs that one of them does not deliver."""
 
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator
 
+from scheduler.engine.analysis.autoscaling.machine_doubts import doubt_machines
 from scheduler.engine.analysis.diagnosis.evidence import OPERATION_US, get_created_us
+from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.formatting import age, format_amount
 from scheduler.engine.karpenter.machines import list_machines
 from scheduler.engine.karpenter.resources import read_units
-from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.karpenter import NodePool
+from scheduler.engine.objects.pods import is_node_bound
+from scheduler.engine.state.node_copies import LAUNCHED_BY
 from scheduler.engine.state.node_group_sizes import list_events
-from scheduler.engine.state.node_groups import detect_cluster_autoscaler
+from scheduler.engine.state.node_groups import NodeGroup, detect_cluster_autoscaler
 from scheduler.engine.state.node_pools import is_inferred, list_pools
 from scheduler.engine.state.provisioning import measure_pool_usage
 from scheduler.engine.state.state import SimulationState
@@ -29,6 +34,7 @@ def doubt_growth(source: SimulationState, grown: SimulationState, pool: NodePool
         yield f"NodePool {pool.name} is not in the input, so its limits and requirements are unknown."
         return
     yield from _doubt_usage(source, grown, pool)
+    yield from doubt_machines(source, grown, pool)
     if (healthy := pool.get_condition("NodeRegistrationHealthy")) and healthy.status == "False":
         yield f"NodePool {pool.name} reports that its last machines did not join the cluster."
     for machine in list_machines(source.cluster.objects):
@@ -46,6 +52,21 @@ def doubt_growth(source: SimulationState, grown: SimulationState, pool: NodePool
     for at_us, _, message in list_events(source, "InsufficientCapacityError")[-1:]:
         if source.now_us - at_us <= OPERATION_US:
             yield f"The cloud lacked capacity {age(max(source.now_us - at_us, 0))} ago: {message[:200]}"
+
+
+def doubt_group_labels(group: NodeGroup, pods: Iterable[Pod]) -> str:
+    """Return a sentence if a pod needs a label that only some of the group's nodes have, as one set by hand."""
+    nodes = [node for node in group.nodes if LAUNCHED_BY not in node.annotations]
+    keys = Counter(key for node in nodes for key in node.labels)
+    if not (partial := {key for key, number in keys.items() if number < len(nodes)}):
+        return ""
+    for shape, pod in {PodInfo(pod).shape: pod for pod in pods if not is_node_bound(pod)}.items():
+        required = shape.required_node_affinity
+        suitable = [node for node in nodes if required.matches(node.name, node.labels)]
+        lasting = ({key: value for key, value in node.labels.items() if key not in partial} for node in suitable)
+        if suitable and not any(required.matches("", labels) for labels in lasting):
+            return f"{pod.key} selects a label that only some nodes of group {group.key} have, so new ones may lack it."
+    return ""
 
 
 def _doubt_usage(source: SimulationState, grown: SimulationState, pool: NodePool) -> Iterator[str]:

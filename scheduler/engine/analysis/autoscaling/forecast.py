@@ -5,7 +5,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
 
-from scheduler.engine.analysis.autoscaling.detection import detect_autoscalers, doubt_growth
+from scheduler.engine.analysis.autoscaling.detection import detect_autoscalers, doubt_group_labels, doubt_growth
 from scheduler.engine.analysis.autoscaling.outlook import NODE_GROUP, Outlook, Prospect, RowOutcome
 from scheduler.engine.analysis.autoscaling.pool_answers import MAX_DOUBT_CHECKS, PoolAnswer, PoolForecast
 from scheduler.engine.analysis.autoscaling.pool_rows import PoolRows
@@ -160,7 +160,7 @@ class Forecast:
             machine = (answer and answer.machine) or (verdict and verdict.node) or ""
             return Outlook("on-its-way", tuple(rows), tuple(notes), machine=machine)
         is_late = bool(answer and answer.is_late)
-        return Outlook("would-add", tuple(rows), tuple(notes), tuple(self._doubt_growth(first)), is_late=is_late)
+        return Outlook("would-add", tuple(rows), tuple(notes), tuple(self._doubt_growth(first, pod)), is_late=is_late)
 
     def _list_group_rows(self, verdict: PodVerdict) -> Iterator[Prospect]:
         if verdict.code == "on-its-way":
@@ -198,9 +198,11 @@ class Forecast:
         unseen = (key for key in states if not (states[key] or list_own_pods(self.state, key)))
         return states | {key: f"The input has no pods of {key[2]}, which is assumed to run." for key in unseen}
 
-    def _doubt_growth(self, row: Prospect) -> Iterator[str]:
+    def _doubt_growth(self, row: Prospect, pod: Pod) -> Iterator[str]:
         if row.verdict:
-            yield from filter(None, [doubt_group_growth(row.verdict.group)])
+            yield from filter(
+                None, [doubt_group_growth(row.verdict.group), doubt_group_labels(row.verdict.group, [pod])]
+            )
         else:
             yield from self._pool_doubts[row.key[2]]
         yield from filter(None, [self._cut])

@@ -1,5 +1,6 @@
 """Words the refusal of a simulated NodePool or node group as a root cause."""
 
+import re
 from collections.abc import Sequence
 
 from scheduler.engine.analysis.autoscaling.outlook import Prospect
@@ -78,9 +79,9 @@ def _classify_group(verdict: GroupVerdict) -> tuple[str, str, str]:
     if status is None or not status.is_success:
         return "no-node-group", f"No node group suits the pod{f': {status.message}' if status else ''}", ""
     if verdict.code == "max-size":
-        is_total = "--max-nodes-total" in verdict.message
-        title = "cluster-autoscaler is at --max-nodes-total" if is_total else f"{group} is at its maximum size"
-        return "autoscaler-limit", title, "Raise that flag." * is_total
+        flag = re.search(r"\((--[a-z-]+-total)\)", verdict.message)
+        title = f"cluster-autoscaler is at {flag[1]}" if flag else f"{group} is at its maximum size"
+        return "autoscaler-limit", title, "Raise that flag." if flag else ""
     if verdict.code in ("halted", "unhealthy"):
         return (
             "scale-up-failed",

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from scheduler.engine.analysis.autoscaling.detection import doubt_growth
+from scheduler.engine.analysis.autoscaling.detection import doubt_group_labels, doubt_growth
 from scheduler.engine.analysis.autoscaling.forecast import build_forecast, doubt_group_growth
 from scheduler.engine.analysis.dry_run import DryRun
 from scheduler.engine.analysis.fixes.scaling import suggest_pool_fixes
@@ -75,7 +75,8 @@ def review_scaling(run: DryRun, placed: Sequence[Pod], left: Pod | None) -> Scal
     doubts = [
         doubt for pool in list_pools(state) if pool.name in grown for doubt in doubt_growth(run.before, state, pool)
     ]
-    doubts += [doubt_group_growth(groups[name]) for name in hosts if name in groups and groups[name].key in grown]
+    for group in dict.fromkeys(groups[name] for name in sorted(hosts) if name in groups and groups[name].key in grown):
+        doubts += [doubt_group_growth(group), doubt_group_labels(group, placed)]
     return Scaling(added, next(filter(None, doubts), ""))
 
 

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 
-from scheduler.engine.analysis.autoscaling.detection import doubt_growth
+from scheduler.engine.analysis.autoscaling.detection import doubt_group_labels, doubt_growth
 from scheduler.engine.analysis.autoscaling.pool_answers import ask_karpenter
 from scheduler.engine.analysis.diagnosis.evidence import OPERATION_US, get_created_us
 from scheduler.engine.analysis.diagnosis.reported import read_scheduled_condition
@@ -24,6 +24,7 @@ from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.instance_types import find_catalog, find_price, get_supplied_catalog
 from scheduler.engine.state.node_autoscalers import list_own_pods
 from scheduler.engine.state.node_copies import LAUNCHED_BY
+from scheduler.engine.state.node_group_sizes import read_command_line
 from scheduler.engine.state.node_groups import NodeGroup, find_node_groups
 from scheduler.engine.state.node_pools import get_node_class, group_pool_nodes, is_inferred, list_pools
 from scheduler.engine.state.objects import list_nodes
@@ -98,6 +99,10 @@ def _review_launches(review: AutoscalerReview, baseline: Baseline, state: Simula
         review.assumptions += _list_pool_assumptions(state, pools)
     for group in groups:
         _review_group(review, group)
+        hosted = (info.pod for node in group.nodes if node.name in names for info in state.cluster.pods_on(node.name))
+        review.unknowns += filter(None, [doubt_group_labels(group, hosted)])
+    if groups and not read_command_line(state):
+        review.assumptions.append("The input lacks cluster-autoscaler's flags, so no total limit is assumed.")
     review.unknowns += _doubt_waiting_pods(baseline, {launch.autoscaler for launch in review.launches})
     for key in (KARPENTER, CLUSTER_AUTOSCALER):
         if any(launch.autoscaler == key[2] for launch in review.launches) and not list_own_pods(state, key):

@@ -1,7 +1,8 @@
 """Decides one pass of cluster-autoscaler without changing the state."""
 
+import re
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 from typing import NamedTuple, TypeAlias, cast
 
@@ -27,7 +28,7 @@ from scheduler.engine.objects.nodes import get_readiness, is_down
 from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.state.node_autoscalers import explain_stopped
 from scheduler.engine.state.node_copies import LAUNCHED_BY, STARTING
-from scheduler.engine.state.node_group_sizes import read_total_limit
+from scheduler.engine.state.node_group_sizes import read_command_line, read_total_limit
 from scheduler.engine.state.node_groups import NodeGroup, detect_cluster_autoscaler, find_node_groups
 from scheduler.engine.state.nodes import with_cordon
 from scheduler.engine.state.objects import list_nodes
@@ -39,6 +40,8 @@ from scheduler.engine.values.requests import CPU, MEMORY, scheduler_units
 MAX_NODES_PER_PASS = 1000  # --max-nodes-per-scaleup
 _UNREADY_COUNT, _UNREADY_PERCENT = 3, 45  # --ok-total-unready-count, --max-total-unready-percentage
 _STARTUP_US = 900 * SECOND_US
+_TOTAL_ARGUMENT = re.compile(r"--(cores|memory)-total[= ][0-9]+:([0-9]{1,15})\b")
+_TOTAL_UNITS = {"cores": (CPU, 1000, "cores"), "memory": (MEMORY, 2**30, "GiB of memory")}
 _Obstacle: TypeAlias = tuple[GroupCode, str]
 
 
@@ -104,6 +107,7 @@ class _Planner:
         self.options: dict[NodeGroup, _Option] = {}
         self.standstill = find_standstill(self.state)
         self.total_limit = read_total_limit(self.state)
+        self.resource_limits = list(_measure_resource_limits(self.state))
 
     def skip(self, group: NodeGroup) -> None:
         message = f"Node group {group.key} is not {'' if group.source == 'status' else 'known to be '}autoscaled."
@@ -114,7 +118,8 @@ class _Planner:
 
         The real autoscaler has one template, from whichever node it meets first in a pass.
         """
-        templates, (room, limit) = list_templates(self.state, group), self._measure_room(group)
+        templates = list_templates(self.state, group)
+        room, limit = self._measure_room(group, templates)
         obstacle = self.standstill or _find_obstacle(self.state, group, templates) or (None if room > 0 else limit)
         rejected, rejections = self.homeless, dict[str, Status]()
         for template in templates:
@@ -155,7 +160,7 @@ class _Planner:
         for pod in pods:
             self.answers[pod.key].append(verdict)
 
-    def _measure_room(self, group: NodeGroup) -> tuple[int, _Obstacle]:
+    def _measure_room(self, group: NodeGroup, templates: list[NodeTemplate]) -> tuple[int, _Obstacle]:
         """Return how many nodes the group may still add, and the limit that then stops it. Lost nodes count."""
         limits = [(MAX_NODES_PER_PASS + 1, "")]
         if group.max_size is not None:
@@ -164,6 +169,9 @@ class _Planner:
         if self.total_limit is not None:
             text = f"The cluster may have at most {count(self.total_limit, 'node')} (--max-nodes-total)."
             limits.append((self.total_limit - len(self.state.cluster.tree), text))
+        for resource, left, text in self.resource_limits:
+            if size := max((_read_capacity(template.model).get(resource, 0) for template in templates), default=0):
+                limits.append((left // size, text))
         room, text = min(limits)
         return room, ("max-size", text)
 
@@ -236,10 +244,21 @@ def _is_booting(state: SimulationState, node: Node) -> bool:
     return get_readiness(node) == "False" and created_us is not None and 0 <= state.now_us - created_us < _STARTUP_US
 
 
+def _read_capacity(node: Node) -> Mapping[str, int]:
+    return scheduler_units((node.status and node.status.capacity) or node.allocatable)
+
+
+def _measure_resource_limits(state: SimulationState) -> Iterator[tuple[str, int, str]]:
+    """Yield each resource that the autoscaler's flags limit for the whole cluster, what is left, and a sentence."""
+    for flag, most in dict(_TOTAL_ARGUMENT.findall(read_command_line(state))).items():
+        resource, unit, noun = _TOTAL_UNITS[flag]
+        used = sum(_read_capacity(node).get(resource, 0) for node in list_nodes(state))
+        yield resource, int(most) * unit - used, f"The cluster may have at most {most} {noun} (--{flag}-total)."
+
+
 def _measure_waste(template: NodeTemplate, scale_up: ScaleUp) -> float:
     """Return the share of the new nodes' CPU capacity that their pods leave unused, plus that of their memory."""
-    node, requested = template.node, Counter[str]()
-    capacity = scheduler_units((node.status and node.status.capacity) or node.allocatable)
+    capacity, requested = _read_capacity(template.node), Counter[str]()
     for pod in scale_up.pods:
         requested.update(PodInfo(pod).requests)
     return sum(1 - requested[name] / (capacity.get(name, 0) * len(scale_up.nodes) or 1) for name in (CPU, MEMORY))
