@@ -173,5 +173,5 @@ exit codes: 0 explained, 1 invalid input, 2 usage error"""
             groups[alike][1].append(pod.key)
         for lines, (first, *others) in groups.values():
             names = list_some(others, MAX_REPLICAS_NAMED)
-            shared = f"{count(len(others) + 1, 'pod')} share this explanation: {first} (shown), {names}."
+            shared = f"{count(len(others) + 1, 'pod shares', 'pods share')} this explanation: {first} (shown), {names}."
             yield [shared, "", *lines] if others else lines
