@@ -116,7 +116,9 @@ def cluster_import(
         shown = (notice for notice in (*reader.report.warnings, *notices) if notice is not SKIPPED)  # errors are listed
         reader.report.warnings = list(dict.fromkeys(shown))
         settings = reader.build_settings(kube_version).replace_coverage(reader.coverage.add_omissions(notices))
-        return _import(name, reader, settings, configuration, wanted, replace, actor, progress, before_commit)
+        return _import(
+            name, reader, settings, configuration, wanted, replace, actor, progress, before_commit, reschedule
+        )
 
 
 def _redact_objects(reader: Reader) -> None:
@@ -142,6 +144,7 @@ def _import(
     actor: str,
     progress: Progress | None,
     before_commit: Callable[[Imported], None] | None,
+    is_rescheduled: bool,
 ) -> Imported:
     report, seen = reader.report, ImportNotices(Profiles.from_configuration(configuration, NEWEST_BEHAVIOR).by_name)
     supply = ImportedManifests(reader, seen)
@@ -150,7 +153,8 @@ def _import(
     def whole(stored: Cluster, simulation: Simulation) -> None:
         report.warnings += reader.unknown.list_notices() + seen.list_notices() + _list_overcommit_warnings(simulation)
         report.warnings += _initialize_unapplied(stored, simulation, supply.unapplied, actor)
-        _repeat_failures(stored, simulation, actor)
+        if not is_rescheduled:  # otherwise the reports are about another placement
+            _repeat_failures(stored, simulation, actor)
         if before_commit is not None:
             before_commit(Imported(report, stored))
 

@@ -2,13 +2,12 @@
 
 from playwright.sync_api import expect
 
-from tests.browser.looks import DESK
 from tests.scheduler.test_diagnose_command import REAL
 
 
 def test_the_worst_problem_its_cause_and_its_fix_take_one_action_after_import(visit, writer, settings, tmp_path):
     settings.DATA_DIR = tmp_path / "home"
-    page = visit(viewport=DESK).log_in().open("/import/")
+    page = visit().log_in().open("/import/")
     page.get_by_label("Cluster file").set_input_files(REAL / "all.json.gz")
     page.get_by_role("button", name="Import", exact=True).click()
     expect(page.locator("h1")).to_contain_text("The worst: Node small-40 is NotReady.", timeout=30_000)

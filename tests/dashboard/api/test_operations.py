@@ -149,7 +149,7 @@ def test_problems_and_explanations_agree_with_the_pages(api, browser):
     assert (problem["outcome"], problem["pods"]) == ("unschedulable", ["default/big"])
     (finding,) = api.get("/clusters/demo/findings").json()["items"]
     assert (finding["status"], finding["symptoms"][0]["pods"]) == ("down", ["default/big"])
-    assert [row["finding"].id for row in browser.get("/c/demo/problems/").context["rows"]] == [finding["id"]]
+    assert [row.finding.id for row in browser.get("/c/demo/problems/").context["rows"]] == [finding["id"]]
     assert api.post("/clusters/demo/step").json()["cycle"]["outcome"] == "unschedulable"
     url = "/clusters/demo/pods/default/big/explanation"
     explanation = api.get(url).json()

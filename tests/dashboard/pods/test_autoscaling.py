@@ -39,8 +39,8 @@ def test_the_pod_page_and_the_api_list_each_pool_and_offer_no_fix_while_a_node_c
 def test_the_problems_page_fetches_the_tried_fixes_of_a_pool(browser, load):
     load(Dump())
     (row,) = browser.get("/c/c/problems/").context["rows"]
-    fragment = browser.get(f"/c/c/problems/{row['finding'].id}/fix/").text
-    assert (row["remedies"], "Karpenter adds 1 node" in fragment) == ([], True)
+    fragment = browser.get(f"/c/c/problems/{row.finding.id}/fix/").text
+    assert (row.is_deferred, "Karpenter adds 1 node" in fragment) == (True, True)
 
 
 @pytest.mark.parametrize(
