@@ -65,7 +65,7 @@ def doubt_group_labels(group: NodeGroup, pods: Iterable[Pod]) -> str:
         suitable = [node for node in nodes if required.matches(node.name, node.labels)]
         lasting = ({key: value for key, value in node.labels.items() if key not in partial} for node in suitable)
         if suitable and not any(required.matches("", labels) for labels in lasting):
-            return f"{pod.key} selects a label that only some nodes of group {group.key} have, so new ones may lack it."
+            return f"{pod.key} selects a label that is on only some nodes of group {group.key}; new ones may lack it."
     return ""
 
 
