@@ -224,6 +224,8 @@ def check_faults(plane, environment, changes, *, rounds=1, seed=1):
             proxy.end_streams()
             stamps += [source.make() for _ in range(share)]
             plane.sync_pods()
+            if fault == "429":  # on a fast machine, the changes can be over before the mirror reconnects
+                plane.wait_until(lambda: proxy.statuses[429])
             proxy.is_throttling = False
             if fault == "kill -9":
                 watch.start()
