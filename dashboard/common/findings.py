@@ -7,6 +7,7 @@ from scheduler.engine.analysis.diagnosis.causes import Link, Remedy
 from scheduler.engine.analysis.diagnosis.findings import Finding, Symptom
 from scheduler.engine.analysis.diagnosis.suggestions import can_simulate
 from scheduler.engine.analysis.fixes.kubectl import add_context
+from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import ObjectKey
 
 LISTED_PODS, LISTED_WORKLOADS, MAX_DOTS = 20, 50, 12
@@ -54,7 +55,7 @@ class FindingView:
     def chain(self) -> list[Step]:
         steps = []
         for link in self.finding.chain:
-            before, name, after = link.text.partition(f"`{'/'.join(filter(None, link.subject[1:]))}`")
+            before, name, after = link.text.partition(f"`{format_name(link.subject)}`")
             steps.append(Step(link, before, after) if name and link.subject[2] else Step(link, link.text, None))
         return steps
 

@@ -38,7 +38,7 @@ def show_pool(request: HttpRequest, cluster: Cluster, name: str) -> HttpResponse
     names, audit = {node.name for node in pool.nodes}, get_audit(cluster)
     with store.reading(cluster.pk, cluster.seq) as simulation:
         gauges, requests = limits.measure_limits(simulation, pool), limits.measure_requests(simulation, pool)
-        tiles = [replace(tile, pool=name) for tile in list_tiles(simulation) if tile.name in names]
+        tiles = [replace(tile, pool=name) for tile in list_tiles(simulation, names)]
         is_stored = simulation.cluster.get(*pool.key) is not None
         problems = waiting.list_waiting(simulation, audit, pool)
         shown = min(problems, key=lambda problem: request.GET.get("pod") not in problem.pods, default=None)

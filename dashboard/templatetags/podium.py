@@ -15,6 +15,7 @@ from dashboard.common.links import get_object_url
 from dashboard.common.navigation import Navigation, build_navigation
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.explain.placement import format_signed as in_points
+from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import ObjectKey
 from scheduler.exports.charts.chart import Chart
 from scheduler.exports.node_map import MapLayout
@@ -60,7 +61,7 @@ def describe_snapshot(cluster: Cluster) -> str:
 @register.simple_tag
 def object_link(cluster: Cluster | None, key: ObjectKey) -> SafeString:
     """Render an object's `namespace/name`, as a link if it has a page. A report has no `cluster`, and no links."""
-    name, url = "/".join(filter(None, key[1:])), get_object_url(cluster, key) if cluster else ""
+    name, url = format_name(key), get_object_url(cluster, key) if cluster else ""
     return format_html('<a class="mono" href="{}">{}</a>', url, name) if url else format_html("<code>{}</code>", name)
 
 

@@ -191,3 +191,8 @@ def strip_markup(text: str) -> str:
 def strip_controls(text: str) -> str:
     """Replace line breaks and terminal escape characters, which text from a cluster may contain, with spaces."""
     return _CONTROL.sub(" ", text)
+
+
+def format_name(key: tuple[str, str, str]) -> str:
+    """Return an object's `namespace/name`, or only its name if it has no namespace."""
+    return "/".join(filter(None, key[1:]))

@@ -11,6 +11,7 @@ from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.events import ObjectAdded
+from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import ObjectKey, decode, key_of
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.policies import CONSUMERS, Policies
@@ -116,7 +117,7 @@ def manifest_of(cluster_id: int, key: ObjectKey) -> dict[str, Any]:
     """Return an object's stored manifest. Raises `Refused` if there is no such object."""
     manifest = load_manifest(cluster_id, key)
     if manifest is None:
-        raise Refused(f"{key[0]} {'/'.join(filter(None, key[1:]))} not found.")
+        raise Refused(f"{key[0]} {format_name(key)} not found.")
     return manifest
 
 

@@ -13,6 +13,7 @@ from dashboard.api.v1.errors import describe_responses
 from dashboard.api.v1.parameters import NAME_PATTERN, ClusterName, ObjectName, Page, Paging, paginate
 from scheduler import services
 from scheduler.engine.events import ObjectDeleted
+from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import CLUSTER_SCOPED, KINDS, ObjectKey
 from scheduler.models import Cluster, KubeObject
 from scheduler.services.access import WRITE, mask_for_user
@@ -77,7 +78,7 @@ def _find_object(cluster: Cluster, kind: str, namespace: str, name: str) -> tupl
     key = (kind, "" if kind in CLUSTER_SCOPED else namespace, name)
     manifest = load_manifest(cluster.pk, key)
     if manifest is None:
-        raise Http404(f"{kind} {'/'.join(filter(None, key[1:]))} not found in cluster {cluster.name}.")
+        raise Http404(f"{kind} {format_name(key)} not found in cluster {cluster.name}.")
     return key, manifest
 
 

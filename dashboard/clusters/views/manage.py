@@ -15,7 +15,7 @@ from dashboard.common.links import get_object_url
 from dashboard.common.search import search
 from dashboard.common.views import cluster_or_404, json_response, past_view, show
 from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import count, format_name
 from scheduler.engine.objects import ObjectKey
 from scheduler.manifests.kinds import DUMP
 from scheduler.models import Cluster, Event, Job, Node, Pod, QueueEntry
@@ -153,8 +153,7 @@ def _find_named(cluster: Cluster, text: str, notes: Iterable[tuple[ObjectKey, st
     matches = [(key, note) for key, note in notes if all(word in "/".join(key).lower() for word in words)]
     matches.sort(key=lambda match: match[0][2] != words[-1].rpartition("/")[2])
     return [
-        {"name": "/".join(filter(None, key[1:])), "note": note, "url": get_object_url(cluster, key)}
-        for key, note in matches[:EACH]
+        {"name": format_name(key), "note": note, "url": get_object_url(cluster, key)} for key, note in matches[:EACH]
     ]
 
 

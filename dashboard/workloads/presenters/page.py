@@ -8,7 +8,7 @@ from scheduler.engine.analysis.availability import CoveringBudget, find_zone
 from scheduler.engine.analysis.diagnosis.causes import format_key
 from scheduler.engine.analysis.diagnosis.findings import Audit, Finding
 from scheduler.engine.analysis.workloads import WorkloadSummary, build_sample_pod
-from scheduler.engine.formatting import count, format_amount, join_sentences, join_words
+from scheduler.engine.formatting import count, format_amount, format_name, join_sentences, join_words
 from scheduler.engine.objects import ObjectKey, Workload
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import pod_requests
@@ -23,7 +23,7 @@ def select_findings(audit: Audit, keys: Collection[ObjectKey]) -> list[Finding]:
 
 
 def write_heading(workload: WorkloadSummary, findings: Sequence[Finding]) -> str:
-    stored, name = workload.members.get(workload.key), "/".join(filter(None, workload.key[1:]))
+    stored, name = workload.members.get(workload.key), format_name(workload.key)
     if workload.desired:
         noun = "replica" if workload.desired == 1 else "replicas"
         state = f"has **{workload.ready:,} of {workload.desired:,}** {noun} ready"

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from typing import cast
 
-from scheduler.engine.analysis.autoscaling.forecast import Forecast, build_forecast
+from scheduler.engine.analysis.autoscaling.forecast import LIMIT_CODES, Forecast, build_forecast
 from scheduler.engine.analysis.autoscaling.outlook import NODE_GROUP, Outlook, Prospect, RowOutcome
 from scheduler.engine.analysis.autoscaling.pool_answers import OF_MACHINES, POOLS_MISSING
 from scheduler.engine.analysis.diagnosis.autoscaler_events import (
@@ -304,7 +304,7 @@ def _is_meant_for_others(evidence: Evidence, pod: Pod, outlook: Outlook) -> bool
 def _suggest_remedies(evidence: Evidence, pod: Pod, outlook: Outlook) -> tuple[Remedy, ...]:
     forecast, rows = _get_forecast(evidence), outlook.rows
     known: dict[object, tuple[Remedy, ...]] = evidence.remember("pool remedies", dict)
-    key = rows[0].key if rows[0].code in ("limit", "max-size") else rows[0]  # a limit is raised for all pods at once
+    key = rows[0].key if rows[0].code in LIMIT_CODES else rows[0]  # a limit is raised for all pods at once
     if forecast and key not in known and len(known) < _MAX_WITH_REMEDIES:
         known[key] = tuple(convert_pool_fix(evidence.state, pod, fix) for fix in suggest_pool_fixes(forecast, pod))
     return known.get(key, ())

@@ -5,10 +5,9 @@ from collections.abc import Sequence
 
 from scheduler.engine.analysis.diagnosis.findings import Finding, Status
 from scheduler.engine.analysis.node_tiles import NodeTile, list_tiles
+from scheduler.engine.analysis.pools import POOL_KINDS
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.state.state import SimulationState
-
-_POOL_KINDS = ("NodePool", "NodeGroup")
 
 
 def mark_findings(state: SimulationState, findings: Sequence[Finding]) -> list[NodeTile]:
@@ -31,7 +30,7 @@ def mark_findings(state: SimulationState, findings: Sequence[Finding]) -> list[N
                 tile.state = tile.state or "problem"
     for number, finding in numbered:
         kind, _, name = finding.cause.subject
-        for tile in pools.get(name, ()) if kind in _POOL_KINDS and finding.status.is_problem else ():
+        for tile in pools.get(name, ()) if kind in POOL_KINDS and finding.status.is_problem else ():
             _label_tile(tile, number, finding)
     return list(tiles.values())
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from scheduler.engine.analysis.node_tiles import NodeTile, TileState
 from scheduler.engine.analysis.workloads import WorkloadSummary
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import count, format_name
 from scheduler.engine.objects import ObjectKey
 
 Verdict = Literal["ok", "fails", "unknown"]
@@ -296,7 +296,7 @@ def describe_launches(launches: Iterable[Launch], *, at_most: bool = False) -> s
 
 
 def format_key(key: ObjectKey) -> str:
-    return f"{key[0]} {'/'.join(filter(None, key[1:]))}"
+    return f"{key[0]} {format_name(key)}"
 
 
 def sort_workloads(workloads: Iterable[WorkloadResult]) -> list[WorkloadResult]:
