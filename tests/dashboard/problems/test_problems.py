@@ -6,11 +6,16 @@ from importlib import import_module
 import pytest
 from django.apps import apps
 
-from scheduler import services
+from scheduler import services, store
+from scheduler.engine.analysis.diagnosis.causes import Remedy, RootCause
+from scheduler.engine.analysis.diagnosis.findings import Finding, Symptom
+from scheduler.engine.analysis.diagnosis.suggestions import merge_remedies
+from scheduler.engine.commands import UpdateObject
 from scheduler.manifests.describe import SOURCE_ANNOTATION
 from scheduler.manifests.sources import Source
 from scheduler.models import Pod
 from scheduler.selectors.problems import get_audit, get_remedies
+from scheduler.services.commit import execute
 from scheduler.services.imports import DEMOS, cluster_import
 from tests.dashboard.what_if.test_results import deployment, read_heading, running
 from tests.scheduler.builders import a_pod
@@ -87,6 +92,27 @@ def test_the_result_of_every_fix_is_what_its_trial_promised(admin_client, autosc
     assert "whether the cloud supplies the new nodes" in page.text
     page = admin_client.post(f"/c/autoscaled/problems/{finding.id}/result/", {"remedy": "other"}, follow=True)
     assert "This fix no longer applies." in page.text
+
+
+def test_a_result_that_needs_a_doubtful_node_is_not_called_fixed(admin_client, autoscaled):
+    with store.reading(autoscaled.pk) as state:
+        pool = state.get_manifest(("NodePool", "", "batch"))
+    conditions = [{"type": "Ready", "status": "True"}, {"type": "NodeRegistrationHealthy", "status": "False"}]
+    execute(autoscaled.pk, UpdateObject("NodePool", pool | {"status": {"conditions": conditions}}))
+    autoscaled.refresh_from_db()
+    finding = next(found for found in get_audit(autoscaled).findings if "cpu limit" in found.title)
+    remedy = get_remedies(autoscaled, finding)[0]
+    assert remedy.works is None
+    page = admin_client.post(f"/c/autoscaled/problems/{finding.id}/result/", {"remedy": remedy.id}, follow=True)
+    assert read_heading(page).startswith("unknown The result needs new nodes")
+
+
+def test_a_searched_fix_that_replaces_a_remedy_keeps_the_risks_of_both():
+    own = Remedy("Uncordon", "high", ("Ask first.",), ("kubectl uncordon n1",))
+    searched = Remedy("Uncordon n1", "low", ("Evicts pods.",), own.commands, result="Fits.", works=True)
+    finding = Finding("Cordoned", (Symptom(("Node", "", "n1"), RootCause("Cordoned.", remedies=(own,))),))
+    (merged,) = merge_remedies(finding, [searched])
+    assert (merged.works, merged.risk, merged.risks) == (True, "high", ("Ask first.", "Evicts pods."))
 
 
 def test_releasing_the_pods_of_a_lost_node_is_no_help_without_room():

@@ -2,9 +2,9 @@
 
 from dataclasses import replace
 from functools import cache
-from typing import Any
+from typing import Any, get_args
 
-from scheduler.engine.analysis.diagnosis.causes import Remedy
+from scheduler.engine.analysis.diagnosis.causes import Remedy, RiskLevel
 from scheduler.engine.analysis.diagnosis.findings import Finding
 from scheduler.engine.analysis.diagnosis.pool_refusals import REFUSAL_CODES
 from scheduler.engine.analysis.diagnosis.problems import Problem, ProblemFinder
@@ -157,7 +157,12 @@ def merge_remedies(finding: Finding, searched: list[Remedy]) -> list[Remedy]:
     for own in cause.remedies:
         same = next((fix for fix in others if fix.title == own.title or fix.commands == own.commands != ()), None)
         others = [fix for fix in others if fix is not same]
-        remedies.append(replace(same, title=own.title, risks=own.risks) if same and not own.result else own)
+        if same and not own.result:
+            risk = max(own.risk, same.risk, key=get_args(RiskLevel).index)
+            risks = tuple(dict.fromkeys((*own.risks, *same.risks)))
+            remedies.append(replace(same, title=own.title, risk=risk, risks=risks))
+        else:
+            remedies.append(own)
     is_direct = not cause.remedies and (cause.code in _SEARCH_LEADS or not cause.advice)
     remedies += [replace(fix, is_workaround=not is_direct) for fix in others]
     return sorted(remedies, key=lambda remedy: remedy.works is False)

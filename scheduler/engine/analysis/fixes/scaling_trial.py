@@ -7,12 +7,12 @@ from typing import NamedTuple
 
 from scheduler.engine.analysis.autoscaling.detection import doubt_group_labels, doubt_growth
 from scheduler.engine.analysis.autoscaling.forecast import build_forecast, doubt_group_growth
-from scheduler.engine.analysis.dry_run import DryRun
 from scheduler.engine.analysis.fixes.scaling import suggest_pool_fixes
 from scheduler.engine.formatting import count, join_words, list_some
 from scheduler.engine.framework.fixes.change import Fix
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.karpenter import INSTANCE_TYPE_LABEL, POOL_LABEL
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.instance_types import find_price
 from scheduler.engine.state.node_autoscalers import explain_stopped
 from scheduler.engine.state.node_copies import LAUNCHED_BY
@@ -44,14 +44,13 @@ class Scaling:
     further: Fix | None = None
 
 
-def review_scaling(run: DryRun, placed: Sequence[Pod], left: Pod | None) -> Scaling:
+def review_scaling(before: Simulation, state: Simulation, placed: Sequence[Pod], left: Pod | None = None) -> Scaling:
     """Review the pools and groups that grew for the pods `placed`, and the outlook of a pod that is `left`."""
-    state = run.after
     groups = {node.name: group for group in find_node_groups(state) for node in group.nodes}
     new = [
         node
         for node in list_nodes(state)
-        if LAUNCHED_BY in node.annotations and not run.before.cluster.get("Node", "", node.name)
+        if LAUNCHED_BY in node.annotations and not before.cluster.get("Node", "", node.name)
     ]
 
     def name_pool(node: Node) -> str:
@@ -71,21 +70,19 @@ def review_scaling(run: DryRun, placed: Sequence[Pod], left: Pod | None) -> Scal
         if name_pool(node) in grown
     )
     if left is not None:
-        return _review_left(run, left, added)
-    doubts = [
-        doubt for pool in list_pools(state) if pool.name in grown for doubt in doubt_growth(run.before, state, pool)
-    ]
+        return _review_left(state, left, added)
+    doubts = [doubt for pool in list_pools(state) if pool.name in grown for doubt in doubt_growth(before, state, pool)]
     for group in dict.fromkeys(groups[name] for name in sorted(hosts) if name in groups and groups[name].key in grown):
         doubts += [doubt_group_growth(group), doubt_group_labels(group, placed)]
     return Scaling(added, next(filter(None, doubts), ""))
 
 
-def _review_left(run: DryRun, pod: Pod, added: tuple[AddedNode, ...]) -> Scaling:
-    forecast = build_forecast(run.after)
+def _review_left(state: Simulation, pod: Pod, added: tuple[AddedNode, ...]) -> Scaling:
+    forecast = build_forecast(state)
     outlook = forecast and forecast.find_outlook(pod)
     if not (forecast and outlook and outlook.rows):
         return Scaling(added)
-    if stopped := explain_stopped(run.after, outlook.rows[0].autoscaler):
+    if stopped := explain_stopped(state, outlook.rows[0].autoscaler):
         return Scaling(added, obstacle=stopped)
     if outlook.code != "refused":
         return Scaling(added)

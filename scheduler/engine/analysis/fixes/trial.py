@@ -501,7 +501,7 @@ class _ScalingTrial(_RolloutTrial):
         placed = [pod for key in self.run.bound if (pod := state.pod(key)) and self._is_watched(pod_key(pod))]
         left = filter(None, map(state.pod, result.left))  # a replacement shows more than a pod of the old revision
         scaling = review_scaling(
-            self.run, placed, min(left, key=lambda pod: pod.key in self.run.before.pods, default=None)
+            self.run.before, state, placed, min(left, key=lambda pod: pod.key in self.run.before.pods, default=None)
         )
         is_open = bool(scaling.doubt) and (result.fits or bool(result.left))
         return replace(result, outcome="unfinished" if is_open else result.outcome, scaling=scaling)

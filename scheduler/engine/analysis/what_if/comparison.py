@@ -6,6 +6,7 @@ from msgspec import to_builtins
 from msgspec.structs import replace
 
 from scheduler.engine.analysis.expansion import is_settling, play_to_end
+from scheduler.engine.analysis.fixes.scaling_trial import review_scaling
 from scheduler.engine.analysis.what_if.allocation import compare_allocation
 from scheduler.engine.analysis.what_if.assessment import FAILING, describe_shortfall, summarize_damage
 from scheduler.engine.analysis.what_if.baseline import Baseline
@@ -96,6 +97,12 @@ def compare_with_settled(parent: Simulation, branch: Simulation, question: Quest
     result = compare_states(settled, branch)
     result.not_checked = [POD_STARTS, *([CLOUD_CAPACITY] if launched else [])]
     result.assumptions = ["Before is the parent once its own Pending pods have been tried, so only the change differs."]
+    if launched and not question:  # an analysis has its own verdict on them
+        added = {node.name for node in list_nodes(branch)} - {node.name for node in list_nodes(settled)}
+        placed = [info.pod for name in added for info in branch.cluster.pods_on(name)]
+        if (doubt := review_scaling(parent, branch, placed).doubt) and result.verdict == "ok":
+            result.verdict, result.summary = "unknown", f"The result needs new nodes, and those are unsure. {doubt}"
+            result.unknowns.append(doubt)
     return result
 
 
