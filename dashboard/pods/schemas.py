@@ -2,7 +2,7 @@
 
 from typing import Literal, NotRequired, TypedDict
 
-from dashboard.cycles.schemas import PreemptionView
+from dashboard.cycles.schemas import FunnelStep, PreemptionView
 
 MovedPod = TypedDict("MovedPod", {"pod": str, "from": str, "to": str})
 """A pod that a fix moves or evicts. `to` is "" if it has no node afterwards."""
@@ -202,6 +202,16 @@ class ConflictView(TypedDict):
     constraints: list[ConflictConstraint]
     further: list[ConflictConstraint]
     nearest: list[NearestNode]
+
+
+class FunnelView(TypedDict):
+    """The nodes left after each filter, with the keys of a `CycleView`. `number` is 0 for a dry run."""
+
+    number: int
+    funnel: list[FunnelStep]
+    node_count: int
+    evaluated: int
+    feasible: int
 
 
 class Why(TypedDict):

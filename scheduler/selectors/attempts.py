@@ -8,6 +8,7 @@ from functools import cached_property
 from typing import Any
 
 from scheduler.engine.analysis.agreement import select_node
+from scheduler.engine.analysis.preview import preview_filters
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.cycle.schedule_one import Cycle
@@ -16,6 +17,7 @@ from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.cycle.trace import Trace
 from scheduler.engine.errors import PluginError
 from scheduler.engine.framework import Int64Array, Plugin
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.selectors.cycles import CycleRecord
 
 FIRST_SHOWN = PHASES.index("Pop")
@@ -146,6 +148,17 @@ def recompute_attempt(cycle: Cycle, record: CycleRecord, report: dict[str, Any] 
     if record.observation is not None and record.decision is not None:
         select_node(cycle, record.decision.node)
     return made
+
+
+def preview_attempt(simulation: Simulation, key: str) -> Attempt | None:
+    """Run the filters for a queued pod on every node, as an attempt with the cycle number 0.
+
+    Return None if the pod is not queued or a filter fails with an error. Release it before writing to `simulation`.
+    """
+    cycle = preview_filters(simulation, key)
+    if cycle is None or cycle.error:
+        return None
+    return Attempt(cycle, CycleRecord(0, key, phase="Filter"), PHASES.index("Filter"))
 
 
 def _index(phase: str) -> int:

@@ -6,6 +6,7 @@ from typing import Any
 
 import numpy as np
 
+from dashboard.cycles.presenters.filters import funnel
 from dashboard.cycles.presenters.loading import attempt_of
 from dashboard.cycles.presenters.preemption import preemption
 from dashboard.cycles.presenters.summary import sentence
@@ -13,7 +14,7 @@ from dashboard.cycles.schemas import PreemptionView
 from dashboard.pods.presenters.columns import REFUSED, Columns, columns
 from dashboard.pods.presenters.conflict import build_conflict_view
 from dashboard.pods.presenters.devices import DeviceReport, build_device_report
-from dashboard.pods.schemas import ConflictView, FreeBar, FreeChart, WhyResource
+from dashboard.pods.schemas import ConflictView, FreeBar, FreeChart, FunnelView, WhyResource
 from scheduler.engine.explain.pending.diagnosis import INELIGIBLE_CODES, find_failures, union_rows
 from scheduler.engine.explain.pending.nodes import describe_reservations
 from scheduler.engine.explain.pending.text import explain_pending
@@ -21,8 +22,9 @@ from scheduler.engine.formatting import format_compared
 from scheduler.engine.framework import BoolArray
 from scheduler.engine.framework.failures import Cause
 from scheduler.engine.plugins.node_resources_fit.explanation import FreeCapacity
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
-from scheduler.selectors.attempts import Attempt
+from scheduler.selectors.attempts import Attempt, preview_attempt
 from scheduler.selectors.cache import LRUCache
 from scheduler.selectors.cycles import CycleRecord
 
@@ -53,6 +55,7 @@ class Evidence:
     kept: str = ""
     devices: DeviceReport | None = None
     conflict: ConflictView | None = None
+    funnel: FunnelView | None = None
 
 
 _cache: LRUCache[tuple[Any, ...], Evidence] = LRUCache(CACHE_SIZE)
@@ -67,11 +70,21 @@ def evidence(cluster: Cluster, record: CycleRecord) -> Evidence:
         return _cache.put(key, _evidence(made))
 
 
+def preview_evidence(cluster: Cluster, simulation: Simulation, key: str) -> Evidence | None:
+    """Return what the filters say now about a queued pod that has no attempt. Call this inside `store.reading`."""
+    cache_key = (cluster.pk, cluster.created, cluster.seq, key)
+    if found := _cache.get(cache_key):
+        return found
+    made = preview_attempt(simulation, key)
+    return _cache.put(cache_key, _evidence(made)) if made else None
+
+
 def _evidence(made: Attempt) -> Evidence:
     if made.lost or not made.shows("Filter") or _passed_over(made.record):
         return Evidence(sentence(made), made.lost, None, None, {}, [], None, None)
     table, decision = columns(made), made.record.decision
-    refused = decision is not None and decision.outcome == "unschedulable" and not len(made.cycle.feasible)
+    is_preview = not made.record.number
+    refused = (is_preview or made.record.outcome == "unschedulable") and not len(made.cycle.feasible)
     why = explain_pending(made.cycle) if refused else None
     usable = _usable(made)
     scarce = next((one for one in table.rooms if why is not None and one.resource == why.resource), None)
@@ -87,7 +100,23 @@ def _evidence(made: Attempt) -> Evidence:
         describe_reservations(made.trace.names, table.kept),
         build_device_report(made.cycle, decision.node if decision else ""),
         build_conflict_view(made.cycle) if refused else None,
+        _build_funnel(made) if refused or is_preview else None,
     )
+
+
+def _build_funnel(made: Attempt) -> FunnelView | None:
+    steps = funnel(made)
+    if not steps:
+        return None
+    nodes, feasible = len(made.cycle.snapshot), len(made.cycle.feasible)
+    evaluated = feasible + sum(step["lost"] for step in steps)
+    return {
+        "number": made.record.number,
+        "funnel": steps,
+        "node_count": nodes,
+        "evaluated": evaluated,
+        "feasible": feasible,
+    }
 
 
 def _passed_over(record: CycleRecord) -> bool:

@@ -44,7 +44,7 @@ def _head(one: PodPage, names: Pseudonyms, key: str, version: str) -> Iterator[s
     size = len(found.columns.names) if found is not None and found.columns is not None else 0
     nodes = f", {count(size, 'node')}" if size else ""
     tried = f", attempt {chosen.attempt}, cycle {chosen.number}" if chosen is not None else ", no attempts yet"
-    yield f"Simulation of kube-scheduler v{version}{tried}{nodes}. Names are anonymized.\n"
+    yield f"Simulation of kube-scheduler v{version}{tried}{nodes}. Names are anonymised.\n"
 
 
 def _message(one: PodPage, names: Pseudonyms, form: Form) -> Iterator[str]:

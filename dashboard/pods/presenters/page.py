@@ -11,7 +11,7 @@ from dashboard.cycles.presenters.loading import attempt_of
 from dashboard.pods.presenters.comparison import versus
 from dashboard.pods.presenters.constraints import constraints
 from dashboard.pods.presenters.devices import DeviceReport, preview_devices
-from dashboard.pods.presenters.evidence import Evidence, evidence
+from dashboard.pods.presenters.evidence import Evidence, evidence, preview_evidence
 from dashboard.pods.presenters.history import Line, history
 from dashboard.pods.presenters.message import messages
 from dashboard.pods.presenters.reasons import nodes, reasons
@@ -56,8 +56,8 @@ class PodPage:
     """The view model of a pod's page.
 
     `records` holds the pod's attempts, newest first, and `chosen` is the selected one. `found` holds that attempt's
-    details and `before` those of the previous attempt. `outlook` describes where the pod would fit now. `is_foreign` is
-    true if no profile matches the pod's schedulerName.
+    details, or a dry run's if there is none, and `before` those of the previous attempt. `outlook` describes where the
+    pod would fit now. `is_foreign` is true if no profile matches the pod's schedulerName.
     """
 
     row: Pod
@@ -87,6 +87,11 @@ class PodPage:
     @property
     def is_last(self) -> bool:
         return not self.records or self.chosen is self.records[0]
+
+    @property
+    def moment(self) -> str:
+        """When `found` was computed, as a phrase."""
+        return f"at attempt {self.chosen.attempt}" if self.chosen is not None else "in a dry run"
 
     @property
     def sentence(self) -> str:
@@ -138,6 +143,8 @@ def build_pod_page(
         if pod.is_terminating:
             stands = stands._replace(facts=[*deletion_facts(row.manifest, cluster.now_us), *stands.facts])
         is_foreign = simulation.profiles.get(pod.spec.scheduler_name) is None
+        if not records:
+            found = preview_evidence(cluster, simulation, row.key)
         devices = found.devices if found else preview_devices(simulation, pod)
         has_version = bool(simulation.settings.kube_version)
         is_last = not records or chosen is records[0]

@@ -24,6 +24,7 @@ from dashboard.common.views import (
     past_view,
     show,
 )
+from dashboard.cycles.presenters.explain import NoSuchCell, explain_node
 from dashboard.cycles.views.listing import table_row
 from dashboard.pods.presenters.constraints import constraints
 from dashboard.pods.presenters.export import issue, node_table
@@ -42,6 +43,7 @@ from scheduler.engine.framework.reasons import decode_fit_error
 from scheduler.engine.objects import Pod as TypedPod
 from scheduler.engine.objects import decode
 from scheduler.models import Cluster, Event, Pod
+from scheduler.selectors.attempts import preview_attempt
 from scheduler.selectors.cycles import CycleRecord, build_lineage_filter, cycle_records, find_finished_record
 from scheduler.selectors.past import is_past, rows_of
 from scheduler.services.access import mask_for_user
@@ -104,7 +106,8 @@ def _part(one: PodPage) -> str:
     row, last = one.row, one.chosen
     attempt = (last.number, last.phase, last.finished_seq) if last is not None else ()
     # Keyed, because a plain checksum would let a reader test guesses of masked values.
-    digest = salted_hmac("pod spec", json.dumps(row.manifest.get("spec"), sort_keys=True)).hexdigest()[:12]
+    preview = (one.found.funnel, one.found.resources) if one.found is not None and last is None else None
+    digest = salted_hmac("pod spec", json.dumps([row.manifest.get("spec"), preview], sort_keys=True)).hexdigest()[:12]
     shown = (*attempt, len(one.records), one.is_last, row.node_name, bool(row.queue), row.queue == "gated", digest)
     return "-".join(map(str, shown))
 
@@ -188,6 +191,19 @@ def pod_json(request: HttpRequest, cluster: Cluster, namespace: str, name: str) 
     except LookupError as error:
         raise Http404(str(error)) from None
     return json_response(why(cluster, one, found))
+
+
+@past_view
+def explain_filters(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponse:
+    """Return what each filter says now about a queued pod on `?node=`, as JSON."""
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        made = preview_attempt(simulation, f"{namespace}/{name}")
+        if made is None:
+            raise Http404(f"Pod {namespace}/{name} is not queued, or its filters cannot run.")
+        try:
+            return json_response(explain_node(made, request.GET.get("node", "")))
+        except NoSuchCell as error:
+            raise Http404(str(error)) from None
 
 
 @past_view

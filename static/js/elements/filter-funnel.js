@@ -38,8 +38,8 @@ class FilterFunnel extends HTMLElement {
       h(
         'div',
         { class: 'filter-funnel' },
-        run.map((step) => line(step, whole, refusedBy(this.base, cycle, step.plugin))),
-        end(cycle.feasible, whole, `${this.base}cycles/${cycle.number}/#scores`),
+        run.map((step) => line(step, whole, cycle.number ? refusedBy(this.base, cycle, step.plugin) : `?${new URLSearchParams({ tab: 'nodes', q: step.plugin })}#h-nodes`)),
+        end(cycle.feasible, whole, cycle.number && `${this.base}cycles/${cycle.number}/#scores`),
       ),
       skipped.length ? h('p', { class: 'dim funnel-skipped' }, `Skipped for this pod: ${skipped.join(', ')}.`) : '',
     );
@@ -76,7 +76,7 @@ const end = (feasible, whole, href) =>
     h('span', {}, 'feasible'),
     bar(whole, s('rect', { class: 'left', width: feasible, height: 10 })),
     h('span'),
-    h('span', {}, feasible ? h('a', { href, 'aria-label': `${count(feasible)} feasible: show scores` }, count(feasible)) : '0'),
+    h('span', {}, feasible && href ? h('a', { href, 'aria-label': `${count(feasible)} feasible: show scores` }, count(feasible)) : count(feasible)),
   );
 
 const bar = (whole, ...parts) =>

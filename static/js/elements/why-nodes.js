@@ -137,7 +137,7 @@ class WhyNodes extends HTMLElement {
     if (was) return row.nextElementSibling.remove();
     const cell = h('td', { colspan: this.heads.length }, h('div', { class: 'skeleton skeleton-60' }));
     row.after(h('tr', { class: 'data-table-sub' }, cell));
-    const found = await fetch(then(`${this.base}cycles/${this.dataset.cycle}/explain.json?${new URLSearchParams({ node })}`))
+    const found = await fetch(then(`${this.dataset.filters}?${new URLSearchParams({ node })}`))
       .then((answer) => (answer.ok ? answer.json() : null))
       .catch(() => null);
     cell.replaceChildren(found ? filterSteps(found.filters) : 'The details could not be loaded.');

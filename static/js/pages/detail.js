@@ -12,6 +12,7 @@ import '../elements/refused-nodes.js';
 import '../elements/pod-story.js';
 import '../elements/why-nodes.js';
 import '../elements/preemption-table.js';
+import '../elements/filter-funnel.js';
 import '../elements/fix-list.js';
 import '../elements/would-go.js';
 
@@ -23,6 +24,9 @@ function startEvidence() {
   open = list && startTabs(list);
   const preemption = document.querySelector('preemption-table[data-url]');
   if (preemption) showPreemption(preemption);
+  const funnel = document.querySelector('filter-funnel');
+  funnel?.start(null, { base: document.documentElement.dataset.base });
+  funnel?.update({ cycle: JSON.parse(document.getElementById('funnel').textContent) });
 }
 
 function showPreemption(preemption) {

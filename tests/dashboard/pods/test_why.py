@@ -498,3 +498,22 @@ def test_a_pod_that_is_being_deleted_says_so_and_asks_for_no_change(browser):
     assert "is Terminating and will not be scheduled." in page
     assert "blocked by its finalizer" in page
     assert "<fix-list" not in page
+
+
+def test_a_pod_without_an_attempt_shows_the_filter_results_of_a_dry_run(browser):
+    cluster = a_cluster(
+        nodes=2, pods=0, bound=0, name="why", more=[a_node("ml-1", cpu="16") | TAINT, a_pod("big", cpu="9")]
+    )
+    page, found = browser.get(POD), data(browser)
+    lost = {step["plugin"]: step["lost"] for step in page.context["one"].found.funnel["funnel"] if step["lost"]}
+    assert lost == {"TaintToleration": 1, "NodeResourcesFit": 2}
+    assert (found["attempt"], found["nodes"]["verdicts"], found["free"]["resource"]) == (None, [1, 1, 1], "cpu")
+    assert "eligible nodes by free cpu, in a dry run" in page.text
+    filters = browser.get(f"{POD}filters.json?node=ml-1").json()["filters"]
+    assert [result["plugin"] for result in filters if result["reasons"]] == ["TaintToleration"]
+    assert browser.get(f"{POD}filters.json?node=none").status_code == 404
+
+    services.objects_apply(cluster.pk, [a_node("large", cpu="16")], actor="mira")
+    later = browser.get(POD)
+    assert later.context["one"].found.funnel["feasible"] == 1
+    assert later.context["part"] != page.context["part"], "an open page replaces its results"

@@ -55,7 +55,7 @@ def test_a_pod_that_was_passed_over_shows_no_verdicts_of_nodes(browser):
     assert 'id="tab-nodes"' not in shown
     assert 'id="tab-topology"' not in shown
     assert 'id="tab-history"' in shown
-    assert "Simulated scheduler message, the same in all versions." in shown
+    assert "Simulated scheduler message." in shown
     assert "data-forms" not in shown
     assert "Only the first failing plugin is reported for each node." not in shown
 

@@ -44,7 +44,7 @@ def test_after_an_import_the_queues_agree_with_the_problems_and_a_fix_ends_on_it
         found for found in audit.findings if found.searchable and found.searchable.title.endswith("batch/filler")
     )
     pod, fix = finding.searchable.pods[0], get_remedies(cluster, finding)[0].fix
-    assert "after the first attempt" not in admin_client.get(f"/c/real/pods/{pod}/").text
+    assert "<filter-funnel>" in admin_client.get(f"/c/real/pods/{pod}/").text
     order = {"fix": fix.id, "seq": cluster.seq, "play": True}
     answer = admin_client.post(f"/c/real/pods/{pod}/fixes/", order, content_type="application/json").json()
     assert re.match(
