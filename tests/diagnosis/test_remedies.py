@@ -47,3 +47,14 @@ def test_quota_is_raised_for_every_missing_pod_and_limit(ask, cpu, works):
     objects = [node(cpu=cpu), big, POD, quota, event(big, "FailedCreate", f"exceeded quota: team, {amounts}")]
     (finding,) = ask(objects, "diagnose", "--fixes")["findings"]
     assert list_patches(finding["remedies"]) == [({"hard": {"pods": "4", "requests.cpu": "400m"}}, works)]
+
+
+def test_quota_fix_that_preempts_another_workload_is_not_said_to_work(ask):
+    urgent = workload("ReplicaSet", name="urgent", pod_spec={"priorityClassName": "system-cluster-critical"})
+    hard = {"pods": "1"}
+    quota = build("v1", "ResourceQuota", "team", spec={"hard": hard}, status={"hard": hard, "used": hard})
+    refusal = event(urgent, "FailedCreate", "exceeded quota: team, requested: pods=1, used: pods=1, limited: pods=1")
+    (finding,) = ask([node(cpu="100m"), SET, POD, urgent, quota, refusal], "diagnose", "--fixes")["findings"]
+    (remedy,) = finding["remedies"]
+    assert (remedy["works"], remedy["risk"]) == (None, "high")
+    assert remedy["result"] == "1 of 1 replica scheduled, but ReplicaSet default/web is down."

@@ -50,11 +50,12 @@ class Scaling:
 
 
 def describe_outcome(result: Result, key: ObjectKey) -> str:
-    """Say how many replicas a what-if of the changed workload ends with, and why its verdict is not `ok`."""
+    """Say how many replicas a what-if of the changed workload ends with, why it is not `ok`, and what is unchecked."""
     own = next((workload for workload in result.workloads if workload.key == key), None)
     lead = "Simulated on a copy, with controllers:"
     if own is None or own.status == "unknown":
-        return strip_markup(join_sentences(f"{lead} {result.summary}", *([own.cause] if own else result.unknowns[:1])))
+        causes = [own.cause] if own else result.unknowns[:1]
+        return strip_markup(join_sentences(f"{lead} {result.summary}", *causes, result.caveat))
     sentences = [f"{lead} {own.after:,} of {count(own.desired, 'replica')} ready."]
     if own.status in FAILING:
         sentences.append(own.cause)
@@ -64,4 +65,4 @@ def describe_outcome(result: Result, key: ObjectKey) -> str:
         sentences.append(f"{describe_launches(result.launches)}.")
     if result.preempted:
         sentences.append(f"{count(len(result.preempted), 'pod is', 'pods are')} preempted.")
-    return strip_markup(join_sentences(*sentences))
+    return strip_markup(join_sentences(*sentences, result.caveat))

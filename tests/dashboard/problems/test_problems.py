@@ -123,9 +123,10 @@ def test_releasing_the_pods_of_a_lost_node_is_no_help_without_room():
     remedies = get_remedies(cluster, get_audit(cluster).findings[0])
     assert [(remedy.works, "out of service" in remedy.title) for remedy in remedies] == [
         (True, False),
-        (True, False),
+        (None, False),
         (False, True),
     ]
+    assert remedies[1].result == "1 of 1 replica scheduled, but Pod default/bare is down."
     assert remedies[1].commands == ("kubectl delete node/n1",)
     assert ["No controller recreates `default/bare`." in remedy.risks for remedy in remedies] == [False, True, True]
 

@@ -136,6 +136,7 @@ def test_scaling_ends_on_its_outcome_even_without_controllers(operator, replicas
     cluster = create(*build_web("a1", cpu="3"), nodes=zoned_nodes())
     response = operator.post(f"{WEB}scale/", {"replicas": replicas}, follow=True)
     assert outcome in read_messages(response)
+    assert "Not checked: " in read_messages(response)
     assert f"**1 of {replicas}**" in response.context["heading"]
     assert "Enable controllers" in response.text
     assert operator.post("/c/c/workloads/controllers/", {"next": WEB}).url == WEB

@@ -8,18 +8,25 @@ from typing import cast
 import msgspec
 
 from scheduler.engine.analysis.diagnosis.budgets import suggest_eviction_remedies
-from scheduler.engine.analysis.diagnosis.causes import Remedy
+from scheduler.engine.analysis.diagnosis.causes import Remedy, RiskLevel
 from scheduler.engine.analysis.fixes.execution import apply_edits
 from scheduler.engine.analysis.what_if.assessment import FAILING, Assessment, summarize_damage
 from scheduler.engine.analysis.what_if.autoscalers import review_autoscalers
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.drain import play_drain
 from scheduler.engine.analysis.what_if.question import Question
-from scheduler.engine.analysis.what_if.result import Finding, Result, SuggestedFix, describe_launches
+from scheduler.engine.analysis.what_if.result import (
+    Finding,
+    Result,
+    SuggestedFix,
+    describe_launches,
+    format_key,
+    merge_by_owner,
+)
 from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.analysis.workloads import summarize_workloads
 from scheduler.engine.errors import PodiumError
-from scheduler.engine.formatting import count, strip_markup
+from scheduler.engine.formatting import count, list_some, strip_markup
 from scheduler.engine.objects import ObjectKey, Pod, PodDisruptionBudget
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
@@ -41,7 +48,10 @@ def _start_run(baseline: Baseline, remedies: Iterable[Remedy], seed: int = 0) ->
 
 
 def try_on_workloads(baseline: Baseline, remedy: Remedy, keys: list[ObjectKey]) -> Remedy:
-    """Return the remedy with its effect on these top-level workloads, or unchanged if it cannot be simulated."""
+    """Return the remedy with its effect on these top-level workloads, or unchanged if it cannot be simulated.
+
+    It is not said to work if another workload suffers, or if the outcome for one is unknown.
+    """
     if not keys or not remedy.edits or not all(baseline.state.cluster.get(*edit.key) for edit in remedy.edits):
         return remedy
     try:
@@ -64,11 +74,18 @@ def try_on_workloads(baseline: Baseline, remedy: Remedy, keys: list[ObjectKey]) 
     rest = f"; {pending:,} Pending" if pending else "; pods are still refused" if is_refused else ""
     rest += f"; nothing recreates {count(gone, 'pod')}" if gone else ""
     remedy = replace(remedy, workload=summaries[0].key)
-    review = review_autoscalers(baseline, run)
-    result += f" if {added}" if (added := describe_launches(review.launches)) else ""
-    if works and review.launches and review.unknowns:
-        return replace(remedy, result=f"{result}, but that is unsure. {review.unknowns[0]}")
-    return replace(remedy, result=f"{result}{rest}.", works=works)
+    whole = Assessment(baseline, run).finish().result
+    result += f" if {added}" if (added := describe_launches(whole.launches)) else ""
+    if not works:
+        return replace(remedy, result=f"{result}{rest}.", works=False)
+    if harmed := [other for other in whole.workloads if other.status in FAILING and other.key not in keys]:
+        names = list_some([f"{format_key(other.key)} is {other.status}" for other in merge_by_owner(harmed)])
+        risk: RiskLevel = "destructive" if remedy.risk == "destructive" else "high"
+        return replace(remedy, result=f"{result}, but {names}.", risk=risk)
+    doubts = [own.cause for own in whole.workloads if own.status == "unknown"]
+    if doubts := doubts + (review_autoscalers(baseline, run).unknowns if whole.launches else []):
+        return replace(remedy, result=f"{result}, but that is unsure. {doubts[0]}")
+    return replace(remedy, result=f"{result}.", works=True)
 
 
 def try_on_drain(
