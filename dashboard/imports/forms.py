@@ -85,7 +85,7 @@ class ImportForm(forms.Form):
             if not data["context"]:
                 self.add_error("context", "Choose the context to watch.")
             elif data["anonymise"] or data["pods"] == "reschedule":
-                self.add_error("context", "A mirror cannot be anonymized or rescheduled.")
+                self.add_error("context", "A mirror cannot be anonymised or rescheduled.")
             elif data["instance_types"] or data["node_groups"]:
                 self.add_error(
                     "context", "Give a mirror instance types and node groups on its Time page, once it is in sync."

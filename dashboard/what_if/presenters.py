@@ -17,7 +17,7 @@ from scheduler.models import Cluster
 
 PAGE_ROWS, SUGGESTED_NODES = 100, 200
 _INPUTS = {
-    "within_budget": "Passes if the disruption budgets hold",
+    "within_budget": "Criterion: disruption budgets",
     "force": "Deletes pods without a controller",
     "delete_emptydir_data": "Deletes emptyDir data",
     "tool": "Applied with {}",

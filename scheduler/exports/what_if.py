@@ -16,7 +16,7 @@ from scheduler.engine.analysis.what_if.result import (
     WorkloadResult,
     describe_launches,
 )
-from scheduler.engine.formatting import count, format_amount, join_sentences, list_some
+from scheduler.engine.formatting import count, format_amount, format_name, join_sentences, list_some
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.exports.tables import Name, Table
@@ -47,7 +47,7 @@ def name_subject(subject: Subject) -> Name:
 
 def name_briefly(subjects: Iterable[Subject]) -> dict[ObjectKey, Name]:
     """Return each object's name without its kind, unless that alone tells it from another."""
-    names = {subject.key: "/".join(filter(None, subject.key[1:])) for subject in subjects}
+    names = {subject.key: format_name(subject.key) for subject in subjects}
     uses = Counter(names.values())
     return {key: Name(name if uses[name] == 1 else f"{name} ({key[0]})", key) for key, name in names.items()}
 

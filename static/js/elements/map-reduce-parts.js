@@ -52,7 +52,7 @@ export function buildTotals({ rows: { names, totals }, winner, tie }, explain) {
 /** The last steps of a calculation, one a line. @param {Step[]} steps */
 function listSteps(steps) {
   return steps.slice(-STEP_LINES).map(({ name, text, answer }, index, shown) =>
-    h('p', { class: 'mono' }, index < shown.length - 1 && h('span', { class: 'dim' }, `${name}: `), text !== answer && `${text} = `, h('b', {}, answer)),
+    h('p', { class: 'mono' }, (index < shown.length - 1 || text === answer) && h('span', { class: 'dim' }, `${name}: `), text !== answer && `${text} = `, h('b', {}, answer)),
   );
 }
 

@@ -38,5 +38,8 @@ observeFindings();
 startCopying();
 document.addEventListener('swapped', observeFindings);
 document.addEventListener('submit', ({ submitter }) => {
-  if (submitter?.closest('.remedy')) submitter.textContent = 'Simulating…';
+  if (!submitter?.closest('.remedy')) return;
+  const label = submitter.textContent;
+  submitter.textContent = 'Simulating…';
+  addEventListener('pageshow', () => submitter.replaceChildren(label ?? ''), { once: true }); // Back restores the page as it was left
 });
