@@ -60,7 +60,7 @@ def format_duration(us: int) -> str:
 
 def lines(settings: Settings, configuration: Mapping[str, Any]) -> tuple[list[Line], list[Line]]:
     """Return the form's text fields and its checkboxes, filled with the current values."""
-    texts = [Line("kube_version", "Kubernetes version", settings.kube_version or DEFAULT_VERSION)]
+    texts = [Line("kube_version", "Kubernetes version", _get_shown_version(settings))]
     texts += [Line(name, label, format_duration(getattr(settings, name))) for name, label in DURATIONS.items()]
     for name, label in BACKOFF.items():
         texts.append(Line(name, f"{label}, s", str(configuration.get(name) or BACKOFF_DEFAULTS[name])))
@@ -108,9 +108,14 @@ def parse_settings(
     desired = configuration | {name: values.pop(name) for name in BACKOFF}
     version = values.pop("kube_version")
     settings = msgspec.structs.replace(current, **values)
-    if version != (current.kube_version or DEFAULT_VERSION):
+    if version != _get_shown_version(current):
         settings = set_version(settings, version)
     return settings, with_kind(desired)
+
+
+def _get_shown_version(settings: Settings) -> str:
+    """Return the version in the form. An outdated one shows what is simulated, so that only an edit changes it."""
+    return settings.behavior.version if settings.is_version_outdated else settings.kube_version or DEFAULT_VERSION
 
 
 def _read_version(line: Line) -> str:

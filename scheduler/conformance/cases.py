@@ -63,7 +63,7 @@ def cases_of(path: Path) -> Iterator[Case]:
     elif "instanceTypes" in data and "cluster" in data:
         yield Case("karpenter-loops", name, data.get("expected"), None)  # a what-if question or a dump to diagnose
     elif "version" in data and "objects" in data:
-        yield Case(data["version"], name, data["expected"], lambda: report_attempt(replay_attempt(data)))
+        yield Case(data["version"], name, data["expected"], partial(_run_attempt, data))
     elif "valid" in data and "about" in data:
         yield _configuration(name, data)
     else:
@@ -78,7 +78,20 @@ def _vector(folder: str, name: str, data: Data) -> Case:
     if kind not in CYCLES:
         return Case(kind, name, data.get("expected"), _other_runner(kind, data))
     expected = {key: value for key, value in data["expected"].items() if key not in INFORMATIVE}
+    if "error" in expected and "best" not in expected:  # the recording ends where the attempt failed
+        return Case(kind, name, expected, lambda: _select(run_cycle_vector(data), expected))
     return Case(kind, name, expected, partial(run_cycle_vector, data))
+
+
+def _select(report: Data, expected: Data) -> Data:
+    """Return the parts of a report that were recorded."""
+    return {key: value for key, value in report.items() if key in expected}
+
+
+def _run_attempt(data: Data) -> Data:
+    cycle = replay_attempt(data)
+    more = {"feasible": sorted(cycle.trace.feasible), "error": cycle.error or None}
+    return _select(report_attempt(cycle) | more, data["expected"])
 
 
 def _other_runner(kind: str, data: Data) -> Callable[[], Any] | None:

@@ -15,6 +15,7 @@ from scheduler.engine.versions import (
     Behavior,
     describe_unsupported,
     get_behavior,
+    get_unpinned_behavior,
     normalize_version,
 )
 
@@ -71,6 +72,8 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     first error ends the attempt.
     `controllers`: workload controllers create and delete pods. They reconcile `controller_us` after a change, and their
     pods become ready `ready_us` after binding.
+    `simulated_version`: what a `kube_version` after 1.36 is simulated as. `set_version` stores it, so that past cycles
+    keep their numbers when Podium learns a new version.
     `coverage`: which resources the input included or lacked; read it with `get_coverage`. `omissions`: the messages
     about missing data, which is all that earlier releases stored.
     `autoscaling`: read it with `get_autoscaling`.
@@ -96,6 +99,7 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     omissions: tuple[str, ...] | msgspec.UnsetType = msgspec.UNSET
     coverage: Coverage | msgspec.UnsetType = msgspec.UNSET
     autoscaling: Autoscaling | msgspec.UnsetType = msgspec.UNSET
+    simulated_version: str | msgspec.UnsetType = msgspec.UNSET
 
     def get_autoscaling(self) -> Autoscaling:
         return self.autoscaling or _DEFAULT_AUTOSCALING
@@ -115,12 +119,25 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     @property
     def behavior(self) -> Behavior:
-        return get_behavior(self.kube_version or DEFAULT_VERSION)
+        if self.simulated_version:
+            return get_behavior(self.simulated_version)
+        return get_unpinned_behavior(self.kube_version or DEFAULT_VERSION)
+
+    @property
+    def is_version_outdated(self) -> bool:
+        """Whether `kube_version` was stored before Podium supported it, and is still simulated as an older one."""
+        return self.behavior != get_behavior(self.kube_version or DEFAULT_VERSION)
 
     def describe_version(self) -> str:
         """Return a sentence that states which Kubernetes version is simulated, and why."""
         if not self.kube_version:
             return f"Simulating Kubernetes {DEFAULT_VERSION}, the default: no version was set or detected."
+        if self.is_version_outdated:
+            return (
+                f"Kubernetes {self.kube_version} is simulated as {self.behavior.version}, because an earlier Podium "
+                "stored this cluster. To change that for new cycles, set the version again with --kube-version or on "
+                "the Time page."
+            )
         source = f", detected from {self.kube_version_source}" if self.kube_version_source else ""
         return describe_unsupported(self.kube_version) or f"Simulating Kubernetes {self.kube_version}{source}."
 
@@ -144,8 +161,9 @@ PRESETS: dict[str, tuple[Settings, dict[str, int]]] = {
 
 def keep_non_preset_settings(settings: Settings, of: Settings) -> Settings:
     """Return `settings` with the controller settings, version and coverage of `of`, which a preset must not change."""
-    names = ("controllers", "controller_us", "ready_us", "kube_version", "kube_version_source", "omissions", "coverage")
-    return msgspec.structs.replace(settings, autoscaling=of.autoscaling, **{name: getattr(of, name) for name in names})
+    names: tuple[str, ...] = ("controllers", "controller_us", "ready_us", "omissions", "coverage", "autoscaling")
+    names += ("kube_version", "kube_version_source", "simulated_version")
+    return msgspec.structs.replace(settings, **{name: getattr(of, name) for name in names})
 
 
 def set_version(settings: Settings, version: str, source: str = "") -> Settings:
@@ -155,10 +173,12 @@ def set_version(settings: Settings, version: str, source: str = "") -> Settings:
     """
     if not version:
         return settings
-    old, new = _get_queue_gates(settings.behavior), _get_queue_gates(get_behavior(version))
+    behavior = get_behavior(version)
+    old, new = _get_queue_gates(settings.behavior), _get_queue_gates(behavior)
+    pinned = msgspec.UNSET if behavior == get_unpinned_behavior(version) else behavior.version
     gates = new if all(getattr(settings, name) == value for name, value in old.items()) else {}
     return msgspec.structs.replace(
-        settings, kube_version=normalize_version(version), kube_version_source=source, **gates
+        settings, kube_version=normalize_version(version), kube_version_source=source, simulated_version=pinned, **gates
     )
 
 

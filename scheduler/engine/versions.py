@@ -10,8 +10,8 @@ import msgspec
 from scheduler.engine.errors import Invalid
 
 DEFAULT_VERSION = "1.34.1"
-RECORDED_PATCHES = {31: 4, 32: 3, 33: 4, 34: 3, 35: 6, 36: 3}
-"""The supported minor versions, each with the patch release that Podium was compared with."""
+RECORDED_PATCHES = {31: 4, 32: 3, 33: 4, 34: 3, 35: 6, 36: 3, 37: 3}
+"""The supported minor versions, each with the patch release that Podium follows. docs/fidelity.md says how closely."""
 _VERSION = re.compile(r"v?1\.([0-9]{1,3})(?:\.([0-9]{1,4}))?(?:[-+][\w.+-]*)?")
 
 
@@ -31,16 +31,21 @@ class Behavior(msgspec.Struct, frozen=True):
     counts_excluded_nodes: bool = False
     legacy_volume_affinity_message: bool = True
     legacy_read_write_once_pod_message: bool = True
+    reports_preemption_result: bool = False
+    reports_no_deallocation: bool = True
     # Filters
     oversized_request_is_unresolvable: bool = False
     sidecar_host_ports: bool = False
     portworx_always_migrated: bool = False
     node_declared_features: bool = False
+    requires_csi_driver: bool = False
     # Scores
     scores_running_sidecars: bool = False
     balance_skips_best_effort: bool = False
     balance_scores_change: bool = False
     image_volumes: bool = False
+    image_volumes_raise_bound: bool = False
+    scores_storage: bool = False
     equal_tie_chances: bool = True
     # Dynamic resource allocation
     dynamic_resources: bool = False
@@ -51,16 +56,27 @@ class Behavior(msgspec.Struct, frozen=True):
     # Queue and configuration
     activates_preemptor_without_victims: bool = True
     extended_affinity_hints: bool = False
+    any_anti_affinity_term_wakes: bool = False
+    gated_pods_hold_nominations: bool = False
     placement_extension_points: bool = False
     # API server
     relaxed_service_names: bool = False
+    defaults_pod_resources_last: bool = False
+    # kube-controller-manager
+    node_monitor_grace_seconds: int = 40
+    stateful_set_max_unavailable: bool = False
     # cluster-autoscaler, whose minor versions follow those of Kubernetes
     evicts_old_system_pods: bool = False
     awaits_completion: bool = False
 
 
 _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
-    (32, 0): {"queueing_hints": True, "counts_excluded_nodes": True, "scores_running_sidecars": True},
+    (32, 0): {
+        "queueing_hints": True,
+        "counts_excluded_nodes": True,
+        "scores_running_sidecars": True,
+        "node_monitor_grace_seconds": 50,
+    },
     (33, 0): {
         "pop_from_backoff": True,
         "async_preemption": True,
@@ -88,6 +104,17 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "relaxed_service_names": True,
         "awaits_completion": True,
     },
+    (37, 0): {
+        "reports_preemption_result": True,
+        "reports_no_deallocation": False,
+        "requires_csi_driver": True,
+        "image_volumes_raise_bound": True,
+        "scores_storage": True,
+        "any_anti_affinity_term_wakes": True,
+        "gated_pods_hold_nominations": True,
+        "defaults_pod_resources_last": True,
+        "stateful_set_max_unavailable": True,
+    },
 }
 """The changes to `Behavior`, by the (minor, patch) release that introduced them."""
 LIMITED_APIS = {
@@ -104,10 +131,9 @@ LIMITED_APIS = {
     "resource.k8s.io/v1": range(34, 1000),
 }
 """The minor versions that serve Kubernetes' long-standing kinds in these API versions."""
-_NEWER_DIFFERENCES = (
-    "Known differences from 1.37: VolumeBinding scores free storage, a node that lacks a CSI driver can be rejected, "
-    "resized pods and image volumes are counted differently, gated pods keep nominations, and messages are reworded."
-)
+_NEWER_DIFFERENCES = "Its changes to scheduling, and the features that it turns on by default, are not simulated."
+_NEWEST_UNPINNED = (36, 3)
+"""The newest version of the releases that did not store which version they simulated."""
 
 
 def parse_version(text: str) -> tuple[int, int]:
@@ -145,6 +171,13 @@ def get_behavior(version: str) -> Behavior:
         name: value for since, fields in _CHANGES.items() if since <= (minor, patch) for name, value in fields.items()
     }
     return Behavior(f"1.{minor}.{patch}", **changes)
+
+
+@lru_cache(maxsize=64)
+def get_unpinned_behavior(version: str) -> Behavior:
+    """Return the behavior of a version in settings that do not say what it is simulated as. Raises Invalid."""
+    is_newer = parse_version(version)[0] > _NEWEST_UNPINNED[0]
+    return get_behavior("1.{}.{}".format(*_NEWEST_UNPINNED) if is_newer else version)
 
 
 def describe_unsupported(version: str) -> str:

@@ -41,7 +41,10 @@ def change_version(cluster_id: int, version: str, actor: str = "") -> Committed:
 
     def decide(simulation: Simulation) -> list[Event]:
         settings = set_version(simulation.settings, version)
-        if settings.kube_version == simulation.settings.kube_version:
+        if (settings.kube_version, settings.behavior) == (
+            simulation.settings.kube_version,
+            simulation.settings.behavior,
+        ):
             return []
         return simulation.handle(ChangeProfile(simulation.configuration, msgspec.to_builtins(settings)))
 

@@ -2,11 +2,13 @@
 
 import gzip
 import json
+from pathlib import Path
 
 import pytest
 from django.core.management import CommandError, call_command
 
 from scheduler.conformance.compare import first_difference
+from scheduler.conformance.run import run as run_conformance
 from tests.engine.vectors import ROOT
 
 VECTORS = ROOT / "kube-scheduler"
@@ -112,3 +114,14 @@ def test_a_rewritten_json_number_gets_its_exponent_back_only_if_it_is_equal(caps
     row |= {"sign": 1, "value": 2_000_000, "as_int64": 2_000_000, "milli_value": 2_000_000_000}
     (tmp_path / "quantities.json").write_text(json.dumps([row]))
     assert run(capsys, tmp_path)[0] == status
+
+
+@pytest.mark.parametrize(("change", "failed"), [({}, 0), ({"error": "another"}, 1)])
+def test_a_recorded_error_needs_no_best_nodes(tmp_path, change, failed):
+    source = Path(__file__).parents[1] / "vectors/kube-scheduler/cycle/edge-gt-negative-operand-preferred.json"
+    vector = json.loads(source.read_text())
+    del vector["expected"]["best"]
+    vector["expected"] |= change
+    (tmp_path / "error.json").write_text(json.dumps(vector))
+    *_, report = run_conformance([tmp_path])
+    assert (report.passed, report.failed) == (1 - failed, failed)

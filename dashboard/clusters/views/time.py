@@ -159,7 +159,7 @@ def _settings(request: HttpRequest, row: Cluster, faults: _FormErrors) -> HttpRe
             return None
         desired = found
     services.profile_change(row.pk, desired[1], request.user.get_username(), desired[0])
-    if desired[0].kube_version != settings.kube_version:
+    if desired[0].describe_version() != settings.describe_version():
         messages.info(request, desired[0].describe_version())
     messages.success(request, "Saved. The settings apply from the next event; Pending pods keep their backoff.")
     return redirect("time", cluster=row.name)

@@ -2,7 +2,7 @@
 
 from dashboard.pods.schemas import Form
 from scheduler.engine.cycle.decision import Decision
-from scheduler.engine.framework.reasons import strip_deallocation_note
+from scheduler.engine.framework.reasons import ReasonCode, strip_deallocation_note
 
 FORMS: dict[Form, str] = {"1.33": "before 1.34 (approximate)", "1.34": "v1.34.1", "1.37": "v1.37 (approximate)"}
 DEFAULT: Form = "1.34"
@@ -24,8 +24,8 @@ def messages(decision: Decision, *, has_version: bool = False) -> dict[Form, str
 
 
 def _placement(decision: Decision) -> str:
-    found = f"found a potential placement for pod on node {decision.nominated_node}"
-    return f"preemption: {found}, preempting {len(decision.victims)} victims"
+    found = ReasonCode.PREEMPTION_FOUND.format(node=decision.nominated_node, victims=len(decision.victims))
+    return f"preemption: {found}"
 
 
 def form_of(asked: str) -> Form:

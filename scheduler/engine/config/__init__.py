@@ -54,7 +54,7 @@ def read(document: Any, behavior: Behavior = DEFAULT_BEHAVIOR) -> Configuration:
         )
     except Invalid as error:
         raise InvalidConfiguration("load", [error]) from None
-    if errors := list(validate(effective)):
+    if errors := list(validate(effective, behavior)):
         raise InvalidConfiguration("validate", errors)
     _ignore_extender_resources(effective)
     for profile in effective["profiles"]:
@@ -97,6 +97,6 @@ def _drop_placement(document: Any) -> Any:
         return {
             key: _drop_placement(value)
             for key, value in document.items()
-            if key not in ("placementGenerate", "placementScore")
+            if key not in ("placementGenerate", "placementScore", "podGroupPostFilter")
         }
     return [_drop_placement(value) for value in document] if isinstance(document, list) else document

@@ -16,6 +16,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.validation.rules import duplicate, forbidden, invalid_value, one_of, required
 from scheduler.engine.values import syntax
+from scheduler.engine.versions import Behavior
 
 STRATEGIES = ("LeastAllocated", "MostAllocated", "RequestedToCapacityRatio")
 
@@ -115,7 +116,13 @@ def validate_volume_binding_args(path: str, args: Manifest) -> Iterator[Invalid]
     if args["bindTimeoutSeconds"] < 0:
         detail = "invalid BindTimeoutSeconds, should not be a negative value"
         yield invalid_value(f"{path}.bindTimeoutSeconds", args["bindTimeoutSeconds"], detail)
-    if "shape" in args:
+
+
+def validate_storage_shape(path: str, args: Manifest, behavior: Behavior) -> Iterator[Invalid]:
+    """Yield the errors in VolumeBinding's `shape`, which only versions that score storage accept."""
+    if behavior.scores_storage:
+        yield from _shape(f"{path}.shape", args["shape"])
+    elif "shape" in args:
         detail = "unexpected field `shape`, remove it or turn on the feature gate StorageCapacityScoring"
         shape = [{"Utilization": one.get("utilization", 0), "Score": one.get("score", 0)} for one in args["shape"]]
         yield invalid_value(f"{path}.shape", shape, detail)

@@ -9,13 +9,15 @@ from scheduler.engine.config.args_types import ARGS
 from scheduler.engine.config.decode import API_VERSION
 from scheduler.engine.config.durations import normalize_duration
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 _REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 _PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
+_STORAGE_SHAPE = ({"utilization": 0, "score": 10}, {"utilization": 100, "score": 0})
 _PRESERVED_IF_EMPTY = ("shape",)  # validation rejects VolumeBinding's `shape` even if it is empty
 
 
-def apply_args_defaults(name: str, given: Manifest | None) -> Manifest | None:
+def apply_args_defaults(name: str, given: Manifest | None, behavior: Behavior = DEFAULT_BEHAVIOR) -> Manifest | None:
     """Return a built-in plugin's arguments with defaults filled in.
 
     Those of any other plugin are returned unchanged.
@@ -23,6 +25,8 @@ def apply_args_defaults(name: str, given: Manifest | None) -> Manifest | None:
     if name not in ARGS:
         return given
     args = {key: one for key, one in (given or {}).items() if one != [] or key in _PRESERVED_IF_EMPTY}
+    if name == "VolumeBinding" and behavior.scores_storage:
+        args["shape"] = [{"utilization": 0, "score": 0, **point} for point in args.get("shape") or _STORAGE_SHAPE]
     head = {"apiVersion": API_VERSION, "kind": f"{name}Args"}
     return {**_ARGS_DEFAULTS[name](args), **head}
 

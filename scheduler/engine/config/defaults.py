@@ -98,7 +98,7 @@ def _profile(given: Manifest, name: Manifest, behavior: Behavior) -> Manifest:
         section: merge_plugin_set(defaults if section == "multiPoint" else [], sections.get(section, {}))
         for section in _SECTIONS
     }
-    return {**own, **percentage, "plugins": plugins, "pluginConfig": _plugin_config(given, plugins)}
+    return {**own, **percentage, "plugins": plugins, "pluginConfig": _plugin_config(given, plugins, behavior)}
 
 
 def merge_plugin_set(defaults: list[Manifest], custom: Manifest) -> Manifest:
@@ -122,18 +122,20 @@ def _reference(given: Manifest) -> Manifest:
     return {"name": given.get("name", ""), "weight": given.get("weight", 0)}
 
 
-def _plugin_config(given: Manifest, plugins: Manifest) -> list[Manifest]:
+def _plugin_config(given: Manifest, plugins: Manifest, behavior: Behavior) -> list[Manifest]:
     """Return a profile's `pluginConfig` with defaults: its own entries first, then one for each other enabled plugin
     with arguments.
     """
     stated = [
-        {"name": one.get("name", ""), "args": apply_args_defaults(one.get("name", ""), one.get("args"))}
+        {"name": one.get("name", ""), "args": apply_args_defaults(one.get("name", ""), one.get("args"), behavior)}
         for one in given.get("pluginConfig", ())
     ]
     named = {one["name"] for one in stated}
     enabled = {one["name"] for section in plugins.values() for one in section.get("enabled", ())}
     return stated + [
-        {"name": name, "args": apply_args_defaults(name, {})} for name in ARGS if name in enabled and name not in named
+        {"name": name, "args": apply_args_defaults(name, {}, behavior)}
+        for name in ARGS
+        if name in enabled and name not in named
     ]
 
 

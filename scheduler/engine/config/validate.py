@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from scheduler.engine.config.args import VALIDATED_EARLY
+from scheduler.engine.config.args import VALIDATED_EARLY, validate_storage_shape
 from scheduler.engine.config.catalogue import POINTS
 from scheduler.engine.config.decode import API_VERSION
 from scheduler.engine.config.durations import parse_signed_duration
@@ -18,11 +18,12 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.validation.rules import duplicate, invalid_value, required
 from scheduler.engine.values import syntax
 from scheduler.engine.values.requests import is_extended_resource
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 REMOVED_PLUGINS = ("AzureDiskLimits", "CinderLimits", "EBSLimits", "GCEPDLimits")
 
 
-def validate(effective: Manifest) -> Iterator[Invalid]:
+def validate(effective: Manifest, behavior: Behavior = DEFAULT_BEHAVIOR) -> Iterator[Invalid]:
     """Yield all errors of a configuration whose defaults have been filled in."""
     if effective["clientConnection"]["burst"] < 0:
         yield invalid_value("clientConnection.burst", effective["clientConnection"]["burst"], "must be non-negative")
@@ -31,7 +32,7 @@ def validate(effective: Manifest) -> Iterator[Invalid]:
         yield invalid_value("parallelism", effective["parallelism"], "should be an integer value greater than zero")
     names: list[str] = []
     for number, profile in enumerate(effective["profiles"]):
-        yield from _profile(f"profiles[{number}]", profile)
+        yield from _profile(f"profiles[{number}]", profile, behavior)
         if profile["schedulerName"] in names:
             yield Invalid("Duplicate value: {}", f"profiles[{number}].schedulerName")
         names.append(profile["schedulerName"])
@@ -73,7 +74,7 @@ def validate_percentage(path: str, value: int | None) -> Iterator[Invalid]:
         yield invalid_value(path, value, "not in valid range [0-100]")
 
 
-def _profile(path: str, profile: Manifest) -> Iterator[Invalid]:
+def _profile(path: str, profile: Manifest, behavior: Behavior) -> Iterator[Invalid]:
     if not profile["schedulerName"]:
         yield required(f"{path}.schedulerName")
     yield from validate_percentage(f"{path}.percentageOfNodesToScore", profile.get("percentageOfNodesToScore"))
@@ -89,6 +90,8 @@ def _profile(path: str, profile: Manifest) -> Iterator[Invalid]:
         yield from _validate_not_removed(here, name)
         if name in VALIDATED_EARLY:
             yield from VALIDATED_EARLY[name](f"{here}.args", entry["args"])
+        if name == "VolumeBinding":
+            yield from validate_storage_shape(f"{here}.args", entry["args"], behavior)
 
 
 def _validate_not_removed(path: str, name: str) -> Iterator[Invalid]:

@@ -25,7 +25,7 @@ from scheduler.engine.cycle.trace import Trace
 from scheduler.engine.errors import PluginError
 from scheduler.engine.framework import Code, CycleContext, Int64Array, Plugin, PostFilterResult, Status, unresolvable
 from scheduler.engine.framework.profile import Profile
-from scheduler.engine.framework.reasons import ReasonCode
+from scheduler.engine.framework.reasons import NO_DEALLOCATION, ReasonCode
 from scheduler.engine.framework.results import ClaimBinding, DeviceReservation, Filtered
 from scheduler.engine.framework.sampling import feasible_nodes_to_find, search
 from scheduler.engine.objects import Pod
@@ -407,7 +407,8 @@ def run_post_filters(cycle: Cycle) -> PostFilterResult:
             return replace(one, deallocated_claim=claim)
         if not one.status.is_rejected:
             return PostFilterResult(one.status, deallocated_claim=claim)
-        reasons.extend(one.status.reasons)
+        if cycle.profile.behavior.reports_no_deallocation or one.status.message not in NO_DEALLOCATION:
+            reasons.extend(one.status.reasons)
         result = one if one.nominated_node is not None else result
         details = one.details if one.details is not None else details
     status = Status(Code.UNSCHEDULABLE, tuple(reasons))

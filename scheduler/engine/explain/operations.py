@@ -42,7 +42,7 @@ def round_half_away(number: float) -> int:
 
 
 def _broken_line(requested: int, capacity: int, shape: Sequence[Sequence[int]]) -> int:
-    used = MAX_NODE_SCORE if requested > capacity else requested * MAX_NODE_SCORE // capacity
+    used = MAX_NODE_SCORE if requested >= capacity else requested * MAX_NODE_SCORE // capacity
     for place, (utilization, score) in enumerate(shape):
         if used <= utilization:
             if place == 0:
@@ -112,6 +112,7 @@ FORMULAS: dict[str, Callable[..., Any]] = {
     "broken_line": _broken_line,
     "weighted_mean": _weighted_mean,
     "ratio_mean": _ratio_mean,
+    "rounded_mean": lambda *scores: round_half_away(sum(scores) / len(scores)),
     "fraction": lambda requested, capacity: min(1.0, float(requested) / float(capacity)),
     "deviation": _deviation,
     "balance_change": lambda after, before: 50 + (50 + after - before) // 2,

@@ -161,7 +161,7 @@ def _format_errors(profile: Profile, errors: dict[str, str]) -> str:
 
 def _list_plugins_at(profile: Profile, plugins: dict[str, Plugin], point: str, method: str) -> tuple[Plugin, ...]:
     here = (plugins[name] for name in profile.enabled(point) if name in plugins)
-    return tuple(plugin for plugin in here if plugin.implements(method))
+    return tuple(plugin for plugin in here if plugin.runs(method))
 
 
 def _without(plugins: tuple[Plugin, ...], names: tuple[str, ...]) -> tuple[Plugin, ...]:

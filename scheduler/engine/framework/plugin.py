@@ -59,6 +59,10 @@ class Plugin:
         """Return whether this plugin overrides a hook, such as `filter`, `score` or `normalize`."""
         return getattr(cls, point) is not getattr(Plugin, point)
 
+    def runs(self, hook: str) -> bool:
+        """Return whether a hook is called in the simulated Kubernetes version."""
+        return self.implements(hook)
+
     def shape_key(self, pod: PodInfo) -> Hashable:
         """Return a cache key that is equal for pods that get the same `filter` and `score` results.
 

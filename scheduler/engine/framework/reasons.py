@@ -1,4 +1,4 @@
-"""Structured failure reasons, and the only code that parses kube-scheduler's messages (1.31 to 1.36).
+"""Structured failure reasons, and the only code that parses kube-scheduler's messages (1.31 to 1.37).
 
 Statuses and the event log hold plain messages, so scheduling pays nothing for this: readers decode them on demand.
 """
@@ -55,6 +55,12 @@ class ReasonCode(Enum):
         "node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode",
     )
     VOLUME_LIMIT = ("NodeVolumeLimits", "volumes", "volume limit reached", "node(s) exceed max volume count")
+    CSI_DRIVER_MISSING = (
+        "NodeVolumeLimits",
+        "CSI driver",
+        "CSI driver $driver not installed",
+        "$driver CSI driver is not installed on the node",
+    )
     VOLUME_NODE_AFFINITY = (
         "VolumeBinding",
         "volume",
@@ -134,6 +140,12 @@ class ReasonCode(Enum):
     NO_VICTIMS = ("DefaultPreemption", "", "no preemption victims", "No preemption victims found for incoming pod")
     PREEMPTION_NOT_HELPFUL = ("DefaultPreemption", "", "not helpful", "Preemption is not helpful for scheduling")
     PREEMPTION_NOT_ELIGIBLE = ("DefaultPreemption", "", "", "not eligible due to $cause")
+    PREEMPTION_FOUND = (
+        "DefaultPreemption",
+        "",
+        "",
+        "found a potential placement for pod on node $node, preempting $victims victims",
+    )
     OTHER = ("", "", "")
 
     def __init__(self, plugin: str, label: str, summary: str, *messages: str) -> None:
@@ -142,7 +154,11 @@ class ReasonCode(Enum):
     @property
     def message(self) -> str:
         """The message of a reason that has no parameters."""
-        return Template(self.messages[0]).substitute()
+        return self.format()
+
+    def format(self, **params: object) -> str:
+        """Return the message with these parameters."""
+        return Template(self.messages[0]).substitute(params)
 
     @property
     def reason(self) -> Reason:
@@ -196,6 +212,8 @@ class FitError:
 
 
 _PARAMETERS = {"taint": r"\{(?P<key>[^\s:]*): (?P<value>\S*)\}", "plugins": r"[^\]]+", "cause": ".+"}
+NO_DEALLOCATION = ("no new claims to deallocate", "still not schedulable")
+"""What DynamicResources reports in 1.34 to 1.36 when it deallocates nothing."""
 _HEADER = re.compile(r"0/([0-9]{1,9}) nodes are available: ?")
 _COUNTED = re.compile(r"(?:^|, )([0-9]{1,9}) ")
 
@@ -258,4 +276,4 @@ def strip_deallocation_note(message: str) -> str:
     """Remove from a failure message the note that DynamicResources appends (1.34 to 1.36) when it deallocates
     nothing.
     """
-    return re.sub(r" (no new claims to deallocate|still not schedulable)(,|$)", "", message)
+    return re.sub(f" ({'|'.join(NO_DEALLOCATION)})(,|$)", "", message)

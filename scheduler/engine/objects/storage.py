@@ -112,10 +112,16 @@ class CSIDriverSpec(Value, frozen=True):
     storage_capacity: bool | None = None
     attach_required: Any = None
     volume_lifecycle_modes: Any = None
+    prevent_pod_scheduling_if_missing: Any = None
 
 
 class CSIDriver(KubernetesObject, frozen=True):
     spec: CSIDriverSpec = CSIDriverSpec()
+
+
+def is_required_on_node(driver: object) -> bool:
+    """Return whether this is a CSIDriver that asks to keep its pods off the nodes where it has not registered."""
+    return isinstance(driver, CSIDriver) and driver.spec.prevent_pod_scheduling_if_missing is True
 
 
 class CSIStorageCapacity(KubernetesObject, frozen=True):

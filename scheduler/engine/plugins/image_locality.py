@@ -30,13 +30,17 @@ class ImageLocality(Plugin):
         volumes = pod.volume_images if self.kube_behavior.image_volumes else ()
         return [*pod_images(pod), *map(normalized_image_name, volumes)]
 
+    def _get_upper_bound(self, pod: PodInfo) -> int:
+        volumes = pod.volume_images if self.kube_behavior.image_volumes_raise_bound else ()
+        return MAX_CONTAINER_THRESHOLD * (len(pod_images(pod)) + len(volumes))
+
     def score(self, cycle: ScoreContext, nodes: Nodes) -> Int64Array:
         images, total = self._list_images(cycle.pod) if cycle.images else [], np.zeros(len(nodes), np.int64)
         if not any(name in cycle.images for name in images):
             return total
         for name in images:
             total += self._get_scaled_size(cycle, nodes, name)
-        highest = MAX_CONTAINER_THRESHOLD * len(pod_images(cycle.pod))
+        highest = self._get_upper_bound(cycle.pod)
         clipped = np.maximum(np.minimum(total, highest), MIN_THRESHOLD)
         return MAX_NODE_SCORE * (clipped - MIN_THRESHOLD) // (highest - MIN_THRESHOLD)
 
@@ -59,7 +63,7 @@ class ImageLocality(Plugin):
             size = image.size if image and has else 0
             share = int(float(size) * (float(count) / float(cycle.node_count)))
             steps.append(Step(f"image {number}", "image_share", (size, count, cycle.node_count), share, name))
-        highest = MAX_CONTAINER_THRESHOLD * len(pod_images(cycle.pod))
+        highest = self._get_upper_bound(cycle.pod)
         total = sum(step.result for step in steps)
         clipped = max(min(total, highest), MIN_THRESHOLD)
         score = MAX_NODE_SCORE * (clipped - MIN_THRESHOLD) // (highest - MIN_THRESHOLD)

@@ -14,7 +14,7 @@ from scheduler.engine.notices import Coverage
 from scheduler.engine.objects import KubernetesObject, Pod, PodStatus, decode, key_of, patch_object
 from scheduler.engine.objects.kinds import build_key
 from scheduler.engine.objects.pods import uid_of
-from scheduler.engine.queue.entry import ACTIVE, IN_FLIGHT
+from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT
 from scheduler.engine.queue.in_flight import Change
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.state import SimulationState
@@ -142,7 +142,10 @@ def _pod_moved(state: SimulationState, happening: events.PodMoved) -> None:
     state.queue.put(pod, happening.entry, happening.target)
     state.changes.pods.add(happening.pod)
     handlers.on_attempt(state, happening.pod)
-    if happening.target == ACTIVE and happening.cause in (POD_ADD, POD_UPDATE):
+    if happening.cause in (POD_ADD, POD_UPDATE) and (
+        happening.target == ACTIVE
+        or (happening.target == GATED and state.settings.behavior.gated_pods_hold_nominations)
+    ):
         state.queue.nominator.add(pod)
 
 

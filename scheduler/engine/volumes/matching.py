@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from fractions import Fraction
-from typing import NamedTuple, cast
+from typing import NamedTuple, TypeAlias, cast
 
 import numpy as np
 
@@ -21,6 +21,8 @@ from scheduler.engine.volumes.affinity import VolumeAccess
 from scheduler.engine.volumes.claims import class_name
 
 STORAGE = "storage"
+Match: TypeAlias = tuple[PersistentVolume, BoolArray]
+"""A volume and a mask of the nodes on which a claim gets it."""
 
 
 class _Candidates(NamedTuple):
@@ -38,12 +40,29 @@ def find_unmatched_nodes(
 ) -> Iterator[tuple[PersistentVolumeClaim, BoolArray]]:
     """Yield each claim, smallest first, with a mask of the nodes on which no existing volume matches it.
 
+    Raises Invalid for an invalid selector.
+    """
+    for claim, matches in find_matches(snapshot, nodes, claims):
+        unmatched = np.ones(len(nodes), np.bool_)
+        for _, rows in matches:
+            unmatched &= ~rows
+        yield claim, unmatched
+
+
+def find_matches(
+    snapshot: Snapshot, nodes: Nodes, claims: Sequence[PersistentVolumeClaim]
+) -> Iterator[tuple[PersistentVolumeClaim, list[Match]]]:
+    """Yield each claim, smallest first, with the existing volumes that it matches and where.
+
     On each node, a volume is matched to at most one claim. Raises Invalid for an invalid selector.
     """
     taken: dict[str, BoolArray] = {}
     reach = VolumeAccess(nodes)
     for claim in sorted(claims, key=get_requested_size):
-        yield claim, _find_nodes_without_volume(find_candidate_volumes(snapshot, claim), taken, reach, len(nodes))
+        matches = list(_match_volumes(find_candidate_volumes(snapshot, claim), taken, reach, len(nodes)))
+        for volume, rows in matches:
+            taken[volume.name] = taken[volume.name] | rows if volume.name in taken else rows
+        yield claim, matches
 
 
 def match_claims(
@@ -64,27 +83,19 @@ def match_claims(
         yield claim, volume
 
 
-def _find_nodes_without_volume(
-    found: _Candidates, taken: dict[str, BoolArray], reach: VolumeAccess, count: int
-) -> BoolArray:
-    """Return a mask of the `count` nodes on which no candidate volume is usable. Record the matches in `taken`."""
-    open_, lost = np.ones(count, np.bool_), np.zeros(count, np.bool_)
+def _match_volumes(found: _Candidates, taken: dict[str, BoolArray], reach: VolumeAccess, count: int) -> Iterator[Match]:
+    """Yield the first usable candidate of each of `count` nodes. `taken` has the matches of earlier claims."""
+    open_ = np.ones(count, np.bool_)
     for volume in found.prebound:
         asked = open_ & ~taken.get(volume.name, np.False_)
-        _take(taken, volume, asked & reach.of(volume))
-        lost |= asked & ~reach.of(volume)
+        yield volume, asked & reach.of(volume)
         open_ &= ~asked
     for volume in found.free:
         if not open_.any():
             break
         matched = open_ & reach.of(volume) & ~taken.get(volume.name, np.False_)
-        _take(taken, volume, matched)
+        yield volume, matched
         open_ &= ~matched
-    return open_ | lost
-
-
-def _take(taken: dict[str, BoolArray], volume: PersistentVolume, rows: BoolArray) -> None:
-    taken[volume.name] = taken[volume.name] | rows if volume.name in taken else rows
 
 
 def get_requested_size(claim: PersistentVolumeClaim) -> Fraction:

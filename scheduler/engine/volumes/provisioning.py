@@ -65,10 +65,18 @@ def has_capacity(
     size, found = get_required_capacity(snapshot, claim, storage_class), np.zeros(len(nodes), np.bool_)
     if size is None:
         return ~found
+    for _, rows in find_sufficient_capacities(snapshot, nodes, storage_class, size):
+        found |= rows
+    return found
+
+
+def find_sufficient_capacities(
+    snapshot: Snapshot, nodes: Nodes, storage_class: StorageClass, size: int
+) -> Iterator[tuple[CSIStorageCapacity, BoolArray]]:
+    """Yield each CSIStorageCapacity that allows a volume of `size` bytes, with a mask of the nodes that can use it."""
     for capacity in _capacities(snapshot, storage_class):
         if get_max_volume_size(capacity) >= size:
-            found |= _has_access(nodes, capacity)
-    return found
+            yield capacity, _has_access(nodes, capacity)
 
 
 def get_required_capacity(snapshot: Snapshot, claim: PersistentVolumeClaim, storage_class: StorageClass) -> int | None:

@@ -64,6 +64,7 @@ PLAIN = _words("""
     status unschedulable effect operator sizeBytes tolerationSeconds containerPort hostPort port protocol hostNetwork
     restartPolicy priority preemptionPolicy globalDefault weight maxSkew minDomains whenUnsatisfiable nodeAffinityPolicy
     nodeTaintsPolicy readOnly accessModes volumeMode volumeBindingMode count storageCapacity capacity maximumVolumeSize
+    preventPodSchedulingIfMissing
     replicas minReplicas maxReplicas readyReplicas availableReplicas updatedReplicas updatedReadyReplicas reservedPods
     minReadySeconds revisionHistoryLimit podManagementPolicy podUpdatePolicy paused start reserveOrdinals partition
     maxSurge maxUnavailable minAvailable disruptionsAllowed parallelism completions suspend active succeeded failed

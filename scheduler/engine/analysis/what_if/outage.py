@@ -52,7 +52,6 @@ from scheduler.engine.values.taints import NO_EXECUTE, NO_SCHEDULE, tolerates
 from scheduler.engine.volumes.zones import OLD_REGION, REGION, ZONE
 
 UNREACHABLE = "node.kubernetes.io/unreachable"
-DETECTION_SECONDS = 50  # --node-monitor-grace-period
 DEFAULT_TOLERATION_SECONDS = 300  # added by admission to pods that state none
 NODE_SECONDS, SLOW_NODE_SECONDS = 10, 100  # --node-eviction-rate and --secondary-node-eviction-rate, inverted
 UNHEALTHY_SHARE, LARGE_ZONE_NODES = 0.55, 50  # --unhealthy-zone-threshold, --large-cluster-size-threshold
@@ -110,17 +109,18 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     assessment.not_checked += [UNEVALUATED] if has_doubts else []
     _explain_unreplaced(assessment, timetable)
     check_control_plane(assessment, names)
+    detection_seconds = run.after.settings.behavior.node_monitor_grace_seconds
     others = "Apart from the autoscaler, nobody" if baseline.is_autoscaled else "Nobody"
     assessment.assumptions.append(
         f"Lost nodes stay in the cluster, tainted unreachable. {others} deletes them, marks them out of service or "
         "adds nodes. kube-controller-manager runs with its default flags, and notices the loss after "
-        f"{DETECTION_SECONDS} s."
+        f"{detection_seconds} s."
     )
     outcome = assessment.finish()
     outcome.result.nodes_affected = names
     _time_recoveries(assessment, outcome.result, timetable, start_us)
     outcome.result.pictures.recovery = trace_recovery(
-        assessment, outcome.result, timetable.evictions, start_us, DETECTION_SECONDS
+        assessment, outcome.result, timetable.evictions, start_us, detection_seconds
     )
     outcome.result.budgets_hold = check_budgets(assessment, outcome.result)
     if question.within_budget and outcome.result.budgets_hold:
@@ -326,7 +326,7 @@ def _time_recoveries(assessment: Assessment, result: Result, timetable: _Timetab
         if one.status == "recovers" and one.controller in evicted:
             bound = (run.bound_us.get(pod.key, start_us) for pod in assessment.counts[one.controller].pods)
             seconds = max(*evicted[one.controller], (max(bound, default=start_us) - start_us) // SECOND_US)
-            one.recovery_seconds = DETECTION_SECONDS + seconds
+            one.recovery_seconds = run.after.settings.behavior.node_monitor_grace_seconds + seconds
             gap = " No replica runs until the first is." if len(evicted[one.controller]) >= one.before else ""
             pods = count(len(evicted[one.controller]), "pod")
             one.cause = f"{pods} replaced within {age(one.recovery_seconds * SECOND_US)}.{gap}"

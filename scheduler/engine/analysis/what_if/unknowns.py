@@ -23,6 +23,7 @@ from scheduler.engine.objects import (
     kind_of,
 )
 from scheduler.engine.objects.base import get_controller, namespace_of, read_field
+from scheduler.engine.objects.storage import is_required_on_node
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.attachments import describe_conflict
 from scheduler.engine.state.listing import is_listed
@@ -41,7 +42,8 @@ def doubt_pending_pod(baseline: Baseline, state: Simulation, pod: Pod) -> str:
         return f"It waits for the removal of the scheduling gate {list_some(one.name for one in gates)}."
     if unsupported := doubt_features(state, pod):
         return unsupported
-    absent = (kind for kind in find_absent_kinds(state, pod) if kind not in ("Node", "CSINode"))
+    needs_drivers = any(map(is_required_on_node, state.objects("CSIDriver")))
+    absent = (kind for kind in find_absent_kinds(state, pod) if kind != "Node" and (needs_drivers or kind != "CSINode"))
     if kinds := [kind for kind in absent if not is_listed(state, kind)]:
         return f"The input has no {join_words(kinds, 'or')} objects, and its pods need them."
     for name, _ in iter_claim_names(pod, ephemeral=False):

@@ -9,7 +9,16 @@ import msgspec
 import numpy as np
 
 from scheduler.engine.errors import aggregate
-from scheduler.engine.framework import SUCCESS, Code, CycleContext, Plugin, PostFilterResult, error, unschedulable
+from scheduler.engine.framework import (
+    SUCCESS,
+    Code,
+    CycleContext,
+    Plugin,
+    PostFilterResult,
+    Status,
+    error,
+    unschedulable,
+)
 from scheduler.engine.framework.cluster_event import POD, Action
 from scheduler.engine.framework.hints import HintResult, Registration, on_event
 from scheduler.engine.framework.reasons import ReasonCode
@@ -54,7 +63,11 @@ class DefaultPreemption(Plugin):
             return PostFilterResult(unschedulable(_prefix_message(reason)), details=Preemption(ineligible=reason))
         record = self._run_dry_run(cycle)
         if record.candidates:
-            return PostFilterResult(SUCCESS, record.nominated, record.victims, record)
+            found = ReasonCode.PREEMPTION_FOUND.format(node=record.nominated, victims=len(record.victims))
+            status = (
+                Status(reasons=(_prefix_message(found),)) if self.kube_behavior.reports_preemption_result else SUCCESS
+            )
+            return PostFilterResult(status, record.nominated, record.victims, record)
         errors = [status.message for status in record.rejected.values() if status.code is Code.ERROR]
         if errors:
             return PostFilterResult(error(_prefix_message(aggregate(errors))))

@@ -10,7 +10,6 @@ from scheduler.engine.objects import Node, Pod, PodAffinityTerm
 from scheduler.engine.objects.base import namespace_of
 
 _NOT_BETTER = "does not match the pod's required terms better than before"
-_NEEDS_ALL = "a deleted pod helps only if it matched every required anti-affinity term of the Pending pod"
 
 
 def may_fit_after_pod_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
@@ -21,13 +20,14 @@ def may_fit_after_pod_change(waiting: Pod, old: EventObject, new: EventObject, a
     if any(one is not None and not about.counts_as_assigned(one) for one in (before, after)):
         return False
     attracted, repelled = _affinity(waiting), _anti_affinity(waiting)
+    repels = _matches_any if about.behavior.any_anti_affinity_term_wakes else _matches_all
     if before is None:
         return after is not None and _matches_all(attracted, waiting, after)
     if after is None:
-        was_blocking = is_extended and _matches_all(_anti_affinity(before), before, waiting)
-        return was_blocking or _matches_all(repelled, waiting, before)
+        was_blocking = is_extended and repels(_anti_affinity(before), before, waiting)
+        return was_blocking or repels(repelled, waiting, before)
     came = not _matches_all(attracted, waiting, before) and _matches_all(attracted, waiting, after)
-    return came or (_matches_all(repelled, waiting, before) and not _matches_all(repelled, waiting, after))
+    return came or (repels(repelled, waiting, before) and not repels(repelled, waiting, after))
 
 
 def may_fit_after_node_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:
@@ -57,6 +57,10 @@ def _matches_all(terms: Sequence[PodAffinityTerm], waiting: Pod, other: Pod) -> 
     return bool(terms) and all(_matches(term, waiting, other) for term in terms)
 
 
+def _matches_any(terms: Sequence[PodAffinityTerm], waiting: Pod, other: Pod) -> bool:
+    return any(_matches(term, waiting, other) for term in terms)
+
+
 def _matches(term: PodAffinityTerm, waiting: Pod, other: Pod) -> bool:
     namespaces = term.namespaces or ([] if term.namespace_selector is not None else [namespace_of(waiting)])
     no_labels: Mapping[str, str] = {}
@@ -79,8 +83,11 @@ def explain_hint(asked: HintResult) -> str:
         verb = "adds a" if asked.helps else "adds no"
         return f"node {asked.new.name} {verb} new topology domain for a term of the pod's affinity or anti-affinity"
     if asked.new is None:
-        terms = "matched every required anti-affinity term of the pod"
-        return f"{asked.name} {terms}" if asked.helps else f"{asked.name} did not match: {_NEEDS_ALL}"
+        which = "a" if asked.about.behavior.any_anti_affinity_term_wakes else "every"
+        terms = f"matched {which} required anti-affinity term of the"
+        if asked.helps:
+            return f"{asked.name} {terms} pod"
+        return f"{asked.name} did not match: a deleted pod helps only if it {terms} Pending pod"
     if asked.old is not None:
         verb = "changed in a way that may satisfy the pod's required terms" if asked.helps else _NOT_BETTER
         return f"{asked.name} {verb}"

@@ -30,6 +30,7 @@ from scheduler.engine.framework.failures import Cause, Constraint, FilterFailure
 from scheduler.engine.framework.fixes.change import Fix
 from scheduler.engine.framework.hints import HintResult, Registration, on_event
 from scheduler.engine.framework.reasons import ReasonCode, decode_reason
+from scheduler.engine.framework.shape import UtilizationShapePoint, interpolate_score, scale_shape
 from scheduler.engine.plugins.node_resources_fit import hints, parties
 from scheduler.engine.plugins.node_resources_fit.corrections import suggest_corrections
 from scheduler.engine.plugins.node_resources_fit.explanation import (
@@ -43,7 +44,6 @@ from scheduler.engine.plugins.node_resources_fit.fixes import (
     suggest_smaller_requests,
 )
 from scheduler.engine.plugins.node_resources_fit.strategies import (
-    interpolate_score,
     least_allocated,
     most_allocated,
     ratio_mean,
@@ -56,13 +56,6 @@ if TYPE_CHECKING:
 
 
 _BASIC = (CPU, MEMORY, EPHEMERAL_STORAGE)
-
-
-class UtilizationShapePoint(msgspec.Struct, frozen=True):
-    """A point on the RequestedToCapacityRatio curve: the `score` (0 to 10) at a `utilization` in percent."""
-
-    utilization: int = 0
-    score: int = 0
 
 
 class RequestedToCapacityRatioParam(msgspec.Struct, frozen=True):
@@ -99,7 +92,7 @@ class NodeResourcesFit(Plugin):
         strategy: ScoringStrategy = self.args.scoring_strategy
         self.resources = strategy.resources or DEFAULT_RESOURCES
         ratio = strategy.requested_to_capacity_ratio
-        self.shape = tuple((point.utilization, point.score * 10) for point in ratio.shape) if ratio else ()
+        self.shape = scale_shape(ratio.shape) if ratio else ()
         self.type = strategy.type
 
     def shape_key(self, pod: PodInfo) -> tuple[object, ...]:

@@ -6,7 +6,6 @@ Source: kube-scheduler v1.34.1 plugins/noderesources/{least_allocated,most_alloc
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import pairwise
 from typing import TypeAlias
 
 import numpy as np
@@ -26,17 +25,6 @@ def least_allocated(requested: Int64Array, capacity: Int64Array) -> Int64Array:
 def most_allocated(requested: Int64Array, capacity: Int64Array) -> Int64Array:
     """Return the percentage of capacity that is requested, from 0 to 100."""
     return np.minimum(requested, capacity) * MAX_NODE_SCORE // np.maximum(capacity, 1)
-
-
-def interpolate_score(requested: Int64Array, capacity: Int64Array, shape: Sequence[tuple[int, int]]) -> Int64Array:
-    """Return RequestedToCapacityRatio scores by interpolating linearly between the (utilisation %, score) points."""
-    used = np.where(requested > capacity, MAX_NODE_SCORE, requested * MAX_NODE_SCORE // np.maximum(capacity, 1))
-    scores = np.full(len(used), shape[-1][1], np.int64)
-    for (low, at_low), (high, at_high) in reversed(list(pairwise(shape))):
-        rise = (at_high - at_low) * (used - low)
-        between = at_low + np.sign(rise) * (np.abs(rise) // (high - low))
-        scores = np.where(used <= high, between, scores)
-    return np.where(used <= shape[0][0], shape[0][1], scores).astype(np.int64)
 
 
 def weighted_mean(parts: Weighted, size: int) -> Int64Array:

@@ -31,6 +31,7 @@ from scheduler.engine.framework.hints import Registration, on_event
 from scheduler.engine.framework.parties import MAX_PARTIES, group_pods
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import Pod
+from scheduler.engine.objects.storage import is_required_on_node
 from scheduler.engine.plugins.node_volume_limits import counting, hints
 from scheduler.engine.plugins.node_volume_limits.counting import (
     Attached,
@@ -39,6 +40,7 @@ from scheduler.engine.plugins.node_volume_limits.counting import (
     attachments_of_rows,
 )
 from scheduler.engine.plugins.node_volume_limits.csi_nodes import NO_LIMIT, CSINodes
+from scheduler.engine.versions import Behavior
 from scheduler.engine.volumes.csi import COUNTED
 from scheduler.engine.volumes.hints import is_own_claim
 from scheduler.engine.volumes.parties import find_claim_parties
@@ -62,15 +64,22 @@ class _Demand(NamedTuple):
 class _State:
     """The PreFilter state: the pod's volumes and the nodes' limits, neither of which depends on the scheduled pods."""
 
-    def __init__(self, snapshot: Snapshot, pod: Pod, counts_portworx: bool) -> None:
+    def __init__(self, snapshot: Snapshot, pod: Pod, behavior: Behavior) -> None:
         csi_nodes = CSINodes(snapshot)
         self.plugins, self.limited = csi_nodes.plugins(), csi_nodes.limited() > 0
-        if counts_portworx:
+        if behavior.portworx_always_migrated:
             self.plugins = np.where(self.plugins > 0, len(COUNTED) - 1, 0)
         self.new = [counting.resolve_volumes(snapshot, pod, plugins, is_new=True) for plugins in COUNTED]
         drivers = {driver for one in self.new if not isinstance(one, Status) for driver in one.values()}
         self.limits: dict[str, Int64Array] = {driver: csi_nodes.limit(driver) for driver in sorted(drivers)}
         self.attachments = attachments_of_rows(snapshot)
+        known = snapshot.kind("CSIDriver") if behavior.requires_csi_driver else {}
+        required = [driver for driver in self.limits if is_required_on_node(known.get(driver))]
+        self.missing: dict[str, BoolArray] = {driver: csi_nodes.find_missing(driver) > 0 for driver in required}
+
+    def list_required_drivers(self, new: Volumes) -> list[str]:
+        """Return the drivers of these volumes that a node must have, by name."""
+        return [driver for driver in self.missing if driver in new.values()]
 
     def get_attached_volumes(self, snapshot: Snapshot) -> AttachedVolumeCounter:
         """Return a counter of the volumes attached to each node in `snapshot`, which may be a fork with other pods."""
@@ -98,7 +107,7 @@ class NodeVolumeLimits(Plugin):
         pod = cycle.pod.pod
         if not any(counting.is_counted(volume) for volume in pod.spec.volumes or ()):
             return PreFilterResult(SKIP)
-        cycle.state[self.name] = _State(cycle.snapshot, pod, self.kube_behavior.portworx_always_migrated)
+        cycle.state[self.name] = _State(cycle.snapshot, pod, self.kube_behavior)
         return PreFilterResult()
 
     def without_pre_filter(self, cycle: CycleContext) -> Status:
@@ -115,6 +124,9 @@ class NodeVolumeLimits(Plugin):
             elif new:
                 for place, status in _check_nodes_near_limit(state, held, nodes, here, new):
                     index[place] = statuses.setdefault(status, len(statuses))
+                for driver in reversed(state.list_required_drivers(new)):
+                    status = unschedulable(ReasonCode.CSI_DRIVER_MISSING.format(driver=driver))
+                    index[here & nodes.take(state.missing[driver])] = statuses.setdefault(status, len(statuses))
         return Verdict.of(index, tuple(statuses))
 
     def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
@@ -126,6 +138,9 @@ class NodeVolumeLimits(Plugin):
         attached = state.get_attached_volumes(cycle.snapshot).on_nodes(alone)[0]
         if isinstance(new, Status):
             return explain_reasons(new.reasons, "the pod's volumes cannot be resolved")
+        if missing := [driver for driver in state.list_required_drivers(new) if state.missing[driver][row]]:
+            reason = ReasonCode.CSI_DRIVER_MISSING.format(driver=missing[0])
+            return explain_reasons((reason,), "the node's CSINode does not list the driver")
         if new and state.limited[row] and not attached.fault.is_success:
             return explain_reasons(attached.fault.reasons, "the node's volumes cannot be resolved")
         steps = [
@@ -137,6 +152,10 @@ class NodeVolumeLimits(Plugin):
 
     def find_parties(self, cycle: CycleContext, query: PartyQuery) -> list[Party]:
         """Name the limit that the nearest node has reached, and the pods and attachments that count toward it."""
+        if query.constraint.reason.code is ReasonCode.CSI_DRIVER_MISSING:
+            name = query.constraint.reason.params["driver"]
+            text = f"CSIDriver `{name}` sets preventPodSchedulingIfMissing, so its node plugin must run on the node."
+            return [Party(("CSIDriver", "", name), "source", text)]
         if query.constraint.reason.code is not ReasonCode.VOLUME_LIMIT:
             return list(find_claim_parties(cycle))
         snapshot, row, parties = cycle.snapshot, int(query.rows[0]), []
@@ -166,6 +185,8 @@ class NodeVolumeLimits(Plugin):
         return parties
 
     def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
+        if failure.reason.code is ReasonCode.CSI_DRIVER_MISSING:
+            return f"{failure.inflect('does', 'do')} not have the CSI driver `{failure.reason.params['driver']}`"
         is_full = failure.reason.code is ReasonCode.VOLUME_LIMIT
         return f"{failure.inflect('is', 'are')} at the volume limit" if is_full else ""
 

@@ -39,6 +39,10 @@ class CSINodes:
         """Return a driver's volume limit on each node, or `NO_LIMIT` where the CSINode declares none."""
         return self._column(f"limit {driver}", lambda node: limits(node).get(driver, NO_LIMIT) if node else NO_LIMIT)
 
+    def find_missing(self, driver: str) -> NDArray[np.int64]:
+        """Return, per node, 1 if the driver has not registered there and 0 otherwise."""
+        return self._column(f"lacks {driver}", lambda node: int(driver not in _list_drivers(node)))
+
     def _column(self, name: str, of_node: Callable[[CSINode | None], int]) -> NDArray[np.int64]:
         def compute(part: Nodes) -> NDArray[Any]:
             found = (self._nodes.get(self.snapshot.names[row]) for row in part.rows.tolist())
@@ -47,6 +51,10 @@ class CSINodes:
         return compute_cached(
             self.snapshot.columns, ("CSINode", name, self.snapshot.version("CSINode")), "node", compute
         )
+
+
+def _list_drivers(node: CSINode | None) -> list[str]:
+    return [one.name for one in node.spec.drivers or ()] if node else []
 
 
 def limits(node: CSINode) -> dict[str, int]:

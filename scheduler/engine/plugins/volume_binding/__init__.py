@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from functools import cache, cached_property
 from typing import TYPE_CHECKING
 
+import msgspec
 import numpy as np
 
 from scheduler.engine.cluster.snapshot import Snapshot
@@ -16,6 +17,7 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
 from scheduler.engine.framework import (
     SKIP,
+    SUCCESS,
     BoolArray,
     Code,
     CycleContext,
@@ -23,6 +25,7 @@ from scheduler.engine.framework import (
     Nodes,
     Plugin,
     PreFilterResult,
+    ScoreContext,
     Status,
     Step,
     Verdict,
@@ -44,10 +47,11 @@ from scheduler.engine.framework.fixes.change import Fix
 from scheduler.engine.framework.hints import Registration, on_event
 from scheduler.engine.framework.reasons import ReasonCode, decode_reason
 from scheduler.engine.framework.results import ClaimBinding
+from scheduler.engine.framework.shape import UtilizationShapePoint, scale_shape
 from scheduler.engine.objects import PersistentVolumeClaim, Pod
 from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.plugins.volume_binding import explanation as explaining
-from scheduler.engine.plugins.volume_binding import hints
+from scheduler.engine.plugins.volume_binding import hints, scoring
 from scheduler.engine.volumes import binding
 from scheduler.engine.volumes.affinity import get_node_selector
 from scheduler.engine.volumes.claims import (
@@ -90,15 +94,22 @@ def _build_statuses(unreachable: str) -> tuple[Status, ...]:
     )
 
 
+class VolumeBindingArgs(msgspec.Struct, frozen=True, rename="camel"):
+    """The arguments of the VolumeBinding plugin. `shape` turns the share of storage that a pod uses into a score."""
+
+    shape: tuple[UtilizationShapePoint, ...] = ()
+
+
 @dataclass
 class _State:
     """The PreFilter state: the pod's bound claims and those waiting for their first consumer.
 
-    The verdict does not depend on other pods, so it is computed once for all nodes.
+    The verdict and the scores do not depend on other pods, so they are computed once for all nodes.
     """
 
     snapshot: Snapshot
     unreachable: str
+    shape: scoring.Shape
     bound: list[PersistentVolumeClaim] = field(default_factory=list)
     waiting: list[PersistentVolumeClaim] = field(default_factory=list)
 
@@ -116,23 +127,35 @@ class _State:
         index[untranslatable] = bound[untranslatable] - binding.UNTRANSLATABLE + len(statuses)
         return Verdict.of(index, (*statuses, *failures))
 
+    @cached_property
+    def scores(self) -> Int64Array:
+        return scoring.compute_scores(self.snapshot, self.waiting, self.shape)
+
+    def take(self, rows: Int64Array) -> scoring.StorageScores:
+        return scoring.StorageScores(self.scores[rows])
+
 
 class VolumeBinding(Plugin):
     name = "VolumeBinding"
     weight = 1
+    Args = VolumeBindingArgs
+
+    def runs(self, hook: str) -> bool:
+        return self.kube_behavior.scores_storage if hook == "score" else super().runs(hook)
 
     def concerns(self, pod: PodInfo) -> bool:
-        return bool(pod.pod.spec.volumes)
+        return self.kube_behavior.scores_storage or bool(pod.pod.spec.volumes)
 
     def pre_filter(self, cycle: CycleContext) -> PreFilterResult:
         pod, snapshot = cycle.pod.pod, cycle.snapshot
-        claims = list(claims_of(pod, snapshot))
+        claims = list(claims_of(pod, snapshot)) if cycle.pod.has_volumes else []
         if not claims:
             return PreFilterResult(SKIP)
         if message := next((message for claim in claims if (message := _get_claim_error(pod, claim))), ""):
             return PreFilterResult(unresolvable(message))
         current, legacy = ReasonCode.VOLUME_NODE_AFFINITY.messages
-        state = _State(snapshot, legacy if self.kube_behavior.legacy_volume_affinity_message else current)
+        unreachable = legacy if self.kube_behavior.legacy_volume_affinity_message else current
+        state = _State(snapshot, unreachable, scale_shape(self.args.shape))
         status = _classify(state, [claim.found for claim in claims if claim.found is not None])
         cycle.state[self.name] = state
         return PreFilterResult(status)
@@ -266,8 +289,16 @@ class VolumeBinding(Plugin):
         )
 
     def pre_score(self, cycle: CycleContext) -> Status:
-        """Skip scoring, because scoring by free storage capacity is an alpha feature that is disabled in v1.34."""
-        return SKIP
+        return SUCCESS if self.kube_behavior.scores_storage else SKIP
+
+    def score(self, cycle: ScoreContext, nodes: Nodes) -> Int64Array:
+        state = cycle.state.get(self.name)
+        return np.zeros(len(nodes), np.int64) if state is None else nodes.take(state.scores)
+
+    def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
+        if (state := cycle.state.get(self.name)) is None:
+            return [Step("score", "value", (0,), 0, "the pod has no claims")]
+        return scoring.explain_score(state.snapshot, state.waiting, state.shape, row, int(state.scores[row]))
 
     @staticmethod
     def events_to_register() -> tuple[Registration, ...]:

@@ -24,7 +24,7 @@ from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.work import Work
 from scheduler.engine.versions import DEFAULT_VERSION, get_behavior
 
-CHECKPOINT_FORMAT = 10
+CHECKPOINT_FORMAT = 11
 """The version of the checkpoint format.
 
 Formats 4 and 5 have the same layout, but their objects have fewer fields, so the store replays the log instead.
