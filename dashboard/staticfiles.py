@@ -2,7 +2,7 @@
 
 import re
 from base64 import b64encode
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from hashlib import sha256
 from io import BytesIO
 from pathlib import Path
@@ -17,6 +17,7 @@ from django.http import HttpHeaders, HttpRequest, HttpResponse
 from whitenoise.middleware import WhiteNoiseMiddleware
 from whitenoise.storage import CompressedManifestStaticFilesStorage
 
+from dashboard.plotly_bundle import trim_bundle
 from dashboard.uploads import Application, Message, Receive, Send
 
 PLOTLY_NAME = "vendor/plotly.min.js"
@@ -61,18 +62,20 @@ class ManifestStaticFiles(CompressedManifestStaticFilesStorage):  # type: ignore
         self._patterns.update(dict.fromkeys(SCRIPTS, MODULE_PATTERNS))
 
     def post_process(self, paths: dict[str, tuple[Storage, str]], dry_run: bool = False, **options: Any) -> Any:
-        """Inline the main stylesheet's imports before hashing, so that the first paint needs
-        one request instead of fifty.
-        """
+        """Before hashing, trim plotly.js and inline the main stylesheet's imports, which saves fifty requests."""
 
         def read(name: str) -> bytes:
             storage, path = paths[name]
             return Path(storage.path(path)).read_bytes()
 
-        if STYLES in paths and not dry_run:
-            joined = IMPORT.sub(lambda found: read(f"css/{found[1].decode()}"), read(STYLES))
-            self.delete(STYLES)
-            paths = {**paths, STYLES: (self, self.save(STYLES, ContentFile(joined)))}
+        rewriters: dict[str, Callable[[bytes], bytes]] = {
+            STYLES: lambda styles: IMPORT.sub(lambda found: read(f"css/{found[1].decode()}"), styles),
+            PLOTLY_NAME: lambda bundle: trim_bundle(bundle.decode()).encode(),
+        }
+        for name in () if dry_run else rewriters.keys() & paths.keys():
+            content = rewriters[name](read(name))
+            self.delete(name)
+            paths = {**paths, name: (self, self.save(name, ContentFile(content)))}
         return super().post_process(paths, dry_run=dry_run, **options)
 
 

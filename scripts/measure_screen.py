@@ -7,6 +7,8 @@ scored (percentageOfNodesToScore 100), with the configured number of map ranges 
 Three times are reported for each step. Painted: the heatmap is in the document, and two animation frames have begun
 since. Shown: the browser reports that it reached the screen (Element Timing). Whole board: the queues, nodes and
 timeline are painted too. Exits with status 1 if the first time misses its target.
+
+It also reports the longest task of a first visit to a page with a chart, with the whole of plotly.js and as served.
 """
 
 import os
@@ -16,9 +18,10 @@ import sys
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path
-from statistics import quantiles
+from statistics import median, quantiles
 from typing import Any
 
+import plotly
 from measure_run import chromium, free_port, wait_for
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -74,6 +77,16 @@ WAIT = """() => new Promise((done) => {
   const look = () => (window.usefulAt ? done(window.usefulAt) : setTimeout(look, 10));
   look();
 })"""
+
+LONG_TASKS = """
+  localStorage.setItem('podium-tour', 'seen');
+  window.longest = 0;
+  new PerformanceObserver((tasks) => {
+    longest = Math.max(longest, ...tasks.getEntries().map((task) => task.duration));
+  }).observe({ type: 'longtask', buffered: true });
+"""
+WHOLE_PLOTLY = Path(plotly.__file__).parent / "package_data" / "plotly.min.js"
+FIRST_VISITS = {"workload": "/c/autoscaled/workloads/Deployment/batch/render/", "board": "/c/measure-{nodes}/"}
 
 
 def main(sizes: list[int]) -> None:
@@ -148,8 +161,28 @@ def in_browser(address: str, sizes: list[int]) -> None:
             if nodes in TARGETS and percentile(steps[0], 95) > TARGETS[nodes]:
                 missed.append(f"At {nodes} nodes p95 is above {TARGETS[nodes]} ms.")
         browser.close()
+        print("longest task of a first visit, ms: whole plotly.js, as served")
+        for name, path in FIRST_VISITS.items():
+            url = address + path.format(nodes=sizes[0])
+            rounds = [[measure_longest_task(playwright, url, is_whole) for is_whole in (True, False)] for _ in range(5)]
+            print(f"{name:9}", *(f"{median(times):5.0f}" for times in zip(*rounds, strict=True)))
     if missed:
         sys.exit(" ".join(missed))
+
+
+def measure_longest_task(playwright: Any, address: str, is_whole: bool) -> float:
+    """Open a page in a new browser, and return the ms of its longest task until Plotly has drawn."""
+    browser = chromium(playwright)
+    page = browser.new_page(viewport={"width": 1440, "height": 900})
+    page.add_init_script(LONG_TASKS)
+    if is_whole:
+        page.route("**/plotly.min*", lambda route: route.fulfill(path=WHOLE_PLOTLY))
+    page.goto(address)
+    page.wait_for_selector(".js-plotly-plot .main-svg")
+    page.wait_for_timeout(500)
+    longest: float = page.evaluate("longest")
+    browser.close()
+    return longest
 
 
 def first_paints(browser: Any, address: str) -> list[float]:

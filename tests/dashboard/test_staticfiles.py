@@ -12,6 +12,7 @@ from django.contrib.staticfiles.utils import matches_patterns
 from django.core.management import call_command
 from django.test import override_settings
 
+from dashboard.plotly_bundle import TRACES, trim_bundle
 from dashboard.staticfiles import PLOTLY_NAME, PLOTLY_STYLE, CollectedFiles, ManifestStaticFiles
 
 BUNDLE = Path(plotly.__file__).parent / "package_data" / "plotly.min.js"
@@ -20,6 +21,11 @@ BUNDLE = Path(plotly.__file__).parent / "package_data" / "plotly.min.js"
 def test_plotly_is_found_in_its_wheel_and_nothing_else_of_it():
     assert finders.find(PLOTLY_NAME) == str(BUNDLE)
     assert finders.find("vendor/widgetbundle.js") is None
+
+
+def test_an_unknown_release_of_plotly_is_served_whole():
+    other = BUNDLE.read_text().replace("* plotly.js v", "* plotly.js v1", 1)
+    assert trim_bundle(other) == other
 
 
 def test_the_allowed_style_is_the_one_of_the_bundle():
@@ -34,8 +40,12 @@ def test_collected_files_are_hashed_compressed_and_import_one_another_by_their_h
         call_command("collectstatic", interactive=False, verbosity=0)
     bundles = list((tmp_path / "vendor").glob("plotly.min.*.js"))
     assert len(bundles) == 1
-    assert bundles[0].read_bytes() == BUNDLE.read_bytes()
-    assert bundles[0].with_suffix(".js.gz").stat().st_size < 2_000_000
+    trimmed = bundles[0].read_text()
+    traces = re.findall(r'moduleType:"trace",name:"(\w+)"', trimmed)
+    assert {"scatter", *TRACES} <= set(traces)
+    assert "scatter3d" not in traces, "add this release of plotly.js to dashboard/plotly_bundle.py"
+    assert "Bundled license information" in trimmed
+    assert bundles[0].with_suffix(".js.gz").stat().st_size < 500_000
     page = next((tmp_path / "js" / "pages").glob("board.*.js")).read_text()
     imports = re.findall(r"""from\s*["']([^"']+)["']""", page)
     assert imports
