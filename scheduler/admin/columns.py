@@ -100,7 +100,7 @@ class TaintRows(ListRows):
 class TolerationRows(ListRows):
     columns = (
         Column("key", "key", "dedicated"),
-        Column("operator", "operator", choices=("", "Equal", "Exists")),
+        Column("operator", "operator", choices=("", "Equal", "Exists", "Gt", "Lt")),
         Column("value", "value", "batch"),
         Column("effect", "effect", choices=("", *EFFECTS)),
         Column("tolerationSeconds", "seconds", "300"),

@@ -50,7 +50,9 @@ class PodForm(ManifestForm):
     )
     containers = ContainerRows(help_text="The scheduler uses resource requests. Edit limits and ports in the YAML.")
     node_selector = SelectorRows(help_text="The node must have all of these labels.")
-    tolerations = TolerationRows(help_text="Taints that the pod tolerates. The Exists operator takes no value.")
+    tolerations = TolerationRows(
+        help_text="Taints that the pod tolerates. Exists takes no value; Gt and Lt take an integer."
+    )
     annotations = AnnotationRows()
 
     class Meta:

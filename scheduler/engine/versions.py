@@ -62,6 +62,7 @@ class Behavior(msgspec.Struct, frozen=True):
     # API server
     relaxed_service_names: bool = False
     defaults_pod_resources_last: bool = False
+    has_toleration_comparisons: bool = False
     # kube-controller-manager
     node_monitor_grace_seconds: int = 40
     stateful_set_max_unavailable: bool = False
@@ -91,7 +92,12 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "dynamic_resources": True,
     },
     (34, 2): {"names_untolerated_taint": False, "activates_preemptor_without_victims": False},
-    (35, 0): {"equal_tie_chances": False, "dynamic_resources_weight": 2, "requires_complete_device_pools": True},
+    (35, 0): {
+        "equal_tie_chances": False,
+        "dynamic_resources_weight": 2,
+        "has_toleration_comparisons": True,
+        "requires_complete_device_pools": True,
+    },
     (36, 0): {
         "portworx_always_migrated": True,
         "node_declared_features": True,

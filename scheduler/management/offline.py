@@ -94,8 +94,8 @@ class Input:
         return found.list_unapplied() if isinstance(found, LazyManifests) else list_unapplied(found)
 
     def admit_objects(self) -> Iterable[tuple[str, Manifest]]:
-        found = self.manifests
-        return found.admit_objects() if isinstance(found, LazyManifests) else admit_all(list(found))
+        found, behavior = self.manifests, self.settings.behavior
+        return found.admit_objects(behavior) if isinstance(found, LazyManifests) else admit_all(list(found), behavior)
 
     def load_simulation(self) -> Simulation:
         """Return a simulation that holds the objects, with the pending pods queued. Raises Invalid."""

@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterator, Mapping
 from scheduler.engine.admission.admission import CONTEXT_KINDS, Context, admit_in_place, build_missing_namespaces
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 from scheduler.manifests.reading import Entry
 
 
@@ -29,9 +30,11 @@ class LazyManifests(Collection[Manifest]):
     def list_unapplied(self) -> list[ObjectKey]:
         return [key for key, entry in self._entries.items() if entry.needs_initializing]
 
-    def admit_objects(self) -> Iterator[tuple[str, Manifest]]:
+    def admit_objects(self, behavior: Behavior = DEFAULT_BEHAVIOR) -> Iterator[tuple[str, Manifest]]:
         """Yield each object's kind and manifest with admission defaults applied, after any missing Namespaces."""
-        context = Context.of(entry.manifest for entry in self._entries.values() if entry.kind in CONTEXT_KINDS)
+        context = Context.of(
+            (entry.manifest for entry in self._entries.values() if entry.kind in CONTEXT_KINDS), behavior
+        )
         yield from build_missing_namespaces(self._entries)
         for entry in self._entries.values():
             manifest = entry.manifest

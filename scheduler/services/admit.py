@@ -5,8 +5,9 @@ from collections.abc import Sequence
 import msgspec
 
 from scheduler.engine import objects
-from scheduler.engine.admission.admission import CONTEXT_KINDS, Context, admit, admit_in_place, assign_identity
+from scheduler.engine.admission.admission import CONTEXT_KINDS, admit, admit_in_place, assign_identity
 from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.errors import Invalid, aggregate
 from scheduler.engine.objects import KubernetesObject, Pod, UnitedDeployment
 from scheduler.engine.objects.base import Manifest
@@ -38,7 +39,7 @@ class Admission:
         With `prepared`, manifests must already be valid and free of nulls, and are modified in place.
         """
         self._simulation, self._prepared = simulation, prepared
-        self._context = Context.from_objects(one for kind in CONTEXT_KINDS for one in simulation.objects(kind))
+        self._context = build_admission_context(simulation)
         self._stamp = to_rfc3339(simulation.now_us // 1_000_000 * 1_000_000)
 
     def create(self, manifest: Manifest) -> tuple[str, Manifest]:

@@ -201,7 +201,7 @@ POD_TERM = "spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecu
         ),
         (
             "Pod",
-            tolerating(key="a", operator="Gt"),
+            tolerating(key="a", operator="Gte"),
             "spec.tolerations[0].operator",
             'supported values: "Equal", "Exists"',
         ),

@@ -2,6 +2,7 @@
 
 import pickle
 
+import msgspec
 import pytest
 
 from scheduler.engine.analysis.dry_run import dry_run
@@ -163,3 +164,19 @@ def test_deleting_a_pod_that_matches_one_of_two_anti_affinity_terms_wakes_the_po
     pod = a_pod("p", affinity={"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}})
     waiting = dry_run(load([NODES[0], a_pod("x", labels={"app": "x"}, nodeName="a"), pod], version), []).after
     assert bool(dry_run(waiting, [DeleteObject("Pod", "default", "x")]).bound) is is_woken
+
+
+@pytest.mark.parametrize(
+    ("version", "stated", "stored"),
+    [
+        ("1.36", {"limits": {"cpu": "2"}}, {"limits": {"cpu": "2"}, "requests": {"cpu": "2"}}),
+        ("1.37", {"limits": {"cpu": "2"}}, {"limits": {"cpu": "2"}, "requests": {"cpu": "100m"}}),
+        ("1.37", {"requests": {"cpu": "200m"}}, {"limits": {"cpu": "500m"}, "requests": {"cpu": "200m"}}),
+        ("1.37", {"requests": {"cpu": "1"}}, {"limits": {"cpu": "1"}, "requests": {"cpu": "1"}}),
+    ],
+)
+def test_pod_level_resources_are_defaulted_after_a_limit_range(version, stated, stored):
+    item = {"type": "Container", "default": {"cpu": "500m"}, "defaultRequest": {"cpu": "100m"}}
+    limits = {"kind": "LimitRange", "metadata": {"name": "defaults"}, "spec": {"limits": [item]}}
+    pod = load([limits, a_pod("p", resources=stated)], version).pods["default/p"]
+    assert msgspec.to_builtins(pod.spec.resources) == stored

@@ -455,3 +455,20 @@ def test_every_term_of_a_daemons_affinity_is_narrowed():
     narrowed = required["requiredDuringSchedulingIgnoredDuringExecution"]["nodeSelectorTerms"]
     assert [one["matchFields"][0]["values"] for one in narrowed] == [["n7"], ["n7"]]
     assert narrowed[0]["matchExpressions"] == terms[0]["matchExpressions"]
+
+
+@pytest.mark.parametrize(
+    ("spec", "unready", "deleted"),
+    [
+        ({}, [], [4, 3]),
+        ({}, [0], []),
+        ({"podManagementPolicy": "Parallel"}, [1], [1, 4]),
+        ({"podManagementPolicy": "Parallel"}, [1, 2, 3], [3, 2, 1]),
+        ({"podManagementPolicy": "Parallel"}, [0], [4]),
+    ],
+)
+def test_from_1_37_a_stateful_set_replaces_up_to_max_unavailable_pods(spec, unready, deleted):
+    strategy = {"rollingUpdate": {"maxUnavailable": "50%", "partition": 1}}
+    asked = DesiredStatefulSet.of("db", {"replicas": 5, "updateStrategy": strategy, **spec}, has_budget=True)
+    pods = [OwnedPod(f"db-{at}", "Running", ready=at not in unready, revision="old") for at in range(5)]
+    assert [one.name for one in plan_stateful_set(asked, pods, "old", "new", 0).deletes] == [f"db-{n}" for n in deleted]

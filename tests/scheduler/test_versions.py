@@ -84,7 +84,7 @@ def test_queue_gates_follow_the_version_unless_customized():
 
 
 def test_values_from_a_newer_cluster_are_accepted_with_a_warning(run):
-    pod = a_pod("p", tolerations=[{"key": "tier", "operator": "Gt", "value": "1"}])
+    pod = a_pod("p", tolerations=[{"key": "tier", "operator": "SemverGt", "value": "1"}])
     pod["spec"]["containers"][0]["restartPolicy"] = "Never"
     with pytest.raises(SystemExit):
         run("explain", [a_node("n"), pod])

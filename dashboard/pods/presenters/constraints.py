@@ -14,6 +14,7 @@ from scheduler.engine.objects import (
     Toleration,
     TopologySpreadConstraint,
 )
+from scheduler.engine.values.taints import format_condition
 
 SIGNS = {"In": "is", "NotIn": "is not", "Exists": "is set", "DoesNotExist": "is not set", "Gt": ">", "Lt": "<"}
 
@@ -43,8 +44,7 @@ def toleration_text(toleration: Toleration) -> str:
     effect = f":{toleration.effect}" if toleration.effect else " with any effect"
     if not toleration.key:
         return f"every taint{effect if toleration.effect else ''}"
-    value = "" if toleration.operator == "Exists" else f"={toleration.value or ''}"
-    return f"taint {toleration.key}{value}{effect}"
+    return f"taint {toleration.key}{format_condition(toleration.operator, toleration.value)}{effect}"
 
 
 def _node_affinity(pod: Pod) -> Iterator[Constraint]:

@@ -26,6 +26,7 @@ from scheduler.engine.objects import (
 from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest
 from scheduler.engine.uniteddeployment import defaulting as united_deployment
 from scheduler.engine.validation import validate
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 __all__ = ["CONTEXT_KINDS", "Context", "admit", "validate"]
 
@@ -38,27 +39,29 @@ SYSTEM_PRIORITIES = {"system-cluster-critical": CRITICAL_PRIORITY, "system-node-
 
 class Context(msgspec.Struct, frozen=True):
     """The objects that admission looks up: priority, storage and runtime classes by name, and LimitRanges by namespace
-    and name.
+    and name. `behavior` is that of the API server's version.
     """
 
     priority_classes: dict[str, PriorityClass] = {}
     storage_classes: dict[str, StorageClass] = {}
     runtime_classes: dict[str, RuntimeClass] = {}
     limit_ranges: dict[str, dict[str, LimitRange]] = {}
+    behavior: Behavior = DEFAULT_BEHAVIOR
 
     @classmethod
-    def of(cls, manifests: Iterable[Manifest]) -> Context:
+    def of(cls, manifests: Iterable[Manifest], behavior: Behavior = DEFAULT_BEHAVIOR) -> Context:
         """Build an admission context from manifests, ignoring the kinds that admission does not look up."""
-        return cls.from_objects(
+        found = (
             msgspec.convert(objects.copy_without_nulls(one), _CONTEXT_TYPES[one["kind"]])
             for one in manifests
             if one.get("kind") in _CONTEXT_TYPES
         )
+        return cls.from_objects(found, behavior)
 
     @classmethod
-    def from_objects(cls, given: Iterable[KubernetesObject]) -> Context:
+    def from_objects(cls, given: Iterable[KubernetesObject], behavior: Behavior = DEFAULT_BEHAVIOR) -> Context:
         """Build an admission context from typed objects."""
-        context = cls({}, {}, {}, {})
+        context = cls({}, {}, {}, {}, behavior)
         for one in given:
             context.add(one)
         return context
@@ -124,13 +127,16 @@ def _admit_pod(pod: Manifest, context: Context) -> None:
     _set_uid(metadata, "uid")
     spec["schedulerName"] = spec.get("schedulerName") or DEFAULT_SCHEDULER_NAME
     spec["restartPolicy"] = spec.get("restartPolicy") or "Always"
-    pod_resources.set_defaults(pod)
+    is_late = context.behavior.defaults_pod_resources_last and not metadata.get("creationTimestamp")
+    pod_resources.set_defaults(pod, pod_level=not is_late)
     _default_ports(spec)
     for volume in spec.get("volumes", ()):
         _default_azure_disk(volume)
     _admit_priority(spec, context)
     if new_pods.is_new(pod):
         _add_policies(metadata["namespace"], spec, context)
+    if is_late:
+        pod_resources.complete_pod_level(spec)
     if affinity := spec.get("affinity"):
         _merge_label_keys(affinity, metadata.get("labels") or {})
 
@@ -280,9 +286,9 @@ def assign_identity(kind: str, admitted: Manifest, timestamp: str) -> Manifest:
     return admitted
 
 
-def admit_all(manifests: list[Manifest]) -> list[tuple[str, Manifest]]:
+def admit_all(manifests: list[Manifest], behavior: Behavior = DEFAULT_BEHAVIOR) -> list[tuple[str, Manifest]]:
     """Admit manifests in order, and return (kind, manifest) pairs. Any missing Namespace objects are added first."""
-    context = Context.of(manifests)
+    context = Context.of(manifests, behavior)
     kinds = [kind_of(one.get("apiVersion") or "", one["kind"]) for one in manifests]
     admitted = [(kind, admit(kind, one, context)) for kind, one in zip(kinds, manifests, strict=True)]
     return build_missing_namespaces([objects.key_of(kind, one) for kind, one in admitted]) + admitted

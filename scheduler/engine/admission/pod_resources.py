@@ -10,19 +10,38 @@ from collections.abc import Iterator
 from scheduler.engine.objects import ResourceList
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.values import quantity
-from scheduler.engine.values.requests import CPU, MEMORY, aggregate_requests, is_pod_level_resource
+from scheduler.engine.values.requests import CPU, MEMORY, aggregate_requests, is_pod_level_resource, max_requests
 
 _OVERCOMMITTABLE = (CPU, MEMORY)
 
 
-def set_defaults(pod: Manifest) -> None:
-    """Round a pod's quantities, then default its container and pod-level requests, in the API server's order."""
+def set_defaults(pod: Manifest, *, pod_level: bool = True) -> None:
+    """Round a pod's quantities, then default its container and `pod_level` requests, in the API server's order."""
     spec = pod["spec"]
     for resources in filter(None, _resource_lists(pod)):
         round_up(resources)
     default_requests(spec)
-    if spec.get("resources"):
-        _default_pod_level(spec)
+    if pod_level and (resources := spec.get("resources")):
+        _default_hugepage_limits(spec, resources)
+        if resources.get("limits"):
+            _default_pod_requests(spec, resources)
+
+
+def complete_pod_level(spec: Manifest) -> None:
+    """Default a new pod's own resources after admission, as 1.37 does: requests even without limits, then limits."""
+    resources = spec.get("resources", {})
+    if not resources.get("limits") and not resources.get("requests"):
+        return
+    _default_hugepage_limits(spec, resources)
+    _default_pod_requests(spec, resources)
+    containers, totals = (*spec.get("containers", ()), *spec.get("initContainers", ())), _aggregate(spec, "limits")
+    limits = {
+        name: max_requests({name: totals[name]}, {name: request})[name]
+        for name, request in resources.get("requests", {}).items()
+        if name in totals and all(name in one.get("resources", {}).get("limits", {}) for one in containers)
+    }
+    if limits:
+        resources["limits"] = limits | resources.get("limits", {})
 
 
 def round_up(resources: ResourceList | None) -> None:
@@ -51,12 +70,8 @@ def default_requests(spec: Manifest) -> None:
             resources["requests"] = {**limits, **resources.get("requests", {})}
 
 
-def _default_pod_level(spec: Manifest) -> None:
-    resources = spec["resources"]
-    _default_hugepage_limits(spec, resources)
-    if not (limits := resources.get("limits")):
-        return
-    aggregate = _aggregate(spec, "requests")
+def _default_pod_requests(spec: Manifest, resources: Manifest) -> None:
+    limits, aggregate = resources.get("limits", {}), _aggregate(spec, "requests")
     defaults = {
         name: aggregate[name] if name in _OVERCOMMITTABLE and name in aggregate else limits[name]
         for name in (*(one for one in _OVERCOMMITTABLE if one in aggregate), *limits)

@@ -232,7 +232,7 @@ def create_until_failure(make: Callable[[PodCreation], None], wishes: Iterable[P
 
 def build_admission_context(state: SimulationState) -> Context:
     """Build the admission context from the cluster objects that admission plugins look up."""
-    return Context.from_objects(one for kind in CONTEXT_KINDS for one in state.cluster.objects.get(kind, {}).values())
+    return Context.from_objects((one for kind in CONTEXT_KINDS for one in state.objects(kind)), state.settings.behavior)
 
 
 def validate_and_add(state: SimulationState, kind: str, manifest: Manifest) -> None:

@@ -59,7 +59,8 @@ def reconcile_clone_set(state: SimulationState, key: ObjectKey, workload: Worklo
 
 def reconcile_stateful_set(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
     def decide(*found: Any) -> ReconcileActions:
-        asked = DesiredStatefulSet.of(workload.name, spec_of(workload), advanced=key[0] == "AdvancedStatefulSet")
+        advanced, has_budget = key[0] == "AdvancedStatefulSet", state.settings.behavior.stateful_set_max_unavailable
+        asked = DesiredStatefulSet.of(workload.name, spec_of(workload), advanced=advanced, has_budget=has_budget)
         return plan_stateful_set(asked, *found)
 
     return _reconcile_with_revisions(state, key, workload, decide)

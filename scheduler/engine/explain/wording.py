@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 from scheduler.engine.formatting import BINARY_SUFFIXES, count, format_compared, format_in_unit, is_bytes, join_words
 from scheduler.engine.framework import Step
 from scheduler.engine.values.requests import PODS
+from scheduler.engine.values.taints import format_condition
 
 Texts = Sequence[str]
 MAX_VALUES = 6
@@ -249,9 +250,7 @@ def _format_tolerated(taint: Texts, tolerations: Sequence[Texts]) -> str:
 
 
 def _format_toleration(key: str, operator: str, value: str, effect: str) -> str:
-    what = key or "any key"
-    if operator != "Exists":
-        what = f"{what}={value}"
+    what = (key or "any key") + format_condition(operator, value)
     return f"{what}:{effect}" if effect else what
 
 

@@ -11,6 +11,7 @@ from scheduler.engine.framework.parties import describe_unready, find_daemon_pod
 from scheduler.engine.objects import Node, Taint, Toleration
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.values.arrays import Int64Array
+from scheduler.engine.values.taints import COMPARISONS, compare_values
 
 _CONDITIONS = {
     "node.kubernetes.io/not-ready": "Ready",
@@ -188,10 +189,14 @@ def _list_differences(toleration: Toleration, taint: Taint) -> list[str]:
         ("key", toleration.key or taint.key, taint.key),
         ("effect", toleration.effect or taint.effect, taint.effect),
     ]
-    if toleration.operator != "Exists":
+    if toleration.operator not in ("Exists", *COMPARISONS):
         fields.insert(1, ("value", toleration.value or "", taint.value or ""))
-    return [
+    differences = [
         f"its {field} is {f'`{own}`' if own else 'empty'} where the taint has {f'`{wanted}`' if wanted else 'none'}"
         for field, own, wanted in fields
         if own != wanted
     ]
+    if toleration.operator in COMPARISONS and not compare_values(toleration, taint):
+        side, value = "above" if toleration.operator == "Gt" else "below", f"`{taint.value}`" if taint.value else "none"
+        differences.append(f"it accepts integers {side} `{toleration.value}` where the taint has {value}")
+    return differences

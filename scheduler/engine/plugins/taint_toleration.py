@@ -53,6 +53,7 @@ from scheduler.engine.framework.taint_sources import (
 from scheduler.engine.objects import Node, Pod, Taint, Toleration
 from scheduler.engine.runtime.filtering import find_equipped_nodes, find_model_nodes
 from scheduler.engine.values.taints import (
+    COMPARISONS,
     HARD_EFFECTS,
     UNSCHEDULABLE_TAINT,
     count_untolerated_soft_taints,
@@ -329,6 +330,8 @@ def _describe_slip(taint: Taint, idle: Sequence[Toleration], has_others: bool) -
         has_value = value in ("", taint.value) or is_misspelling(value, taint.value or "")
         return has_value and find_similar_key(key, [taint.key]) is not None
 
+    # A bound that excludes a taint is a choice, not a typing mistake.
+    idle = [toleration for toleration in idle if toleration.operator not in COMPARISONS]
     return describe_near_toleration(taint, list(filter(is_related, idle)) if has_others else idle)
 
 

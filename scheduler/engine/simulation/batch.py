@@ -70,7 +70,8 @@ def load_simulation(
     settings: Settings | None = None,
 ) -> Simulation:
     """Return a simulation that holds these objects, with the pending pods queued. Raises Invalid."""
-    return load_admitted(admit_all(manifests), configuration, seed=seed, start_us=start_us, settings=settings)
+    admitted = admit_all(manifests, (settings or SETTINGS).behavior)
+    return load_admitted(admitted, configuration, seed=seed, start_us=start_us, settings=settings)
 
 
 def load_admitted(

@@ -26,6 +26,7 @@ from scheduler.engine.validation.rules import (
     unique,
 )
 from scheduler.engine.values import syntax
+from scheduler.engine.values.taints import COMPARISONS, parse_compared_value
 
 _PROTOCOLS = ("SCTP", "TCP", "UDP")
 _MAX_PORT = 65535
@@ -146,7 +147,10 @@ def validate_toleration(path: str, one: Toleration) -> Iterator[Invalid]:
         yield invalid_value(f"{path}.operator", one.value, "value must be empty when `operator` is 'Exists'")
     elif one.operator in (None, "", "Equal"):
         yield from check_syntax(f"{path}.operator", one.value or "", syntax.check_label_value)
-    yield from one_of(f"{path}.operator", one.operator, ("Equal", "Exists"))
+    elif one.operator in COMPARISONS and parse_compared_value(one.value) is None:
+        detail = "must be a valid decimal integer in canonical form, within 64 bits"
+        yield invalid_value(f"{path}.value", one.value or "", detail)
+    yield from one_of(f"{path}.operator", one.operator, ("Equal", "Exists", *COMPARISONS))
     yield from one_of(f"{path}.effect", one.effect, EFFECTS)
 
 

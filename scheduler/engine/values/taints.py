@@ -1,10 +1,11 @@
 """Matches tolerations against taints.
 
-Source: api core/v1/toleration.go, component-helpers scheduling/corev1 v0.34.1.
+Source: api core/v1/toleration.go, component-helpers scheduling/corev1 v0.34.1; the operators Gt and Lt from v0.36.3.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterable
 
 from scheduler.engine.objects import Taint, Toleration
@@ -12,6 +13,9 @@ from scheduler.engine.objects import Taint, Toleration
 NO_SCHEDULE, PREFER_NO_SCHEDULE, NO_EXECUTE = "NoSchedule", "PreferNoSchedule", "NoExecute"
 HARD_EFFECTS = frozenset({NO_SCHEDULE, NO_EXECUTE})
 UNSCHEDULABLE_TAINT = Taint(key="node.kubernetes.io/unschedulable", effect=NO_SCHEDULE)
+COMPARISONS = {"Gt": ">", "Lt": "<"}
+"""The operators that compare a taint's value with the toleration's. Using one shows that their feature gate is on."""
+_INTEGER = re.compile(r"0|-?[1-9][0-9]{0,18}")
 
 
 def tolerates(toleration: Toleration, taint: Taint) -> bool:
@@ -25,7 +29,25 @@ def tolerates(toleration: Toleration, taint: Taint) -> bool:
         return False
     if toleration.operator in (None, "", "Equal"):
         return (toleration.value or "") == (taint.value or "")
-    return toleration.operator == "Exists"
+    return toleration.operator == "Exists" or (toleration.operator in COMPARISONS and compare_values(toleration, taint))
+
+
+def compare_values(toleration: Toleration, taint: Taint) -> bool:
+    """Return whether the taint's value is beyond the bound of a Gt or Lt toleration. Both must be integers."""
+    bound, value = parse_compared_value(toleration.value), parse_compared_value(taint.value)
+    if bound is None or value is None:
+        return False
+    return value > bound if toleration.operator == "Gt" else value < bound
+
+
+def parse_compared_value(text: str | None) -> int | None:
+    """Parse a value for Gt or Lt: a 64-bit integer without `+` or leading zeros. Return None for any other text."""
+    return int(text) if text and _INTEGER.fullmatch(text) and -(2**63) <= int(text) < 2**63 else None
+
+
+def format_condition(operator: str | None, value: str | None) -> str:
+    """Return what follows a toleration's key: `=ml`, `>900`, or "" for any value."""
+    return "" if operator == "Exists" else COMPARISONS.get(operator or "", "=") + (value or "")
 
 
 def is_tolerated(taint: Taint, tolerations: Iterable[Toleration]) -> bool:

@@ -1,6 +1,7 @@
 """The controller for StatefulSets and OpenKruise's Advanced StatefulSets, which manages pods in ordinal order.
 
-Source: v1.34.1 pkg/controller/statefulset; kruise pkg/controller/statefulset for the advanced kind.
+Source: v1.34.1 pkg/controller/statefulset; kruise pkg/controller/statefulset for the advanced kind. The gate
+MaxUnavailableStatefulSet follows 1.37.
 """
 
 from __future__ import annotations
@@ -21,9 +22,10 @@ MAX_ORDINALS = 150_000
 
 
 class DesiredStatefulSet(msgspec.Struct, frozen=True):
-    """The desired spec of a StatefulSet. The last four fields apply only to an Advanced StatefulSet.
+    """The desired spec of a StatefulSet. `coming`, `reserved` and `paused` apply only to an Advanced StatefulSet.
 
-    - `unavailable`: the maximum number of unavailable pods during an update.
+    - `unavailable`: the maximum number of unavailable pods during an update. A plain StatefulSet uses it only
+      with `has_budget`, which is the gate MaxUnavailableStatefulSet.
     - `coming`: the maximum number of unavailable pods while scaling up in parallel, or None for no limit.
     - `reserved`: the ordinals to skip. Higher ordinals are used instead.
     - `paused`: whether updates are paused.
@@ -41,12 +43,16 @@ class DesiredStatefulSet(msgspec.Struct, frozen=True):
     coming: int | None = None
     reserved: frozenset[int] = frozenset()
     paused: bool = False
+    has_budget: bool = False
 
     @classmethod
-    def of(cls, name: str, spec: dict[str, Any], *, advanced: bool = False) -> DesiredStatefulSet:
+    def of(
+        cls, name: str, spec: dict[str, Any], *, advanced: bool = False, has_budget: bool = False
+    ) -> DesiredStatefulSet:
         replicas = 1 if spec.get("replicas") is None else spec["replicas"]
         strategy = spec.get("updateStrategy") or {}
         rolling = strategy.get("rollingUpdate") or {}
+        unavailable = rolling.get("maxUnavailable") if advanced or has_budget else None
         return cls(
             name=name,
             replicas=replicas,
@@ -56,6 +62,8 @@ class DesiredStatefulSet(msgspec.Struct, frozen=True):
             on_delete=strategy.get("type") == "OnDelete",
             partition=rolling.get("partition") or 0,
             min_ready_seconds=spec.get("minReadySeconds") or rolling.get("minReadySeconds") or 0,
+            unavailable=max(resolve_int_or_percent(unavailable, replicas, up=False, absent=1), 1),
+            has_budget=has_budget,
             **(_read_advanced_fields(spec, rolling, replicas) if advanced else {}),
         )
 
@@ -73,7 +81,6 @@ class DesiredStatefulSet(msgspec.Struct, frozen=True):
 def _read_advanced_fields(spec: dict[str, Any], rolling: dict[str, Any], replicas: int) -> dict[str, Any]:
     coming, reserved = get_scale_max_unavailable(spec), spec.get("reserveOrdinals")
     return {
-        "unavailable": max(resolve_int_or_percent(rolling.get("maxUnavailable"), replicas, up=False, absent=1), 1),
         "coming": None if coming is None else max(resolve_int_or_percent(coming, replicas, up=False), 1),
         "reserved": frozenset(_parse_reserved_ordinals(reserved if isinstance(reserved, list) else ())),
         "paused": bool(rolling.get("paused")),
@@ -197,8 +204,19 @@ class _Planner:
         if desired.on_delete or desired.paused or self.given.at(updated).active == len(self.pods):
             return []
         order = [at for at in reversed(self.wanted) if at >= desired.start + desired.partition]
-        names = self._choose_batch(order, updated) if desired.advanced else self._choose_next(order, updated)
+        choose = self._choose_within_budget if desired.has_budget else self._choose_next
+        names = self._choose_batch(order, updated) if desired.advanced else choose(order, updated)
         return [PodDeletion(name, "replaced") for name in names]
+
+    def _choose_within_budget(self, order: list[int], updated: str) -> list[str]:
+        """Return the outdated pods that are unavailable anyway, then as many others as maxUnavailable allows.
+
+        Pods below the partition count against it too. In ordered mode, all pods are available by now.
+        """
+        outdated = [at for at in order if (pod := self.pods.get(at)) and pod.revision != updated and pod.is_active]
+        budget = self.asked.unavailable - sum(at not in self.healthy for at in self.wanted)
+        down, up = [at for at in outdated if at not in self.healthy], [at for at in outdated if at in self.healthy]
+        return [self.pods[at].name for at in down + up[: max(budget, 0)]]
 
     def _choose_next(self, order: list[int], updated: str) -> list[str]:
         """Return the next outdated pod of a plain StatefulSet to replace, or none if

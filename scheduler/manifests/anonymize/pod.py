@@ -87,7 +87,7 @@ def _anonymise_value(value: Any, names: Pseudonyms, key: str = "", operator: str
         return {field: _anonymise_value(one, names, field, own_operator) for field, one in value.items()}
     if isinstance(value, list):
         return [_anonymise_value(one, names, key, operator) for one in value]
-    if isinstance(value, str) and key in _TEXTS and (operator not in _NUMERIC or key != "values"):
+    if isinstance(value, str) and key in _TEXTS and (operator not in _NUMERIC or key not in ("value", "values")):
         return _TEXTS[key](names, value)
     return value
 

@@ -64,6 +64,9 @@ def trace_stale_pod(evidence: Evidence, pod: Pod) -> RootCause | None:
     if any(other.labels.get(REVISION_HASH) == current and not is_ready(evidence.state, other) for other in siblings):
         return None  # the current template fails too
     is_on_delete = (workload.spec.update_strategy or {}).get("type") == "OnDelete"
+    is_parallel = key[0] == "StatefulSet" and workload.spec.pod_management_policy == "Parallel"
+    if is_parallel and not is_on_delete and evidence.state.settings.behavior.stateful_set_max_unavailable:
+        return None  # this controller does replace it
     rule = "its update strategy is OnDelete" if is_on_delete else "it waits for the pod to become ready first"
     text = (
         f"The pod has an old revision (`{own}`). The template of {format_key(key)} has changed since, but the "

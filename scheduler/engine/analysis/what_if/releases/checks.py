@@ -22,7 +22,11 @@ from scheduler.engine.analysis.what_if.releases.reviews import (
 )
 from scheduler.engine.analysis.what_if.releases.services import check_addresses
 from scheduler.engine.analysis.what_if.releases.starts import check_starts
-from scheduler.engine.analysis.what_if.releases.targets import check_api_versions, check_namespaces
+from scheduler.engine.analysis.what_if.releases.targets import (
+    check_api_versions,
+    check_namespaces,
+    check_toleration_gate,
+)
 from scheduler.engine.analysis.what_if.releases.tools import Tool
 from scheduler.engine.analysis.what_if.result import Finding, format_key
 from scheduler.engine.analysis.what_if.unknowns import doubt_obstacle
@@ -59,6 +63,7 @@ def check_release(assessment: Assessment, release: Release, tool: Tool) -> None:
         if unread := list_some(sorted({found["kind"] for found in contents.others})):
             assessment.not_checked.append(f"schemas, conflicts and immutable fields of {unread}")
     check_api_versions(assessment, contents)
+    check_toleration_gate(assessment, contents)
     check_namespaces(assessment, contents)
     check_object_quotas(assessment, contents)
     review_others(assessment, contents)

@@ -3,11 +3,13 @@
 from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.releases.contents import Contents
 from scheduler.engine.analysis.what_if.result import Finding
+from scheduler.engine.objects import Toleration
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.hooks import list_hooks
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.state.listing import is_listed
 from scheduler.engine.validation.api_versions import NAMESPACED, is_built_in, is_served
+from scheduler.engine.values.taints import COMPARISONS
 from scheduler.engine.versions import DEFAULT_VERSION
 
 _DEFINITION, _ROLES = "CustomResourceDefinition", ("Role", "ClusterRole")
@@ -43,6 +45,27 @@ def check_api_versions(assessment: Assessment, contents: Contents) -> None:
             elif contents.is_helm:
                 cause += " If the chart has its CRD, render it with --include-crds."
             assessment.blockers.append(Finding(*identify_manifest(manifest), cause))
+
+
+def check_toleration_gate(assessment: Assessment, contents: Contents) -> None:
+    """Judge the objects with a Gt or Lt toleration, which the API server refuses unless a feature gate is on."""
+    state = assessment.run.before
+    users = [identify_manifest(found) for found in contents.objects if _compares_taints(found.get("spec"))]
+    tolerations = (found for pod in state.pods.values() for found in pod.spec.tolerations or ())
+    if not users or any(found.operator in COMPARISONS for found in tolerations):
+        return
+    if state.settings.kube_version and not state.settings.behavior.has_toleration_comparisons:
+        cause = f"Kubernetes {state.settings.kube_version} has no tolerations with Gt or Lt."
+        assessment.blockers += [Finding(*key, cause) for key in users if key not in assessment.server_judged]
+    elif not assessment.server_judged.issuperset(users):
+        assessment.not_checked.append("whether the feature gate TaintTolerationComparisonOperators is on")
+
+
+def _compares_taints(value: object) -> bool:
+    if not isinstance(value, dict):
+        return False
+    tolerations = read_field(value.get("tolerations"), list[Toleration], [])
+    return any(found.operator in COMPARISONS for found in tolerations) or any(map(_compares_taints, value.values()))
 
 
 def _doubt_definition(contents: Contents, manifest: Manifest) -> str | None:
