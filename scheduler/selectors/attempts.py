@@ -17,6 +17,7 @@ from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.cycle.trace import Trace
 from scheduler.engine.errors import PluginError
 from scheduler.engine.framework import Int64Array, Plugin
+from scheduler.engine.framework.reasons import GANG_SCHEDULING
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.selectors.cycles import CycleRecord
 
@@ -139,6 +140,9 @@ def recompute_attempt(cycle: Cycle, record: CycleRecord, report: dict[str, Any] 
     made = Attempt(cycle, record, reached, report or {})
     if record.observation is not None:  # which nodes the real scheduler sampled is not known
         cycle.percentage, cycle.start_index = 100, 0
+    if (decision := record.decision) and (decision.node or record.observation is None):
+        # A real scheduler places gangs, and so did earlier releases.
+        cycle.checks_gang = GANG_SCHEDULING in decision.unschedulable_plugins
     steps = (("PreFilter", cycle.pre_filter), ("Filter", cycle.filter), ("PreScore", cycle.pre_score))
     for phase, step in steps:
         if made.shows(phase):

@@ -65,7 +65,7 @@ def compare_binding(
 ) -> tuple[Decision, Observation]:
     """Score every node for the pod of the open cycle, which a real scheduler bound to `node`."""
     cycle = state.cycle_for_open()
-    cycle.percentage, cycle.start_index = 100, 0
+    cycle.percentage, cycle.start_index, cycle.checks_gang = 100, 0, False
     rank, pod = _rank_node(cycle, node), cycle.pod.pod
     known = tuple(one for one, holds in ((GAP, in_gap), (OTHER_SCHEDULER, _is_foreign(state, pod))) if holds)
     if cycle.error or cycle.unsupported_feature:

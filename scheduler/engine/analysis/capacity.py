@@ -15,7 +15,8 @@ from scheduler.engine.cluster.resource_claims import CLAIM, MAX_CONSUMERS, build
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.controllers.creation import admit_claim
 from scheduler.engine.cycle.room import divide_free_resources, is_countable
-from scheduler.engine.errors import Invalid
+from scheduler.engine.errors import Invalid, NotSimulated
+from scheduler.engine.framework.reasons import GANG_SCHEDULING
 from scheduler.engine.objects import KubernetesObject, PersistentVolumeClaim, Pod, Workload, decode, key_of
 from scheduler.engine.objects.base import namespace_of, read_field
 from scheduler.engine.objects.patch import patch_object
@@ -109,6 +110,8 @@ def _count_on_nodes(simulation: Simulation, pod: Pod) -> Capacity:
     claims = dict(simulation.cluster.objects.get(CLAIM, {}))
     replica, snapshot = _add_claims(_make_replica(pod, 0), simulation.cluster.peek_snapshot(), claims)
     cycle = simulation.new_cycle(replica, snapshot=snapshot, all_nodes=True).run_filters()
+    if cycle.pre_filter_status.plugin == GANG_SCHEDULING and not cycle.unsupported_feature:
+        raise Invalid(str(NotSimulated("further replicas of a gang that cannot fit as it is")))
     if cycle.error or cycle.unsupported_feature:
         raise Invalid(cycle.error or cycle.pre_filter_status.message)
     if not len(cycle.feasible):

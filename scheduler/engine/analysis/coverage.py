@@ -22,7 +22,7 @@ def list_unchecked_kinds(state: Simulation) -> list[Kind]:
         kind
         for kind in STORED_KINDS
         if kind.is_supplementary
-        and not (kind.is_sample or kind.is_for_admission)
+        and not (kind.is_sample or kind.is_for_admission or kind.is_named_by_pods)
         and not coverage.is_complete(kind)
         and (kind.resource in coverage.lists or (not any(state.objects(kind.name)) and _may_use(state, kind)))
     ]

@@ -12,6 +12,7 @@ import msgspec
 from scheduler.engine.admission.admission import CONTEXT_KINDS, Context, admit
 from scheduler.engine.admission.rejections import Rejected, get_rejection_code
 from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.cluster.pod_groups import POD_GROUP
 from scheduler.engine.commands import AddObject
 from scheduler.engine.controllers.injection import get_injected, inject
 from scheduler.engine.controllers.volumes import CLAIM, sync_claim
@@ -22,6 +23,7 @@ from scheduler.engine.objects import (
     ObjectKey,
     PersistentVolumeClaim,
     Pod,
+    Workload,
     api_kind,
     decode,
     get_kind,
@@ -201,6 +203,8 @@ def build_pod(
     assert controller is not None
     metadata, spec = template.get("metadata") or {}, copy.deepcopy(template.get("spec") or {})
     inject(spec, get_injected(state, owner))
+    if kind == "Job" and isinstance(controller, Workload) and (group := _find_job_group(state, controller)):
+        spec.setdefault("schedulingGroup", {"podGroupName": group})
     return {
         "apiVersion": "v1",
         "kind": "Pod",
@@ -215,6 +219,19 @@ def build_pod(
         "spec": spec,
         "status": {"phase": "Pending"},
     }
+
+
+def _find_job_group(state: SimulationState, job: Workload) -> str:
+    """Return the name of the PodGroup that the Job controller puts the Job's pods in, or "".
+
+    Podium does not create it, so the pods of a new Job that asks for more than the basic policy are not simulated.
+    """
+    for group in state.list_namespace(POD_GROUP, namespace_of(job)):
+        if any((owner.kind, owner.name) == ("Job", job.name) for owner in group.metadata.owner_references or ()):
+            return group.name
+    asked = read_field(job.spec.scheduling, Manifest, {})
+    is_gang = "gang" in read_field(asked.get("schedulingPolicy"), Manifest, {})
+    return job.name if is_gang or asked.get("schedulingConstraints") or asked.get("resourceClaims") else ""
 
 
 def create_until_failure(make: Callable[[PodCreation], None], wishes: Iterable[PodCreation]) -> ReconcileFailed | None:

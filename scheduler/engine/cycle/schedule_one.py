@@ -14,9 +14,11 @@ from functools import cached_property
 import numpy as np
 
 from scheduler.engine import plugins as algorithms
+from scheduler.engine.cluster.pod_groups import has_group
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.cycle.decision import LISTED_TIES, Decision
+from scheduler.engine.cycle.gangs import check_gang
 from scheduler.engine.cycle.map_reduce import ExtraScore, Scoring
 from scheduler.engine.cycle.phases import phase_of
 from scheduler.engine.cycle.score_errors import CellErrors, ScoreErrors
@@ -25,7 +27,7 @@ from scheduler.engine.cycle.trace import Trace
 from scheduler.engine.errors import PluginError
 from scheduler.engine.framework import Code, CycleContext, Int64Array, Plugin, PostFilterResult, Status, unresolvable
 from scheduler.engine.framework.profile import Profile
-from scheduler.engine.framework.reasons import NO_DEALLOCATION, ReasonCode
+from scheduler.engine.framework.reasons import GANG_SCHEDULING, NO_DEALLOCATION, ReasonCode
 from scheduler.engine.framework.results import ClaimBinding, DeviceReservation, Filtered
 from scheduler.engine.framework.sampling import feasible_nodes_to_find, search
 from scheduler.engine.objects import Pod
@@ -45,6 +47,8 @@ class Cycle(CycleContext):
     `draws_at_each_tie`: ties between the best nodes are broken by reservoir sampling, as in v1.14 to v1.17.
     `collects_errors`: scoring continues after an error, and all errors are reported together, as in v1.14 to v1.17.
     They accumulate in `score_errors`, which is otherwise None.
+
+    Clear `checks_gang` to evaluate the pod alone, whatever group it belongs to.
 
     After `filter()`, `feasible` has the rows that passed, in the order found, and `needs_scoring` is whether map and
     reduce will run. `state` holds each plugin's own data under its name.
@@ -80,6 +84,7 @@ class Cycle(CycleContext):
         self.percentage = profile.percentage_of_nodes_to_score if percentage is None else percentage
         self.extra_scores = tuple(extra_scores)
         self.draws_at_each_tie = draws_at_each_tie
+        self.checks_gang = True
         self.skipped_scores: list[str] = []
         self.next_start_index = start_index
         self.post_filter_result: PostFilterResult | None = None
@@ -104,7 +109,7 @@ class Cycle(CycleContext):
 
     def with_profile(self, profile: Profile) -> Cycle:
         """Return a new, unstarted cycle that differs from this one only in its profile."""
-        return Cycle(
+        other = Cycle(
             self.snapshot,
             profile,
             self.pod,
@@ -118,6 +123,8 @@ class Cycle(CycleContext):
             draws_at_each_tie=self.draws_at_each_tie,
             collects_errors=self.score_errors is not None,
         )
+        other.checks_gang = self.checks_gang
+        return other
 
     def map_and_reduce(self) -> tuple[dict[str, Int64Array], dict[str, Int64Array]]:
         """Return the raw and the normalized scores by plugin name. Both are empty if there is nothing to score."""
@@ -255,7 +262,7 @@ class Cycle(CycleContext):
             if len(self.found.feasible):
                 self.scores = score()
                 return build_bound_decision(self)
-            if self.profile.enabled("postFilter"):
+            if self.profile.enabled("postFilter") and self.pre_filter_status.plugin != GANG_SCHEDULING:
                 self.post_filter_result = self.post_filter()
             return _build_unschedulable_decision(self)
         except (ScoreError, PluginError) as problem:
@@ -287,6 +294,11 @@ def run_pre_filters(cycle: Cycle) -> None:
     """Run the PreFilter plugins in order, until one fails, rejects the pod as unresolvable,
     or leaves no candidate node.
     """
+    if has_group(cycle.pod.pod) and cycle.checks_gang and not cycle.pod.node_name:
+        status = check_gang(cycle, lambda pod: Cycle(cycle.snapshot, cycle.profile, pod, percentage=100).run_filters())
+        if not status.is_success:
+            _record_pre_filter_status(cycle, GANG_SCHEDULING, status)
+            return
     if cycle.pod.pod.spec.resource_claims and not cycle.profile.behavior.dynamic_resources:
         _record_pre_filter_status(cycle, DynamicResources.name, NOT_MODELLED)
         return

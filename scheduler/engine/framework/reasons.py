@@ -128,6 +128,12 @@ class ReasonCode(Enum):
     )
     CANNOT_ALLOCATE_CLAIMS = ("DynamicResources", "devices", "", "cannot allocate all claims")
     CLAIM_UNAVAILABLE = ("DynamicResources", "devices", "", "resourceclaim not available on the node")
+    GANG_CANNOT_FIT = (
+        "GangScheduling",
+        "gang",
+        "gang $gang cannot fit",
+        "gang $gang cannot fit: its minCount is $needed but $cause",
+    )
     NOT_SIMULATED = ("", "unknown", "", "Not simulated by Podium: $cause")
     REQUIRED_FEATURES = (
         "NodeDeclaredFeatures",
@@ -164,6 +170,10 @@ class ReasonCode(Enum):
     def reason(self) -> Reason:
         """The `Reason` of a code that has no parameters."""
         return decode_reason(self.message)
+
+
+GANG_SCHEDULING = ReasonCode.GANG_CANNOT_FIT.plugin
+"""The name under which the pods of a gang are rejected. It is part of the cycle, and no profile lists it."""
 
 
 @dataclass(frozen=True, slots=True)

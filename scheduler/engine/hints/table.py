@@ -11,6 +11,7 @@ from functools import cache
 from scheduler.engine.framework import Plugin
 from scheduler.engine.framework.cluster_event import ANY, NODE, POD, RESOURCES, Action, event_of, list_event_names
 from scheduler.engine.framework.hints import Registration, on_event
+from scheduler.engine.framework.reasons import GANG_SCHEDULING
 from scheduler.engine.plugins import registry
 
 ADD, DELETE, UPDATE = Action.ADD, Action.DELETE, Action.UPDATE
@@ -22,6 +23,14 @@ tainted.
 _on = on_event
 _TABLE: dict[str, tuple[Registration, ...]] = {}
 """Registrations by plugin name, for plugins written against 0.1.0. New ones implement `events_to_register`."""
+
+_GANG = (
+    on_event(NODE, ADD | Action.UPDATE_NODE_ALLOCATABLE | Action.UPDATE_NODE_LABEL),
+    on_event(POD, DELETE | Action.UPDATE_POD_SCALE_DOWN),
+    on_event("PersistentVolumeClaim", ADD | UPDATE),
+    on_event("PersistentVolume", ADD | UPDATE),
+)
+"""The events after which a gang may have more room."""
 
 _EVERYTHING = tuple(Registration(event_of(resource, Action.ALL)) for resource in (POD, NODE, *RESOURCES.values()))
 """The registrations of a plugin that declares none: every event retries the pods that it rejected."""
@@ -36,9 +45,8 @@ def registrations(plugin: str) -> tuple[Registration, ...]:
     """Return a plugin's event registrations, including the implicit one for taint updates if
     it registers for new nodes.
     """
-    registered = (
-        _TABLE[plugin] if plugin in _TABLE else _get_declared(registry().get(plugin, Plugin).events_to_register)
-    )
+    declared = _GANG if plugin == GANG_SCHEDULING else _get_declared(registry().get(plugin, Plugin).events_to_register)
+    registered = _TABLE.get(plugin, declared)
     if registered is None:
         return _EVERYTHING
     actions = 0

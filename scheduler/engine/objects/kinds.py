@@ -24,6 +24,7 @@ from scheduler.engine.objects.base import KubernetesObject, ObjectKey, Opaque
 from scheduler.engine.objects.events import Event
 from scheduler.engine.objects.karpenter import POOL_LABEL, InstanceTypeCatalog, NodeClaim, NodeClass, NodePool
 from scheduler.engine.objects.nodes import Node
+from scheduler.engine.objects.pod_groups import SchedulingPodGroup, SchedulingWorkload
 from scheduler.engine.objects.pods import Pod
 from scheduler.engine.objects.resource import (
     DeviceClass,
@@ -85,6 +86,7 @@ class Kind:
     is_supplementary: bool = False  # older roles and dumps lack it, so its absence alone never gives `unknown`
     pod_annotation: str = ""  # shows that a pod uses a supplementary kind
     node_label: str = ""  # shows that a cluster uses a supplementary kind; without it, the kind is not missed
+    is_named_by_pods: bool = False  # a pod that needs a missing object says so itself, so the kind is not missed
     is_for_admission: bool = False  # stored in part, and only a what-if verdict says that the input lacks it
     is_sample: bool = False  # a measurement, which cannot be watched and changes no verdict
     is_stored: bool = True  # false only for the placeholder of an unknown kind
@@ -133,6 +135,13 @@ _KARPENTER: dict[str, Any] = {
     "is_supplementary": True,
     "node_label": POOL_LABEL,
 }
+_GROUPS: dict[str, Any] = {
+    "group": "scheduling.k8s.io",
+    "versions": ("v1beta1", "v1alpha3", "v1alpha2", "v1alpha1"),
+    "is_optional": True,
+    "is_supplementary": True,
+    "is_named_by_pods": True,
+}
 _STATEFUL = ("selector", "serviceName", "podManagementPolicy")
 
 TABLE = (
@@ -174,6 +183,8 @@ TABLE = (
     _build_kind(ControllerRevision, "apps", "controllerrevisions", **_OLD),
     _build_kind(PodDisruptionBudget, "policy", "poddisruptionbudgets", "pdb"),
     _build_kind(PriorityClass, "scheduling.k8s.io", "priorityclasses", "pc", is_namespaced=False),
+    _build_kind(SchedulingPodGroup, plural="podgroups", api_name="PodGroup", **_GROUPS),
+    _build_kind(SchedulingWorkload, plural="workloads", api_name="Workload", **_GROUPS),
     _build_kind(RuntimeClass, "node.k8s.io", "runtimeclasses", is_namespaced=False),
     _build_kind(StorageClass, _STORAGE, "storageclasses", "sc", is_namespaced=False),
     _build_kind(CSINode, _STORAGE, "csinodes", is_namespaced=False),

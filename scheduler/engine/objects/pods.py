@@ -107,6 +107,8 @@ class PodSpec(Value, frozen=True):
     host_ipc: Any = msgspec.field(default=None, name="hostIPC")
     security_context: Any = None
     os: Any = None
+    scheduling_group: Any = None
+    workload_ref: Any = None
 
 
 class PodCondition(Value, frozen=True):

@@ -65,6 +65,7 @@ class WorkloadSpec(Value, frozen=True):
     managed_by: Any = None
     completion_mode: Any = None
     success_policy: Any = None
+    scheduling: Any = None
 
 
 class Workload(KubernetesObject, frozen=True):

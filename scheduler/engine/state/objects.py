@@ -8,6 +8,7 @@ from typing import Any, cast
 import msgspec
 
 from scheduler.engine.cluster import resource_claims
+from scheduler.engine.cluster.pod_groups import POD_GROUP, WORKLOAD, get_group, list_grouped_pods
 from scheduler.engine.commands import ActivatePods, AddObject, DeleteObject, UpdateObject
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated
@@ -63,6 +64,14 @@ def add(state: SimulationState, command: AddObject) -> None:
         state.control.move_all(_NODE_ADD, None, new)
     elif kind in RESOURCES:
         state.control.move_all(event_of(RESOURCES[kind], Action.ADD), None, new)
+    _retry_group_members(state, kind, new)
+
+
+def _retry_group_members(state: SimulationState, kind: str, changed: KubernetesObject) -> None:
+    """Retry the pods that wait for a PodGroup or Workload, because its policy decides whether they can be tried."""
+    if kind in (POD_GROUP, WORKLOAD):
+        members = (pod for pod in list_grouped_pods(state.cluster.objects) if state.queued(pod.key))
+        state.control.activate([pod for pod in members if get_group(pod).key == get_key(kind, changed)])
 
 
 def update(state: SimulationState, command: UpdateObject) -> None:
@@ -85,6 +94,7 @@ def update(state: SimulationState, command: UpdateObject) -> None:
     state.emit(ObjectUpdated(kind, _with_status(manifest, old)))
     for event in _list_update_events(kind, old, new):
         state.control.move_all(event, old, new)
+    _retry_group_members(state, kind, new)
 
 
 def _track_generation(

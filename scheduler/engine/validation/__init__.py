@@ -39,6 +39,8 @@ _RULES: dict[str, Callable[[Any], Iterator[Invalid]]] = {
     "PodDisruptionBudget": other_kinds.validate_disruption_budget,
     "PriorityClass": other_kinds.validate_priority_class,
     "ResourceQuota": other_kinds.validate_quota,
+    "SchedulingPodGroup": other_kinds.validate_pod_group,
+    "SchedulingWorkload": other_kinds.validate_pod_group,
     "UnitedDeployment": uniteddeployments.validate_united_deployment,
     **dict.fromkeys(devices.SCHEMAS, devices.validate_resource_object),
     **dict.fromkeys(_WORKLOAD_KINDS, workload_specs.validate_workload),

@@ -14,9 +14,15 @@ from scheduler.engine.objects import (
     PriorityClass,
 )
 from scheduler.engine.objects.admission_policies import ResourceQuota, ResourceQuotaSpec
+from scheduler.engine.objects.pod_groups import (
+    PodGroupSpec,
+    SchedulingPodGroup,
+    SchedulingWorkload,
+    SchedulingWorkloadSpec,
+)
 from scheduler.engine.validation import resources
 from scheduler.engine.validation.affinity import validate_label_selector, validate_node_term
-from scheduler.engine.validation.rules import MAX_INT32, forbidden, invalid_value, one_of, wrong_type
+from scheduler.engine.validation.rules import MAX_INT32, forbidden, in_range, invalid_value, one_of, wrong_type
 
 HIGHEST_USER_PRIORITY = 10**9
 PREEMPTION_POLICIES = ("Never", "PreemptLowerPriority")
@@ -35,6 +41,22 @@ def validate_priority_class(given: PriorityClass) -> Iterator[Invalid]:
 
 def validate_disruption_budget(given: PodDisruptionBudget) -> Iterator[Invalid]:
     yield from validate_label_selector("spec.selector", given.spec.selector)
+
+
+def validate_pod_group(given: SchedulingPodGroup | SchedulingWorkload) -> Iterator[Invalid]:
+    try:
+        if isinstance(given, SchedulingPodGroup):
+            policies = {"spec.schedulingPolicy": msgspec.convert(given.spec or {}, PodGroupSpec).scheduling_policy}
+        else:
+            groups = msgspec.convert(given.spec or {}, SchedulingWorkloadSpec).pod_groups
+            policies = {f"spec.podGroups[{number}].policy": group.policy for number, group in enumerate(groups)}
+    except msgspec.ValidationError as error:
+        yield wrong_type(error).prefix_path("spec")
+        return
+    for path, policy in policies.items():
+        yield from in_range(f"{path}.gang.minCount", policy.gang.min_count if policy.gang else None, 1)
+        if policy.gang and policy.basic is not None:
+            yield forbidden(path, "must specify exactly one of basic and gang")
 
 
 def validate_volume(given: PersistentVolume) -> Iterator[Invalid]:

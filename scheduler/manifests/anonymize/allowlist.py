@@ -56,6 +56,7 @@ PARTS = DISKS | _words("""
     jobTemplate scopeSelector image restartPolicyRules exitCodes state waiting hostPath local podFailurePolicy rules
     onPodConditions lastState terminated metrics resource target securityContext capabilities seccompProfile
     appArmorProfile windowsOptions os nfs cephfs fc flexVolume
+    schedulingGroup workloadRef schedulingPolicy podGroups policy basic gang schedulingConstraints
 """)
 """Fields that hold nested objects, or lists of them, which are anonymised recursively."""
 
@@ -64,7 +65,7 @@ PLAIN = _words("""
     status unschedulable effect operator sizeBytes tolerationSeconds containerPort hostPort port protocol hostNetwork
     restartPolicy priority preemptionPolicy globalDefault weight maxSkew minDomains whenUnsatisfiable nodeAffinityPolicy
     nodeTaintsPolicy readOnly accessModes volumeMode volumeBindingMode count storageCapacity capacity maximumVolumeSize
-    preventPodSchedulingIfMissing
+    preventPodSchedulingIfMissing minCount
     replicas minReplicas maxReplicas readyReplicas availableReplicas updatedReplicas updatedReadyReplicas reservedPods
     minReadySeconds revisionHistoryLimit podManagementPolicy podUpdatePolicy paused start reserveOrdinals partition
     maxSurge maxUnavailable minAvailable disruptionsAllowed parallelism completions suspend active succeeded failed
@@ -100,6 +101,7 @@ REFERENCES = {
         "storageclass": "storageClassName",
         "attributes": "volumeAttributesClassName",
         "service": "serviceName",
+        "podgroup": "podGroupName podGroup podGroupReplicaKey parentCompositePodGroupName",
         "pvc": "claimName",
         "pv": "volumeName persistentVolumeName",
         "driver": "driver provisioner attacher",
@@ -119,6 +121,8 @@ NAMED = {
     "schedulingGates": "gate",
     "drivers": "driver",
     "claimRef": "pvc",
+    "workloadRef": "workload",
+    "podGroups": "podgroup",
 }
 """Maps each field whose nested objects have a `name` to the category of that name."""
 

@@ -8,6 +8,7 @@ import msgspec
 from scheduler.engine.cluster.devices import map_extended_resources
 from scheduler.engine.cluster.resource_claims import build_claim
 from scheduler.engine.objects import PersistentVolumeClaim, Pod, decode
+from scheduler.engine.objects.base import read_field
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values.requests import pod_requests
 from scheduler.manifests.anonymize.devices import DEVICE_KINDS, find_texts
@@ -36,6 +37,7 @@ _RETAINED_FIELDS = (
 _NUMERIC = ("Gt", "Lt")
 _DEFAULT = "default-scheduler"
 _CLAIM_FIELDS = ("name", "resourceClaimName", "resourceClaimTemplateName")
+_GROUP_FIELDS = ("podGroupName", "name", "podGroup", "podGroupReplicaKey")
 _PORTS = ("containerPort", "hostPort", "protocol")
 
 
@@ -51,6 +53,11 @@ def minimize_pod(manifest: Mapping[str, Any], names: Pseudonyms) -> dict[str, An
         "nodeSelector": _anonymise_labels(spec.get("nodeSelector"), names),
         **{field: _anonymise_value(spec.get(field), names, field) for field in _RETAINED_FIELDS},
         "schedulingGates": [{"name": names.name("gate", one["name"])} for one in spec.get("schedulingGates") or []],
+        **{
+            field: {part: names.name("group", name) for part, name in reference.items() if part in _GROUP_FIELDS}
+            for field in ("schedulingGroup", "workloadRef")
+            for reference in [read_field(spec.get(field), dict[str, str], {})]
+        },
         "initContainers": _containers(spec.get("initContainers"), "init", names),
         "containers": _containers(spec.get("containers"), "main", names),
         "resourceClaims": [
@@ -178,6 +185,8 @@ def _learn_references(made: Pseudonyms, metadata: Mapping[str, Any], spec: Mappi
     made.learn("namespace", [metadata.get("namespace", "")])
     made.learn("scheduler", {spec.get("schedulerName") or DEFAULT_SCHEDULER} - {DEFAULT_SCHEDULER})
     made.learn("class", [spec.get("priorityClassName") or ""])
+    for reference in (spec.get("schedulingGroup"), spec.get("workloadRef")):
+        made.learn("group", read_field(reference, dict[str, str], {}).values())
     made.learn("gate", [one["name"] for one in spec.get("schedulingGates") or []])
     for volume in spec.get("volumes") or []:
         made.learn("claim", [(volume.get("persistentVolumeClaim") or {}).get("claimName", "")])

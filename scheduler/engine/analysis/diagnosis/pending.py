@@ -22,6 +22,7 @@ from scheduler.engine.analysis.diagnosis.pool_refusals import REFUSAL_CODES
 from scheduler.engine.analysis.diagnosis.reasons import classify_event
 from scheduler.engine.analysis.diagnosis.reported import Report
 from scheduler.engine.analysis.diagnosis.rollouts import count_outdated, trace_stale_pod
+from scheduler.engine.cluster.pod_groups import get_group
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.pending.conflict import Conflict
 from scheduler.engine.explain.pending.diagnosis import find_failures, list_capacities, union_rows
@@ -47,6 +48,12 @@ _DEVICE_PLUGINS = ("device-plugin", "gpu-operator", "gpu-driver", "nvidia-driver
 def trace_unschedulable(evidence: Evidence, cycle: Cycle, conflict: Conflict | None) -> Iterator[RootCause]:
     """Yield the causes behind a failed attempt that lie in other objects, the most direct first."""
     state, pod = evidence.state, cycle.pod.pod
+    if conflict and conflict.blocker.reason.code is ReasonCode.GANG_CANNOT_FIT:
+        group = get_group(pod)
+        text, title = f"{group.source} requires its pods to be scheduled together.", f"Gang {group.name} cannot fit"
+        advice = "Create its missing pods, make room for all of them, or lower minCount."
+        yield RootCause(text, advice, "gang", group.key, title, "simulated", allows_search=False, variant=group.name)
+        return
     if blockers := root_causes.find_blockers(state, pod, evidence.terminating):
         text = f"Terminating pods still occupy the nodes that it needs: {list_names(other.key for other in blockers)}."
         if cause := evidence.follow_problem(get_key("Pod", other) for other in blockers[:_MAX_NODES]):

@@ -501,6 +501,8 @@ def _agrees(reported: FitError, found: Diagnosis) -> bool:
 
     Node counts and wording are ignored: counts drift in a live cluster, and wording varies between versions.
     """
+    if found.conflict and found.conflict.blocker.reason.code is ReasonCode.GANG_CANNOT_FIT:
+        return True  # kube-scheduler reports whatever stopped the last pod that it tried
     theirs, ours, deciding = (
         {(one.code, one.message if one.code is ReasonCode.OTHER else one.resource) for one in reasons}
         for reasons in (_list_reasons(reported), _list_reasons(decode_fit_error(found.message)), found.deciding)

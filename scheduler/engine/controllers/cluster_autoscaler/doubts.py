@@ -1,5 +1,6 @@
 """Finds what the input does not show, but might make cluster-autoscaler add a node for a pod after all."""
 
+from scheduler.engine.cluster.pod_groups import leave_group
 from scheduler.engine.controllers.cluster_autoscaler.plan import (
     explain_ignored,
     find_standstill,
@@ -65,7 +66,7 @@ def _doubt_group(answer: GroupVerdict) -> str:
 
 def _is_beyond_help(state: SimulationState, pod: Pod) -> bool:
     """Return whether no new node of any kind could take the pod, as when its volume is missing or in a lost zone."""
-    cycle = state.new_cycle(pod, all_nodes=True)
+    cycle = state.new_cycle(leave_group(pod), all_nodes=True)
     cycle.pre_filter()
     if cycle.error or not cycle.pre_filter_status.is_success or cycle.node_names is not None:
         return not cycle.unsupported_feature

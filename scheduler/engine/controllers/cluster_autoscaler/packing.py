@@ -6,6 +6,7 @@ from typing import TypeAlias, cast
 import numpy as np
 from msgspec.structs import replace
 
+from scheduler.engine.cluster.pod_groups import leave_group
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.resource_claims import CLAIM, build_reserve_patch
 from scheduler.engine.cluster.state import ClusterState
@@ -96,7 +97,8 @@ class Sandbox:
         return [snapshot.names[rows[0]]], [found for found in reserved if isinstance(found, DeviceReservation)], False
 
     def _run_filters(self, pod: Pod) -> Cycle:
-        return self.state.new_cycle(pod, snapshot=self.cluster.snapshot(), all_nodes=True).run_filters()
+        alone = leave_group(pod)  # cluster-autoscaler does not know gangs
+        return self.state.new_cycle(alone, snapshot=self.cluster.snapshot(), all_nodes=True).run_filters()
 
     def _reserve_devices(self, pod: Pod, reservation: DeviceReservation) -> None:
         claim = reservation.new_claim or cast(ResourceClaim, self.cluster.objects[CLAIM][reservation.claim])

@@ -18,10 +18,10 @@ from scheduler.engine.explain.pending.constraints import (
     list_constraints,
 )
 from scheduler.engine.explain.pending.cover import find_smallest_cover
-from scheduler.engine.explain.pending.failures import call_hook
+from scheduler.engine.explain.pending.failures import diagnose_pre_filter
 from scheduler.engine.formatting import capitalize, join_words
 from scheduler.engine.framework import BoolArray, Int64Array
-from scheduler.engine.framework.failures import Cause, Constraint, Distance, Party
+from scheduler.engine.framework.failures import Constraint, Distance, Party
 from scheduler.engine.framework.reasons import ReasonCode, decode_reason
 
 MAX_NEAREST = 3
@@ -148,8 +148,7 @@ def _explain_pre_filter(cycle: Cycle) -> Conflict:
     reason = decode_reason(status.message, status.plugin)
     constraint = Constraint(status.plugin, reason, status.message, np.full(size, Distance.NOT_NAMED))
     parties = find_parties(cycle, constraint, np.arange(size), [])
-    cause: Cause | None = call_hook(cycle, status.plugin, "diagnose_pre_filter")
-    clause = cause.clause if cause else f"it was rejected at PreFilter: {status.message.removesuffix('.')}"
+    clause = diagnose_pre_filter(cycle, status.message).clause
     return Conflict((replace(constraint, parties=parties),), status.message, f"{capitalize(clause.replace('**', ''))}.")
 
 

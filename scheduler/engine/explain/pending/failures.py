@@ -72,6 +72,15 @@ def call_hook(cycle: Cycle, name: str, hook: str, *args: FilterFailure) -> Any:
         return text if hook == "describe_failure" else Cause(f"it {text}")
 
 
+def diagnose_pre_filter(cycle: Cycle, message: str) -> Cause:
+    """Explain why PreFilter rejected the pod with this message."""
+    if (reason := decode_reason(message)).code is ReasonCode.GANG_CANNOT_FIT:
+        clause = "its gang `{gang}` **cannot fit**: minCount is {needed}, but {cause}".format_map(reason.params)
+        return Cause(clause, "No pod of a gang is scheduled until that many can be.")
+    cause: Cause | None = call_hook(cycle, cycle.pre_filter_status.plugin, "diagnose_pre_filter")
+    return cause or Cause(f"it was rejected at PreFilter: {message.removesuffix('.')}")
+
+
 def describe_failure(cycle: Cycle, failure: FilterFailure) -> str:
     """Describe a failure as a predicate whose subject is the rejected nodes, such as "are rejected by NodePorts"."""
     verb = failure.inflect("is", "are")

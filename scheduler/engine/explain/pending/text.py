@@ -20,7 +20,7 @@ from scheduler.engine.explain.pending.diagnosis import (
     partition_failures,
     union_rows,
 )
-from scheduler.engine.explain.pending.failures import call_hook, describe_failure
+from scheduler.engine.explain.pending.failures import call_hook, describe_failure, diagnose_pre_filter
 from scheduler.engine.explain.pending.nodes import find_closest_nodes
 from scheduler.engine.formatting import (
     capitalize,
@@ -54,8 +54,7 @@ def explain_pending(cycle: Cycle) -> Cause:
     if feature := cycle.unsupported_feature:
         return Cause(f"**Podium does not simulate {feature}**", "It may or may not fit in the real cluster.")
     if message := cycle.trace.diagnosis.pre_filter_message:
-        cause: Cause | None = call_hook(cycle, cycle.pre_filter_status.plugin, "diagnose_pre_filter")
-        return cause or Cause(f"it was rejected at PreFilter: {message.removesuffix('.')}")
+        return diagnose_pre_filter(cycle, message)
     diagnosis = diagnose_pending(cycle)
     if diagnosis is None:
         counts = [f"{text} ({nodes:,})" for text, nodes in count_reasons(cycle.trace.rejections).items()]
