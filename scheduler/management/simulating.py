@@ -19,10 +19,11 @@ from scheduler.engine.analysis.expansion import (
 )
 from scheduler.engine.analysis.workloads import WORKLOAD_KINDS, WorkloadSummary, report_workloads, summarize_workloads
 from scheduler.engine.clock import SECOND_US
+from scheduler.engine.cluster.pod_groups import get_group
 from scheduler.engine.commands import AddObject, AdvanceClock, DeleteObject, InitializeObjects, LoadScenario
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import node_sums
-from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.objects import ObjectKey, Pod, decode, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.queue.entry import GATED
 from scheduler.engine.settings import set_version
@@ -170,6 +171,13 @@ def _apply_new_objects(run: Run, given: Input, workloads: bool) -> None:
         run.workloads = [one for key, one in summarize_workloads(simulation).items() if key in expandable]
 
 
+def _find_early_members(arriving: dict[str, Manifest]) -> set[str]:
+    """Return the keys of the pods that arrive before another pod of their group."""
+    grouped = (found for found in arriving.values() if found["spec"].keys() & {"schedulingGroup", "workloadRef"})
+    groups = {pod.key: get_group(pod) for found in grouped if isinstance(pod := decode("Pod", found), Pod)}
+    return groups.keys() - {group: key for key, group in groups.items()}.values()
+
+
 def attempts(
     run: Run,
     look: Callable[[Cycle, OpenCycle], AttemptReport],
@@ -181,10 +189,11 @@ def attempts(
     """Schedule until no pod can be tried any more, and yield the result of `look` for each attempt.
 
     Pods arrive one second apart. With `together`, all are queued before the first attempt; otherwise each pod is
-    attempted before the next one arrives.
+    attempted before the next one arrives, except that the pods of a group wait for its last one.
     """
     steps = run.simulation.agenda.steps()
     max_attempts = MAX_ATTEMPTS_PER_POD * (len(run.arriving) + len(steps) + sum(one.desired for one in run.workloads))
+    early = _find_early_members(run.arriving)
     for number, (key, manifest) in enumerate(run.arriving.items(), 1):
         _advance(run.simulation)
         if key not in run.forbidden:
@@ -192,7 +201,7 @@ def attempts(
             has_claims = manifest["spec"].get("volumes") or manifest["spec"].get("resourceClaims")
             if has_claims and key_of("Pod", manifest) in run.unapplied:
                 run.simulation.handle(InitializeObjects((key_of("Pod", manifest),)))
-        if together and number < len(run.arriving):
+        if (together or key in early) and number < len(run.arriving):
             continue
         if together:
             _advance(run.simulation)

@@ -204,3 +204,29 @@ def test_every_command_says_that_the_gang_cannot_fit(tmp_path, command):
         call_command(command, "-f", str(file), stdout=out, stderr=out)
     assert "cannot fit" in out.getvalue()
     assert "unknown field" not in out.getvalue()
+
+
+def test_simulate_tries_no_pod_of_a_gang_before_its_last_has_arrived(tmp_path):
+    file, out = tmp_path / "gang.json", io.StringIO()
+    file.write_text(json.dumps([*nodes(4, 4), a_group(), *members(1, 1, 1)]))
+    call_command("simulate", "-f", str(file), stdout=out, stderr=out)
+    assert "cannot fit" not in out.getvalue()
+    assert "0 scheduled, 3 not scheduled, 3 attempts" in out.getvalue()
+
+
+def test_the_last_pod_of_a_gang_retries_the_others():
+    *first, last = members(1, 1, 1)
+    waiting = dry_run(load([*nodes(4), a_group(), *first]), []).after
+    assert dry_run(waiting, [AddObject("Pod", last)]).after.last_message("default/p0").startswith(UNKNOWN)
+
+
+@pytest.mark.parametrize(("cpu", "verdict", "added"), [(3, "unknown", 4), (5, "fails", 0)])
+def test_a_scale_up_finds_the_fewest_nodes_with_which_a_gang_may_fit(cpu, verdict, added):
+    result = ask([*nodes(4), a_group(5), deployment("train", 5, cpu, **MEMBER)], "scale-up", like=("n0",))
+    assert (result.verdict, result.nodes_added) == (verdict, added)
+
+
+@pytest.mark.parametrize(("cpu", "verdict"), [(1, "unknown"), (3, "ok")])
+def test_a_pending_gang_that_may_fit_may_take_the_room_of_a_release(cpu, verdict):
+    objects = [*nodes(4), a_group(), *members(cpu, cpu, cpu)]
+    assert ask(objects, "apply", [deployment("web", 1, 3)]).verdict == verdict

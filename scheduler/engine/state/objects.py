@@ -8,7 +8,7 @@ from typing import Any, cast
 import msgspec
 
 from scheduler.engine.cluster import resource_claims
-from scheduler.engine.cluster.pod_groups import POD_GROUP, WORKLOAD, get_group, list_grouped_pods
+from scheduler.engine.cluster.pod_groups import POD_GROUP, WORKLOAD, get_group, has_group
 from scheduler.engine.commands import ActivatePods, AddObject, DeleteObject, UpdateObject
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated
@@ -22,6 +22,7 @@ from scheduler.engine.framework.cluster_event import (
     ClusterEvent,
     event_of,
 )
+from scheduler.engine.framework.reasons import GANG_SCHEDULING
 from scheduler.engine.hints.changes import node_changes, pod_changes
 from scheduler.engine.objects import (
     CLUSTER_SCOPED,
@@ -64,14 +65,14 @@ def add(state: SimulationState, command: AddObject) -> None:
         state.control.move_all(_NODE_ADD, None, new)
     elif kind in RESOURCES:
         state.control.move_all(event_of(RESOURCES[kind], Action.ADD), None, new)
-    _retry_group_members(state, kind, new)
-
-
-def _retry_group_members(state: SimulationState, kind: str, changed: KubernetesObject) -> None:
-    """Retry the pods that wait for a PodGroup or Workload, because its policy decides whether they can be tried."""
     if kind in (POD_GROUP, WORKLOAD):
-        members = (pod for pod in list_grouped_pods(state.cluster.objects) if state.queued(pod.key))
-        state.control.activate([pod for pod in members if get_group(pod).key == get_key(kind, changed)])
+        _retry_group(state, get_key(kind, new))
+
+
+def _retry_group(state: SimulationState, key: ObjectKey) -> None:
+    """Retry the pods that were held back for this PodGroup or Workload, after it has changed or gained a pod."""
+    pods = (queued.pod for queued in state.queue.unschedulable.list_rejected_by([GANG_SCHEDULING]))
+    state.control.activate([pod for pod in pods if has_group(pod) and get_group(pod).key == key])
 
 
 def update(state: SimulationState, command: UpdateObject) -> None:
@@ -94,7 +95,8 @@ def update(state: SimulationState, command: UpdateObject) -> None:
     state.emit(ObjectUpdated(kind, _with_status(manifest, old)))
     for event in _list_update_events(kind, old, new):
         state.control.move_all(event, old, new)
-    _retry_group_members(state, kind, new)
+    if kind in (POD_GROUP, WORKLOAD):
+        _retry_group(state, get_key(kind, new))
 
 
 def _track_generation(
@@ -224,6 +226,8 @@ def _handle_pod_add(state: SimulationState, pod: Pod) -> None:
         state.control.move_all(ASSIGNED_POD_ADD, None, pod)
     elif has_matching_profile(state, pod):
         state.control.add(pod)
+    if has_group(pod):
+        _retry_group(state, get_group(pod).key)
 
 
 def handle_pod_update(state: SimulationState, old: Pod, new: Pod) -> None:

@@ -39,6 +39,7 @@ from scheduler.engine.analysis.diagnosis.reported import (
 from scheduler.engine.analysis.diagnosis.rollouts import add_restart_advice, add_rollback, trace_stale_pod
 from scheduler.engine.analysis.diagnosis.volumes import trace_claims
 from scheduler.engine.analysis.workloads import Obstacle, WorkloadSummary, find_obstacle
+from scheduler.engine.cluster.pod_groups import get_group, has_group
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError
@@ -465,7 +466,12 @@ def _describe_unknown(evidence: Evidence, pod: Pod, found: Diagnosis) -> RootCau
             "changes, the scheduler's cache or queue is probably stale: delete the pod, or restart the scheduler."
         )
         return trace_report(evidence, pod, report, text, advice)
-    return trace_report(evidence, pod, report, found.simulated, "Read the pod's Events and its scheduler's log.")
+    cause = trace_report(evidence, pod, report, found.simulated, "Read the pod's Events and its scheduler's log.")
+    if not has_group(pod) or not has_matching_profile(evidence.state, pod):
+        return cause
+    group = get_group(pod)
+    title = f"Pod group {group.name} is Pending, cause unknown"
+    return replace(cause, text=f"Not simulated: {cause.text}", subject=group.key, title=title, variant=group.name)
 
 
 def _find_stale_cache(report: Report) -> str:

@@ -22,10 +22,11 @@ from scheduler.engine.analysis.workloads import (
     has_current_template,
     summarize_workloads,
 )
+from scheduler.engine.cluster.pod_groups import get_group, list_grouped_pods
 from scheduler.engine.commands import CancelScenario
 from scheduler.engine.controllers import injection
 from scheduler.engine.controllers.dispatch import mark_ready
-from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described
+from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described, is_unsupported
 from scheduler.engine.formatting import count, join_words, list_some
 from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import ObjectKey, Pod, Workload, get_kind
@@ -225,6 +226,8 @@ class Baseline:
         if has_described(source.objects("Node")) or has_described(source.pods.values()):
             self.unknowns.append(f"{DESCRIBE_OMITS}. Use kubectl get -o json.")
         reports = ReportIndex(source)
+        if groups := _list_undecided_groups(state, reports):
+            self.unknowns.append(f"Where the Pending pods of the group {list_some(groups)} go is not simulated.")
         for key in run.bound:
             pod = source.pod(key)
             if (
@@ -258,6 +261,13 @@ class Baseline:
         if self.injected:
             names = list_some(sorted(map(format_key, self.injected)))
             self.assumptions.append(f"New pods get the sidecars and other additions that running pods have: {names}.")
+
+
+def _list_undecided_groups(state: Simulation, reports: ReportIndex) -> list[str]:
+    """Name the groups that may be about to take any room: their pods are not simulated, and not reported as refused."""
+    pending = (pod for pod in list_grouped_pods(state.cluster.objects) if not pod.node_name)
+    undecided = (pod for pod in pending if is_unsupported(state.last_message(pod.key)))
+    return sorted({get_group(pod).name for pod in undecided if not reports.find_scheduling_failure(pod)})
 
 
 def _get_replicas(workload: object) -> int:

@@ -16,7 +16,9 @@ from scheduler.engine.analysis.what_if.release import Installation
 from scheduler.engine.analysis.what_if.releases.updates import Guess
 from scheduler.engine.analysis.what_if.result import VERDICTS, Attempt, Candidate, Finding, Result
 from scheduler.engine.analysis.what_if.solver import Part, Solver
+from scheduler.engine.cluster.pod_groups import has_group
 from scheduler.engine.formatting import count, join_words
+from scheduler.engine.framework.reasons import ReasonCode, decode_fit_error
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable
@@ -31,13 +33,19 @@ Copies = tuple[int, ...]
 class _Trial:
     """The result of one run with a given number of added nodes.
 
-    `unplaced` excludes DaemonSet pods, because each added node only brings more of them.
+    `unplaced` excludes DaemonSet pods, because each added node only brings more of them. `blocked` counts the
+    pods of gangs that cannot fit: it is progress if their placement becomes unknown instead.
     """
 
     outcome: Outcome
     unplaced: int
     idle_types: set[str]
     overhead: Counter[str]
+    blocked: int
+
+    @property
+    def shortfall(self) -> int:
+        return self.unplaced + self.blocked
 
 
 def list_candidates(question: Question) -> list[tuple[str, ...]]:
@@ -76,7 +84,7 @@ class _Search:
             number = min(number * 2 or 1, MAX_NODES)
 
     def count_unplaced(self, copies: Copies) -> int:
-        return self._get_worst(copies).unplaced
+        return self._get_worst(copies).shortfall
 
     def minimize(self, copies: Copies, target: int) -> Copies:
         """Reduce the number of copies of each node type, last type first, while at most `target` pods stay
@@ -86,7 +94,7 @@ class _Search:
             before, after = copies[:place], copies[place + 1 :]
             number = _bisect(
                 copies[place],
-                lambda n: self._get_worst((*before, n, *after), target).unplaced <= target,  # noqa: B023
+                lambda n: self._get_worst((*before, n, *after), target).shortfall <= target,  # noqa: B023
             )
             copies = (*before, number, *after)
         return copies
@@ -95,10 +103,10 @@ class _Search:
         """Return the worst seed's trial. One that leaves more than `tolerated` pods unplaced ends the repeats."""
         trials = [self._try(copies, 0)]
         for seed in range(1, self._seeds if trials[0].outcome.repeat or self._question.seeds else 1):
-            if tolerated is not None and trials[-1].unplaced > tolerated:
+            if tolerated is not None and trials[-1].shortfall > tolerated:
                 break
             trials.append(self._try(copies, seed))
-        return max(trials, key=lambda one: (one.unplaced, one.outcome.result.verdict != "ok"))
+        return max(trials, key=lambda one: (one.shortfall, one.outcome.result.verdict != "ok"))
 
     def _try(self, copies: Copies, seed: int) -> _Trial:
         if (copies, seed) not in self._trials:
@@ -136,7 +144,10 @@ class _Search:
             for one in (one for one in pods if is_node_bound(one.pod)):
                 overhead.update(dict(one.requested))
             idle.update([original] if all(is_node_bound(one.pod) for one in pods) else [])
-        return _Trial(outcome, unplaced, set(self._like) if run.is_exhausted else idle, overhead)
+        pending = (pod for found in assessment.counts.values() for pod in found.pending if has_group(pod))
+        blocked = sum(_is_gang_blocked(run.after.last_message(pod.key)) for pod in pending)
+        idle = idle if min(copies) >= blocked else set()  # a gang uses no node until it has enough
+        return _Trial(outcome, unplaced, set(self._like) if run.is_exhausted else idle, overhead, blocked)
 
     def report(self, copies: Copies, is_capped: bool) -> Outcome:
         trial, total = self._get_worst(copies), sum(copies)
@@ -165,7 +176,7 @@ class _Search:
         ]
         result.seeds = [one.outcome.result.verdict for (tried, _), one in self._trials.items() if tried == copies]
         fewer = [one for (tried, _), one in self._trials.items() if sum(tried) == total - 1]
-        if any(one.unplaced <= trial.unplaced for one in fewer):
+        if any(one.shortfall <= trial.shortfall for one in fewer):
             result.depends_on_ties = True
             result.assumptions.append(f"With some tie-breaks {count(total - 1, 'node')} would do, but not with all.")
         result.assumptions.append(
@@ -175,6 +186,11 @@ class _Search:
         result.summary = _summarize(result, like, best.get(total - 1, 0))
         trial.outcome.repeat = False
         return trial.outcome
+
+
+def _is_gang_blocked(message: str) -> bool:
+    reason = decode_fit_error(message).pod_reason
+    return reason is not None and reason.code is ReasonCode.GANG_CANNOT_FIT
 
 
 def _bisect(high: int, suffices: Callable[[int], bool]) -> int:

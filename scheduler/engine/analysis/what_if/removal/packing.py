@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from scheduler.engine.analysis.what_if.baseline import Baseline
 from scheduler.engine.analysis.what_if.removal.harm import needs_room
+from scheduler.engine.cluster.pod_groups import leave_group
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
@@ -92,7 +93,7 @@ class Packer:
 
     def _place(self, cluster: ClusterState, pod: Pod) -> str:
         self._cycles += 1
-        pending = replace(pod, spec=replace(pod.spec, node_name=None, preemption_policy="Never"))
+        pending = leave_group(replace(pod, spec=replace(pod.spec, node_name=None, preemption_policy="Never")))
         decision = self._baseline.state.new_cycle(
             pending, snapshot=cluster.snapshot(), number=self._cycles, start_index=self._start_index
         ).run()
