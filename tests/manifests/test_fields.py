@@ -89,6 +89,7 @@ def test_the_table_has_every_kind_that_is_stored() -> None:
         *((kind.group, kind.name) for kind in STORED_KINDS if kind.is_for_admission),
     }  # the scheduler ignores them
     unread |= {(kind.group, kind.name) for kind in STORED_KINDS if kind.is_own or kind.name.endswith("NodeClass")}
+    unread |= {("scheduling.k8s.io", "PodGroup"), ("scheduling.k8s.io", "Workload")}  # each alpha version differs
     assert {(version.rpartition("/")[0], kind) for version, kind in kinds()} - {("", "PodTemplate")} == STORED - unread
 
 
