@@ -7,6 +7,7 @@ from typing import Any
 from scheduler.engine.config.adapt import adapt_document
 from scheduler.engine.notices import Coverage
 from scheduler.engine.profile import Profiles
+from scheduler.engine.versions import DEFAULT_BEHAVIOR
 from scheduler.management.offline import read_configuration_file
 from scheduler.manifests import anonymize
 from scheduler.manifests.configuration import select_configuration
@@ -45,7 +46,7 @@ def load_configuration(path: Path | None) -> tuple[dict[str, Any], Profiles, lis
 
 
 def read_configuration_with_warnings(path: Path | None) -> tuple[dict[str, Any], Profiles, list[str]]:
-    document, profiles, notices = read_configuration_file(path, for_default_version=True)
+    document, profiles, notices = read_configuration_file(path, DEFAULT_BEHAVIOR)
     return document, profiles, list(map(str, notices))
 
 

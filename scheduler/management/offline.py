@@ -28,7 +28,7 @@ from scheduler.engine.simulation.batch import START_US, load_admitted
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.instance_types import build_catalog_manifest
 from scheduler.engine.state.objects import list_namespace_contents
-from scheduler.engine.versions import NEWEST_BEHAVIOR
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, NEWEST_BEHAVIOR, Behavior
 from scheduler.management.version_option import add_version_option
 from scheduler.manifests.configuration import configuration_document, list_extender_notices, select_configuration
 from scheduler.manifests.file_errors import FileError, InputProblem
@@ -251,7 +251,7 @@ def read_stored(
     )
     warnings = settings.get_coverage().list_notices()
     if config:
-        configuration, _, more = read_configuration_file(config, for_default_version=True)
+        configuration, _, more = read_configuration_file(config, settings.behavior)
         settings = settings.replace_coverage(settings.get_coverage().add_omissions(more))
         warnings += more
     if (configuration, settings) != (stored.configuration, stored.settings):
@@ -290,15 +290,15 @@ def check_namespace(simulation: Simulation, namespace: str) -> None:
 
 def read_configuration(path: Path | None) -> tuple[dict[str, Any], Profiles]:
     """Read a scheduler configuration file, and return the document and its profiles. Raises `Unreadable`."""
-    return read_configuration_file(path, for_default_version=True)[:2]
+    return read_configuration_file(path, DEFAULT_BEHAVIOR)[:2]
 
 
 def read_configuration_file(
-    path: Path | None, *, for_default_version: bool = False
+    path: Path | None, behavior: Behavior | None = None
 ) -> tuple[dict[str, Any], Profiles, list[Notice]]:
     """Read a scheduler configuration file, and return the document, its profiles and warnings. Raises `Unreadable`.
 
-    It is checked for the newest Kubernetes version and, with `for_default_version`, also for the default one.
+    It is checked for the newest Kubernetes version and also for `behavior`, if given.
     """
     if path is None:
         return {}, Profiles.default(), []
@@ -332,7 +332,7 @@ def read_configuration_file(
     if problems := [problem for profile in profiles if (problem := get_enabled_plugins(profile).fault)]:
         raise Unreadable(f"error: {path}: {problem}" for problem in problems)
     try:
-        profiles = Profiles.from_configuration(document) if for_default_version else profiles
+        profiles = Profiles.from_configuration(document, behavior) if behavior else profiles
     except Invalid as error:
         raise Unreadable([f"error: {path}: {error}"]) from None
     return document, profiles, [*warnings, *changes, *list_extender_notices(profiles)]

@@ -6,6 +6,7 @@ from django.core.management.base import CommandError
 from scheduler import services, store
 from scheduler.engine.analysis.what_if.analysis import Analysis
 from scheduler.engine.analysis.what_if.question import Question
+from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.models import Cluster
 from tests.engine.what_if.manifests import ZONE, deployment, pod, running, zoned_nodes
 from tests.scheduler.commands import run, written
@@ -116,3 +117,16 @@ def test_a_stored_cluster_and_its_branches_remember_what_the_import_left_out(cap
         result = Analysis(simulation, Question("scale-down", seeds=1)).answer()
     assert result.verdict == "unknown"
     assert reason in result.unknowns[0]
+
+
+@pytest.mark.django_db
+@pytest.mark.parametrize(("version", "is_accepted"), [("1.36", False), ("1.37", True)])
+def test_a_configuration_is_checked_for_the_version_of_a_stored_cluster(capsys, tmp_path, version, is_accepted):
+    services.cluster_create("shop", OBJECTS)
+    storage = {"name": "VolumeBinding", "args": {"shape": [{"utilization": 0, "score": 10}]}}
+    (config := tmp_path / "c.json").write_text(
+        json.dumps(DEFAULT_DOCUMENT | {"profiles": [{"pluginConfig": [storage]}]})
+    )
+    source = ("--cluster", "shop", "--config", str(config), "--kube-version", version)
+    result = run(capsys, "what_if", "drain", "--node", "a1", *source)
+    assert (result.out.startswith("ok"), "unexpected field `shape`" in result.err) == (is_accepted, not is_accepted)

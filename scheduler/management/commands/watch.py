@@ -88,7 +88,7 @@ def _read_configuration(path: Path) -> dict[str, Any]:
 
     A warning would not be enough, because the mirror outlives the terminal output.
     """
-    document, _, warnings = offline.read_configuration_file(path, for_default_version=True)
+    document, _, warnings = offline.read_configuration_file(path)
     if omissions := format_omissions(warnings):
         raise Refused(f"{path}: {omissions[0]} Remove it from the file to watch without it.")
     return document

@@ -5,12 +5,13 @@ from django.test import Client
 
 from dashboard.profiles.form import attach_error, configuration_of, fill, form_of
 from dashboard.templatetags.podium import humped
-from scheduler import services
+from scheduler import services, store
 from scheduler.engine import plugins
 from scheduler.engine.config.catalogue import known_plugins
 from scheduler.engine.errors import Invalid
 from scheduler.engine.framework import Plugin
 from scheduler.engine.profile import Profiles
+from scheduler.engine.settings import Settings, set_version
 from tests.scheduler.builders import a_cluster
 
 TWO = {
@@ -198,3 +199,17 @@ def test_the_page_shows_the_whole_profile(db):
     assert "max <code>30&nbsp;s</code>" in page
     assert 'name="0-percentageOfNodesToScore" data-saved="100"' in page
     assert '<span class="dim">bindTimeoutSeconds</span> <code>600</code>' in page
+
+
+def test_saving_the_form_keeps_the_storage_shape_of_1_37(admin_client):
+    shape = [{"utilization": 0, "score": 0}, {"utilization": 100, "score": 10}]
+    configuration = {**TWO, "profiles": [{"pluginConfig": [{"name": "VolumeBinding", "args": {"shape": shape}}]}]}
+    cluster = a_cluster(1, 0, 0, "demo", configuration=configuration, settings=set_version(Settings(), "1.37"))
+    opened = admin_client.get("/c/demo/profiles/").context
+    sent = posted(opened["forms"]) | {"base": opened["base"], "0-VolumeBinding-bindTimeoutSeconds": "7"}
+    assert admin_client.post("/c/demo/profiles/", sent).status_code == 302
+    with store.reading(cluster.pk) as state:
+        assert state.configuration["profiles"][0]["pluginConfig"][0]["args"] == {
+            "shape": shape,
+            "bindTimeoutSeconds": 7,
+        }

@@ -10,6 +10,8 @@ from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.notices import Coverage
 from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.field_sets import LAST_APPLIED
+from scheduler.engine.settings import Settings, set_version
+from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.state.listing import is_listed
 from scheduler.manifests.admission_objects import reduce_admission_object
 from scheduler.manifests.release import InvalidRelease, read_release
@@ -540,3 +542,17 @@ def test_a_replacement_inherits_only_what_a_webhook_added(metadata, verdict):
     live = with_pods(running(web, "n1"), {"metadata": metadata, "spec": {"containers": containers}})
     ranges = build("LimitRange", "small", spec={"limits": [{"type": "Container", "defaultRequest": {"cpu": "1"}}]})
     assert ask([node("n1"), node("n2", cpu="2"), ranges, *live], "drain", nodes=("n1",)).verdict == verdict
+
+
+@pytest.mark.parametrize(
+    ("version", "is_in_use", "verdict", "is_gate_named"),
+    [("1.34", False, "fails", False), ("1.35", False, "ok", True), ("1.35", True, "ok", False)],
+)
+def test_a_comparing_toleration_needs_its_feature_gate(version, is_in_use, verdict, is_gate_named):
+    tolerations = [{"key": "sla", "operator": "Gt", "value": "900"}]
+    objects = [*NODES, pod("old", "n1", tolerations=tolerations if is_in_use else [])]
+    simulation = load_simulation(objects, {}, settings=set_version(Settings(), version))
+    release = read([deployment("web", 1, tolerations=tolerations)])
+    result = Analysis(simulation, Question("apply", seeds=1, release=release)).answer()
+    assert result.verdict == verdict
+    assert any("TaintTolerationComparisonOperators" in text for text in result.not_checked) == is_gate_named
