@@ -104,7 +104,7 @@ def test_pending_pods_that_affect_each_other_get_one_answer(pods, outcomes, alon
     assert "other pending pods" in text.splitlines()[0]
     assert ("would be scheduled to" in text) is alone
     page = client.get(f"/c/c/pods/default/{changed}/").text
-    assert any(hint in page for hint in ("to see fixes", "and fixes appear")) is alone
+    assert any(hint in page for hint in ("to see fixes", "its attempt and fixes")) is alone
     assert ("Find a fix" in client.get("/c/c/problems/").text) is alone
     assert ("Insufficient cpu" in client.get("/c/c/pods/").text) is alone
 
