@@ -119,6 +119,8 @@ def rebuilt(cluster: ClusterState) -> ClusterState:
 def columns_by_name(snapshot):
     """Every sum and fact, free of row order and of columns that are zero everywhere."""
     kinds = ("allocatable", "requested", "nonzero", "unschedulable", "ports", "count")
+    for key in snapshot.columns.counters.terms:
+        snapshot.columns.count_term(key, lambda row: snapshot.infos[row].pods)
     found = {key: snapshot.columns[key] for key in snapshot.columns.vectors if key[0] in kinds}
     return {
         key: dict(zip(snapshot.names, column.tolist(), strict=True)) for key, column in found.items() if column.any()
@@ -275,3 +277,25 @@ def test_counting_begins_anew_when_there_are_too_many_counters(monkeypatch, limi
         outcome(cluster.snapshot())
         cluster.add("Pod", typed(pod))
     assert outcome(cluster.snapshot()) == expected
+
+
+def test_an_affinity_term_gets_a_column_only_when_a_pod_matches_it_and_each_fork_counts_its_own_pods():
+    nodes = [a_node(name, labels={"zone": name}) for name in ("n1", "n2", "n3")]
+    cluster, database = a_cluster(*nodes, a_pod("p1", node="n1", affinity=APART)), typed(a_pod(labels={"app": "db"}))
+    Cycle(cluster.snapshot(), PROFILE, typed(a_pod())).run()
+    assert not [key for key in cluster.columns.vectors if key[:2] == ("count", "term")]
+    other = cluster.fork()
+    other.delete("Pod", "default", "p1")
+    other.add("Pod", typed(a_pod("p2", node="n2", affinity=APART)))
+    other.add("Node", typed(a_node("n0", labels={"zone": "n0"})))
+    feasible = [
+        sorted(Cycle(state.snapshot(), PROFILE, database).run_filters().trace.feasible) for state in (other, cluster)
+    ]
+    assert feasible == [["n0", "n1", "n3"], ["n2", "n3"]]
+
+
+def test_replicas_share_their_labels_unless_these_are_in_another_order():
+    orders = [{"a": "1", "b": "2"}, {"a": "1", "b": "2"}, {"b": "2", "a": "1"}]
+    cluster = a_cluster(*(a_pod(f"p{number}", labels=labels) for number, labels in enumerate(orders)))
+    first, second, third = (pod.labels for pod in cluster.objects["Pod"].values())
+    assert (first is second, list(third)) == (True, ["b", "a"])

@@ -154,6 +154,18 @@ class Columns:
             self.vectors[key] = vector
         return vector
 
+    def count_term(self, key: Key, pods: Callable[[int], Iterable[PodInfo]]) -> Int64Array:
+        """Return each node's summed weights of an affinity term in `counters.terms`, kept up to date from then on."""
+        with BUILD_LOCK:
+            if key not in self.vectors:
+                vector, of = self._zeros(key), self.counters.of
+                for name in tuple(self.counters.carriers[key]):
+                    if (row := self.row_of.get(name)) is not None:
+                        vector[row] = sum([of(pod).get(key, 0) for pod in pods(row) if pod.shape.has_pod_affinity])
+                self._owned.add(key)
+                self.vectors[key] = vector
+        return self.vectors[key]
+
     def _limit_counters(self) -> None:
         """Drop all selector-based pod counters if there are too many.
 
@@ -250,7 +262,9 @@ class Columns:
 
     def _count(self, row: int, pod: PodInfo, sign: int) -> None:
         for key, amount in self.counters.of(pod).items():
-            if key[1] == TERM or key in self.vectors:
+            if key[1] == TERM:
+                self.counters.carriers[key].add(self.nodes[row].name)
+            if key in self.vectors:
                 self._writable(key)[row] += sign * amount
                 self.domains.add(key, row, sign * amount)
 

@@ -1,7 +1,7 @@
 """Per-node pod counters, which are updated incrementally as pods are added and removed.
 
-There are two types: pods that match a selector (created on first use), and pods that have a given affinity term
-(created when the first such pod is added to a node).
+There are two types: pods that match a selector, and pods that have a given affinity term. Both get a column on first
+use, because a large cluster has thousands of terms and a cycle reads few.
 """
 
 from __future__ import annotations
@@ -26,11 +26,13 @@ class PodCounters:
     """The registry of pod counters. It caches what each group of equivalent pods (`PodInfo.kind`) adds to each counter.
 
     Forks of `Columns` share it, and each updates the counters that it has a column for. `terms` has every affinity term
-    seen so far, by its counter key ("count", "term", role, term).
+    seen so far, by its counter key ("count", "term", role, term). `carriers` has the names of the nodes on which any
+    fork has had a pod with that term.
     """
 
     def __init__(self) -> None:
         self.terms: dict[CounterKey, Term] = {}
+        self.carriers: dict[CounterKey, set[str]] = {}
         self._amounts: dict[CounterKey, Amount] = {}
         self._known: dict[Hashable, tuple[PodInfo, dict[CounterKey, int]]] = {}
         self._matched: dict[Hashable, tuple[int, list[CounterKey]]] = {}
@@ -80,6 +82,7 @@ class PodCounters:
 
     def _add_term(self, key: CounterKey, term: Term) -> None:
         if key not in self.terms:
+            self.carriers.setdefault(key, set())
             self._term_index.add(term.selector, key)
             self.terms[key] = term
 
@@ -105,6 +108,7 @@ class PodCounters:
     def copy_terms_only(self) -> PodCounters:
         """Return a new registry with the same affinity terms but no selector counters."""
         other = PodCounters()
+        other.carriers = self.carriers
         for key, term in self.terms.items():
             other._add_term(key, term)
         return other

@@ -68,6 +68,8 @@ class _Template(msgspec.Struct, frozen=True, omit_defaults=True):
 _encode = msgspec.json.Encoder().encode
 _replace = msgspec.structs.replace
 _get_parts = attrgetter(*_Template.__struct_fields__)
+_SHARED_METADATA = ("namespace", "generate_name", "labels", "owner_references")
+_get_shared_metadata = attrgetter(*_SHARED_METADATA)
 
 
 class PodShape:
@@ -82,6 +84,7 @@ class PodShape:
         self.parts: dict[str, Any] = {name: getattr(template, name) for name in _Template.__struct_fields__}
         self.pod = Pod(spec=PodSpec(**self.parts))
         self.is_exact = _encode(template) == key
+        self.last_metadata = self.pod.metadata
 
     def __reduce__(self) -> tuple[Any, ...]:
         return shape_of_key, (self.key,)
@@ -154,11 +157,18 @@ def _shape_of(spec: PodSpec) -> PodShape:
 
 
 def intern_template(pod: Pod) -> Pod:
-    """Return an equal pod that reuses its template's cached spec objects, so that replicas share memory."""
+    """Return an equal pod that shares memory with its replicas: the template's spec objects, labels and owners."""
     if _identity(pod.spec) in _shapes_by_identity:
         return pod
     shape = shape_of_key(_encode(_Template(*_get_parts(pod.spec))))
-    return _replace(pod, spec=_replace(pod.spec, **shape.parts)) if shape.is_exact else pod
+    if not shape.is_exact:
+        return pod
+    metadata, last = pod.metadata, shape.last_metadata
+    if _encode(_get_shared_metadata(metadata)) == _encode(shared := _get_shared_metadata(last)):
+        metadata = _replace(metadata, **dict(zip(_SHARED_METADATA, shared, strict=True)))
+    else:
+        shape.last_metadata = metadata
+    return _replace(pod, metadata=metadata, spec=_replace(pod.spec, **shape.parts))
 
 
 def _amounts(requests: Any) -> Amounts:

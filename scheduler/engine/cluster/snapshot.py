@@ -6,10 +6,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
+from scheduler.engine.cluster.affinity_terms import Role, Term
 from scheduler.engine.cluster.columns import Columns
 from scheduler.engine.cluster.images import ImageStates
 from scheduler.engine.cluster.keys import Key
-from scheduler.engine.cluster.pod_counters import Amount
+from scheduler.engine.cluster.pod_counters import Amount, role_of
 from scheduler.engine.labels import EVERYTHING, Selector
 from scheduler.engine.objects import KubernetesObject
 from scheduler.engine.values.arrays import Int64Array
@@ -54,6 +55,18 @@ class Snapshot:
     def count(self, key: Key, amount: Amount, selector: Selector = EVERYTHING) -> Int64Array:
         """Return each node's sum of `amount` over its pods; see `Columns.count`."""
         return self.columns.count(key, amount, lambda row: self.infos[row].pods, selector)
+
+    def find_terms(self, pod: PodInfo, namespace_labels: Mapping[str, str], *roles: Role) -> list[tuple[Key, Term]]:
+        """Return the scheduled pods' affinity terms of these roles that match a pod, each with the key of its column.
+
+        A term's column may be all zeros.
+        """
+        columns, counters = self.columns, self.columns.counters
+        keys = [key for key in counters.terms_matching(pod, namespace_labels) if role_of(key) in roles]
+        for key in keys:
+            if key not in columns.vectors:
+                columns.count_term(key, lambda row: self.infos[row].pods)
+        return [(key, counters.terms[key]) for key in keys]
 
     def patched(
         self,

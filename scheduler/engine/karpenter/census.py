@@ -9,7 +9,6 @@ from typing import TypeAlias, cast
 import numpy as np
 
 from scheduler.engine.cluster.affinity_terms import Term
-from scheduler.engine.cluster.pod_counters import role_of
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.karpenter.domains import (
@@ -106,8 +105,7 @@ class Census:
         keys = {
             key
             for pod in waiting
-            for key in columns.counters.terms_matching(pod, self._get_namespace_labels(pod.namespace))
-            if role_of(key) == "required-anti"
+            for key, _ in snapshot.find_terms(pod, self._get_namespace_labels(pod.namespace), "required-anti")
         }
         rows = {row for key in keys for row in np.flatnonzero(columns[key]).tolist()}
         pods = (pod for row in rows for pod in snapshot.infos[row].pods if pod.shape.has_pod_affinity)

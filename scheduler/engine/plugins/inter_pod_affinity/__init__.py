@@ -10,7 +10,7 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from scheduler.engine.cluster.affinity_terms import Terms, incoming_terms
+from scheduler.engine.cluster.affinity_terms import Role, Terms, incoming_terms
 from scheduler.engine.cluster.pod_counters import role_of
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import list_names, list_some
@@ -233,13 +233,9 @@ class InterPodAffinity(Plugin):
 
         The counters of preferred terms already sum the terms' weights.
         """
-        signs = {"required": self.args.hard_pod_affinity_weight, "preferred": 1, "preferred-anti": -1}
-        columns, labels = cycle.snapshot.columns, namespace_labels(cycle)
-        return [
-            (columns.counters.terms[key].key, key, sign)
-            for key in columns.counters.terms_matching(cycle.pod, labels)
-            if key in columns.vectors and (sign := signs.get(role_of(key), 0))
-        ]
+        signs: dict[Role, int] = {"required": self.args.hard_pod_affinity_weight, "preferred": 1, "preferred-anti": -1}
+        terms = cycle.snapshot.find_terms(cycle.pod, namespace_labels(cycle), *signs)
+        return [(term.key, key, sign) for key, term in terms if (sign := signs[role_of(key)])]
 
     def without_pre_score(self, cycle: CycleContext) -> Status:
         return error('failed to read "PreScoreInterPodAffinity" from cycleState: not found')

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, TypeAlias
 import numpy as np
 
 from scheduler.engine.cluster.affinity_terms import Term, Terms, get_valid_terms
-from scheduler.engine.cluster.pod_counters import role_of
 from scheduler.engine.framework import CycleContext, Int64Array
 from scheduler.engine.labels import EVERYTHING
 
@@ -103,10 +102,8 @@ def get_all_terms_counter(cycle: CycleContext, state: RequiredState) -> Key:
 def _count_existing_anti_affinity(cycle: CycleContext, labels: dict[str, str]) -> Domains:
     """Count, per topology domain, the existing pods whose required anti-affinity matches the incoming pod."""
     columns, existing = cycle.snapshot.columns, Domains()
-    for key in columns.counters.terms_matching(cycle.pod, labels):
-        if role_of(key) == "required-anti" and key in columns.vectors:
-            topology = columns.counters.terms[key].key
-            add_counts(existing, topology, sum_by_domain(columns, topology, key))
+    for key, term in cycle.snapshot.find_terms(cycle.pod, labels, "required-anti"):
+        add_counts(existing, term.key, sum_by_domain(columns, term.key, key))
     return existing
 
 

@@ -8,8 +8,7 @@ from typing import TYPE_CHECKING, Literal, TypeAlias
 
 import numpy as np
 
-from scheduler.engine.cluster.affinity_terms import Term, incoming_terms
-from scheduler.engine.cluster.pod_counters import role_of
+from scheduler.engine.cluster.affinity_terms import Role, Term, incoming_terms
 from scheduler.engine.framework import CycleContext, Int64Array
 from scheduler.engine.plugins.inter_pod_affinity.domains import (
     FILTER_STATE,
@@ -75,7 +74,7 @@ def scoring_terms(cycle: CycleContext) -> list[FoundTerm]:
         return []
     terms = incoming_terms(cycle.pod, cycle.snapshot.kind("Namespace"))
     hard = _hard_weight(cycle)
-    placed = (("required", hard), ("preferred", 1), ("preferred-anti", -1))
+    placed: dict[Role, int] = {"required": hard, "preferred": 1, "preferred-anti": -1}
     return [
         *(
             _describe_scoring_term(cycle, term, get_term_counter(cycle, term), weight)
@@ -87,7 +86,7 @@ def scoring_terms(cycle: CycleContext) -> list[FoundTerm]:
         ),
         *(
             _describe_scoring_term(cycle, term, key, weight, own=False, counts=role == "required")
-            for role, weight in placed
+            for role, weight in placed.items()
             if weight
             for key, term in iter_existing_terms(cycle, role)
         ),
@@ -98,12 +97,11 @@ def _hard_weight(cycle: CycleContext) -> int:
     return next(int(one.args.hard_pod_affinity_weight) for one in cycle.at("score") if one.name == "InterPodAffinity")
 
 
-def iter_existing_terms(cycle: CycleContext, role: str) -> Iterator[tuple[Key, Term]]:
+def iter_existing_terms(cycle: CycleContext, role: Role) -> Iterator[tuple[Key, Term]]:
     """Yield (counter key, term) for each term of existing pods that has this role and matches the incoming pod."""
-    columns = cycle.snapshot.columns
-    for key in columns.counters.terms_matching(cycle.pod, namespace_labels(cycle)):
-        if role_of(key) == role and key in columns.vectors and columns.vectors[key].any():
-            yield key, columns.counters.terms[key]
+    for key, term in cycle.snapshot.find_terms(cycle.pod, namespace_labels(cycle), role):
+        if cycle.snapshot.columns[key].any():
+            yield key, term
 
 
 def _describe_scoring_term(
