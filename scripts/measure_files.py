@@ -15,12 +15,13 @@ from pathlib import Path
 from statistics import median
 from typing import Any, NamedTuple, TypeVar
 
+from busy_cluster import build_cluster, format_dump
 from make_big_dump import a_node, a_pod
 
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
-PARTS = ("small", "explain", "diagnose", "growth", "shapes")
+PARTS = ("small", "explain", "diagnose", "busy", "growth", "shapes")
 PENDING = 2_000
 T = TypeVar("T")
 
@@ -57,6 +58,12 @@ def write_dump(directory: Path, *sizes: int) -> Path:
             subprocess.run(
                 [sys.executable, ROOT / "scripts/make_big_dump.py", *map(str, sizes)], stdout=file, check=True
             )
+    return path
+
+
+def write_busy_dump(directory: Path) -> Path:
+    path = directory / "busy.json"
+    path.write_text(format_dump(build_cluster(5_000)))
     return path
 
 
@@ -127,6 +134,11 @@ def measure_shapes() -> None:
 def measure_part(part: str, baseline: Path, directory: Path, runs: int) -> None:
     if part == "shapes":
         run_isolated(measure_shapes)
+        return
+    if part == "busy":
+        busy = run_isolated(write_busy_dump, directory)  # a child's peak memory would start at that of this process
+        ours, theirs = (partial(run_command, checkout, "diagnose", "-f", busy) for checkout in (ROOT, baseline))
+        compare_commands("diagnose, 5,000 busy nodes", ours, theirs, runs)
         return
     sizes = {"small": (5, 10, 1), "explain": (2_000, 20_000, 1_000)}.get(part, (5_000, 50_000, PENDING))
     file = write_dump(directory, *sizes)

@@ -30,6 +30,7 @@ from scheduler.engine.state.instance_types import build_catalog_manifest
 from scheduler.engine.state.objects import list_namespace_contents
 from scheduler.engine.versions import DEFAULT_BEHAVIOR, NEWEST_BEHAVIOR, Behavior
 from scheduler.management.version_option import add_version_option
+from scheduler.manifests.collector import pause_collector
 from scheduler.manifests.configuration import configuration_document, list_extender_notices, select_configuration
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.instance_types.catalog import NOTHING_SUPPLIED, SuppliedInputs
@@ -100,7 +101,11 @@ class Input:
     def load_simulation(self) -> Simulation:
         """Return a simulation that holds the objects, with the pending pods queued. Raises Invalid."""
         start_us = self.find_start_us()
-        return load_admitted(self.admit_objects(), self.configuration, start_us=start_us, settings=self.settings)
+        with pause_collector():
+            objects = self.admit_objects()
+            simulation = load_admitted(objects, self.configuration, start_us=start_us, settings=self.settings)
+            simulation.cluster.renew_order()
+        return simulation
 
 
 def _is_irrelevant(note: str) -> bool:

@@ -20,6 +20,7 @@ from scheduler.management.autoscaler_options import format_option_error, read_au
 from scheduler.management.offline import Input, Unreadable
 from scheduler.management.operator_files import use_operators
 from scheduler.management.progress import clear_progress, show_progress
+from scheduler.manifests.collector import pause_collector
 from scheduler.manifests.instance_types.catalog import SuppliedInputs
 from scheduler.manifests.live.kubeconfig import Context, NoKubeconfig, find_context
 from scheduler.manifests.sources import STDIN
@@ -70,9 +71,7 @@ class OfflineCommand(BaseCommand):
         try:
             self._note(plugin_files.warnings())
             with use_operators(options.get("operators")):
-                given = self.read_input(options)
-                self._note(self._list_notes(given, folded=self.stderr.isatty() and not options.get("show_notes")))
-                self.answer(given, options)
+                self.answer(self._read_and_note(options), options)  # not held here, so that `answer` can free it
             self.stdout.flush()
         except Unreadable as error:
             self.print_lines(str(error).split("\n"), self.stderr)
@@ -88,6 +87,11 @@ class OfflineCommand(BaseCommand):
         if options.get("fail_on") and self.found_pending is not False:
             sys.exit(PENDING)
 
+    def _read_and_note(self, options: dict[str, Any]) -> Input:
+        given = self.read_input(options)
+        self._note(self._list_notes(given, folded=self.stderr.isatty() and not options.get("show_notes")))
+        return given
+
     def read_input(self, options: dict[str, Any]) -> Input:
         """Read the files, the stored cluster or the context that the options name; by default, the current context."""
         is_live = options.get("kubeconfig") or options.get("context")
@@ -102,7 +106,7 @@ class OfflineCommand(BaseCommand):
         version = options.get("kube_version", "")
         if options.get("cluster"):
             return offline.read_stored(options["cluster"], options["config"], version, supplied)
-        with show_progress(self.stderr) as progress:
+        with show_progress(self.stderr) as progress, pause_collector():
             return offline.read(
                 options["filename"] or _find_context(options),
                 options["config"],

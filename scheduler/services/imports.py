@@ -1,6 +1,5 @@
 """Imports a cluster from files or a live API server: reads and validates everything, then stores it atomically."""
 
-import gc
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import contextmanager
@@ -27,6 +26,7 @@ from scheduler.engine.state.policies import find_forbidden
 from scheduler.engine.values.requests import PODS, node_allocatable
 from scheduler.engine.versions import NEWEST_BEHAVIOR
 from scheduler.manifests.anonymize import anonymise_objects
+from scheduler.manifests.collector import pause_collector
 from scheduler.manifests.configuration import select_configuration
 from scheduler.manifests.demo import (
     AUTOSCALED_NAME,
@@ -92,7 +92,7 @@ def cluster_import(
     """
     validate_cluster(Cluster(name=name), replace)
     reader = Reader(limits, progress)
-    with _disable_gc(), _translate_storage_errors():
+    with pause_collector(), _translate_storage_errors():
         if isinstance(sources, Context):
             read_live(sources, reader)
         else:
@@ -214,18 +214,6 @@ def _translate_storage_errors() -> Iterator[None]:
         raise Refused(f"Cannot write temporary data: {error.strerror or error}. Nothing was stored.") from error
     except OperationalError as error:
         raise Refused(f"Cannot write to the database: {error}. Nothing was stored.") from error
-
-
-@contextmanager
-def _disable_gc() -> Iterator[None]:
-    """Disable garbage collection during the block. It took a third of an import's time and found nothing to free."""
-    enabled = gc.isenabled()
-    gc.disable()
-    try:
-        yield
-    finally:
-        if enabled:
-            gc.enable()
 
 
 def _initialize_unapplied(cluster: Cluster, simulation: Simulation, keys: list[ObjectKey], actor: str) -> list[Notice]:

@@ -214,7 +214,7 @@ class ClusterState:
             return current
         self._glance = None
         self.snapshot_number += 1
-        self._renew_order()
+        self.renew_order()
         self._mark_cloned()
         snapshot = Snapshot(
             self.columns,
@@ -259,8 +259,11 @@ class ClusterState:
         other.columns.pod_log.extend(range(self.columns.size) if changed is None else changed)
         return other
 
-    def _renew_order(self) -> None:
-        """Rebuild the node order and the columns if nodes were added or removed since the last snapshot."""
+    def renew_order(self) -> None:
+        """Rebuild the node order and the columns if nodes were added or removed since the last snapshot.
+
+        Until then, every `peek_snapshot` and every fork has to do so for itself.
+        """
         rows = self.columns.row_of
         if any((name in self.tree) != (name in rows) for name in self._touched):
             self._names = self.tree.names()

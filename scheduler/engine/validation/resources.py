@@ -40,9 +40,9 @@ def _amount(path: str, name: str, amount: Quantity, *, is_bounded: bool) -> Iter
     except Invalid as error:
         yield invalid_value(path, amount, error.message)
         return
-    if exact < 0:
+    if exact.numerator < 0:
         yield invalid_value(path, quantity.string_form(amount), "must be greater than or equal to 0")
-    elif is_bounded and exact * (1000 if name == CPU else 1) > quantity.MAX_INT64:
+    elif is_bounded and exact.numerator * (1000 if name == CPU else 1) > quantity.MAX_INT64 * exact.denominator:
         yield invalid_value(path, quantity.string_form(amount), "is too large to count with")
     elif is_extended_resource(name) and exact.denominator != 1:
         yield invalid_value(path, quantity.string_form(amount), "must be an integer")
@@ -110,14 +110,14 @@ def _requirements(path: str, resources: ResourceRequirements, name_rule: _Rule) 
 def _requests_against_limits(path: str, resources: ResourceRequirements) -> Iterator[Invalid]:
     limits = resources.limits or {}
     for name, amount in (resources.requests or {}).items():
-        limit, shown = limits.get(name), quantity.string_form(amount)
+        limit = limits.get(name)
         is_fixed = is_extended_resource(name) or name.startswith("hugepages-")
         if limit is None:
             if is_fixed:
                 yield required(f"{path}.limits", "Limit must be set for non overcommitable resources")
         elif is_fixed and quantity.compare(amount, limit):
             message = f"must be equal to {name} limit of {quantity.string_form(limit)}"
-            yield invalid_value(f"{path}.requests", shown, message)
+            yield invalid_value(f"{path}.requests", quantity.string_form(amount), message)
         elif quantity.compare(amount, limit) > 0:
             message = f"must be less than or equal to {name} limit of {quantity.string_form(limit)}"
-            yield invalid_value(f"{path}.requests", shown, message)
+            yield invalid_value(f"{path}.requests", quantity.string_form(amount), message)

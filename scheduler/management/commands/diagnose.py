@@ -70,6 +70,7 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
             notes = [NOTE, *([f"Warnings omitted because they may contain names: {len(notes)}."] if notes else [])]
         simulation = given.stored or given.load_simulation()
         forbidden = {} if options["cluster"] else initialize_unapplied(simulation, given.list_unapplied())
+        given = replace(given, manifests=())  # frees their index, a fifth of the memory, for the analysis
         expand = not options["no_workloads"]
         finder = ProblemFinder(simulation, steps=MAX_ROLLOUT_STEPS, expand=expand, observed_us=given.observed_us)
         audit = audit_cluster(finder, forbidden, namespace)

@@ -14,7 +14,7 @@ from scheduler.engine.analysis.diagnosis.pods import Diagnoser, Diagnosis, Outco
 from scheduler.engine.analysis.diagnosis.reported import list_stalled_rollouts
 from scheduler.engine.analysis.dry_run import DryRun
 from scheduler.engine.analysis.expansion import (
-    find_expandable,
+    is_expandable,
     settle_workloads,
 )
 from scheduler.engine.analysis.operators import describe_gaps, plan_unapplied
@@ -79,7 +79,8 @@ class ProblemFinder:
         self.simulation, self._steps, self._focus = simulation, steps, focus
         self._before = Diagnoser(simulation, observed_us)
         self.evidence = self._before.evidence
-        expandable = find_expandable(simulation) if expand else []
+        summaries = self.evidence.workloads.values() if expand else ()
+        expandable = (summary for summary in summaries if is_expandable(simulation, summary))
         self.expandable = [summary for summary in expandable if not trace_inaction(self.evidence, summary)]
         self._alone: dict[str, Diagnosis] = {}
 

@@ -28,7 +28,15 @@ from scheduler.engine.framework import Party, ReasonCode
 from scheduler.engine.objects import Affinity, ObjectKey, ObjectMeta, Pod, PodSpec, Workload
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.plugins.pod_topology_spread import PodTopologySpread
-from scheduler.engine.plugins.pod_topology_spread.constraints import HARD, SOFT, ZONE, Constraint, counted_rows, keys_of
+from scheduler.engine.plugins.pod_topology_spread.constraints import (
+    HARD,
+    SOFT,
+    ZONE,
+    Constraint,
+    counted_rows,
+    counter_of,
+    keys_of,
+)
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import decode_manifest
 from scheduler.engine.workloads.daemon_template import pod_template
@@ -144,10 +152,10 @@ def _judge_spread(cycle: Cycle, rule: Constraint, keys: tuple[str, ...], pods: l
         return f"does not spread them: its selector `{rule.selector}` does not match these pods"
     included, counts = counted_rows(cycle, rule, keys).rows, Counter[str]()
     own_node = next(pod.node_name for pod in pods if pod.key == cycle.pod.key)  # The cycle's snapshot lacks this pod.
+    matching = snapshot.columns[counter_of(cycle, rule)].tolist()
     for row, node in enumerate(snapshot.columns.nodes):
         if rule.key in node.labels and (included is None or included[row]):
-            matching = sum(rule.counts(namespace, info) for info in snapshot.infos[row].pods)
-            counts[node.labels[rule.key]] += matching + (node.name == own_node)
+            counts[node.labels[rule.key]] += matching[row] + (node.name == own_node)
     if len(counts) < 2:
         return f"has nothing to spread over: the nodes that count have {count(len(counts), 'value')} of that label"
     skew = max(counts.values()) - min(counts.values())
