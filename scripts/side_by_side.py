@@ -1,8 +1,9 @@
 """Time a real kube-scheduler and Podium on the same mixed cluster, and print the ratio of their rates.
 
-    python -m scripts.side_by_side BIN_DIR [--nodes 2000 --bound 6000 --pending 2000 --runs 3]
+    python -m scripts.side_by_side BIN_DIR [--nodes 2000 --bound 6000 --pending 2000 --runs 3] [--baseline CHECKOUT]
 
-All pods are pending before either starts. The real scheduler is timed from its first binding to its last.
+All pods are pending before either starts. The real scheduler is timed from its first binding to its last. With
+`--baseline`, the engine of another checkout is timed in the same runs.
 """
 
 import argparse
@@ -15,9 +16,8 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable
-from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
-from multiprocessing import get_context
 from pathlib import Path
 
 from scheduler.engine.config import DEFAULT_DOCUMENT
@@ -29,6 +29,11 @@ from tests.cluster.differential import delete, get_collection
 from tests.cluster.random_objects import HOST, PREFERRED, REQUIRED, ZONE, make, term
 
 PERCENTAGES_BY_SHAPES = {50: (100,), 1000: (100, 0)}
+TIME_ENGINE = """
+import json, pathlib, sys
+from scripts.side_by_side import time_engine
+print(time_engine(pathlib.Path(sys.argv[1]), json.loads(sys.argv[2])))
+"""
 
 
 def generate_node(rng: random.Random, number: int) -> Manifest:
@@ -111,10 +116,15 @@ def time_engine(file: Path, configuration: Manifest) -> float:
     return seconds
 
 
+def time_checkout(checkout: Path, file: Path, configuration: Manifest) -> float:
+    """Return the seconds of a checkout's engine, in a fresh process."""
+    command = [sys.executable, "-c", TIME_ENGINE, str(file), json.dumps(configuration)]
+    return float(subprocess.run(command, cwd=checkout, check=True, stdout=subprocess.PIPE).stdout)
+
+
 def time_podium(file: Path, configuration: Manifest) -> tuple[float, float]:
     """Return the seconds of the engine and of the whole `simulate` command, each in a fresh process."""
-    with ProcessPoolExecutor(1, get_context("spawn")) as pool:
-        engine = pool.submit(time_engine, file, configuration).result()
+    engine = time_checkout(Path(), file, configuration)
     config = file.with_name("config.json")
     config.write_text(json.dumps(configuration))
     start = time.perf_counter()
@@ -138,10 +148,12 @@ def main() -> None:
     parser.add_argument("binaries", type=Path)
     for name, default in (("nodes", 2000), ("bound", 6000), ("pending", 2000), ("runs", 3)):
         parser.add_argument(f"--{name}", type=int, default=default)
+    parser.add_argument("--baseline", type=Path, metavar="CHECKOUT")
     options = parser.parse_args()
-    print(
-        "| Shapes | Nodes scored | kube-scheduler, pods/s | Engine | Whole `simulate` command |\n|---|---|---|---|---|"
-    )
+    heads = ["Shapes", "Nodes scored", "kube-scheduler, pods/s", "Engine", "Whole `simulate` command"]
+    heads += ["Baseline's engine"] if options.baseline else []
+    print("|", *(f"{head} |" for head in heads))
+    print("|---" * len(heads) + "|")
     for shapes, percentages in PERCENTAGES_BY_SHAPES.items():
         existing, pending = generate_cluster(options, shapes)
         with tempfile.TemporaryDirectory() as directory, ControlPlane(options.binaries, Path(directory)) as plane:
@@ -153,16 +165,13 @@ def main() -> None:
                 configuration, runs = DEFAULT_DOCUMENT | {"percentageOfNodesToScore": percentage}, []
                 for _ in range(options.runs):
                     real = time_real_scheduler(plane, pending, configuration)
-                    runs.append(
-                        (len(pending) / real, *(real / seconds for seconds in time_podium(file, configuration)))
-                    )
+                    times = [*time_podium(file, configuration)]
+                    times += [time_checkout(options.baseline, file, configuration)] if options.baseline else []
+                    runs.append((len(pending) / real, *(real / seconds for seconds in times)))
                     print(*(f"{figure:.1f}" for figure in runs[-1]), file=sys.stderr)
                 scored = "all" if percentage else "default sample"
-                rate, engine, command = map(statistics.median, zip(*runs, strict=True))
-                print(
-                    f"| {shapes:,} | {scored} | {rate:.0f} | {engine:.1f}× | {command:.1f}× |",
-                    flush=True,
-                )
+                rate, *ratios = map(statistics.median, zip(*runs, strict=True))
+                print(f"| {shapes:,} | {scored} | {rate:.0f} |", *(f"{ratio:.1f}× |" for ratio in ratios), flush=True)
 
 
 if __name__ == "__main__":
