@@ -102,6 +102,16 @@ def test_a_pod_without_measurable_storage_scores_zero(objects):
     assert score_storage(objects) == {"a": 0, "b": 0, "c": 0}
 
 
+def test_the_cached_zeros_of_a_pod_without_claims_are_not_used_for_one_with_claims():
+    plain = a_pod("q", volumes=[{"name": "scratch", "emptyDir": {}}])
+    simulation, scores = load([*NODES, plain, *claiming(data="5Gi"), *local_volumes(a="6Gi", b="26Gi")]), []
+    for name in "qqpq":
+        cycle = simulation.new_cycle(simulation.pods[f"default/{name}"], all_nodes=True)
+        cycle.run()
+        scores.append(cycle.scores.raw["VolumeBinding"].tolist())
+    assert scores == [[0, 0, 0], [0, 0, 0], [17, 81, 0], [0, 0, 0]]
+
+
 def test_earlier_versions_do_not_score_storage():
     cycle = attempt([*NODES, *claiming(data="1Gi")], "1.36")
     assert "VolumeBinding" not in [plugin.name for plugin in cycle.trace.score_plugins]

@@ -93,6 +93,7 @@ class EnabledPlugins:
         sort = (
             pod.shape.key,
             bool(pod.pod.spec.volumes),
+            pod.has_volumes,
             pod.node_name,
             pod.volume_images,
             pod.needs_host_network_user_namespace,
@@ -118,7 +119,10 @@ class EnabledPlugins:
         group = asked.score_groups.get(skipped)
         if group is None:
             left = _without(asked.scorers, skipped)
-            group = asked.score_groups[skipped] = self._group(pod, "score", left, [one.score_reads for one in left])
+            reads: list[Reads] = [
+                "node" if one.always_scores and not one.concerns(pod) else one.score_reads for one in left
+            ]
+            group = asked.score_groups[skipped] = self._group(pod, "score", left, reads)
         return group
 
     def _group(self, pod: PodInfo, point: str, plugins: tuple[Plugin, ...], reads: list[Reads]) -> Group:
@@ -137,13 +141,15 @@ class EnabledPlugins:
         points = self.points
         try:
             no_filter = tuple(one.name for one in points["preFilter"] if not one.concerns(pod))
-            no_score = tuple(one.name for one in points["preScore"] if not one.concerns(pod))
+            no_pre_score = tuple(one.name for one in points["preScore"] if not one.concerns(pod))
         except PluginError as problem:
             return PluginsForPod((), (), (), (), (), (), str(problem))
+        scoring_anyway = {one.name for one in points["score"] if one.always_scores}
+        no_score = tuple(name for name in no_pre_score if name not in scoring_anyway)
         return PluginsForPod(
             _without(points["preFilter"], no_filter),
             _without(points["filter"], no_filter),
-            _without(points["preScore"], no_score),
+            _without(points["preScore"], no_pre_score),
             _without(points["score"], no_score),
             no_filter,
             no_score,

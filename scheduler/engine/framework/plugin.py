@@ -44,6 +44,8 @@ class Plugin:
     score_reads: ClassVar[Reads] = "cluster"
     lower_is_better: ClassVar[bool] = False
     whole_list: ClassVar[bool] = False
+    always_scores: ClassVar[bool] = False
+    """Whether `score` also runs for pods that `concerns` rules out. It must then give every node 0."""
     kube_behavior: Behavior = DEFAULT_BEHAVIOR
     """The behavior of the simulated Kubernetes version. It is set after `__init__`."""
 

@@ -139,12 +139,16 @@ class VolumeBinding(Plugin):
     name = "VolumeBinding"
     weight = 1
     Args = VolumeBindingArgs
+    always_scores = True
 
     def runs(self, hook: str) -> bool:
         return self.kube_behavior.scores_storage if hook == "score" else super().runs(hook)
 
     def concerns(self, pod: PodInfo) -> bool:
-        return self.kube_behavior.scores_storage or bool(pod.pod.spec.volumes)
+        return pod.has_volumes
+
+    def shape_key(self, pod: PodInfo) -> None:
+        """Only the zero scores of pods without volumes are cached, and those are the same for all."""
 
     def pre_filter(self, cycle: CycleContext) -> PreFilterResult:
         pod, snapshot = cycle.pod.pod, cycle.snapshot
