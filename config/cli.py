@@ -82,6 +82,7 @@ DJANGO_OPTIONS = {"--settings", "--pythonpath", "--traceback", "--verbosity", "-
 HELP = ("help", "--help", "-h")
 USAGE_ERROR = 2
 GC_THRESHOLD = 10_000  # at the default of 700, loading a cluster causes many full collections that free nothing
+WHAT_IF_GC_THRESHOLD = 200_000  # runs leave almost no cycles, so most of their objects can go without being scanned
 THREADED_COMMANDS = ("runner", "up", "watch", "web")  # the final collection closes their threads' database connections
 
 
@@ -164,7 +165,7 @@ def run_command(argv: list[str]) -> None:
     os.environ["_PODIUM_OFFLINE"] = str(offline)  # read by config.settings
     os.environ["_PODIUM_WEB"] = str(name == "web")
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy would start a thread per core, and none is used
-    gc.set_threshold(GC_THRESHOLD)
+    gc.set_threshold(WHAT_IF_GC_THRESHOLD if name == "what-if" else GC_THRESHOLD)
     if isinstance(sys.stdout, io.TextIOWrapper) and sys.stdout.encoding.lower() != "utf-8":
         sys.stdout.reconfigure(errors="backslashreplace")  # a locale may lack the characters of a name or a table
     if name not in THREADED_COMMANDS:

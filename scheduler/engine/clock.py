@@ -43,6 +43,7 @@ def duration_us(text: str) -> int | None:
     return (round(size) or None) if size <= LONGEST_US else None
 
 
+@lru_cache(maxsize=64)  # many objects are written at the same time
 def to_rfc3339(at_us: int) -> str:
     """Format µs since the epoch as `2025-01-01T00:00:04Z`, with fractional seconds only if needed."""
     return (_EPOCH + timedelta(microseconds=at_us)).isoformat().replace("+00:00", "Z")

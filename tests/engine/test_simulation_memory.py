@@ -24,3 +24,18 @@ def test_a_dropped_state_leaves_memory_at_once() -> None:
         assert [part() for part in parts] == [None] * len(parts)
     finally:
         gc.enable()
+
+
+def test_replaced_columns_leave_memory_at_once() -> None:
+    simulation, _ = Simulation.create("one", 1, 1_700_000_000_000_000)
+    replaced = []
+    gc.disable()
+    try:
+        for number in range(3):
+            replaced.append(weakref.ref(simulation.cluster.columns))
+            for manifest in (a_node(f"node-{number}"), a_pod(f"pod-{number}")):
+                simulation.handle(AddObject(manifest["kind"], manifest))
+            simulation.handle(Schedule())
+        assert [columns() for columns in replaced] == [None] * 3
+    finally:
+        gc.enable()

@@ -163,6 +163,21 @@ def find_pod_controller(state: SimulationState, pod: Pod, earlier: SimulationSta
     return find_controller(state, (kind_of(owner.api_version, owner.kind), namespace_of(pod), owner.name), earlier)
 
 
+class ControllerFinder:
+    """Answers `find_pod_controller` once for all pods of an owner. The states must not change while it is in use."""
+
+    def __init__(self, state: SimulationState, earlier: SimulationState | None = None) -> None:
+        self._state, self._earlier = state, earlier
+        self._found: dict[tuple[str | None, OwnerReference], ObjectKey] = {}
+
+    def find(self, pod: Pod) -> ObjectKey:
+        if (owner := get_controller(pod)) is None or is_static(pod):
+            return get_key("Pod", pod)
+        if (key := (pod.metadata.namespace, owner)) not in self._found:
+            self._found[key] = find_pod_controller(self._state, pod, self._earlier)
+        return self._found[key]
+
+
 def format_owner(state: SimulationState, pod_key: str) -> str:
     """Return the top-level controller of a pod as `Kind/name`, or "" if it has none."""
     if (pod := state.pod(pod_key)) is None or (direct := get_controller(pod)) is None:
@@ -178,8 +193,13 @@ def summarize_workloads(state: SimulationState) -> dict[ObjectKey, WorkloadSumma
     for kind in WORKLOAD_KINDS:
         for one in state.objects(kind):
             members[find_top_owner(state, get_key(kind, one))][get_key(kind, one)] = one
+    owners: dict[tuple[str | None, OwnerReference], ObjectKey] = {}
     for pod in filter(is_active, state.pods.values()):
-        pods[find_top_owner(state, get_key("Pod", pod))].append(pod)
+        if (owner := get_controller(pod)) is None or owner.kind == "Pod" or is_static(pod):
+            top = find_top_owner(state, get_key("Pod", pod))
+        elif (top := owners.get((pod.metadata.namespace, owner), _NO_KEY)) is _NO_KEY:
+            top = owners[pod.metadata.namespace, owner] = find_top_owner(state, get_key("Pod", pod))
+        pods[top].append(pod)
     summaries = {key: WorkloadSummary(key, members[key], pods[key]) for key in dict.fromkeys([*members, *pods])}
     for summary in summaries.values():
         _count_running(state, summary)
@@ -213,13 +233,9 @@ def count_all_replicas(state: SimulationState) -> dict[ObjectKey, WorkloadSummar
     groups: dict[ObjectKey, list[Pod]] = {
         find_controller(state, get_key(kind, workload)): [] for kind in MANAGED for workload in state.objects(kind)
     }
-    controllers: dict[tuple[str, OwnerReference], ObjectKey] = {}
+    controllers = ControllerFinder(state)
     for pod in filter(is_active, state.pods.values()):
-        if (owner := get_controller(pod)) is None or is_static(pod):
-            key = get_key("Pod", pod)
-        elif (key := controllers.get((pod.namespace, owner), _NO_KEY)) == _NO_KEY:
-            key = controllers[pod.namespace, owner] = find_pod_controller(state, pod)
-        groups.setdefault(key, []).append(pod)
+        groups.setdefault(controllers.find(pod), []).append(pod)
     summaries = (count_replicas(state, key, pods) for key, pods in groups.items())
     return {summary.key: summary for summary in summaries if summary.pods or summary.desired}
 
@@ -264,8 +280,9 @@ def _count_running(
     state: SimulationState, summary: WorkloadSummary, lost: Collection[str] = (), rejected: Collection[str] = ()
 ) -> list[Pod]:
     """Fill in `scheduled` and `ready`, and return the scheduled pods."""
-    placed = [pod for pod in summary.pods if pod.node_name and pod.node_name not in lost and pod.key not in rejected]
-    summary.scheduled, summary.ready = len(placed), sum(is_ready(state, pod) for pod in placed)
+    placed = [pod for pod in summary.pods if (node := pod.spec.node_name) and node not in lost]
+    placed = [pod for pod in placed if pod.key not in rejected] if rejected else placed
+    summary.scheduled, summary.ready = len(placed), sum([is_ready(state, pod) for pod in placed])
     return placed
 
 

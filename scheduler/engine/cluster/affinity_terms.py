@@ -104,7 +104,7 @@ def incoming_terms(pod: PodInfo, namespaces: Mapping[str, KubernetesObject]) -> 
     terms = _terms_of_shape(pod.shape, pod.namespace)
     if isinstance(terms, str):
         raise Invalid(terms)
-    if all(term.namespace_selector.nothing for _, term, _ in terms.weighted()):
+    if terms is NO_TERMS or all(term.namespace_selector.nothing for _, term, _ in terms.weighted()):
         return terms
     return terms.resolve_namespaces({name: one.labels for name, one in namespaces.items()})
 

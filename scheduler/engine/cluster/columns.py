@@ -5,6 +5,7 @@ Binding a pod updates one row. Forks share arrays copy-on-write.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import Any
@@ -43,9 +44,11 @@ def _label(node: Node, key: str) -> str | None:
 class Columns:
     """Node attributes as NumPy arrays with one row per node.
 
-    Scalar resource, label and image columns are built on first use.
+    Scalar resource, label and image columns are built on first use. No pod on these nodes has a priority below
+    `lowest_priority`, which does not rise when pods are removed.
     """
 
+    lowest_priority = math.inf
     _groups: dict[str, list[Key]]
     _grouped = -1
     _is_part = False
@@ -68,6 +71,14 @@ class Columns:
         self.domains = DomainSums(self)
         self._census = PodLabelIndex()
 
+    def __getstate__(self) -> dict[str, Any]:
+        """Pickle without the caches, which refer to the columns weakly."""
+        return {name: value for name, value in self.__dict__.items() if name not in ("memo", "domains")}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        self.__dict__.update(state)
+        self._start_logs(keep=False)
+
     def _zeros(self, key: Key) -> NDArray[Any]:
         return np.zeros(self.size, TYPES.get(key[0], np.int64))
 
@@ -75,7 +86,7 @@ class Columns:
     def all_rows(self) -> Int64Array:
         return np.arange(self.size, dtype=np.int64)
 
-    @cached_property
+    @property
     def all_nodes(self) -> Nodes:
         return Nodes(self, self.all_rows)
 
@@ -232,12 +243,24 @@ class Columns:
     def add_pods(self, row: int, pods: Iterable[PodInfo], sign: int = 1) -> None:
         """Add the requests and counts of pods to one node's row, or subtract them if `sign` is -1."""
         for pod in pods:
+            if pod.priority < self.lowest_priority:
+                self.lowest_priority = pod.priority
             for key, amount in pod.placed.by_column:
                 self._writable(key)[row] += sign * amount
             if pod.has_volumes:
                 self._writable(("volumes",))[row] += sign
-            if self.counters or pod.shape.has_pod_affinity:
-                self._count(row, pod, sign)
+            self._count(row, pod, sign)
+        self._log_change(row)
+
+    def replace_pod(self, row: int, old: PodInfo, new: PodInfo) -> None:
+        """Replace a pod on one node with a version that has the same spec."""
+        if old.placed is not new.placed:
+            self.add_pods(row, (old,), -1)
+            self.add_pods(row, (new,))
+            return
+        if old.kind is not new.kind:
+            self._count(row, old, -1)
+            self._count(row, new, 1)
         self._log_change(row)
 
     def add_pods_in_bulk(self, rows: Sequence[int], pods: Sequence[PodInfo], sign: int = 1) -> None:
@@ -246,13 +269,13 @@ class Columns:
             for row, pod in zip(rows, pods, strict=True):
                 self.add_pods(row, (pod,), sign)
             return
+        self.lowest_priority = min(self.lowest_priority, *[pod.priority for pod in pods])
         alike: dict[PodUsage, list[int]] = {}
         for row, pod in zip(rows, pods, strict=True):
             alike.setdefault(pod.placed, []).append(row)
             if pod.has_volumes:
                 self._writable(("volumes",))[row] += sign
-            if self.counters or pod.shape.has_pod_affinity:
-                self._count(row, pod, sign)
+            self._count(row, pod, sign)
         for placed, places in alike.items():
             there = np.array(places, np.int64)
             for key, amount in placed.by_column:
@@ -261,6 +284,8 @@ class Columns:
         self.pod_log.trim(self.size)
 
     def _count(self, row: int, pod: PodInfo, sign: int) -> None:
+        if not (pod.shape.has_pod_affinity or self.counters):
+            return
         for key, amount in self.counters.of(pod).items():
             if key[1] == TERM:
                 self.counters.carriers[key].add(self.nodes[row].name)
@@ -302,6 +327,7 @@ class Columns:
             vectors=dict(self.vectors),
             all_rows=self.all_rows,
             row_of=self.row_of,
+            lowest_priority=self.lowest_priority,
         )
         copy._owned = set()
         copy._start_logs(keep)
@@ -317,17 +343,23 @@ class Columns:
         new.__dict__.update(nodes=list(nodes), size=len(old), taint_sets=self.taint_sets)
         outgrown = self._find_stale_keys()
         new.label_values = {key: values for key, values in self.label_values.items() if ("label", key) not in outgrown}
-        new.counters = self.counters
-        known = np.array([row >= 0 for row in old], np.bool_)
+        new.counters, new.lowest_priority = self.counters, self.lowest_priority
         source = np.array(old, np.int64)
-        new.vectors = {}
-        for key, vector in self.vectors.items():
-            if key not in outgrown:
-                new.vectors[key] = new._zeros(key)
-                new.vectors[key][known] = vector[source[known]]
+        added = np.flatnonzero(source < 0)
+        cleared = (
+            added.item() if len(added) == 1 else added
+        )  # an index is faster than an array, and there are many columns
+        new.vectors = dict(self.vectors)
+        for key in outgrown:
+            new.vectors.pop(key, None)
+        for key, vector in new.vectors.items():
+            moved = new.vectors[key] = vector.take(source) if self.size else new._zeros(key)
+            moved[cleared] = 0
         new._owned = set(new.vectors)
         new._start_logs(keep=True)
-        for row in np.flatnonzero(~known).tolist():
+        with BUILD_LOCK:
+            new._census = self._census.hand_over(self, new)
+        for row in added.tolist():
             new.write_node(row, nodes[row])
             new.add_pods(row, pods.get(nodes[row].name, ()))
         return new
@@ -381,6 +413,10 @@ class RecordingColumns(Columns):
         self._of = columns
         self.keys: dict[Key, None] = {}
         self.read_nodes = False
+
+    @property
+    def memo(self) -> None:  # type: ignore[override]
+        """There is no result cache, because a cached result would hide what it was computed from."""
 
     def node_objects(self, rows: Int64Array) -> list[Node]:
         self.read_nodes = True

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import weakref
 from collections.abc import Hashable, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, TypeAlias
@@ -55,7 +56,7 @@ class DomainSums:
     """A cache of pod counts summed per topology domain. It is cleared when a node changes, and refilled on demand."""
 
     def __init__(self, columns: Columns) -> None:
-        self._columns = columns
+        self._columns = weakref.proxy(columns)  # a cycle would keep replaced columns until the garbage collector runs
         self._domains: dict[Hashable, Domains] = {}
         self._labels: dict[str, tuple[NDArray[np.intp], int]] = {}
         self._sums: dict[Key, dict[Hashable, _Sums]] = {}
@@ -96,8 +97,10 @@ class DomainSums:
 
     def _sum_up(self, counter: Key, label: str, counted: IncludedNodes) -> _Sums:
         (numbers, size), vector = self._numbers(label), self._columns.vectors[counter]
-        rows = slice(None) if counted.rows is None else counted.rows
-        sums = np.bincount(numbers[rows], vector[rows], size).astype(np.int64)
+        rows = counted.rows
+        sums = np.bincount(*((numbers, vector) if rows is None else (numbers[rows], vector[rows])), size).astype(
+            np.int64
+        )
         self._bytes += sums.nbytes
         return numbers, counted.rows, sums
 

@@ -5,6 +5,7 @@ The cache never affects results: a test runs the same workload with and without 
 
 from __future__ import annotations
 
+import weakref
 from collections.abc import Callable, Hashable, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Generic, TypeAlias, TypeVar
@@ -45,7 +46,7 @@ class Memo:
     """
 
     def __init__(self, columns: Columns) -> None:
-        self._columns = columns
+        self._columns = weakref.proxy(columns)  # a cycle would keep replaced columns until the garbage collector runs
         self._kept: dict[Hashable, tuple[Any, int]] = {}
         self._arrays = 0
         self._limit = max(64, MAX_CACHE_BYTES // (8 * max(1, columns.size)))
@@ -85,7 +86,7 @@ class Memo:
             return False
         if rows:
             changed = np.array(list(dict.fromkeys(rows)), np.int64)
-            entry.values[changed] = compute(Nodes(self._columns, changed))
+            entry.values[changed] = compute(Nodes(self._columns.all_nodes.columns, changed))
             entry.position = position
         return True
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
+import msgspec
 from numpy.typing import NDArray
 
 from scheduler.engine.objects import Node
@@ -14,8 +14,7 @@ if TYPE_CHECKING:
     from scheduler.engine.cluster.columns import Columns
 
 
-@dataclass(frozen=True, slots=True)
-class Nodes:
+class Nodes(msgspec.Struct, frozen=True):
     """A subset of a snapshot's nodes.
 
     `rows` has their row numbers in the columns (int64, in any order, without repeats). `columns[key]` is a whole
@@ -30,7 +29,8 @@ class Nodes:
 
     def take(self, values: NDArray[Any]) -> NDArray[Any]:
         """Return the elements for these nodes from an array that has one element per node of the snapshot."""
-        return values if len(self.rows) == len(values) and self.is_all else values[self.rows]
+        rows = self.rows
+        return values if rows is self.columns.all_rows and len(rows) == len(values) else values[rows]
 
     @property
     def objects(self) -> list[Node]:

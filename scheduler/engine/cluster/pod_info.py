@@ -200,7 +200,7 @@ class PodUsage:
 def _may_be_resized(pod: Pod) -> bool:
     """Return whether a pod's status reports resources that may differ from its spec, as during an in-place resize."""
     status = pod.status
-    if status is None:
+    if status is None or not (status.container_statuses or status.init_container_statuses or status.resources):
         return False
     statuses = (*(status.container_statuses or ()), *(status.init_container_statuses or ()))
     if status.resources is not None:
@@ -225,18 +225,23 @@ class PodInfo:
 
     __slots__ = ("has_volumes", "key", "kind", "placed", "pod", "priority", "shape")
 
-    def __init__(self, pod: Pod) -> None:
-        spec = pod.spec
+    def __init__(self, pod: Pod, earlier: PodInfo | None = None) -> None:
+        """`earlier` is a version of the pod with the same spec, from which the unchanged data is taken."""
+        spec, metadata = pod.spec, pod.metadata
         self.pod = pod
-        self.key = pod.key
-        self.shape = _shape_of(spec)
+        self.key: str = pod.key if earlier is None else earlier.key
+        self.shape: PodShape = _shape_of(spec) if earlier is None else earlier.shape
         self.placed = PodUsage(pod) if _may_be_resized(pod) else self.shape.placed
         self.priority = spec.priority or 0
-        self.has_volumes = any(
+        self.has_volumes = bool(spec.volumes) and any(
             one != Volume(one.name, empty_dir=one.empty_dir, image=one.image, host_path=one.host_path)
             for one in spec.volumes or ()
         )
-        self.kind = _get_signature(self.namespace, tuple(sorted(pod.labels.items())), self.shape, pod.is_terminating)
+        if earlier is not None and earlier.pod.metadata is metadata:
+            self.kind: PodSignature = earlier.kind
+        else:
+            labels = tuple(sorted(metadata.labels.items())) if metadata.labels else ()
+            self.kind = _get_signature(metadata.namespace or "default", labels, self.shape, pod.is_terminating)
 
     def __reduce__(self) -> tuple[Any, ...]:
         return PodInfo, (self.pod,)
@@ -250,11 +255,11 @@ class PodInfo:
 
     @property
     def namespace(self) -> str:
-        return self.pod.namespace or "default"
+        return self.pod.metadata.namespace or "default"
 
     @property
     def labels(self) -> dict[str, str]:
-        return self.pod.labels
+        return self.pod.metadata.labels or {}
 
     @property
     def requests(self) -> Mapping[str, int]:
@@ -274,7 +279,7 @@ class PodInfo:
 
     @property
     def node_name(self) -> str:
-        return self.pod.node_name
+        return self.pod.spec.node_name or ""
 
     @property
     def volume_images(self) -> tuple[str, ...]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -20,14 +21,24 @@ if TYPE_CHECKING:
 MAX_VALUES = 200_000
 
 
+@dataclass(slots=True)
+class _LabelIndex:
+    """Node names by the value of one label. It lacks the changes of `unread` nodes, and those after `position`."""
+
+    position: int = -1
+    nodes: dict[str, set[str]] = field(default_factory=dict)
+    unread: set[str] = field(default_factory=set)
+    removed_nodes: int = 0
+
+
 class PodLabelIndex:
-    """An index from pod labels to the rows (nodes) that have, or once had, such a pod.
+    """An index from pod labels to the nodes that have, or once had, such a pod.
 
     Keys are indexed on first use.
     """
 
     def __init__(self) -> None:
-        self._indexes: dict[str, tuple[int, dict[str, set[int]]]] = {}
+        self._indexes: dict[str, _LabelIndex] = {}
 
     def count(
         self, columns: Columns, key: Key, pods: Callable[[int], Iterable[PodInfo]], selector: Selector = EVERYTHING
@@ -36,22 +47,40 @@ class PodLabelIndex:
 
         It must be 0 for pods outside the selector.
         """
-        rows = find_candidates(selector, lambda label: self._update_index(columns, label, pods))
+        names = find_candidates(selector, lambda label: self._update_index(columns, label, pods))
         of, counted = columns.counters.of, np.zeros(columns.size, np.int64)
-        for row in range(columns.size) if rows is None else set(rows):
+        for row in range(columns.size) if names is None else _find_rows(columns, names):
             counted[row] = sum([amounts.get(key, 0) for pod in pods(row) if (amounts := of(pod))])
         return counted
 
+    def hand_over(self, old: Columns, new: Columns) -> PodLabelIndex:
+        """Move the entries to a new index for `new`, which has been made from `old` by adding or removing nodes."""
+        other = PodLabelIndex()
+        indexes, self._indexes = self._indexes, {}
+        for label, index in indexes.items():
+            changed = old.pod_log.since(index.position)
+            index.removed_nodes += len(old.row_of.keys() - new.row_of.keys())
+            if changed is not None and index.removed_nodes <= new.size:
+                index.unread.update([old.nodes[row].name for row in changed])
+                index.position, other._indexes[label] = 0, index
+        return other
+
     def _update_index(
         self, columns: Columns, label: str, pods: Callable[[int], Iterable[PodInfo]]
-    ) -> dict[str, set[int]]:
-        position, index = self._indexes.get(label, (-1, {}))
-        changed = columns.pod_log.since(position)
-        if changed is None or len(index) > MAX_VALUES:
-            changed, index = list(range(columns.size)), {}
-        for row in set(changed):
+    ) -> dict[str, set[str]]:
+        index = self._indexes.get(label) or _LabelIndex()
+        changed = columns.pod_log.since(index.position)
+        if changed is None or len(index.nodes) > MAX_VALUES:
+            changed, index = list(range(columns.size)), _LabelIndex()
+        for row in _find_rows(columns, index.unread).union(changed):
+            name = columns.nodes[row].name
             for pod in pods(row):
                 if (value := pod.labels.get(label)) is not None:
-                    index.setdefault(value, set()).add(row)
-        self._indexes[label] = columns.pod_log.position, index
-        return index
+                    index.nodes.setdefault(value, set()).add(name)
+        index.position, index.unread, self._indexes[label] = columns.pod_log.position, set(), index
+        return index.nodes
+
+
+def _find_rows(columns: Columns, names: Iterable[str]) -> set[int]:
+    row_of = columns.row_of
+    return {row_of[name] for name in names if name in row_of}

@@ -9,14 +9,16 @@ from __future__ import annotations
 import weakref
 from collections.abc import Iterator
 from copy import copy
+from typing import cast
 
+from scheduler.engine.cluster.budget_index import KIND, BudgetIndex
 from scheduler.engine.cluster.columns import Columns
 from scheduler.engine.cluster.images import ImageStates
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.cluster.node_tree import NodeTree
 from scheduler.engine.cluster.pod_info import PodInfo, intern_template
 from scheduler.engine.cluster.snapshot import Snapshot
-from scheduler.engine.objects import CLUSTER_SCOPED, KubernetesObject, Node, Pod
+from scheduler.engine.objects import CLUSTER_SCOPED, KubernetesObject, Node, Pod, PodDisruptionBudget
 
 
 def object_key(kind: str, namespace: str, name: str) -> str:
@@ -48,6 +50,8 @@ class ClusterState:
         self._current: weakref.ref[Snapshot] | None = None
         self._glance: weakref.ref[Snapshot] | None = None
         self._by_namespace: dict[str, dict[str, dict[str, KubernetesObject]]] = {}
+        self._budgets: dict[str, BudgetIndex] = {}
+        self._shared_budgets: set[str] = set()
         self._cloned_position = 0
 
     # --- objects ------------------------------------------------------------------------------------------------------
@@ -71,8 +75,13 @@ class ClusterState:
 
     def update_pod(self, new: Pod) -> Pod:
         """Replace a pod with its new version. As upstream, a bound pod is removed from its node and added again."""
-        if new.key in self.pods:
-            self._remove_from_node(self.pods[new.key])
+        old = self.pods.get(new.key)
+        if old is not None and old.pod.spec is new.spec and not new.is_finished:
+            self._put("Pod", new)
+            self._replace_on_node(old, PodInfo(new, old))
+            return new
+        if old is not None:
+            self._remove_from_node(old)
         return self.add_pod(new)
 
     def update(self, kind: str, new: KubernetesObject) -> KubernetesObject:
@@ -85,13 +94,16 @@ class ClusterState:
         old = self._objects_for_writing(kind).pop(key)
         if kind in self._by_namespace:
             del self._by_namespace[kind][namespace or "default"][key]
+        if (namespace or "default") in self._budgets:
+            self._update_budgets(kind, namespace or "default", old, None)
         if isinstance(old, Node):
             self._remove_node(old)
         elif isinstance(old, Pod) and old.key in self.pods:
             self._remove_from_node(self.pods[old.key])
 
     def get(self, kind: str, namespace: str, name: str) -> KubernetesObject | None:
-        return self.objects.get(kind, {}).get(object_key(kind, namespace, name))
+        objects = self.objects.get(kind)
+        return objects.get(object_key(kind, namespace, name)) if objects else None
 
     def list_namespace(self, kind: str, namespace: str) -> list[KubernetesObject]:
         """Return a namespace's objects of one kind, in insertion order. The index is built on first use."""
@@ -106,9 +118,42 @@ class ClusterState:
     def _put(self, kind: str, new: KubernetesObject) -> None:
         namespace = new.metadata.namespace or "default"
         key = object_key(kind, namespace, new.metadata.name)
-        self._objects_for_writing(kind)[key] = new
+        objects = self._objects_for_writing(kind)
+        if namespace in self._budgets:
+            self._update_budgets(kind, namespace, objects.get(key), new)
+        objects[key] = new
         if kind in self._by_namespace:
             self._by_namespace[kind].setdefault(namespace, {})[key] = new
+
+    # --- disruption budgets -------------------------------------------------------------------------------------------
+
+    def get_budget_index(self, namespace: str) -> BudgetIndex:
+        """Return the index of a namespace's disruption budgets, which is built on first use. Do not modify it."""
+        index = self._budgets.get(namespace)
+        if index is None:
+            index = BudgetIndex(cast(list[PodDisruptionBudget], self.list_namespace(KIND, namespace)))
+            for pod in self.list_namespace("Pod", namespace) if index.covered else ():
+                index.count(cast(Pod, pod))
+            self._budgets[namespace] = index
+        return index
+
+    def mark_budget_current(self, namespace: str, key: str) -> None:
+        """Record that a budget's status is right, until its pods or their controllers change."""
+        self._budgets_for_writing(namespace).outdated.discard(key)
+
+    def _update_budgets(
+        self, kind: str, namespace: str, old: KubernetesObject | None, new: KubernetesObject | None
+    ) -> None:
+        if self._budgets[namespace].depends_on(kind, old, new) and not self._budgets_for_writing(namespace).update(
+            old, new
+        ):
+            del self._budgets[namespace]
+
+    def _budgets_for_writing(self, namespace: str) -> BudgetIndex:
+        if namespace in self._shared_budgets:
+            self._shared_budgets.remove(namespace)
+            self._budgets[namespace] = self._budgets[namespace].copy()
+        return self._budgets[namespace]
 
     # --- pods ---------------------------------------------------------------------------------------------------------
 
@@ -130,6 +175,18 @@ class ClusterState:
         self._count(info, pod, -1)
         if info.node is None and not info.pods:
             del self.infos[info.name]
+
+    def _replace_on_node(self, old: PodInfo, new: PodInfo) -> None:
+        """Remove a pod and add its new version, which has the same spec, without counting its requests again."""
+        info = self._info_for_writing(new.node_name)
+        info.remove(old)
+        info.add(new)
+        del self.pods[old.key]
+        self.pods[new.key] = new
+        if (row := self.columns.row_of.get(info.name)) is not None:
+            self.columns.replace_pod(row, old, new)
+            if new.ports:
+                self.columns.write_ports(row, len(info.ports))
 
     def _count(self, info: NodeInfo, pod: PodInfo, sign: int) -> None:
         row = self.columns.row_of.get(info.name)
@@ -170,7 +227,7 @@ class ClusterState:
         self._current = self._glance = None
         if not self._shared:
             return
-        if any(snapshot() is not None for snapshot in self._shared):
+        if [snapshot for snapshot in self._shared if snapshot() is not None]:
             self.columns, self._rows = self.columns.fork(), list(self._rows)
             self.objects, self._own_kinds, self._owns_images = dict(self.objects), set(), False
             self._epoch += 1
@@ -214,7 +271,8 @@ class ClusterState:
             return current
         self._glance = None
         self.snapshot_number += 1
-        self.renew_order()
+        if self._touched:
+            self.renew_order()
         self._mark_cloned()
         snapshot = Snapshot(
             self.columns,
@@ -254,6 +312,8 @@ class ClusterState:
         other.objects, other._own_kinds, other._versions = dict(self.objects), set(), dict(self._versions)
         other._touched, other._shared = set(self._touched), list(self._shared)
         other._glance, other._by_namespace = None, {}
+        other._budgets = dict(self._budgets)
+        other._shared_budgets = set(other._budgets)
         other._owns_images, other._epoch, other._cloned_position = False, self._epoch + 1, 0
         changed = self.columns.pod_log.since(self._cloned_position)
         other.columns.pod_log.extend(range(self.columns.size) if changed is None else changed)

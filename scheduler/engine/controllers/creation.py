@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import copy
 import hashlib
 from collections.abc import Callable, Iterable
 from typing import Any, cast
@@ -109,22 +108,30 @@ def make_pod(
 ) -> Manifest:
     """Create a pod for a workload. If the API server would reject it, record FailedCreate and raise ReconcileFailed.
 
-    Return the admitted manifest. Pass it as `like` for further replicas in the same reconcile, to skip their admission.
+    Return the admitted manifest. Pass it as `like` for further replicas, to skip their validation and defaulting,
+    for as long as `list_pod_inputs` is equal.
     """
     try:
         if like is None or len(state.pods) >= MAX_PODS:
             admitted = admit_pod(state, policies, build_pod(state, owner, template, name, labels))
         else:
             admitted = {**like, "metadata": {**like["metadata"], "name": name, "uid": _make_uid(state, owner[1], name)}}
+            check_dependencies(state, admitted)
             _check_policies(state, policies, admitted)
     except Invalid as error:
         record_event(state, owner, "Warning", "FailedCreate", f"Error creating: {error}")
         raise ReconcileFailed(str(error)) from error
     admitted["metadata"]["creationTimestamp"] = to_rfc3339(state.now_us)
     add(state, AddObject("Pod", admitted))
-    create_ephemeral_claims(state, policies, state.pods[f"{owner[1]}/{name}"])
-    create_resource_claims(state, state.pods[f"{owner[1]}/{name}"])
+    create_ephemeral_claims(state, policies, state.pods[key := f"{owner[1]}/{name}"])
+    create_resource_claims(state, state.pods[key])
     return admitted
+
+
+def list_pod_inputs(state: SimulationState, owner: ObjectKey, workload: Workload) -> tuple[object, ...]:
+    """Return all that the admitted manifest of a workload's new pod depends on, apart from its name and uid."""
+    context = _list_admission_objects(state), state.settings.behavior
+    return workload.metadata, workload.spec, get_injected(state, owner), context
 
 
 def admit_pod(state: SimulationState, policies: Policies, manifest: Manifest) -> Manifest:
@@ -201,7 +208,7 @@ def build_pod(
     kind, namespace, _ = owner
     controller = state.cluster.get(*owner)
     assert controller is not None
-    metadata, spec = template.get("metadata") or {}, copy.deepcopy(template.get("spec") or {})
+    metadata, spec = template.get("metadata") or {}, msgspec.to_builtins(template.get("spec") or {})
     inject(spec, get_injected(state, owner))
     if kind == "Job" and isinstance(controller, Workload) and (group := _find_job_group(state, controller)):
         spec.setdefault("schedulingGroup", {"podGroupName": group})
@@ -249,7 +256,14 @@ def create_until_failure(make: Callable[[PodCreation], None], wishes: Iterable[P
 
 def build_admission_context(state: SimulationState) -> Context:
     """Build the admission context from the cluster objects that admission plugins look up."""
-    return Context.from_objects((one for kind in CONTEXT_KINDS for one in state.objects(kind)), state.settings.behavior)
+    return Context.from_objects(_list_admission_objects(state), state.settings.behavior)
+
+
+def _list_admission_objects(state: SimulationState) -> list[KubernetesObject]:
+    found: list[KubernetesObject] = []
+    for kind in CONTEXT_KINDS:
+        found += state.objects(kind)
+    return found
 
 
 def validate_and_add(state: SimulationState, kind: str, manifest: Manifest) -> None:

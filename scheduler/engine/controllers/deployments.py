@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import cast
 
 from msgspec import to_builtins
 
@@ -31,6 +30,25 @@ DEFAULT_HISTORY_LIMIT = 10
 
 def reconcile_deployment(state: SimulationState, key: ObjectKey, workload: Workload) -> int:
     """Reconcile a Deployment's ReplicaSets. Return the delay in µs until its next reconcile, or 0 if none is needed."""
+    assert state.owners is not None
+    spec, sets, seq = workload.spec, _replica_sets(state, key), state.seq
+    inputs = spec, [(one.metadata, one.spec) for one in sets.values()]
+    if (name := state.owners.current_sets.get(key, inputs)) is None:
+        name, sets = _roll_out(state, key, workload)
+        # Pods that become available change the sizes only during a rollout.
+        if state.seq == seq and _is_rolled_out(workload, sets, name):
+            state.owners.current_sets.put(key, inputs, name)
+    pods = {one: owned_pods(state, ("ReplicaSet", key[1], one)) for one in sets}
+    if len(sets) > 1:
+        limit = DEFAULT_HISTORY_LIMIT if spec.revision_history_limit is None else spec.revision_history_limit
+        _prune_replica_sets(state, sets, pods, name, limit)
+    status, wait_us = _count_pods(pods, name, spec.min_ready_seconds or 0, state.now_us)
+    write_counts(state, key, status)
+    return wait_us
+
+
+def _roll_out(state: SimulationState, key: ObjectKey, workload: Workload) -> tuple[str, dict[str, ReplicaSet]]:
+    """Create and scale the ReplicaSets. Return the current one's name, and all of them as they were before scaling."""
     spec = workload.spec
     replicas, strategy = 1 if spec.replicas is None else spec.replicas, spec.strategy or {}
     if not _replica_sets(state, key):
@@ -49,17 +67,13 @@ def reconcile_deployment(state: SimulationState, key: ObjectKey, workload: Workl
         if _is_recreate_blocked(strategy, pods, name):
             sizes[name] = found[name].replicas
         _scale(state, sets, sizes, replicas, replicas + resolve_rollout_limits(strategy, replicas).surge)
-    _prune_replica_sets(
-        state,
-        sets,
-        pods,
-        name,
-        DEFAULT_HISTORY_LIMIT if spec.revision_history_limit is None else spec.revision_history_limit,
-    )
-    status = _status(pods, name, seconds, state.now_us)
-    waits = [left for one in pods.values() if (left := one.wait_us(seconds, state.now_us))]
-    write_counts(state, key, status)
-    return min(waits, default=0)
+    return name, sets
+
+
+def _is_rolled_out(workload: Workload, sets: dict[str, ReplicaSet], name: str) -> bool:
+    """Return whether the ReplicaSet `name` is meant to have all replicas, and the others none."""
+    replicas = 1 if workload.spec.replicas is None else workload.spec.replicas
+    return name in sets and all(one.spec.replicas == (replicas if other == name else 0) for other, one in sets.items())
 
 
 def _restore_replica_sets(state: SimulationState, key: ObjectKey, workload: Workload) -> None:
@@ -101,8 +115,8 @@ def _is_recreate_blocked(strategy: Manifest, pods: dict[str, OwnedPods], name: s
 
 def _replica_sets(state: SimulationState, key: ObjectKey) -> dict[str, ReplicaSet]:
     assert state.owners is not None
-    found = (state.cluster.get(*one) for one in state.owners.of(key, "ReplicaSet"))
-    return {one.name: cast(ReplicaSet, one) for one in found if one is not None}
+    keys = state.owners.of(key, "ReplicaSet")
+    return {one[2]: found for one in keys if isinstance(found := state.cluster.get(*one), ReplicaSet)}
 
 
 def _read_replica_set(one: ReplicaSet, pods: OwnedPods, seconds: int, now_us: int) -> ReplicaSetState:
@@ -139,13 +153,17 @@ def _prune_replica_sets(
         remove(state, "ReplicaSet", sets[one].namespace or "default", one, cause="history")
 
 
-def _status(pods: dict[str, OwnedPods], new: str, seconds: int, now_us: int) -> Manifest:
-    return {
-        "replicas": sum(len(one.active) for one in pods.values()),
-        "updatedReplicas": len(pods[new].active),
-        "readyReplicas": sum(one.ready for one in pods.values()),
-        "availableReplicas": sum(one.available(seconds, now_us) for one in pods.values()),
-    }
+def _count_pods(pods: dict[str, OwnedPods], new: str, seconds: int, now_us: int) -> tuple[Manifest, int]:
+    """Return the Deployment's status, and the time in µs until the next pod becomes available, or 0."""
+    status = {"replicas": 0, "updatedReplicas": len(pods[new].active), "readyReplicas": 0, "availableReplicas": 0}
+    waits = []
+    for one in pods.values():
+        status["replicas"] += len(one.active)
+        status["readyReplicas"] += one.ready
+        status["availableReplicas"] += one.available(seconds, now_us)
+        if left := one.wait_us(seconds, now_us):
+            waits.append(left)
+    return status, min(waits) if waits else 0
 
 
 def _manifest(state: SimulationState, key: ObjectKey, workload: Workload, name: str) -> Manifest:

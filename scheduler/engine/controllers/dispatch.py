@@ -24,7 +24,7 @@ from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.events import Reconciled, ReconcilePlanned
 from scheduler.engine.objects import ObjectKey, Pod
-from scheduler.engine.state.disruption import list_budgets, sync_budgets
+from scheduler.engine.state.disruption import sync_outdated_budgets
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
@@ -57,14 +57,15 @@ _AUTOSCALERS: dict[ObjectKey, Callable[[SimulationState], int]] = {
 
 def run_due(state: SimulationState) -> None:
     """Mark the due pods ready, then run the due reconciles, so that controllers see current pod states."""
-    while (pod := state.work.readying.first(state.now_us)) is not None:
+    now_us = state.now_us
+    while (pod := state.work.readying.first(now_us)) is not None:
         mark_ready(state, state.pods[pod])
     namespaces = set()
-    while (key := state.work.reconciles.first(state.now_us)) is not None:
+    while (key := state.work.reconciles.first(now_us)) is not None:
         reconcile(state, key)
         namespaces.add(key[1])
     if namespaces:
-        sync_budgets(state, [one for one in list_budgets(state) if one.namespace in namespaces])
+        sync_outdated_budgets(state, namespaces)
 
 
 def mark_ready(state: SimulationState, pod: Pod) -> None:

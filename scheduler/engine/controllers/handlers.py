@@ -45,12 +45,13 @@ def on_patched(state: SimulationState, kind: str, new: KubernetesObject, *, is_s
     """
     if state.owners is None:
         return
+    owner = controller_of(new)
     if is_status and kind != "UnitedDeployment":
-        _queue_reconcile(state, controller_of(new))
+        _queue_reconcile(state, owner)
     else:
-        _queue_affected(state, kind, new, controller_of(new))
+        _queue_affected(state, kind, new, owner)
     if isinstance(new, Pod):
-        state.owners.changed(new)
+        state.owners.changed(new, owner)
         state.work.readying.remove(new.key)
 
 
@@ -74,8 +75,8 @@ def on_deleted(state: SimulationState, kind: str, old: KubernetesObject) -> None
 
 def on_bound(state: SimulationState, pod: Pod) -> None:
     """Schedule a newly bound pod to become ready, if it has a controller. No other pod's readiness is needed."""
-    if state.owners is not None and controller_of(pod) is not None:
-        state.owners.changed(pod)
+    if state.owners is not None and (owner := controller_of(pod)) is not None:
+        state.owners.changed(pod, owner)
         state.work.readying.mark(pod.key, state.now_us + state.settings.ready_us)
 
 
@@ -91,11 +92,14 @@ def on_attempt(state: SimulationState, key: str) -> None:
 
 def queue_autoscalers(state: SimulationState) -> None:
     """Queue a pass of each node autoscaler after a change or a failed attempt, if pods are waiting."""
-    if state.owners is None or not len(state.queue):
+    if state.owners is None:
         return
-    autoscaling = state.settings.get_autoscaling()
-    declared = (KARPENTER, state.cluster.objects.get("NodePool")), (CLUSTER_AUTOSCALER, autoscaling.node_groups)
-    for key, is_declared in declared if autoscaling.mode != "off" else ():
+    autoscaling, pools = state.settings.get_autoscaling(), state.cluster.objects.get("NodePool")
+    if not (pools or autoscaling.node_groups or autoscaling.mode == "detected") or autoscaling.mode == "off":
+        return
+    for key, is_declared in (
+        ((KARPENTER, pools), (CLUSTER_AUTOSCALER, autoscaling.node_groups)) if len(state.queue) else ()
+    ):
         if (is_declared or autoscaling.mode == "detected") and key not in state.paused_autoscalers:
             state.work.reconciles.mark(key, state.now_us + SCAN_US)
 
@@ -111,7 +115,7 @@ def _queue_affected(state: SimulationState, kind: str, new: KubernetesObject, ow
 def _queue_reconcile(state: SimulationState, key: ObjectKey | None) -> None:
     """Queue a reconcile of the workload, unless it is ignored or missing (an imported pod's owner may not exist)."""
     if key is not None and key not in state.ignored_workloads and state.cluster.get(*key) is not None:
-        state.work.reconciles.mark(key, state.now_us + max(state.settings.controller_us, 1))
+        state.work.reconciles.mark(key, state.clock.now_us + max(state.settings.controller_us, 1))
 
 
 def _queue_daemon_sets(state: SimulationState) -> None:

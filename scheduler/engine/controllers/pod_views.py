@@ -8,6 +8,7 @@ import msgspec
 
 from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects.pods import get_ready_condition
 from scheduler.engine.objects.uniteddeployment import RESERVED_LABEL
 from scheduler.engine.queue.entry import UNSCHEDULABLE
 from scheduler.engine.state.objects import owners_of
@@ -40,31 +41,30 @@ def owned_pod(state: SimulationState, pod: Pod, label: str, *, is_daemon: bool =
     """Convert a pod to a controller's view of it, reading its revision from `label` and, for a daemon, its
     target node.
     """
-    status = pod.status
-    ready = next((one for one in (status and status.conditions) or () if one.type == "Ready"), None)
+    metadata, status, labels, ready = pod.metadata, pod.status, pod.labels, get_ready_condition(pod)
+    node = pod.node_name
     since = ready.last_transition_time if ready is not None else None
     return OwnedPod(
-        name=pod.name,
+        name=metadata.name,
         phase=(status and status.phase) or "Pending",
-        created_us=_parse_time(pod.metadata.creation_timestamp),
-        node_name=pod.node_name,
-        unschedulable=_is_unschedulable(state, pod),
+        created_us=_parse_time(metadata.creation_timestamp),
+        node_name=node,
+        unschedulable=not node and _is_unschedulable(state, pod.key),
         ready=None if ready is None else ready.status == "True",
         ready_since_us=_parse_time(since) or 0,
-        revision=pod.labels.get(label, ""),
-        reserved=pod.labels.get(RESERVED_LABEL, ""),
+        revision=labels.get(label, ""),
+        reserved=labels.get(RESERVED_LABEL, ""),
         deleting=pod.is_terminating,
         deletion_cost=get_deletion_cost(pod),
-        meant_for=(pod.node_name or get_target_node(msgspec.to_builtins(pod.spec))) if is_daemon else "",
+        meant_for=(node or get_target_node(msgspec.to_builtins(pod.spec))) if is_daemon else "",
     )
 
 
-def _is_unschedulable(state: SimulationState, pod: Pod) -> bool:
-    """Return whether the pod's PodScheduled condition would be Unschedulable, which persists across retries."""
-    if pod.node_name:
-        return False
-    queued = state.queue.get(pod.key)
-    return pod.key in state.messages or (queued is not None and queued.place == UNSCHEDULABLE)
+def _is_unschedulable(state: SimulationState, key: str) -> bool:
+    """Return whether a pending pod's PodScheduled condition would be Unschedulable, which outlasts retries."""
+    return key in state.messages or (
+        (queued := state.queue.get_queued(key)) is not None and queued.place == UNSCHEDULABLE
+    )
 
 
 @lru_cache(maxsize=4096)  # many pods share timestamps, and each reconcile parses them again

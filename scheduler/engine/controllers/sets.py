@@ -10,9 +10,9 @@ from functools import partial
 from typing import Any
 
 from scheduler.engine.controllers import revisions
-from scheduler.engine.controllers.creation import create_claim, generate_name, make_pod, spec_of
+from scheduler.engine.controllers.creation import create_claim, generate_name, list_pod_inputs, make_pod, spec_of
 from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
-from scheduler.engine.controllers.writing import apply_actions, read_status_count, status_of
+from scheduler.engine.controllers.writing import apply_actions, read_status_count, status_of, write_counts
 from scheduler.engine.objects import ObjectKey, Workload
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.policies import Policies
@@ -36,6 +36,9 @@ def reconcile_replica_set(state: SimulationState, key: ObjectKey, workload: Work
         state.now_us,
         min_ready_seconds=spec.min_ready_seconds or 0,
     )
+    if not wanted.creates and not wanted.deletes:  # most reconciles only count
+        write_counts(state, key, wanted.status)
+        return wanted.again_us
     return apply_actions(state, key, wanted, _build_pod_creator(state, key, workload))
 
 
@@ -89,13 +92,20 @@ def _replicas(workload: Workload) -> int:
 
 def _build_pod_creator(state: SimulationState, key: ObjectKey, workload: Workload) -> Callable[[PodCreation], None]:
     """Return a function that creates one pod of a ReplicaSet or Job, whose pods differ only in their names."""
-    labels = dict.fromkeys(JOB_NAME_LABELS, workload.name[:63].rstrip("-.")) if key[0] == "Job" else {}
     policies, last = Policies(state), None
 
     def make(new: PodCreation) -> None:
         nonlocal last
+        assert state.owners is not None
+        labels = dict.fromkeys(JOB_NAME_LABELS, workload.name[:63].rstrip("-.")) if key[0] == "Job" else {}
         name = generate_name(state, f"{workload.name}-", "Pod", key[1])
-        last = make_pod(state, policies, key, workload.spec.template or {}, name, labels, last)
+        if last is not None:
+            make_pod(state, policies, key, workload.spec.template or {}, name, labels, last)
+            return
+        inputs = list_pod_inputs(state, key, workload)
+        earlier = state.owners.replicas.get(key, inputs)
+        last = make_pod(state, policies, key, workload.spec.template or {}, name, labels, earlier)
+        state.owners.replicas.put(key, inputs, last)
 
     return make
 

@@ -12,6 +12,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.rules import MAX_INT32
 from scheduler.engine.workloads.actions import PodCreation, PodDeletion, ReconcileActions
 
+_GENERATION = "observedGeneration"
 _KRUISE_COUNTS = ("updatedReadyReplicas", "updatedAvailableReplicas")
 
 
@@ -39,26 +40,32 @@ def delete_pods(state: SimulationState, owner: ObjectKey, pods: Iterable[PodDele
 def write_counts(state: SimulationState, key: ObjectKey, status: dict[str, Any]) -> None:
     """Write a workload's status. An imported status is left unchanged for as long as its counts are correct."""
     workload = state.cluster.get(*key)
-    old = status_of(workload) if workload is not None else {}
-    is_imported = not old.keys().isdisjoint(("observedGeneration", "conditions", "startTime"))
+    if workload is None or (old := status_of(workload)) == status:
+        return
+    is_imported = not old.keys().isdisjoint((_GENERATION, "conditions", "startTime"))
     if not is_imported or any(
         old.get(field, 0) != value for field, value in status.items() if field in old or field not in _KRUISE_COUNTS
     ):
-        write_status(state, key, status | {field: old[field] for field in old.keys() & {"observedGeneration"}})
+        _patch_status(
+            state, key[0], workload, status | {_GENERATION: old[_GENERATION]} if _GENERATION in old else status
+        )
 
 
 def write_status(state: SimulationState, key: ObjectKey, status: dict[str, Any]) -> None:
     """Replace a workload's status by patching the changed fields and removing absent ones.
     Skip it if nothing differs.
     """
-    workload = state.cluster.get(*key)
-    if workload is None:
-        return
-    old: dict[str, Any] = getattr(workload, "status", None) or {}
+    if (workload := state.cluster.get(*key)) is not None:
+        _patch_status(state, key[0], workload, status)
+
+
+def _patch_status(state: SimulationState, kind: str, workload: KubernetesObject, status: dict[str, Any]) -> None:
+    old = status_of(workload)
     changed = {field: value for field, value in status.items() if old.get(field) != value}
-    changed |= {field: None for field in old if field not in status}
+    if old.keys() != status.keys():
+        changed |= {field: None for field in old if field not in status}
     if changed:
-        patch(state, key[0], workload, {"status": changed})
+        patch(state, kind, workload, {"status": changed})
 
 
 def status_of(workload: KubernetesObject) -> dict[str, Any]:

@@ -28,7 +28,14 @@ from scheduler.engine.errors import PluginError
 from scheduler.engine.framework import Code, CycleContext, Int64Array, Plugin, PostFilterResult, Status, unresolvable
 from scheduler.engine.framework.profile import Profile
 from scheduler.engine.framework.reasons import GANG_SCHEDULING, NO_DEALLOCATION, ReasonCode
-from scheduler.engine.framework.results import ClaimBinding, DeviceReservation, Filtered
+from scheduler.engine.framework.results import (
+    PASSED,
+    SKIPPED,
+    ClaimBinding,
+    DeviceReservation,
+    Filtered,
+    PreFilterResult,
+)
 from scheduler.engine.framework.sampling import feasible_nodes_to_find, search
 from scheduler.engine.objects import Pod
 from scheduler.engine.plugins.dynamic_resources import NOT_MODELLED, DynamicResources
@@ -302,9 +309,15 @@ def run_pre_filters(cycle: Cycle) -> None:
     if cycle.pod.pod.spec.resource_claims and not cycle.profile.behavior.dynamic_resources:
         _record_pre_filter_status(cycle, DynamicResources.name, NOT_MODELLED)
         return
-    ended_by = next((one.name for one in cycle.asked.pre_filters if not _run_pre_filter(cycle, one)), "")
-    not_reached = _list_later_pre_filters(cycle, ended_by) if ended_by else ()
-    cycle.skipped_filters += [name for name in cycle.asked.no_filter if name not in not_reached]
+    for plugin in cycle.asked.pre_filters:
+        result = plugin.pre_filter(cycle)
+        if result is SKIPPED:
+            cycle.skipped_filters.append(plugin.name)
+        elif result is not PASSED and not _record_pre_filter(cycle, plugin, result):
+            not_reached = _list_later_pre_filters(cycle, plugin.name)
+            cycle.skipped_filters += [name for name in cycle.asked.no_filter if name not in not_reached]
+            return
+    cycle.skipped_filters += cycle.asked.no_filter
 
 
 def _list_later_pre_filters(cycle: Cycle, name: str) -> list[str]:
@@ -312,9 +325,8 @@ def _list_later_pre_filters(cycle: Cycle, name: str) -> list[str]:
     return names[names.index(name) + 1 :]
 
 
-def _run_pre_filter(cycle: Cycle, plugin: Plugin) -> bool:
-    """Run one PreFilter plugin and record its result. Return whether the next plugin should run."""
-    result = plugin.pre_filter(cycle)
+def _record_pre_filter(cycle: Cycle, plugin: Plugin, result: PreFilterResult) -> bool:
+    """Record one PreFilter plugin's result. Return whether the next plugin should run."""
     code = result.status.code
     if code is Code.SKIP:
         cycle.skipped_filters.append(plugin.name)
@@ -373,7 +385,7 @@ def _list_candidate_rows(cycle: Cycle) -> Int64Array:
 
 
 def _has_error(filtered: Filtered) -> bool:
-    return any(status.code is Code.ERROR for verdict in filtered.verdicts.values() for status in verdict.statuses)
+    return Code.ERROR in [status.code for verdict in filtered.verdicts.values() for status in verdict.statuses]
 
 
 def _fits_nominated_node(cycle: Cycle) -> bool:
@@ -468,7 +480,7 @@ def build_bound_decision(cycle: Cycle) -> Decision:
         outcome="bound",
         node=names[int(rows[scores.winner])],
         total=int(scores.totals[scores.winner]),
-        tied=tuple(names[row] for row in rows[scores.tied[:LISTED_TIES]].tolist()),
+        tied=tuple([names[row] for row in rows[scores.tied[:LISTED_TIES]].tolist()]),
         tied_count=len(scores.tied),
         drawn=scores.drawn,
         feasible=len(rows),

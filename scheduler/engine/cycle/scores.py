@@ -15,6 +15,7 @@ from scheduler.engine.errors import PluginError
 from scheduler.engine.framework import MAX_NODE_SCORE, Int64Array
 from scheduler.engine.runtime.cache import LocalScores, normalize_scores
 from scheduler.engine.runtime.overrides import run_score as raw_of
+from scheduler.engine.values.arrays import find_max
 from scheduler.engine.values.draw import build_intn, draw
 
 if TYPE_CHECKING:
@@ -35,7 +36,7 @@ class ScoreError(ValueError):
     """Raised when a plugin's score is outside 0–100, or to report the errors collected during scoring."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Scores:
     """A cycle's raw and normalized scores by plugin, their weighted totals, and the selected node.
 
@@ -82,7 +83,7 @@ def select_node(
 
     Ties are broken by one random number, or by reservoir sampling if configured.
     """
-    tied = (totals == totals.max()).nonzero()[0]
+    tied = (totals == find_max(totals)).nonzero()[0]
     drawn = 0
     if len(tied) > 1 and cycle.draws_at_each_tie:
         place = sample_reservoir(totals.tolist(), build_intn(cycle.seed, cycle.number))

@@ -61,6 +61,7 @@ class CycleContext:
         self.filtered: Filtered | None = None
         self.filtered_everywhere: Filtered | None = None
         self.found = _NOWHERE
+        self.diagnosis: Any = None  # see `runtime.diagnosis.diagnose`
         self.own_nomination: tuple[int, Status] | None = None
         self.error, self.failed_phase = "", ""
 
@@ -115,7 +116,7 @@ class CycleContext:
     def _copy(self) -> Self:
         """Return a shallow copy without cached results."""
         other = object.__new__(type(self))
-        other.__dict__.update(self.__dict__, filtered_everywhere=None)
+        other.__dict__.update(self.__dict__, filtered_everywhere=None, diagnosis=None)
         other.__dict__.pop("trace", None)
         return other
 

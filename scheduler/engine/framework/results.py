@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -45,8 +45,7 @@ class PostFilterResult:
     deallocated_claim: str = ""
 
 
-@dataclass(frozen=True, slots=True)
-class Verdict:
+class Verdict(msgspec.Struct, frozen=True):
     """One Filter plugin's result for a set of nodes: node `i` has the status `statuses[index[i]]`.
 
     `index` is int16 of shape (len(nodes),), and `statuses[0]` is success. `refused` is the number of rejected nodes.
@@ -121,9 +120,8 @@ class Filtered:
             if not verdict.refused:
                 continue
             index = verdict.index[remaining]
-            numbers, firsts = np.unique(index[index != 0], return_index=True)
-            for number in numbers[np.argsort(firsts)].tolist():
-                yield replace(verdict.statuses[number], plugin=plugin), remaining[index == number]
+            for number in filter(None, dict.fromkeys(index.tolist())):
+                yield _name_plugin(verdict.statuses[number], plugin), remaining[index == number]
             remaining = remaining[index == 0]
 
     def _failures_with_nominated(self, positions: Int64Array, left: BoolArray) -> Iterator[tuple[Status, Int64Array]]:
@@ -145,7 +143,7 @@ class Filtered:
         nominated pods.
         """
         return [
-            replace(verdict.statuses[verdict.index[position]], plugin=plugin)
+            _name_plugin(verdict.statuses[verdict.index[position]], plugin)
             for plugin, verdict in self.verdicts.items()
             if verdict.index[position]
         ]
@@ -155,3 +153,7 @@ class Filtered:
         if position in self.with_nominated:
             return self.with_nominated[position]
         return next(iter(self.failures_of(position)), SUCCESS)
+
+
+def _name_plugin(status: Status, plugin: str) -> Status:
+    return Status(status.code, status.reasons, plugin)

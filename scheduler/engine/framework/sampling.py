@@ -50,7 +50,7 @@ def search(passed: BoolArray, start: int, wanted: int, places: Int64Array | None
     size = len(passed)
     order = np.arange(size, dtype=np.int64) if places is None else places
     first = start % size if size else 0
-    if size <= wanted and not first and passed.all():
+    if size <= wanted and not first and np.count_nonzero(passed) == size:
         return Search(order, order, -1)
     if first:
         order = np.concatenate((order[first:], order[:first]))

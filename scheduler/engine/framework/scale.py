@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 
 from scheduler.engine.formatting import count
-from scheduler.engine.values.arrays import Int64Array
+from scheduler.engine.values.arrays import Int64Array, find_max
 from scheduler.engine.values.step import Step
 
 MAX_NODE_SCORE = 100
@@ -19,7 +19,7 @@ def default_normalize(scores: Int64Array, *, reverse: bool = False) -> Int64Arra
 
     `reverse` inverts the scale. If all scores are 0, they stay 0, or all become 100 with `reverse`.
     """
-    highest = int(scores.max(initial=0))
+    highest = max(find_max(scores), 0) if len(scores) else 0
     if highest == 0:
         return np.full(len(scores), MAX_NODE_SCORE, np.int64) if reverse else scores
     scaled = scores * MAX_NODE_SCORE // highest

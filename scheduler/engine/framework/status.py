@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import IntEnum
+from functools import cached_property
 
 from scheduler.engine.framework.reasons import Reason, decode_reason
 
@@ -19,7 +20,7 @@ class Code(IntEnum):
     SKIP = 5
     PENDING = 6
 
-    @property
+    @cached_property
     def label(self) -> str:
         """The code's name in kube-scheduler, such as `UnschedulableAndUnresolvable`."""
         return "".join(word.capitalize() for word in self.name.split("_"))

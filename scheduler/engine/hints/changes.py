@@ -25,6 +25,13 @@ def pod_changes(old: Pod, new: Pod) -> list[ClusterEvent]:
     Update if nothing relevant changed.
     """
     resource = ASSIGNED_POD if new.node_name else UNSCHEDULABLE_POD
+    if (
+        old.spec is new.spec
+        and old.labels == new.labels
+        and _claims(old) == _claims(new)
+        and not _scaled_down(old, new)
+    ):
+        return [event_of(resource, Action.UPDATE)]  # the usual change of a status
     actions = (
         (Action.UPDATE_POD_LABEL, old.labels != new.labels),
         (Action.UPDATE_POD_SCALE_DOWN, _scaled_down(old, new)),

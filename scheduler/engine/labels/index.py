@@ -45,5 +45,10 @@ class SelectorIndex(Generic[T]):
 
     def find(self, labels: Iterable[tuple[str, str]]) -> list[T]:
         """Return the items whose selector may match these labels, in insertion order."""
-        numbers = [number for label in labels for number in self._by_label.get(label, ())]
-        return [self._items[number] for number in sorted(numbers + self._unindexed)]
+        numbers = self._unindexed
+        for label in labels:
+            if label in self._by_label:
+                numbers = numbers + self._by_label[label]
+        if len(numbers) == 1:
+            return [self._items[numbers[0]]]
+        return [self._items[number] for number in sorted(numbers)]

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
-from typing import Any, Final
+from functools import lru_cache
+from typing import Final
+
+import msgspec
 
 from scheduler.engine import objects
 from scheduler.engine.errors import Invalid
@@ -20,6 +22,8 @@ DOUBLE_EQUALS: Final = "=="
 NOT_EQUALS: Final = "!="
 GREATER_THAN: Final = "gt"
 LESS_THAN: Final = "lt"
+MAX_SELECTORS = 10_000
+"""The number of compiled selectors that are cached."""
 
 _POSITIVE = (IN, EQUALS, DOUBLE_EQUALS)
 _NEGATIVE = (NOT_IN, NOT_EQUALS)
@@ -36,8 +40,7 @@ def parse_int64(text: str) -> int | None:
     return number if -(2**63) <= number < 2**63 else None
 
 
-@dataclass(frozen=True, slots=True)
-class Requirement:
+class Requirement(msgspec.Struct, frozen=True, gc=False):
     """One condition of a label selector, such as `app in (web,db)`. The values keep their order."""
 
     key: str
@@ -79,8 +82,7 @@ class Requirement:
         return f"{self.key}{_SPELLING[self.operator]}{self.values[0]}"
 
 
-@dataclass(frozen=True, slots=True)
-class Selector:
+class Selector(msgspec.Struct, frozen=True, cache_hash=True):
     """A compiled label selector, whose requirements must all match.
 
     An empty one matches everything, unless `nothing` is set. It is hashable and compared by content, so that similar
@@ -89,17 +91,6 @@ class Selector:
 
     requirements: tuple[Requirement, ...] = ()
     nothing: bool = False
-    _hash: int = field(init=False, compare=False, repr=False)
-
-    def __post_init__(self) -> None:
-        object.__setattr__(self, "_hash", hash((self.requirements, self.nothing)))
-
-    def __hash__(self) -> int:
-        return self._hash
-
-    def __reduce__(self) -> tuple[Any, ...]:
-        """Pickle without the cached hash, which differs between processes."""
-        return Selector, (self.requirements, self.nothing)
 
     @property
     def is_empty(self) -> bool:
@@ -107,9 +98,10 @@ class Selector:
         return not self.requirements and not self.nothing
 
     def matches(self, labels: Mapping[str, str]) -> bool:
-        if self.nothing:
-            return False
-        return all(requirement.matches(labels) for requirement in self.requirements)
+        for requirement in self.requirements:
+            if not requirement.matches(labels):
+                return False
+        return not self.nothing
 
     def with_requirements(self, *requirements: Requirement) -> Selector:
         """Return a selector with these requirements added. `NOTHING` is returned unchanged."""
@@ -170,12 +162,23 @@ def label_selector(selector: objects.LabelSelector | None) -> Selector:
     """
     if selector is None:
         return NOTHING
-    found = [requirement(key, EQUALS, [value]) for key, value in sorted((selector.match_labels or {}).items())]
-    for expression in selector.match_expressions or ():
-        operator = _LABEL_SELECTOR_OPERATORS.get(expression.operator)
+    expressions = selector.match_expressions
+    return _compile_selector(
+        tuple((selector.match_labels or {}).items()),
+        tuple([(one.key, one.operator, tuple(one.values or ())) for one in expressions]) if expressions else (),
+    )
+
+
+@lru_cache(maxsize=MAX_SELECTORS)
+def _compile_selector(
+    labels: tuple[tuple[str, str], ...], expressions: tuple[tuple[str, str, tuple[str, ...]], ...]
+) -> Selector:
+    found = [requirement(key, EQUALS, [value]) for key, value in sorted(labels)]
+    for key, name, values in expressions:
+        operator = _LABEL_SELECTOR_OPERATORS.get(name)
         if operator is None:
-            raise Invalid(f"{syntax.quote_value(expression.operator)} is not a valid label selector operator")
-        found.append(requirement(expression.key, operator, expression.values or None))
+            raise Invalid(f"{syntax.quote_value(name)} is not a valid label selector operator")
+        found.append(requirement(key, operator, list(values) or None))
     return Selector(_sort_by_key(found))
 
 

@@ -82,12 +82,12 @@ class Opaque(KubernetesObject, frozen=True):
 
 
 def namespace_of(one: KubernetesObject) -> str:
-    return one.namespace or "default"
+    return one.metadata.namespace or "default"
 
 
 def get_key(kind: str, one: KubernetesObject) -> ObjectKey:
     """Return the (kind, namespace, name) of a namespaced object."""
-    return kind, namespace_of(one), one.name
+    return kind, one.metadata.namespace or "default", one.metadata.name
 
 
 def read_field(value: Any, schema: type[T], default: T) -> T:

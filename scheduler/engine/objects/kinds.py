@@ -314,4 +314,4 @@ def identify_manifest(manifest: dict[str, Any]) -> ObjectKey:
 
 def identify(kind: str, one: KubernetesObject) -> ObjectKey:
     """Return a typed object's (kind, namespace, name). The namespace is "" for cluster-scoped kinds."""
-    return kind, "" if kind in CLUSTER_SCOPED else one.namespace or "default", one.name
+    return kind, "" if kind in CLUSTER_SCOPED else one.metadata.namespace or "default", one.metadata.name

@@ -2,29 +2,38 @@
 
 from __future__ import annotations
 
+from functools import cache
 from typing import Any
 
 import msgspec
 
-from scheduler.engine.objects.base import KubernetesObject, ObjectMeta
+from scheduler.engine.objects.base import KubernetesObject
 from scheduler.engine.objects.kinds import decode
-from scheduler.engine.objects.pods import Pod, PodStatus
+from scheduler.engine.objects.workloads import Workload
 
-_POD_PARTS = {"metadata": ObjectMeta, "status": PodStatus}
 _IDENTITY_FIELDS = ("uid", "creationTimestamp", "resourceVersion", "deletionTimestamp", "generation", "managedFields")
 
 
 def patch_object(kind: str, value: KubernetesObject, patch: dict[str, Any]) -> KubernetesObject:
-    """Return a copy of a typed object with a JSON merge patch applied."""
-    if isinstance(value, Pod) and patch.keys() <= _POD_PARTS.keys() and None not in patch.values():
-        parts = {
-            name: msgspec.convert(
-                merge_patch(msgspec.to_builtins(getattr(value, name)) or {}, fields), _POD_PARTS[name]
-            )
-            for name, fields in patch.items()
-        }
-        return msgspec.structs.replace(value, **parts)  # keeps the spec object that replicas share
-    return decode(kind, merge_patch(msgspec.to_builtins(value), patch))
+    """Return a copy of a typed object with a JSON merge patch applied.
+
+    It shares the top-level fields that the patch does not name, such as the spec of a replica whose status changes.
+    """
+    if isinstance(value, Workload) and len(patch) == 1 and isinstance(patch.get("status"), dict):
+        return msgspec.structs.replace(value, status=merge_patch(value.status or {}, patch["status"]))  # it is untyped
+    fields, old = _map_fields(type(value)), {}
+    for name in patch.keys() & fields.keys():
+        old[name] = getattr(value, fields[name])
+    patched = decode(kind, merge_patch(msgspec.to_builtins(old), patch))
+    for name in old:
+        value = msgspec.structs.replace(value, **{fields[name]: getattr(patched, fields[name])})
+    return value
+
+
+@cache
+def _map_fields(schema: type[KubernetesObject]) -> dict[str, str]:
+    """Return a type's attribute names by their names in a manifest."""
+    return dict(zip(schema.__struct_encode_fields__, schema.__struct_fields__, strict=True))
 
 
 def merge_patch(target: dict[str, Any], patch: dict[str, Any]) -> dict[str, Any]:

@@ -9,6 +9,7 @@ import msgspec
 from scheduler.engine.objects.base import KubernetesObject, ResourceList, Value, get_controller
 from scheduler.engine.objects.selectors import Affinity, TopologySpreadConstraint
 
+_FINISHED = ("Succeeded", "Failed")
 MIRROR = "kubernetes.io/config.mirror"  # the annotation of a static pod
 
 
@@ -185,7 +186,7 @@ class Pod(KubernetesObject, frozen=True):
     @property
     def is_finished(self) -> bool:
         """Whether the phase is Succeeded or Failed. kube-scheduler's informer filters out such pods."""
-        return self.status is not None and self.status.phase in ("Succeeded", "Failed")
+        return self.status is not None and self.status.phase in _FINISHED
 
 
 def uid_of(pod: Pod) -> str:
@@ -194,7 +195,24 @@ def uid_of(pod: Pod) -> str:
 
 
 def is_active(pod: Pod) -> bool:
-    return not pod.is_finished and not pod.is_terminating
+    return pod.metadata.deletion_timestamp is None and not pod.is_finished
+
+
+def get_readiness(pod: Pod) -> bool | None:
+    """Return whether the pod is active on a node and ready, or None if it runs there without a Ready condition."""
+    phase = pod.status and pod.status.phase
+    if not pod.spec.node_name or pod.metadata.deletion_timestamp is not None or phase in _FINISHED:
+        return False
+    if (condition := get_ready_condition(pod)) is not None:
+        return condition.status == "True"
+    return False if phase == "Pending" else None
+
+
+def get_ready_condition(pod: Pod) -> PodCondition | None:
+    for condition in (pod.status and pod.status.conditions) or ():
+        if condition.type == "Ready":
+            return condition
+    return None
 
 
 def has_failed(pod: Pod) -> bool:
@@ -203,7 +221,9 @@ def has_failed(pod: Pod) -> bool:
 
 def is_static(pod: Pod) -> bool:
     """Return whether this is a static pod, which a kubelet runs from a file and the API server only mirrors."""
-    return MIRROR in pod.annotations or ((owner := get_controller(pod)) is not None and owner.kind == "Node")
+    return MIRROR in (pod.metadata.annotations or ()) or (
+        (owner := get_controller(pod)) is not None and owner.kind == "Node"
+    )
 
 
 def is_daemon(pod: Pod) -> bool:
@@ -215,4 +235,5 @@ def is_node_bound(pod: Pod) -> bool:
     """Return whether this is a static or DaemonSet pod, which belongs to its node and is never rescheduled
     elsewhere.
     """
-    return is_static(pod) or is_daemon(pod)
+    owner = get_controller(pod)
+    return MIRROR in (pod.metadata.annotations or ()) or (owner is not None and owner.kind in ("Node", "DaemonSet"))

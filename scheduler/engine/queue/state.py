@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from itertools import islice
+from operator import attrgetter
 
 from scheduler.engine.events import Entry
 from scheduler.engine.objects import Pod
@@ -30,9 +31,7 @@ from scheduler.engine.queue.nominator import Nominator
 from scheduler.engine.queue.unschedulable import UnschedulablePods
 from scheduler.engine.settings import Settings
 
-
-def _key(queued: QueuedPod) -> str:
-    return queued.key
+_key = attrgetter("key")
 
 
 class SchedulingQueue:

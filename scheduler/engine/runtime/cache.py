@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import numpy as np
 from numpy.typing import NDArray
 
-from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.framework import (
     MAX_NODE_SCORE,
     CycleContext,
@@ -20,6 +19,7 @@ from scheduler.engine.framework import (
     Status,
     Verdict,
 )
+from scheduler.engine.values.arrays import find_max
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.columns import Columns
@@ -47,7 +47,8 @@ class LocalRows:
         self._by_columns = [place for place, one in enumerate(reads) if one == "columns"]
         self._by_pods = [place for place, one in enumerate(reads) if one == "pods"]
         self._states: dict[tuple[Any, ...], list[Any]] = {}
-        self._position = self._node_position = 0
+        self._position, self._node_position = 0, -1
+        self.values: list[Any] = [None] * len(plugins)
         self._compute_all(columns, ask)
 
     def refresh(self, columns: Columns, ask: Evaluator) -> list[int] | None:
@@ -64,9 +65,15 @@ class LocalRows:
         return rows
 
     def _compute_all(self, columns: Columns, ask: Evaluator) -> None:
+        nodes, recorder = columns.all_nodes, columns.recording_view()
+        has_same_nodes = self._node_position == columns.node_log.position
+        for place, plugin in enumerate(self.plugins):
+            if place in self._by_columns:
+                self.values[place] = ask(plugin, Nodes(recorder, nodes.rows))
+            elif not (has_same_nodes and place in self._by_node):
+                self.values[place] = ask(plugin, nodes)
         self._position, self._node_position = columns.pod_log.position, columns.node_log.position
-        self.values = [ask(plugin, columns.all_nodes) for plugin in self.plugins]
-        self._read: list[Key] | None = None
+        self._read: list[Key] = list(recorder.keys)
         self._states.clear()
 
     def _recompute(self, columns: Columns, rows: list[int], nodes: list[int], ask: Evaluator) -> None:
@@ -79,11 +86,6 @@ class LocalRows:
             return
         if not self._by_columns:
             return
-        if self._read is None:
-            recorder = columns.recording_copy()
-            for place in self._by_columns:
-                ask(self.plugins[place], Nodes(recorder, columns.all_rows))
-            self._read = list(recorder.keys)
         vectors = [columns[key] for key in self._read]
         for row in rows:
             state = tuple([vector.item(row) for vector in vectors])
@@ -135,13 +137,13 @@ class LocalFilters:
         return True
 
     def _combine_verdicts(self, columns: Columns) -> None:
-        passed = np.ones(columns.size, np.bool_)
+        rejected = np.zeros(columns.size, np.int16)
         self.verdicts: dict[str, Verdict] = {}
         for plugin, index in zip(self._rows.plugins, self._rows.values, strict=True):
             verdict = self.verdicts[plugin.name] = Verdict.of(index, tuple(self._numbers[plugin]))
             if verdict.refused:
-                passed &= index == 0
-        self.passed = passed
+                rejected |= index
+        self.passed = rejected == 0
 
     def _build_evaluator(self, cycle: CycleContext) -> _FilterEvaluator:
         return _FilterEvaluator(cycle, self._numbers)
@@ -160,9 +162,7 @@ class _FilterEvaluator:
 
     def __call__(self, plugin: Plugin, nodes: Nodes) -> NDArray[Any]:
         known = self._numbers[plugin]
-        verdict = _compute_shared(
-            plugin, "filter", plugin.filter_reads, self._cycle.pod, nodes, lambda: plugin.filter(self._cycle, nodes)
-        )
+        verdict = _compute_shared(plugin, "filter", plugin.filter_reads, plugin.filter, self._cycle, nodes)
         numbers = [known.setdefault(status, len(known)) for status in verdict.statuses]
         if numbers == list(range(len(numbers))):
             return verdict.index.astype(np.int16)
@@ -251,7 +251,7 @@ def is_in_range(row: Int64Array) -> bool:
 
     One pass is enough, because negative numbers are huge when read as unsigned.
     """
-    return not len(row) or bool(row.view(np.uint64).max() <= MAX_NODE_SCORE)
+    return not len(row) or find_max(row.view(np.uint64)) <= MAX_NODE_SCORE
 
 
 def normalize_scores(scoring: ScoreContext, plugin: Plugin, raw: Int64Array) -> Int64Array | None:
@@ -262,24 +262,28 @@ def normalize_scores(scoring: ScoreContext, plugin: Plugin, raw: Int64Array) -> 
 
 def _build_score_evaluator(scoring: ScoreContext) -> Callable[[Plugin, Nodes], NDArray[Any]]:
     def ask(plugin: Plugin, nodes: Nodes) -> NDArray[Any]:
-        return _compute_shared(
-            plugin, "score", plugin.score_reads, scoring.pod, nodes, lambda: plugin.score(scoring, nodes)
-        ).copy()
+        return _compute_shared(plugin, "score", plugin.score_reads, plugin.score, scoring, nodes).copy()
 
     return ask
 
 
-def _compute_shared(plugin: Plugin, hook: str, reads: Reads, pod: PodInfo, nodes: Nodes, compute: Callable[[], T]) -> T:
-    """Return `compute()`.
+def _compute_shared(
+    plugin: Plugin,
+    hook: str,
+    reads: Reads,
+    compute: Callable[[Any, Nodes], T],
+    cycle: CycleContext | ScoreContext,
+    nodes: Nodes,
+) -> T:
+    """Return `compute(cycle, nodes)`.
 
     If it covers all nodes and reads only Node objects, cache it for pods with the same `shape_key`.
     """
-    memo = nodes.columns.memo
-    if reads != "node" or memo is None or not nodes.is_all:
-        return compute()
-    key, position = (hook, plugin, plugin.shape_key(pod)), nodes.columns.node_log.position
+    if reads != "node" or (memo := nodes.columns.memo) is None or not nodes.is_all:
+        return compute(cycle, nodes)
+    key, position = (hook, plugin, plugin.shape_key(cycle.pod)), nodes.columns.node_log.position
     cached: tuple[int, T] | None = memo.take(key)
     if cached is None or cached[0] != position:
-        cached = position, compute()
+        cached = position, compute(cycle, nodes)
     memo.put(key, cached, 1)
     return cached[1]

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
+from operator import is_
 
 import msgspec
 import numpy as np
@@ -67,13 +68,21 @@ class Diagnosis:
             for reason in status.reasons or ("",):
                 merged.setdefault((status.plugin, reason, status.code.label), []).extend(rows.tolist())
         return tuple(
-            RejectedNodes(*key, count=len(rows), nodes=tuple(names[row] for row in rows[:LISTED_NODES]))
+            RejectedNodes(*key, count=len(rows), nodes=tuple([names[row] for row in rows[:LISTED_NODES]]))
             for key, rows in sorted(merged.items(), key=lambda item: (-len(item[1]), item[0]))
         )
 
 
 def diagnose(cycle: CycleContext) -> Diagnosis:
     """Build the summary of rejected nodes for a cycle that has run Filter."""
+    inputs, known = (cycle.filtered, cycle.found, cycle.pre_filter_status), cycle.diagnosis
+    if known is None or not all(map(is_, inputs, known[0])):
+        known = cycle.diagnosis = inputs, _build_diagnosis(cycle)
+    diagnosis: Diagnosis = known[1]
+    return diagnosis
+
+
+def _build_diagnosis(cycle: CycleContext) -> Diagnosis:
     pre_filter = cycle.pre_filter_status
     groups = _group_failures(cycle)
     plugins = {status.plugin for status, _ in groups} | set(cycle.narrowed_by) | {pre_filter.plugin}

@@ -12,7 +12,7 @@ from scheduler.engine.controllers import handlers
 from scheduler.engine.framework.cluster_event import POD_ADD, POD_UPDATE, ClusterEvent
 from scheduler.engine.notices import Coverage
 from scheduler.engine.objects import KubernetesObject, Pod, PodStatus, decode, key_of, patch_object
-from scheduler.engine.objects.kinds import build_key
+from scheduler.engine.objects.kinds import build_key, identify
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT
 from scheduler.engine.queue.in_flight import Change
@@ -36,7 +36,7 @@ _replace = msgspec.structs.replace
 
 def apply(state: SimulationState, happening: events.EventPayload) -> None:
     _APPLY[type(happening)](state, happening)
-    if type(happening) in _SEEN_BY_AUTOSCALERS:
+    if state.owners is not None and type(happening) in _SEEN_BY_AUTOSCALERS:
         handlers.queue_autoscalers(state)
 
 
@@ -58,8 +58,9 @@ def _change_coverage(state: SimulationState, happening: events.CoverageChanged) 
 
 def _object_added(state: SimulationState, happening: events.ObjectAdded) -> None:
     kind = happening.object_kind
-    new = state.cluster.add(kind, decode(kind, happening.manifest))
-    state.changes.objects.add(key_of(kind, happening.manifest))
+    decoded, state.decoded = state.decoded, None
+    new = state.cluster.add(kind, decoded or decode(kind, happening.manifest))
+    state.changes.objects.add(identify(kind, new))
     if isinstance(new, Pod):
         _track_bound_pod(state, new)
     handlers.on_added(state, kind, new)
@@ -79,18 +80,18 @@ def _object_updated(state: SimulationState, happening: events.ObjectUpdated) -> 
 
 
 def _object_patched(state: SimulationState, happening: events.ObjectPatched) -> None:
-    kind, namespace, name = build_key(happening.object_kind, happening.namespace, happening.name)
+    kind, namespace, name = key = build_key(happening.object_kind, happening.namespace, happening.name)
     old = state.cluster.get(kind, namespace, name)
     if old is None and namespace != happening.namespace:  # see _object_deleted
         return
     if old is None:
         raise ValueError(f"{kind} {namespace}/{name} was patched without being there")
     new = state.cluster.update(kind, patch_object(kind, old, happening.patch))
-    state.changes.objects.add((kind, namespace, name))
+    state.changes.objects.add(key)
     if isinstance(new, Pod) and isinstance(old, Pod):
         state.changes.nodes.update(filter(None, (old.node_name, new.node_name)))
         _pod_replaced(state, old, new)
-    handlers.on_patched(state, kind, new, is_status=set(happening.patch) == {"status"})
+    handlers.on_patched(state, kind, new, is_status=len(happening.patch) == 1 and "status" in happening.patch)
 
 
 def _object_deleted(state: SimulationState, happening: events.ObjectDeleted) -> None:

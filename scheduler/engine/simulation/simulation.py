@@ -48,6 +48,7 @@ from scheduler.engine.simulation import invariants, scenarios
 from scheduler.engine.simulation import time as simulation_time
 from scheduler.engine.simulation.queue_plugins import build_gates, build_hints
 from scheduler.engine.state import objects as simulation_objects
+from scheduler.engine.state.moves import MOVING_EVENTS
 from scheduler.engine.state.nodes import delete_nodes, drain_nodes
 from scheduler.engine.state.state import SimulationState
 
@@ -105,7 +106,8 @@ class Simulation(SimulationState):
         self.seq = event.seq
         if not isinstance(event.happening, ResetDone):
             self.clock.now_us = self.recorded_us = event.at_us
-        self.tally.count_event(self, event.happening)
+        if type(event.happening) in MOVING_EVENTS:  # nothing else is counted
+            self.tally.count_event(self, event.happening)
         folding.apply(self, event.happening)
 
     def reset(self, earlier: Simulation) -> list[Event]:

@@ -63,7 +63,11 @@ def next_timer_us(state: SimulationState) -> int | None:
         state.agenda.next_us(),
         state.work.next_us(),
     )
-    return min((moment for moment in moments if moment is not None and moment <= LATEST_US), default=None)
+    first = LATEST_US + 1
+    for moment in moments:
+        if moment is not None and moment < first:
+            first = moment
+    return first if first <= LATEST_US else None
 
 
 def get_leftover_flush_us(state: SimulationState, since_us: int) -> int | None:
@@ -108,10 +112,12 @@ def _backoff_origin(state: SimulationState) -> int:
 def _next_backoff_flush_us(state: SimulationState) -> int | None:
     """Return the time of the next flush that releases a pod from a backoff queue, or None."""
     queue, period = state.queue, state.settings.backoff_flush_us
-    heads = [head for heap in (queue.backing_off, queue.error_backing_off) if (head := heap.peek()) is not None]
-    if not heads or not period:
+    head, other = queue.backing_off.peek(), queue.error_backing_off.peek()
+    if head is None or (other is not None and other.entry.backoff_expiry_us < head.entry.backoff_expiry_us):
+        head = other
+    if head is None or not period:
         return None
-    return get_backoff_release_us(state, min(heads, key=lambda head: head.entry.backoff_expiry_us))
+    return get_backoff_release_us(state, head)
 
 
 def _next_leftover_flush_us(state: SimulationState) -> int | None:

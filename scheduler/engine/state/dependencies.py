@@ -6,7 +6,13 @@ from scheduler.engine.objects import PriorityClass
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.state.listing import is_listed, is_missing
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.state.webhooks import explain_failing_call, find_webhooks, get_namespace_labels, meets_conditions
+from scheduler.engine.state.webhooks import (
+    WEBHOOK_KINDS,
+    explain_failing_call,
+    find_webhooks,
+    get_namespace_labels,
+    meets_conditions,
+)
 
 
 def check_dependencies(state: SimulationState, pod: Manifest) -> None:
@@ -25,6 +31,8 @@ def check_dependencies(state: SimulationState, pod: Manifest) -> None:
         detail = f"preemptionPolicy must not be provided in pod spec; its PriorityClass has {policy}"
     if detail:
         raise Rejected(f'pods "{request.name}" is forbidden: {detail}', detail=detail)
+    if not any(map(state.cluster.objects.get, WEBHOOK_KINDS)):
+        return
     labels, doubted = get_namespace_labels(state, request.namespace), ""
     for _, webhook in find_webhooks(state, request, labels):
         if error := explain_failing_call(state, webhook):

@@ -1,6 +1,5 @@
 """Computes and stores the status of PodDisruptionBudgets. Source: v1.34.1 pkg/controller/disruption."""
 
-from collections import Counter
 from collections.abc import Iterable
 from functools import cache, partial
 from typing import cast
@@ -8,28 +7,30 @@ from typing import cast
 from msgspec import to_builtins
 from msgspec.structs import replace
 
-from scheduler.engine.errors import Invalid
-from scheduler.engine.labels import NOTHING, Selector, label_selector
+from scheduler.engine.cluster.budget_index import KIND as KIND
+from scheduler.engine.cluster.budget_index import CoveredPods, get_budget_key
+from scheduler.engine.cluster.budget_index import compile_selector as compile_selector
+from scheduler.engine.labels import Selector
 from scheduler.engine.labels.index import find_candidates
-from scheduler.engine.objects import ObjectKey, Pod, PodDisruptionBudget, PodDisruptionBudgetStatus, Workload, get_kind
+from scheduler.engine.objects import (
+    ObjectKey,
+    Pod,
+    PodDisruptionBudget,
+    PodDisruptionBudgetStatus,
+    Workload,
+    get_kind,
+    kind_of,
+)
 from scheduler.engine.objects.base import namespace_of, read_field
+from scheduler.engine.objects.pods import get_readiness
 from scheduler.engine.state.objects import patch
-from scheduler.engine.state.owners import controller_of, is_orphan
+from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.amounts import resolve_int_or_percent
-
-KIND = "PodDisruptionBudget"
 
 
 def list_budgets(state: SimulationState) -> list[PodDisruptionBudget]:
     return cast(list[PodDisruptionBudget], list(state.objects(KIND)))
-
-
-def compile_selector(budget: PodDisruptionBudget) -> Selector:
-    try:
-        return label_selector(budget.spec.selector)
-    except Invalid:
-        return NOTHING
 
 
 def is_ready(state: SimulationState, pod: Pod) -> bool:
@@ -37,12 +38,12 @@ def is_ready(state: SimulationState, pod: Pod) -> bool:
 
     A bound pod without a Ready condition counts as ready, unless it is Pending or its simulated startup is not over.
     """
-    if not pod.node_name or pod.is_finished or pod.is_terminating:
-        return False
-    for condition in (pod.status and pod.status.conditions) or ():
-        if condition.type == "Ready":
-            return condition.status == "True"
-    return not (pod.status and pod.status.phase == "Pending") and state.work.readying.get_due_us(pod.key) is None
+    readiness = get_readiness(pod)
+    return _has_started(state, pod.key) if readiness is None else readiness
+
+
+def _has_started(state: SimulationState, key: str) -> bool:
+    return state.work.readying.get_due_us(key) is None
 
 
 class PodIndex:
@@ -76,11 +77,15 @@ def get_current_status(
 ) -> PodDisruptionBudgetStatus:
     """Return the budget's status: the one from the input if it still applies, or else a newly computed one.
 
-    The input's status applies until Podium overwrites it, and only while controllers are off.
+    The input's status applies until Podium overwrites it, and only while controllers are off. `pods` is needed
+    only for a budget that is not the state's own.
     """
     if budget.status is not None and has_supplied_status(budget) and not state.settings.controllers:
         return budget.status
-    return compute_status(state, budget, pods or PodIndex(state))
+    key = get_budget_key(budget)
+    if state.cluster.objects.get(KIND, {}).get(key) is not budget:
+        return compute_status(state, budget, pods or PodIndex(state))
+    return _derive_status(state, budget, state.cluster.get_budget_index(namespace_of(budget)).covered[key])
 
 
 def has_supplied_status(budget: PodDisruptionBudget) -> bool:
@@ -91,6 +96,20 @@ def sync_budgets(state: SimulationState, budgets: Iterable[PodDisruptionBudget])
     pods = PodIndex(state)
     for budget in budgets:
         write_status(state, budget, compute_status(state, budget, pods))
+
+
+def sync_outdated_budgets(state: SimulationState, namespaces: Iterable[str]) -> None:
+    """Update the status of those budgets in the namespaces whose pods or workloads changed since their last update."""
+    cluster = state.cluster
+    if not (budgets := cluster.objects.get(KIND)):
+        return
+    outdated = {key for namespace in namespaces for key in cluster.get_budget_index(namespace).outdated}
+    for key in list(filter(outdated.__contains__, budgets) if len(outdated) > 1 else outdated):
+        budget = cast(PodDisruptionBudget, budgets[key])
+        covered = cluster.get_budget_index(namespace_of(budget)).covered[key]
+        write_status(state, budget, _derive_status(state, budget, covered))
+        if not covered.unreported:  # their readiness depends on timers, which the index does not see
+            cluster.mark_budget_current(namespace_of(budget), key)
 
 
 def write_status(state: SimulationState, budget: PodDisruptionBudget, status: PodDisruptionBudgetStatus) -> None:
@@ -105,30 +124,39 @@ def write_status(state: SimulationState, budget: PodDisruptionBudget, status: Po
 
 
 def compute_status(state: SimulationState, budget: PodDisruptionBudget, index: PodIndex) -> PodDisruptionBudgetStatus:
-    old, spec, pods = budget.status or PodDisruptionBudgetStatus(), budget.spec, index.select(budget)
+    covered = CoveredPods()
+    for pod in index.select(budget):
+        covered.count(pod)
+    return _derive_status(state, budget, covered)
+
+
+def _derive_status(state: SimulationState, budget: PodDisruptionBudget, pods: CoveredPods) -> PodDisruptionBudgetStatus:
+    old, spec = budget.status or PodDisruptionBudgetStatus(), budget.spec
     if isinstance(spec.max_unavailable, int | str):
-        expected = _count_expected(state, pods, old)
+        expected = _count_expected(state, budget, pods)
         desired = max(expected - resolve_int_or_percent(spec.max_unavailable, expected, up=True), 0)
     elif isinstance(spec.min_available, int | str):
-        expected = len(pods) if isinstance(spec.min_available, int) else _count_expected(state, pods, old)
+        expected = pods.total if isinstance(spec.min_available, int) else _count_expected(state, budget, pods)
         desired = resolve_int_or_percent(spec.min_available, expected, up=True)
     else:
         return old
-    healthy = sum(is_ready(state, pod) for pod in pods)
+    healthy = pods.ready + sum([_has_started(state, key) for key in pods.unreported])
     allowed = max(healthy - desired, 0) if expected else 0
     return replace(
         old, disruptions_allowed=allowed, current_healthy=healthy, desired_healthy=desired, expected_pods=expected
     )
 
 
-def _count_expected(state: SimulationState, pods: list[Pod], old: PodDisruptionBudgetStatus) -> int:
+def _count_expected(state: SimulationState, budget: PodDisruptionBudget, pods: CoveredPods) -> int:
     """Return the budget's expected pod count: the sum of the replicas of the pods' controllers.
 
     Return 0, which allows no disruptions, if a controller has no scale subresource.
     """
     replicas: dict[ObjectKey, int] = {}
     unknown = 0
-    for key, count in Counter(controller_of(pod) for pod in pods if not is_orphan(pod)).items():
+    for reference, count in pods.controllers.items():
+        kind = kind_of(reference.api_version, reference.kind)
+        key = (kind, namespace_of(budget), reference.name) if kind in MANAGED else None
         if key is not None and not get_kind(key[0]).scales:
             return 0
         owner = state.cluster.get(*key) if key else None
@@ -139,4 +167,4 @@ def _count_expected(state: SimulationState, pods: list[Pod], old: PodDisruptionB
         else:
             unknown += count
     total = sum(replicas.values()) + unknown
-    return max(total, read_field(old.expected_pods, int, 0)) if unknown else total
+    return max(total, read_field(budget.status and budget.status.expected_pods, int, 0)) if unknown else total

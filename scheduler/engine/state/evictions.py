@@ -6,18 +6,17 @@ Source: kubectl v0.34.1 pkg/drain/filters.go; kube-apiserver v1.34.1 registry/co
 from __future__ import annotations
 
 from dataclasses import dataclass
+from itertools import count
 from typing import Literal
 
 from msgspec.structs import replace
 
 from scheduler.engine.commands import DeleteNodes, DrainNodes
-from scheduler.engine.labels.index import SelectorIndex
 from scheduler.engine.objects import Pod, PodDisruptionBudget, PodDisruptionBudgetStatus
 from scheduler.engine.objects.base import get_controller, namespace_of, read_field
 from scheduler.engine.objects.pods import is_daemon, is_node_bound, is_static
 from scheduler.engine.state.disruption import (
-    PodIndex,
-    compile_selector,
+    KIND,
     get_current_status,
     is_ready,
     list_budgets,
@@ -113,24 +112,18 @@ class EvictionApi:
 
     def __init__(self, state: SimulationState) -> None:
         self._state = state
-        self._budgets = [(budget, compile_selector(budget)) for budget in list_budgets(state)]
-        self._pods, self._index = PodIndex(state), SelectorIndex[int]()
-        for index, (_, selector) in enumerate(self._budgets):
-            self._index.add(selector, index)
+        self._budgets = list_budgets(state)
+        self._numbers = dict(zip(state.cluster.objects.get(KIND, ()), count()))
         self.statuses: dict[int, PodDisruptionBudgetStatus] = {}
 
     def find_budgets(self, pod: Pod) -> dict[int, PodDisruptionBudget]:
         """Return the budgets that cover the pod, by their key in `statuses`."""
-        found = ((index, *self._budgets[index]) for index in self._index.find(pod.labels.items()))
-        return {
-            index: budget
-            for index, budget, selector in found
-            if namespace_of(budget) == namespace_of(pod) and selector.matches(pod.labels)
-        }
+        keys = self._state.cluster.get_budget_index(namespace_of(pod)).find(pod) if self._budgets else ()
+        return {index: self._budgets[index] for key in keys if (index := self._numbers.get(key)) is not None}
 
     def get_status(self, index: int) -> PodDisruptionBudgetStatus:
         if index not in self.statuses:
-            self.statuses[index] = get_current_status(self._state, self._budgets[index][0], self._pods)
+            self.statuses[index] = get_current_status(self._state, self._budgets[index])
         return self.statuses[index]
 
     def check(self, pod: Pod) -> str:
@@ -163,4 +156,4 @@ class EvictionApi:
 
     def save(self) -> None:
         for index, status in self.statuses.items():
-            write_status(self._state, self._budgets[index][0], status)
+            write_status(self._state, self._budgets[index], status)

@@ -17,6 +17,9 @@ POP, POP_FROM_BACKOFF, BIND, REMOVE = "Pop", "PopFromBackoffQ", "Bind", "Remove"
 OBSERVED = "Observed"
 """The cause given to moves in a mirror of a live cluster, where the real scheduler's queue is not visible."""
 
+MOVING_EVENTS = frozenset({events.PodMoved, events.PodUnqueued, events.CycleStarted, events.CycleFinished})
+"""The types of the events that can be a move."""
+
 
 class Move(NamedTuple):
     """A pod's move into, out of or between the scheduling queues.

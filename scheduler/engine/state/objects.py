@@ -38,6 +38,7 @@ from scheduler.engine.objects import (
     select_kinds,
 )
 from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
@@ -56,11 +57,12 @@ def add(state: SimulationState, command: AddObject) -> None:
     """Add an object and requeue pods that may benefit. Raises Refused if it exists, and Invalid if it is malformed."""
     kind, manifest = command.kind, command.manifest
     new = decode_manifest(kind, manifest)
-    if state.cluster.get(*key_of(kind, manifest)) is not None:
+    if state.cluster.get(*identify(kind, new)) is not None:
         raise Refused(f"{_format_name(kind, new)} exists already.")
+    state.decoded = new
     state.emit(ObjectAdded(kind, manifest))
     if isinstance(new, Pod):
-        _handle_pod_add(state, new)
+        _handle_pod_add(state, state.pods[new.key])
     elif isinstance(new, Node):
         state.control.move_all(_NODE_ADD, None, new)
     elif kind in RESOURCES:
@@ -123,9 +125,11 @@ def _with_status(manifest: dict[str, Any], old: KubernetesObject) -> dict[str, A
 
 def patch(state: SimulationState, kind: str, old: KubernetesObject, fields: dict[str, Any]) -> None:
     """Patch an object other than a node, and requeue pods that may benefit."""
-    namespace = "" if kind in CLUSTER_SCOPED else old.namespace or "default"
-    state.emit(ObjectPatched(kind, namespace, old.name, fields))
-    new = state.cluster.get(kind, namespace, old.name)
+    namespace, name = "" if kind in CLUSTER_SCOPED else old.metadata.namespace or "default", old.metadata.name
+    state.emit(ObjectPatched(kind, namespace, name, fields))
+    if kind not in RESOURCES and kind not in ("Pod", "Node"):  # the scheduler does not watch it
+        return
+    new = state.cluster.get(kind, namespace, name)
     assert new is not None
     if isinstance(old, Pod) and isinstance(new, Pod):
         handle_pod_update(state, old, new)

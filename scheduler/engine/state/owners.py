@@ -4,19 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from threading import Lock
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, kind_of, select_kinds
-from scheduler.engine.objects.base import get_controller
+from scheduler.engine.objects.base import Manifest, get_controller, get_key
 from scheduler.engine.objects.uniteddeployment import WorkloadKind
+from scheduler.engine.state.input_cache import InputCache
 from scheduler.engine.uniteddeployment.state import ExistingSubset
 from scheduler.engine.workloads.daemon_set import DaemonPods
 from scheduler.engine.workloads.owned import OwnedPod, OwnedPods
 from scheduler.engine.workloads.stateful_set import NumberedPods
-
-if TYPE_CHECKING:
-    pass
-
 
 MANAGED = select_kinds(lambda kind: kind.is_simulated)
 """The kinds whose controllers are simulated."""
@@ -27,7 +24,7 @@ def controller_of(value: KubernetesObject) -> ObjectKey | None:
     if (owner := get_controller(value)) is None:
         return None
     kind = kind_of(owner.api_version, owner.kind)
-    return (kind, value.namespace or "default", owner.name) if kind in MANAGED else None
+    return (kind, value.metadata.namespace or "default", owner.name) if kind in MANAGED else None
 
 
 def guess_deployment(key: ObjectKey) -> ObjectKey | None:
@@ -47,6 +44,8 @@ class Owners:
     """An index of owned objects by controller and kind, in insertion order, plus the caches that reconciles use.
 
     `eligible` maps each DaemonSet to its template and eligible nodes. It is cleared whenever a node changes.
+    `current_sets` has the current ReplicaSet of each Deployment that has nothing to scale, and `replicas` the last pod
+    that was admitted for each workload.
     """
 
     def __init__(self, objects: Mapping[str, Mapping[str, KubernetesObject]]) -> None:
@@ -57,6 +56,7 @@ class Owners:
         self._subsets: dict[ObjectKey, ExistingSubset] = {}
         self._makers: dict[ObjectKey, ObjectKey] = {}
         self.eligible: dict[ObjectKey, tuple[dict[str, Any], list[str]]] = {}
+        self.current_sets, self.replicas = InputCache[str](), InputCache[Manifest]()
         for kind, by_key in objects.items():
             if kind == "Pod" or kind in MANAGED or kind == "ControllerRevision":
                 for value in by_key.values():
@@ -64,7 +64,7 @@ class Owners:
 
     def add(self, kind: str, value: KubernetesObject) -> ObjectKey | None:
         """Index a new or updated object, and return its controller's key."""
-        owner, key = controller_of(value), (kind, value.namespace or "default", value.name)
+        owner, key = controller_of(value), get_key(kind, value)
         if kind in _ADOPTABLE:
             self._orphans[kind].pop(key, None)
             if is_orphan(value):
@@ -75,7 +75,7 @@ class Owners:
         return owner
 
     def remove(self, kind: str, value: KubernetesObject) -> ObjectKey | None:
-        owner, key = controller_of(value), (kind, value.namespace or "default", value.name)
+        owner, key = controller_of(value), get_key(kind, value)
         self._orphans.get(kind, {}).pop(key, None)
         owned = self._owned.get(owner) if owner is not None else None
         if owned is not None and owner is not None:
@@ -90,7 +90,7 @@ class Owners:
     def of(self, owner: ObjectKey, kind: str = "") -> Sequence[ObjectKey]:
         """Return the keys of the objects that `owner` controls, grouped by kind, or only those of `kind`."""
         owned = self._owned.get(owner, {})
-        return [key for one in ((kind,) if kind else sorted(owned)) for key in owned.get(one, ())]
+        return list(owned.get(kind, ())) if kind else [key for one in sorted(owned) for key in owned[one]]
 
     def orphans(self, kind: str) -> Sequence[ObjectKey]:
         """Return the keys of the workloads of this kind without a controller, which a UnitedDeployment may adopt."""
@@ -98,7 +98,8 @@ class Owners:
 
     def get_pod_cache(self, owner: ObjectKey, label: str) -> OwnedPodCache:
         """Return the cache of the owner's pods for this revision label, creating it on first use."""
-        self._inherit(owner)
+        if owner in self._inherited:
+            self._inherit(owner)
         pod_caches = self._crews.setdefault(owner, {})
         if label not in pod_caches:
             pod_caches[label] = OwnedPodCache(owner, [name for _, _, name in self.of(owner, "Pod")])
@@ -112,17 +113,17 @@ class Owners:
             owner: {kind: dict(keys) for kind, keys in owned.items()} for owner, owned in self._owned.items()
         }
         copied._orphans = {kind: dict(keys) for kind, keys in self._orphans.items()}
+        copied.current_sets, copied.replicas = self.current_sets, self.replicas
         return copied
 
     def list_pod_caches(self) -> list[tuple[ObjectKey, str]]:
         """Return the owner and revision label of every pod cache."""
         return [(owner, label) for owner, pod_caches in self._crews.items() for label in pod_caches]
 
-    def changed(self, pod: Pod) -> None:
-        """Mark the pod as changed, so that its controller's next reconcile reads it again."""
-        owner = controller_of(pod)
-        if owner is not None:
-            self._invalidate(owner, "Pod", pod.name)
+    def changed(self, pod: Pod, owner: ObjectKey | None = None) -> None:
+        """Mark the pod as changed, so that the next reconcile of its controller, `owner` if known, reads it again."""
+        if owner := owner or controller_of(pod):
+            self._invalidate(owner, "Pod", pod.metadata.name)
 
     def forget(self, owner: ObjectKey) -> None:
         """Drop everything cached for an owner that will not be reconciled again."""
@@ -148,8 +149,9 @@ class Owners:
 
     def _invalidate(self, owner: ObjectKey, kind: str, name: str, *, gone: bool = False) -> None:
         """Invalidate the owner's caches after an object that it owns was added, changed or (with `gone`) deleted."""
-        self._inherit(owner)
-        if (workload := self._makers.get(owner, owner if kind == "ReplicaSet" else None)) is not None:
+        if owner in self._inherited:
+            self._inherit(owner)
+        if self._subsets and (workload := self._makers.get(owner, owner if kind == "ReplicaSet" else None)):
             self._subsets.pop(workload, None)
         for pod_cache in self._crews.get(owner, _NO_POD_CACHES).values() if kind == "Pod" else ():
             pod_cache.remove(name) if gone else pod_cache.changed(name)
@@ -165,10 +167,10 @@ class OwnedPodCache:
         self._reading = Lock()  # several threads may read the same unchanging state
 
     def copy(self, owner: ObjectKey) -> OwnedPodCache:
+        """Return a copy of a ReplicaSet's cache."""
         with self._reading:
             copied = OwnedPodCache(owner, self._changed)
-            for pod in self._pods:
-                copied._pods.put(pod)
+            copied._pods = self._pods.copy()
         return copied
 
     def changed(self, pod: str) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import Any, cast
+from typing import Any
 
 import msgspec
 
@@ -58,6 +58,7 @@ class SimulationState(ABC):
         self.recorded_us = 0
         self.preempting: set[str] = set()
         self._emitted: list[Event] = []
+        self.decoded: KubernetesObject | None = None  # the object of the ObjectAdded event that is being emitted
         self.owners: Owners | None = None
         self.work = Work()
         # Only simulations of files set these three; they are not part of the log.
@@ -84,7 +85,7 @@ class SimulationState(ABC):
     @property
     def pods(self) -> Mapping[str, Pod]:
         """All pods by `namespace/name`, in insertion order."""
-        return cast("Mapping[str, Pod]", self.cluster.objects.get("Pod", {}))
+        return self.cluster.objects.get("Pod") or {}  # type: ignore[return-value]
 
     def pod(self, key: str) -> Pod | None:
         return self.pods.get(key)

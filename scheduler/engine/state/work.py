@@ -52,7 +52,7 @@ class DueQueue(Generic[Key]):
 
     def first(self, now_us: int) -> Key | None:
         """Return the earliest key that is due by `now_us` without removing it, or None."""
-        at_us = self.next_us()
+        at_us = self.next_us() if self._heap and self._heap[0][0] <= now_us else None
         return self._heap[0][2] if at_us is not None and at_us <= now_us else None
 
     def dump(self) -> list[tuple[Key, int]]:
@@ -80,8 +80,8 @@ class Work:
         self.failures: dict[ObjectKey, int] = {}
 
     def next_us(self) -> int | None:
-        moments = [at for due in (self.reconciles, self.readying) if (at := due.next_us()) is not None]
-        return min(moments, default=None)
+        first, second = self.reconciles.next_us(), self.readying.next_us()
+        return second if first is None or (second is not None and second < first) else first
 
     @property
     def is_autoscaling(self) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Literal, TypeAlias
+from typing import Any, Literal, TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -16,3 +16,12 @@ Reads: TypeAlias = Literal["node", "columns", "pods", "cluster"]
 `node`: the Node object. `columns`: only the node's row in `nodes.columns`. `pods`: also the pods on the node.
 `cluster`: anything. Narrower values let more results be cached between pods of the same shape.
 """
+
+
+def find_max(values: NDArray[np.integer[Any]]) -> int:
+    """Return the largest element. For the short arrays of most clusters, this is several times faster than `max()`."""
+    return values.item(values.argmax())
+
+
+def find_min(values: NDArray[np.integer[Any]]) -> int:
+    return values.item(values.argmin())

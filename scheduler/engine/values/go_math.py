@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from functools import lru_cache
 
 import numpy as np
 from numpy.typing import NDArray
@@ -15,6 +16,7 @@ _L4, _L5 = 2.222219843214978396e-01, 1.818357216161805012e-01
 _L6, _L7 = 1.531383769920937332e-01, 1.479819860511658591e-01
 
 
+@lru_cache(maxsize=1024)
 def log(number: float) -> float:
     """Return the natural logarithm of a positive number exactly as Go's math.Log (FreeBSD's algorithm) computes it.
 

@@ -24,7 +24,8 @@ _PHASES = {"Pending": 0, "Unknown": 1, "Running": 2}
 
 def get_deletion_cost(pod: Pod) -> int:
     """Return the pod-deletion-cost annotation as a signed integer of up to 10 digits, or 0 if it is invalid."""
-    return parse_whole_number(pod.annotations.get(DELETION_COST, "0"), 10, signed=True) or 0
+    text = pod.annotations.get(DELETION_COST)
+    return (parse_whole_number(text, 10, signed=True) or 0) if text else 0
 
 
 def in_deletion_order(pods: Iterable[OwnedPod], now_us: int, first: int | None = None) -> list[OwnedPod]:

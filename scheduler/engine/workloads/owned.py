@@ -73,6 +73,13 @@ class OwnedPods:
     def get(self, name: str) -> OwnedPod | None:
         return self._pods.get(name)
 
+    def copy(self) -> OwnedPods:
+        """Return a plain collection of the same pods."""
+        other = OwnedPods()
+        other._pods, other.active, other._moments = dict(self._pods), dict(self.active), list(self._moments)
+        other.revisions = {revision: msgspec.structs.replace(counts) for revision, counts in self.revisions.items()}
+        return other
+
     def put(self, pod: OwnedPod) -> None:
         """Add a pod at the end, or replace the pod with the same name in its position."""
         old = self._pods.get(pod.name)
@@ -104,10 +111,10 @@ class OwnedPods:
 
     def wait_us(self, min_ready_seconds: int, now_us: int) -> int:
         """Return the time in µs until the next ready pod becomes available, or 0 if no pod is waiting for that."""
-        place = self.available(min_ready_seconds, now_us)
-        if place == len(self._moments):
+        since_us = now_us - min_ready_seconds * SECOND_US
+        if not self._moments or self._moments[-1][0] <= since_us:
             return 0
-        return self._moments[place][0] + min_ready_seconds * SECOND_US - now_us
+        return self._moments[self.available(min_ready_seconds, now_us)][0] - since_us
 
     def count_by_revision(self) -> Mapping[str, tuple[int, int]]:
         """Return the numbers of active pods and of active ready pods, by revision."""

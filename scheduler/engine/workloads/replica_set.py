@@ -24,8 +24,8 @@ def plan_replica_set(
     missing = replicas - len(given.active)
     surplus = in_deletion_order(given.active.values(), now_us, -missing) if missing < 0 else []
     return ReconcileActions(
-        creates=(PodCreation(),) * max(min(missing, BURST), 0),
-        deletes=tuple(PodDeletion(pod.name, "scaled down") for pod in surplus),
+        creates=(PodCreation(),) * min(missing, BURST) if missing > 0 else (),
+        deletes=tuple(PodDeletion(pod.name, "scaled down") for pod in surplus) if surplus else (),
         status={
             "replicas": len(given.active),
             "readyReplicas": given.ready,

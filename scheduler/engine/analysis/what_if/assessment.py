@@ -29,12 +29,12 @@ from scheduler.engine.analysis.what_if.result import (
 )
 from scheduler.engine.analysis.what_if.run import Run, Step
 from scheduler.engine.analysis.workloads import (
+    ControllerFinder,
     Obstacle,
     WorkloadSummary,
     count_replicas,
     find_controller,
     find_obstacle,
-    find_pod_controller,
     find_top_owner,
     summarize_workload,
 )
@@ -94,12 +94,18 @@ class Assessment:
         self.webhooks: list[str] = []
         self.counts: dict[ObjectKey, WorkloadSummary] = {}
         self._doubted = 0
+        self._controllers, self._controllers_seq = ControllerFinder(run.after, run.before), run.after.seq
         self._admission_doubts: dict[ObjectKey, str] = {}
         self._rejected: dict[str, str] = {}
 
     def find_controller(self, pod: Pod) -> ObjectKey:
         """Return the key under which a pod of the run is counted, even if the run has deleted its owners."""
-        return find_pod_controller(self.run.after, pod, self.run.before)
+        if self._controllers_seq != self.run.after.seq:
+            self._controllers, self._controllers_seq = (
+                ControllerFinder(self.run.after, self.run.before),
+                self.run.after.seq,
+            )
+        return self._controllers.find(pod)
 
     def may_be_refused(self, pod: Pod) -> bool:
         """Return whether `finish` found that this new pod would, or might, not be admitted or started."""

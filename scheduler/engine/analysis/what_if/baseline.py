@@ -31,7 +31,7 @@ from scheduler.engine.formatting import count, join_words, list_some
 from scheduler.engine.labels import label_selector
 from scheduler.engine.objects import ObjectKey, Pod, Workload, get_kind
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.objects.pods import is_active
+from scheduler.engine.objects.pods import get_ready_condition, is_active
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs, build_autoscaler_commands
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import disruption
@@ -120,13 +120,15 @@ class Baseline:
 
     def count_selected_pods(self) -> None:
         """Build the scheduler's per-selector counts once, so that runs which move most workloads inherit them."""
-        if self._has_counts or not self.is_large:
+        if self._has_counts:
             return
         self._has_counts, snapshot = True, self.state.cluster.snapshot()
         for one in self.replicas.values():
             if len(one.pods) > 1 and not one.is_node_bound:
                 pod = Pod(one.pods[0].metadata, replace(one.pods[0].spec, node_name=None))
-                self.state.new_cycle(pod, snapshot=snapshot).run_filters().pre_score()
+                cycle = self.state.new_cycle(pod, snapshot=snapshot)
+                cycle.pre_filter()
+                cycle.score_feasible()
 
     def _prepare(self, inputs: AutoscalerInputs) -> None:
         state, run = self.state, self.run
@@ -138,7 +140,7 @@ class Baseline:
             if owner := controller_of(pod):
                 is_typical = pod.node_name and not injection.is_resized(pod)
                 samples[owner] = pod if is_typical else samples.get(owner, pod)
-                if disruption.is_ready(state, pod) and not _has_ready_condition(pod):
+                if disruption.is_ready(state, pod) and get_ready_condition(pod) is None:
                     mark_ready(state, pod)  # controllers would take it for unavailable, and replace it at once
         self._restore_priority_classes()
         self._learn_injections(samples)
@@ -272,10 +274,6 @@ def _list_undecided_groups(state: Simulation, reports: ReportIndex) -> list[str]
 
 def _get_replicas(workload: object) -> int:
     return (workload.spec.replicas or 0) if isinstance(workload, Workload) else 0
-
-
-def _has_ready_condition(pod: Pod) -> bool:
-    return any(one.type == "Ready" for one in (pod.status and pod.status.conditions) or ())
 
 
 def _find_creation_failure(reports: ReportIndex, key: ObjectKey, workload: Workload) -> str:

@@ -1,10 +1,13 @@
 """Checks whether the workloads that an outage degrades stay within their PodDisruptionBudgets."""
 
+from typing import cast
+
 from scheduler.engine.analysis.what_if import unknowns
 from scheduler.engine.analysis.what_if.assessment import FAILING, Assessment
 from scheduler.engine.analysis.what_if.result import Result, WorkloadResult
 from scheduler.engine.objects import Pod, PodDisruptionBudget
-from scheduler.engine.state.disruption import PodIndex, compute_status, is_ready
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.state.disruption import KIND, PodIndex, get_current_status, is_ready
 from scheduler.engine.state.evictions import EvictionApi
 
 
@@ -22,7 +25,7 @@ class _BudgetCheck:
     def __init__(self, assessment: Assessment) -> None:
         self._assessment, self._run = assessment, assessment.run
         self._api = EvictionApi(self._run.after)
-        self._pods_before, self._pods_after = PodIndex(self._run.before), PodIndex(self._run.after)
+        self._pods_after = PodIndex(self._run.after)
 
     def judge(self, workload: WorkloadResult) -> bool:
         """Return whether a budget covers each pod that the workload lost, and all of them hold. Extends its `cause`."""
@@ -46,7 +49,10 @@ class _BudgetCheck:
 
     def _count_needed(self, budget: PodDisruptionBudget) -> int | None:
         """Return how many healthy pods the budget requires, or None if it cannot count its pods."""
-        status = compute_status(self._run.before, budget, self._pods_before)
+        before = self._run.before
+        status = get_current_status(
+            before, cast(PodDisruptionBudget, before.cluster.get(*get_key(KIND, budget)) or budget)
+        )
         return status.desired_healthy if status.expected_pods and isinstance(status.desired_healthy, int) else None
 
     def _is_healthy(self, pod: Pod) -> bool:

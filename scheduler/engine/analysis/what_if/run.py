@@ -14,6 +14,7 @@ from scheduler.engine.analysis.expansion import SettlingRun
 from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.analysis.workloads import WorkloadSummary
 from scheduler.engine.clock import LATEST_US, to_rfc3339
+from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.commands import (
     ActivatePods,
     AdvanceClock,
@@ -46,7 +47,7 @@ from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.parts import Departures
 from scheduler.engine.state.pod_security import keep_security_defaults
 from scheduler.engine.values.draw import draw
-from scheduler.engine.values.requests import CPU, MEMORY, pod_requests
+from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.engine.volumes.claims import iter_claim_names
 
 Progress: TypeAlias = Callable[[str, int, int], None]
@@ -58,6 +59,7 @@ SMALLEST_FIRST, LARGEST_FIRST = 1, 2
 NOT_READY = {"conditions": [{"type": "PodScheduled", "status": "True"}, {"type": "Ready", "status": "False"}]}
 _OWNER_LEVELS = 3  # UnitedDeployment, Deployment, ReplicaSet
 _REPORT_EVERY = 200
+_RECORDED = frozenset({CycleFinished, ObjectAdded, ObjectDeleted})
 _NO_KEY = ("", "", "")
 
 
@@ -235,15 +237,18 @@ class Run(SettlingRun):
         """Reorder pods of equal priority in activeQ by this run's seed, because their real order is not fixed."""
 
         def rank(queued: QueuedPod) -> tuple[int, float]:
-            if queued.key not in ranks:
-                size, number = _measure(queued.pod), zlib.crc32(queued.key.encode())
-                place = {SMALLEST_FIRST: size, LARGEST_FIRST: -size}.get(self.seed, draw(self.seed, number, 0, 2**32))
-                ranks[queued.key] = -queued.pod.priority, place
-            return ranks[queued.key]
+            if self.seed in (SMALLEST_FIRST, LARGEST_FIRST):
+                place = _measure(queued.pod) * (1 if self.seed == SMALLEST_FIRST else -1)
+            else:
+                place = draw(self.seed, zlib.crc32(queued.key.encode()), 0, 2**32)
+            return ranks.setdefault(queued.key, (-queued.pod.priority, place))
+
+        def is_before(first: QueuedPod, second: QueuedPod) -> bool:
+            return (ranks.get(first.key) or rank(first)) < (ranks.get(second.key) or rank(second))
 
         ranks: dict[str, tuple[int, float]] = {}
         queue, waiting = self.after.queue, self.after.queue.active.in_order()
-        queue.active = Heap(lambda first, second: rank(first) < rank(second), attrgetter("key"))
+        queue.active = Heap(is_before, attrgetter("key"))
         queue.active.heapify(waiting)
 
     def _let_controllers_start(self, until_us: int = LATEST_US) -> None:
@@ -316,11 +321,11 @@ class Run(SettlingRun):
         return describe_conflict(shared.claim, shared.other.key) if (shared := self._attaching.get(pod.key)) else ""
 
     def _record(self, events: Iterable[Event]) -> None:
-        events = list(events)
-        if not events:
-            return
         if self._keeps_events:
+            events = list(events)
             self.events += events
+        if not (events := [event for event in events if type(event.happening) in _RECORDED]):
+            return
         for event in events:
             match payload := event.happening:
                 case CycleFinished() if payload.decision["outcome"] == "bound":
@@ -375,5 +380,5 @@ def needs_copy(state: Simulation, pod: Pod) -> bool:
 
 def _measure(pod: Pod) -> float:
     """Return the size of a pod's requests, counting 4 GiB as one core, as on general-purpose nodes."""
-    requests = pod_requests(pod)
+    requests = PodInfo(pod).requests
     return requests.get(CPU, 0) / 1000 + requests.get(MEMORY, 0) / 2**32

@@ -22,7 +22,7 @@ from scheduler.engine.objects import (
     Workload,
     kind_of,
 )
-from scheduler.engine.objects.base import get_controller, namespace_of, read_field
+from scheduler.engine.objects.base import get_controller, namespace_of
 from scheduler.engine.objects.storage import is_required_on_node
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.attachments import describe_conflict
@@ -60,7 +60,8 @@ def doubt_pending_pod(baseline: Baseline, state: Simulation, pod: Pod) -> str:
 
 def doubt_features(state: Simulation, pod: Pod) -> str:
     """Return the message for a pending pod that uses a feature that is not simulated, or ""."""
-    cycle = state.new_cycle(pod).run_filters()
+    cycle = state.new_cycle(pod)
+    cycle.pre_filter()
     return cycle.pre_filter_status.message if cycle.unsupported_feature else ""
 
 
@@ -105,8 +106,8 @@ def doubt_placement(run: Run, pod: Pod) -> Iterator[str]:
         if not managed or not managed.isdisjoint(pod_requests(pod)):
             yield "A scheduler extender may reject the chosen nodes, and extenders are not simulated."
     owner = state.cluster.get(*key) if (key := controller_of(pod)) else None
-    spec = read_field((owner.spec.template or {}).get("spec"), dict, {}) if isinstance(owner, Workload) else {}
-    runtime = spec.get("runtimeClassName")
+    spec = (owner.spec.template or {}).get("spec") if isinstance(owner, Workload) else None
+    runtime = spec.get("runtimeClassName") if isinstance(spec, dict) else None
     if isinstance(runtime, str) and not pod.spec.overhead and not state.cluster.get("RuntimeClass", "", runtime):
         yield f"RuntimeClass {runtime} is not in the input. It may add overhead and restrict the nodes."
     if state.list_namespace("WorkloadSpread", namespace):
@@ -123,8 +124,8 @@ def _doubt_node(state: Simulation, pod: Pod) -> Iterator[str]:
     """Yield what the pod's node lacks, although the scheduler does not look for it."""
     node, home = state.cluster.get("Node", "", pod.node_name), state.cluster.get("Namespace", "", namespace_of(pod))
     annotations = home.annotations if home else {}
-    for annotation in NODE_SELECTOR_ANNOTATIONS:
-        pairs = (pair.strip().partition("=") for pair in annotations.get(annotation, "").split(",") if pair)
+    for annotation in filter(annotations.__contains__, NODE_SELECTOR_ANNOTATIONS):
+        pairs = (pair.strip().partition("=") for pair in annotations[annotation].split(",") if pair)
         if node and any(node.labels.get(label) != value for label, _, value in pairs):
             yield f"Its namespace has {annotation}, which {pod.node_name} does not match. That is not simulated."
     registered = state.cluster.get("CSINode", "", pod.node_name)

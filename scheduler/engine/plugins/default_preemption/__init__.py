@@ -5,6 +5,8 @@ Source: v1.34.1 plugins/defaultpreemption.
 
 from __future__ import annotations
 
+from collections import Counter
+
 import msgspec
 import numpy as np
 
@@ -68,7 +70,8 @@ class DefaultPreemption(Plugin):
                 Status(reasons=(_prefix_message(found),)) if self.kube_behavior.reports_preemption_result else SUCCESS
             )
             return PostFilterResult(status, record.nominated, record.victims, record)
-        errors = [status.message for status in record.rejected.values() if status.code is Code.ERROR]
+        failed = Code.ERROR
+        errors = [status.message for status in record.rejected.values() if status.code is failed]
         if errors:
             return PostFilterResult(error(_prefix_message(aggregate(errors))))
         return PostFilterResult(unschedulable(_prefix_message(_format_fit_error(cycle, record))), "", details=record)
@@ -85,7 +88,7 @@ class DefaultPreemption(Plugin):
         return _nominate_node(
             cycle,
             Preemption(
-                potential=tuple(names[row] for row in rows),
+                potential=tuple([names[row] for row in rows]),
                 wanted=wanted,
                 candidates={names[row]: victims for row, victims in found.candidates.items()},
                 rejected={names[row]: status for row, status in found.rejected.items()},
@@ -126,7 +129,7 @@ def _nominate_node(cycle: CycleContext, record: Preemption) -> Preemption:
 
 def _format_fit_error(cycle: CycleContext, record: Preemption) -> str:
     """Format the FitError message of a failed preemption. Nodes that were not tried count as "not helpful"."""
-    counted: list[tuple[tuple[str, ...], int]] = [(status.reasons, 1) for status in record.rejected.values()]
+    counted = list(Counter([status.reasons for status in record.rejected.values()]).items())
     if others := len(cycle.snapshot) - len(record.rejected):
         counted.append(((_NOT_HELPFUL,), others))
     return fit_error(len(cycle.snapshot), histogram(counted))

@@ -7,11 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable
 from dataclasses import dataclass
+from functools import cached_property
 
+from scheduler.engine.cluster.budget_index import KIND, compile_selector
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.snapshot import Snapshot
-from scheduler.engine.errors import Invalid
-from scheduler.engine.labels import Selector, label_selector
+from scheduler.engine.labels import Selector
 from scheduler.engine.objects import PodDisruptionBudget
 
 
@@ -26,11 +27,17 @@ class Budgets:
     """A cluster's PodDisruptionBudgets, by namespace. A budget with a missing or empty selector protects no pods."""
 
     def __init__(self, snapshot: Snapshot) -> None:
-        self._of_namespace: dict[str, list[_Budget]] = {}
+        self._objects = snapshot.kind(KIND)
         self._matching: dict[Hashable, list[_Budget]] = {}
-        for one in snapshot.kind("PodDisruptionBudget").values():
+
+    @cached_property
+    def _of_namespace(self) -> dict[str, list[_Budget]]:
+        """The budgets, compiled only once there are victims to check, which most attempts lack."""
+        found: dict[str, list[_Budget]] = {}
+        for one in self._objects.values():
             if isinstance(one, PodDisruptionBudget) and (budget := _compile_budget(one)) is not None:
-                self._of_namespace.setdefault(one.namespace or "default", []).append(budget)
+                found.setdefault(one.namespace or "default", []).append(budget)
+        return found
 
     def split(self, pods: Iterable[PodInfo]) -> tuple[list[PodInfo], list[PodInfo]]:
         """Split pods into those whose eviction would violate a budget and the others, keeping their order.
@@ -61,10 +68,7 @@ class Budgets:
 
 
 def _compile_budget(one: PodDisruptionBudget) -> _Budget | None:
-    try:
-        selector = label_selector(one.spec.selector)
-    except Invalid:
-        return None
+    selector = compile_selector(one)
     if selector.is_empty or selector.nothing:
         return None
     status = one.status

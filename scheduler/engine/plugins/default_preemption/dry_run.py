@@ -62,6 +62,8 @@ def count_wanted_candidates(potential: int, percentage: int, absolute: int) -> i
 
 def find_candidates(cycle: CycleContext, rows: Sequence[int], wanted: int) -> CandidateSearch:
     """Simulate preemption on the nodes at `rows`, in order, until `wanted` candidates are found."""
+    if cycle.pod.priority <= cycle.snapshot.columns.lowest_priority:
+        return CandidateSearch(wanted, rejected=dict.fromkeys(rows, _NO_VICTIMS))
     found, budgets = CandidateSearch(wanted), Budgets(cycle.snapshot)
     for row, outcome in _iter_outcomes(cycle, rows, budgets, found):
         found.add_outcome(row, outcome, cycle.snapshot.names[row])

@@ -62,6 +62,7 @@ from scheduler.engine.plugins.inter_pod_affinity.domains import (
 )
 from scheduler.engine.plugins.inter_pod_affinity.fixes import suggest_preferred_terms
 from scheduler.engine.plugins.inter_pod_affinity.topology import filtering_terms
+from scheduler.engine.values.arrays import find_max, find_min
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.keys import Key
@@ -115,7 +116,7 @@ class InterPodAffinity(Plugin):
         except Invalid as problem:
             return PreFilterResult(unresolvable(f"parsing pod: {problem}"))
         state = build_required_state(cycle, terms)
-        if not terms.required and not terms.required_anti and not any(map(np.any, state.existing.values())):
+        if not terms.required and not terms.required_anti and not any(map(np.count_nonzero, state.existing.values())):
             return SKIPPED
         cycle.state[FILTER_STATE] = state
         return PASSED
@@ -125,15 +126,14 @@ class InterPodAffinity(Plugin):
 
     def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
         state: RequiredState = cycle.state[FILTER_STATE]
-        index = np.where(
-            ~_satisfies_affinity(cycle, state, nodes),
-            1,
-            np.where(
-                _has_matching_pods(state.away, nodes), 2, np.where(_has_matching_pods(state.existing, nodes), 3, 0)
-            ),
-        )
+        index = np.zeros(len(nodes), np.int16)
+        for number, domains in ((3, state.existing), (2, state.away)):  # the first reason is written last
+            if domains:
+                index[_has_matching_pods(domains, nodes)] = number
+        if state.near:
+            index[~_satisfies_affinity(cycle, state, nodes)] = 1
         return Verdict.of(
-            index.astype(np.int16),
+            index,
             (SUCCESS, _AFFINITY_UNMET, _ANTI_AFFINITY_VIOLATED, _EXISTING_ANTI_AFFINITY_VIOLATED),
         )
 
@@ -214,7 +214,7 @@ class InterPodAffinity(Plugin):
         weighted = self._list_own_weights(cycle, terms) + self._list_existing_weights(cycle)
         columns = cycle.snapshot.columns
         found = [(key, sum_by_domain(columns, key, counter), sign) for key, counter, sign in weighted]
-        if not any(domains.any() for _, domains, _ in found):
+        if not any(np.count_nonzero(domains) for _, domains, _ in found):
             return SKIP
         weights: Domains = {}
         for key, domains, sign in found:
@@ -248,7 +248,7 @@ class InterPodAffinity(Plugin):
         return total
 
     def normalize(self, cycle: ScoreContext, scores: Int64Array) -> Int64Array:
-        lowest, highest = int(scores.min()), int(scores.max())
+        lowest, highest = find_min(scores), find_max(scores)
         if highest == lowest:
             return np.zeros(len(scores), np.int64)
         return (float(MAX_NODE_SCORE) * ((scores - lowest) / float(highest - lowest))).astype(np.int64)
@@ -279,8 +279,11 @@ class InterPodAffinity(Plugin):
 
 
 def _has_no_terms(cycle: CycleContext) -> bool:
-    """Return whether neither this pod nor any pod ever scheduled has pod affinity or anti-affinity terms."""
-    return not cycle.pod.shape.has_pod_affinity and not cycle.snapshot.columns.counters.terms
+    """Return whether this pod has no pod affinity or anti-affinity, and no term of a scheduled pod ever selected it."""
+    if cycle.pod.shape.has_pod_affinity:
+        return False
+    counters = cycle.snapshot.columns.counters
+    return not (counters.terms and counters.terms_matching(cycle.pod, namespace_labels(cycle)))
 
 
 def _satisfies_affinity(cycle: CycleContext, state: RequiredState, nodes: Nodes) -> BoolArray:

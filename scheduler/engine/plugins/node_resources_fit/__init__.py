@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
 from typing import TYPE_CHECKING, Literal
 
 import msgspec
@@ -112,7 +113,7 @@ class NodeResourcesFit(Plugin):
         Each shortage is recorded as a bit, and each distinct combination of bits becomes one status.
         """
         columns = nodes.columns
-        full = nodes.take(columns[("requested", PODS)]) + 1 > nodes.take(columns[("allocatable", PODS)])
+        full = nodes.take(columns[("requested", PODS)]) >= nodes.take(columns[("allocatable", PODS)])
         reasons, bits, hopeless = [_reason(PODS)], full.astype(np.int64), np.zeros(len(nodes), np.bool_)
         for name, amount in self.list_checked_requests(cycle.pod):
             allocatable = nodes.take(columns[("allocatable", name)])
@@ -263,14 +264,18 @@ def _verdict(bits: Int64Array, hopeless: BoolArray, reasons: list[str]) -> Verdi
     """
     if not np.count_nonzero(bits):
         return Verdict(np.zeros(len(bits), np.int16), (SUCCESS,), 0)
-    kinds, index = np.unique(bits * 2 + hopeless, return_inverse=True)
-    statuses = [_status(int(kind), reasons) for kind in kinds]
-    if statuses[0].is_success:
-        return Verdict.of(index.astype(np.int16), tuple(statuses))
-    return Verdict.of((index + 1).astype(np.int16), (SUCCESS, *statuses))
+    kinds = bits * 2 + hopeless
+    found = sorted({0, *kinds.tolist()})
+    index = np.array(found).searchsorted(kinds).astype(np.int16)
+    return Verdict.of(index, _list_statuses(tuple(found), tuple(reasons)))
 
 
-def _status(kind: int, reasons: list[str]) -> Status:
+@lru_cache(maxsize=1024)
+def _list_statuses(kinds: tuple[int, ...], reasons: tuple[str, ...]) -> tuple[Status, ...]:
+    return tuple(_status(kind, reasons) for kind in kinds)
+
+
+def _status(kind: int, reasons: tuple[str, ...]) -> Status:
     found = tuple(reason for place, reason in enumerate(reasons) if kind >> (place + 1) & 1)
     if not found:
         return SUCCESS

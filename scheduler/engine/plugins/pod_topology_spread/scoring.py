@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from functools import lru_cache
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -21,12 +22,13 @@ from scheduler.engine.plugins.pod_topology_spread.constraints import (
     labelled_rows,
 )
 from scheduler.engine.values import go_math as golang
+from scheduler.engine.values.arrays import find_max, find_min
 
 if TYPE_CHECKING:
     from scheduler.engine.cluster.keys import Key
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class SoftConstraint:
     """A ScheduleAnyway constraint with the data needed to score nodes.
 
@@ -42,19 +44,18 @@ class SoftConstraint:
 
     def term(self, counts: Int64Array) -> NDArray[np.float64]:
         """Return the unrounded amount that this constraint adds to the raw score for each pod count."""
-        return counts.astype(np.float64) * self.weight + float(self.rule.max_skew - 1)
+        return _compute_term(counts, self.weight, self.rule.max_skew)
 
     def scores(self, counts: Int64Array) -> Int64Array:
         """Return the raw score for each pod count if this is the only constraint. Small counts use a lookup table."""
-        max_count = int(counts.max(initial=0))
+        max_count = find_max(counts) if len(counts) else 0
         if max_count >= len(counts):
             return golang.round_half_away(self.term(counts))
-        table = golang.round_half_away(self.term(np.arange(max_count + 1, dtype=np.int64)))
-        by_row: Int64Array = table[counts]
+        by_row: Int64Array = _build_score_table(self.weight, self.rule.max_skew, 1 << max_count.bit_length())[counts]
         return by_row
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class SoftState:
     """The PreScore state: the pod's ScheduleAnyway constraints and the nodes to ignore.
 
@@ -69,6 +70,15 @@ class SoftState:
             replace(one, has_key=_take_rows(one.has_key, rows), counts=one.counts[rows]) for one in self.constraints
         ]
         return SoftState(parts, _take_rows(self.ignored, rows))
+
+
+def _compute_term(counts: Int64Array, weight: float, max_skew: int) -> NDArray[np.float64]:
+    return counts.astype(np.float64) * weight + float(max_skew - 1)
+
+
+@lru_cache(maxsize=256)
+def _build_score_table(weight: float, max_skew: int, size: int) -> Int64Array:
+    return golang.round_half_away(_compute_term(np.arange(size, dtype=np.int64), weight, max_skew))
 
 
 def _take_rows(rows: BoolArray | None, some: Int64Array) -> BoolArray | None:
@@ -86,7 +96,7 @@ def build_soft_state(cycle: CycleContext, rules: Sequence[Constraint], keys: tup
 
 def normalize_scores(scores: Int64Array, counted: Int64Array) -> Int64Array:
     """Scale raw scores to 0–100 so that fewer pods score higher, using the minimum and maximum of `counted`."""
-    highest, lowest = max(0, int(counted.max())), int(counted.min())
+    highest, lowest = max(0, find_max(counted)), find_min(counted)
     if highest == 0:
         return np.full(len(scores), MAX_NODE_SCORE, np.int64)
     return MAX_NODE_SCORE * (highest + lowest - scores) // highest
@@ -101,14 +111,16 @@ def _build_soft_constraint(
     columns, counter = cycle.snapshot.columns, counter_of(cycle, rule)
     everywhere = columns.domains.of(rule.key)
     has_key = everywhere.numbers > 0 if everywhere.exists[0] else None
-    feasible = cycle.feasible if labelled is None else cycle.feasible[labelled[cycle.feasible]]
+    feasible = cycle.feasible
+    if labelled is not None:
+        feasible = feasible[labelled[feasible]]
     if rule.key == HOSTNAME:
         weight = golang.log(float(len(feasible) + 2))
         return SoftConstraint(rule, has_key, columns.vectors[counter], len(feasible), weight)
     numbers, totals = _count_pods_by_domain(cycle, rule, counter, keys)
     exists = np.bincount(numbers[feasible], minlength=len(totals)) > 0
-    domains = int(exists.sum())
-    return SoftConstraint(rule, has_key, np.where(exists, totals, 0)[numbers], domains, golang.log(float(domains + 2)))
+    domains = int(np.count_nonzero(exists))
+    return SoftConstraint(rule, has_key, (totals * exists)[numbers], domains, golang.log(float(domains + 2)))
 
 
 def _count_pods_by_domain(
