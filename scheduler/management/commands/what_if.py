@@ -3,6 +3,7 @@
 import gc
 import sys
 from argparse import SUPPRESS, ArgumentParser, _ActionsContainer
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -35,6 +36,7 @@ from scheduler.management.offline import Input, Unreadable
 from scheduler.management.offline_command import PENDING, USAGE_ERROR, HelpFormatter, OfflineCommand, ensure_django
 from scheduler.management.operator_files import add_operators_option
 from scheduler.management.progress import show_progress
+from scheduler.management.what_if_processes import run_in_processes
 from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.limits import DEFAULT
 from scheduler.manifests.reading import Progress
@@ -73,6 +75,10 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
                 if name not in AUTOSCALER_OPTIONS:
                     _add_option(one, OPTIONS[name])
             add_autoscaler_options(one)
+            one.add_argument(
+                "--jobs", type=int, default=0, metavar="N",
+                help="run domains, node types and seeds in at most N processes (default: one per core)",
+            )  # fmt: skip
             for flag in ("--no-color", "--force-color", "--traceback"):
                 one.add_argument(flag, action="store_true", default=SUPPRESS, help=SUPPRESS)
 
@@ -91,6 +97,8 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
         for name, option in OPTIONS.items():
             if option.type is int and (options.get(name) or 0) < 0:
                 raise CommandError(format_option_error(option.build_number_error()), returncode=USAGE_ERROR)
+        if options["jobs"] < 0:
+            raise CommandError("--jobs must not be negative.", returncode=USAGE_ERROR)
         super().handle(*args, **options)
         if self.verdict != "ok":
             sys.exit(PENDING)
@@ -109,7 +117,9 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
             with show_progress(self.stderr) as progress:
                 if originals:
                     question = _ask_server(given, simulation, question, originals, progress)
-                result = Analysis(simulation, question, progress).answer()
+                result = Analysis(simulation, question, progress).answer(
+                    partial(run_in_processes, jobs=options["jobs"])
+                )
         except Invalid as error:
             raise Unreadable([f"error: {format_option_error(error)}"]) from None
         finally:

@@ -4,7 +4,8 @@
 """
 
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import TypeAlias
 
 import msgspec
 
@@ -38,6 +39,8 @@ SOLVERS: dict[Kind, Solver] = {
     "scale-down": scale_down.SOLVER,
     "profile": profile.SOLVER,
 }
+Delegate: TypeAlias = Callable[["Analysis", Sequence[Task]], Iterable[Outcome]]
+"""Runs tasks elsewhere, and yields the outcomes of the first few, or of all, in order."""
 SEEDS, LARGE_SEEDS = 5, 3
 _ALWAYS_ASSUMED = (
     "New pods become ready, and no pod finishes meanwhile. Volumes that wait for their first consumer are provisioned."
@@ -52,17 +55,34 @@ class Analysis:
         self._solver = SOLVERS[question.kind]
         self._baselines: dict[int, Baseline] = {}
 
-    def answer(self) -> Result:
-        """Run all tasks in this process and return the combined result. Raise `Invalid` if the question is invalid."""
-        tasks, results, progress = self.plan(), [], self.progress
-        for number, task in enumerate(tasks):  # grows meanwhile
-            if progress is not None:
-                self.progress = lambda stage, *_: progress(f"{stage}, task", number, len(tasks))  # noqa: B023
-            outcome = self.run(task)
-            results.append((task, outcome.result))
-            tasks += self.list_repeats(task, outcome)
+    def answer(self, delegate: Delegate | None = None) -> Result:
+        """Run all tasks and return the combined result. Raise `Invalid` if the question is invalid.
+
+        Tasks run in this process, except those whose outcomes `delegate` yields.
+        """
+        tasks, results, progress = self.plan(), list[tuple[Task, Result]](), self.progress
+        if progress is not None:
+            self.progress = lambda stage, *_: progress(f"{stage}, task", len(results), len(tasks))
+        while waiting := tasks[len(results) :]:  # the plan, and then its repeats
+            for outcome in self._run_all(waiting, delegate):
+                task = tasks[len(results)]
+                results.append((task, outcome.result))
+                tasks.extend(self.list_repeats(task, outcome))
         self.progress = progress
         return self.combine(results)[0]
+
+    def _run_all(self, tasks: Sequence[Task], delegate: Delegate | None) -> Iterator[Outcome]:
+        done = 0
+        for outcome in delegate(self, tasks) if delegate else ():
+            yield outcome
+            done += 1
+            if self.progress is not None:
+                self.progress("Simulating", 0, 0)
+        yield from map(self.run, tasks[done:])
+
+    def prepare(self) -> None:
+        """Do the work that all tasks share, which the first task would otherwise do."""
+        self._get_baseline(0)
 
     def plan(self) -> list[Task]:
         """Return the first tasks, without simulating anything. Raises Invalid if the question fits no node."""
@@ -125,6 +145,8 @@ class Analysis:
             self._baselines[seed] = Baseline(
                 self.simulation, seed=seed, max_steps=steps, progress=self.progress, inputs=inputs
             )
+            if self.question.each and not self._baselines[seed].run.stop_reason:  # together, the domains move every pod
+                self._baselines[seed].count_selected_pods()
         self._baselines[seed].progress = self.progress
         return self._baselines[seed]
 

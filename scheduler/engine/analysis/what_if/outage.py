@@ -87,8 +87,6 @@ def list_domains(state: SimulationState, question: Question) -> dict[str, list[s
 
 
 def simulate_outage(baseline: Baseline, question: Question, names: list[str], seed: int) -> Outcome:
-    if question.each:
-        baseline.count_selected_pods()
     run = baseline.start_run(f"Losing {count(len(names), 'node')}", seed)
     run.awaits_replicas = not baseline.is_large or any(baseline.state.objects("UnitedDeployment"))
     if baseline.is_autoscaled and (unavailable := _list_unavailable(run.after, question, names)):
