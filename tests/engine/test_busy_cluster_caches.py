@@ -20,7 +20,6 @@ from scheduler.engine.labels import label_selector, map_selector, selector
 from scheduler.engine.objects import decode, merge_patch
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.plugins.default_preemption import dry_run
-from scheduler.engine.plugins.pod_topology_spread.constraints import default_selector
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation import apply
 from scheduler.engine.simulation.batch import load_simulation
@@ -176,9 +175,6 @@ def test_the_budget_index_agrees_with_a_scan_after_every_change(seed):
 def check_snapshot(snapshot, number):
     pods = [info for node in snapshot.infos for info in node.pods]
     assert snapshot.columns.lowest_priority <= min(info.priority for info in pods)
-    uncached = snapshot.patched()
-    for info in pods:
-        assert default_selector(snapshot, info.pod) == default_selector(uncached, info.pod)
     for app in {info.labels["app"] for info in pods}:
         wanted = map_selector({"app": app})
         counts = snapshot.count(("count", app, number), lambda info, app=app: info.labels["app"] == app, wanted)

@@ -131,7 +131,8 @@ def make_pod(
 def list_pod_inputs(state: SimulationState, owner: ObjectKey, workload: Workload) -> tuple[object, ...]:
     """Return all that the admitted manifest of a workload's new pod depends on, apart from its name and uid."""
     context = _list_admission_objects(state), state.settings.behavior
-    return workload.metadata, workload.spec, get_injected(state, owner), context
+    group = _find_job_group(state, workload) if owner[0] == "Job" else ""
+    return workload.metadata, workload.spec, get_injected(state, owner), group, context
 
 
 def admit_pod(state: SimulationState, policies: Policies, manifest: Manifest) -> Manifest:

@@ -35,7 +35,6 @@ if TYPE_CHECKING:
 
 HOSTNAME, ZONE = "kubernetes.io/hostname", "topology.kubernetes.io/zone"
 HARD, SOFT = "DoNotSchedule", "ScheduleAnyway"
-_SERVICES = "selectors of Services"
 SYSTEM_DEFAULTS = (
     TopologySpreadConstraint(max_skew=3, topology_key=HOSTNAME, when_unsatisfiable=SOFT),
     TopologySpreadConstraint(max_skew=5, topology_key=ZONE, when_unsatisfiable=SOFT),
@@ -126,9 +125,10 @@ def _build_selector(one: TopologySpreadConstraint, pod: Pod) -> Selector:
 def default_selector(snapshot: Snapshot, pod: Pod) -> Selector:
     """Build the selector for default constraints from those of the pod's controller and all Services that select it."""
     merged: dict[str, str] = {}
-    labels = pod.labels.items()
-    for wanted in _list_service_selectors(snapshot, namespace_of(pod)):
-        if wanted.items() <= labels:
+    namespace, labels = namespace_of(pod), pod.labels.items()
+    for service in snapshot.kind("Service").values():
+        wanted = service.spec.selector if isinstance(service, Service) else None
+        if wanted and wanted.items() <= labels and namespace_of(service) == namespace:
             merged |= wanted
     owner = _controller(snapshot, pod)
     if isinstance(owner, ReplicationController):
@@ -138,22 +138,6 @@ def default_selector(snapshot: Snapshot, pod: Pod) -> Selector:
         own = label_selector(owner.spec.selector)
         selector = selector.with_requirements(*own.requirements) if merged or own.nothing else own
     return selector
-
-
-def _list_service_selectors(snapshot: Snapshot, namespace: str) -> Sequence[dict[str, str]]:
-    """Return the selectors of a namespace's Services. They are grouped again only after a Service has changed."""
-    if not (services := snapshot.kind("Service")):
-        return ()
-    memo = snapshot.columns.memo
-    known: tuple[object, dict[str, list[dict[str, str]]]] | None = memo.take(_SERVICES) if memo is not None else None
-    if known is None or known[0] != snapshot.version("Service"):
-        known = snapshot.version("Service"), {}
-        for service in services.values():
-            if isinstance(service, Service) and service.spec.selector:
-                known[1].setdefault(namespace_of(service), []).append(service.spec.selector)
-    if memo is not None:
-        memo.put(_SERVICES, known, 1)
-    return known[1].get(namespace, ())
 
 
 def _controller(snapshot: Snapshot, pod: Pod) -> object | None:
