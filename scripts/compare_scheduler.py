@@ -1,8 +1,10 @@
 """Compare Podium with a real kube-scheduler on seeded random clusters: verdict, message, scores and victims.
 
-    python -m scripts.compare_scheduler BIN_DIR [--probes 500] [--seed 1] [--keep DIR]
+    python -m scripts.compare_scheduler BIN_DIR [--probes 500] [--seed 1] [--keep DIR] [--gates | --selectors]
 
 BIN_DIR holds etcd, kubectl and the Kubernetes servers. `--keep` saves each difference as a conformance vector.
+`--gates` switches on device taints, partitions, shared capacity, binding conditions and the storage score, and probes
+those; it needs 1.34. `--selectors` sends the CEL expressions of tests/engine/device_selectors.py instead.
 """
 
 import argparse
@@ -14,7 +16,8 @@ from collections import Counter
 from pathlib import Path
 
 from tests.cluster.control_plane import ControlPlane
-from tests.cluster.differential import compare_probes
+from tests.cluster.differential import GATED_API_FLAGS, compare_gated_probes, compare_probes, compare_selectors
+from tests.engine.device_selectors import SELECTORS
 
 
 def main() -> int:
@@ -23,16 +26,28 @@ def main() -> int:
     parser.add_argument("--probes", type=int, default=500)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--keep", type=Path)
+    parser.add_argument("--port", type=int, default=0, help="the first of three ports; by default, any free ones")
+    modes = parser.add_mutually_exclusive_group()
+    modes.add_argument("--gates", action="store_true")
+    modes.add_argument("--selectors", action="store_true")
     options = parser.parse_args()
     counts = Counter[str]()
-    with tempfile.TemporaryDirectory() as directory, ControlPlane(options.binaries, Path(directory)) as plane:
-        plane.start_api_server()
-        for vector, difference in compare_probes(plane, options.probes, options.seed):
+    with (
+        tempfile.TemporaryDirectory() as directory,
+        ControlPlane(options.binaries, Path(directory), options.port) as plane,
+    ):
+        plane.start_api_server(*(GATED_API_FLAGS if options.gates or options.selectors else ()))
+        compare = compare_gated_probes if options.gates else compare_probes
+        results = (
+            compare_selectors(plane, SELECTORS) if options.selectors else compare(plane, options.probes, options.seed)
+        )
+        for vector, difference in results:
             counts["different" if difference else "equal"] += 1
             counts[
                 "preempting" if "victims" in vector else "scheduled" if vector["expected"]["best"] else "pending"
             ] += 1
             counts["with claims"] += "resourceClaims" in vector["objects"][-1]["spec"]
+            counts["with volumes"] += "volumes" in vector["objects"][-1]["spec"]
             if difference:
                 print(f"{vector['pod']}: {difference}", flush=True)
             if difference and options.keep:

@@ -73,7 +73,14 @@ IN_TREE = {
         Field("minCandidateNodesAbsolute", NUMBER, "Minimum number of candidate nodes. The larger minimum applies."),
     ),
     "VolumeBinding": (Field("bindTimeoutSeconds", NUMBER, NO_EFFECT),),
-    "DynamicResources": (Field("filterTimeout", TEXT._replace(control="number"), NO_EFFECT),),
+    "DynamicResources": (
+        Field("filterTimeout", TEXT._replace(control="number"), NO_EFFECT),
+        Field(
+            "bindingTimeout",
+            TEXT._replace(control="number"),
+            "How long a device may take to meet its binding conditions. Default: 10m.",
+        ),
+    ),
 }
 
 

@@ -53,6 +53,25 @@ class Behavior(msgspec.Struct, frozen=True):
     requires_complete_device_pools: bool = False
     all_devices_loses_subrequest: bool = True
     extended_resources_from_devices: bool = False
+    sorts_device_pools: bool = False
+    explains_selector_errors: bool = False
+    compacts_device_config: bool = False
+    # Device features that are on by default from 1.36. Before, an object that uses one shows that it is on.
+    allocations_keep_tolerations: bool = False
+    taint_rule_needs_selector: bool = False  # #141648
+    counters_per_slice: bool = True
+    counter_slices_reach_all_nodes: bool = False
+    leaks_counters: bool = True  # #140431
+    crashes_on_all_partitions: bool = False  # #138885
+    charges_counters_per_share: bool = True  # #134103
+    shares_hold_counters: bool = False  # #139040
+    recharges_empty_shares: bool = True  # #140437
+    checks_capacity_by_position: bool = True  # #133706
+    revisits_devices: bool = True
+    all_devices_skips_full_ones: bool = True  # #140769
+    may_round_capacity_to_fractions: bool = False
+    distinct_compares_devices: bool = True  # #135022
+    distinct_keeps_one_per_request: bool = True  # #140600
     # Queue and configuration
     activates_preemptor_without_victims: bool = True
     extended_affinity_hints: bool = False
@@ -97,8 +116,19 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "dynamic_resources_weight": 2,
         "has_toleration_comparisons": True,
         "requires_complete_device_pools": True,
+        "allocations_keep_tolerations": True,
+        "counters_per_slice": False,
+        "counter_slices_reach_all_nodes": True,
+        "crashes_on_all_partitions": True,
+        "charges_counters_per_share": False,
+        "checks_capacity_by_position": False,
+        "distinct_compares_devices": False,
     },
+    (35, 6): {"crashes_on_all_partitions": False},
     (36, 0): {
+        "sorts_device_pools": True,
+        "revisits_devices": False,
+        "crashes_on_all_partitions": True,
         "portworx_always_migrated": True,
         "node_declared_features": True,
         "balance_scores_change": True,
@@ -110,7 +140,16 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "relaxed_service_names": True,
         "awaits_completion": True,
     },
+    (36, 2): {"crashes_on_all_partitions": False, "shares_hold_counters": True},
+    (36, 3): {"leaks_counters": False},
     (37, 0): {
+        "explains_selector_errors": True,
+        "compacts_device_config": True,
+        "counter_slices_reach_all_nodes": False,
+        "recharges_empty_shares": False,
+        "all_devices_skips_full_ones": False,
+        "may_round_capacity_to_fractions": True,
+        "distinct_keeps_one_per_request": False,
         "reports_preemption_result": True,
         "reports_no_deallocation": False,
         "requires_csi_driver": True,
@@ -121,6 +160,7 @@ _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
         "defaults_pod_resources_last": True,
         "stateful_set_max_unavailable": True,
     },
+    (37, 1): {"taint_rule_needs_selector": True},
 }
 """The changes to `Behavior`, by the (minor, patch) release that introduced them."""
 LIMITED_APIS = {

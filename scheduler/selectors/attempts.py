@@ -16,6 +16,7 @@ from scheduler.engine.cycle.score_errors import ScoreErrors
 from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.cycle.trace import Trace
 from scheduler.engine.errors import PluginError
+from scheduler.engine.explain.unknown import is_unsupported
 from scheduler.engine.framework import Int64Array, Plugin
 from scheduler.engine.framework.reasons import GANG_SCHEDULING
 from scheduler.engine.simulation.simulation import Simulation
@@ -138,6 +139,8 @@ def recompute_attempt(cycle: Cycle, record: CycleRecord, report: dict[str, Any] 
     finished = record.decision is not None
     reached = len(PHASES) - 1 if finished else max(FIRST_SHOWN, _index(record.phase))
     made = Attempt(cycle, record, reached, report or {})
+    if record.decision is not None and is_unsupported(record.decision.message):
+        cycle.logged_unsupported = record.decision.message
     if record.observation is not None:  # which nodes the real scheduler sampled is not known
         cycle.percentage, cycle.start_index = 100, 0
     if (decision := record.decision) and (decision.node or record.observation is None):

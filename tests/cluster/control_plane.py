@@ -100,7 +100,7 @@ class ControlPlane(ExitStack):
         self._spawn("kube-apiserver", *self.processes["kube-apiserver"].args[1:])
         self.wait_until(lambda: self.request("GET", "/readyz"))
 
-    def start_scheduler(self, config=None, verbosity=0, rate_limited=False):
+    def start_scheduler(self, config=None, verbosity=0, rate_limited=False, flags=()):
         """`config`: fields of a KubeSchedulerConfiguration. Verbosity 10 logs every score."""
         limits = {} if rate_limited else {"qps": 5000, "burst": 5000}
         config = {
@@ -111,7 +111,7 @@ class ControlPlane(ExitStack):
             "leaderElection": {"leaderElect": False},
         }
         (self.directory / "scheduler.json").write_text(json.dumps(config))
-        self._spawn("kube-scheduler", "--config=scheduler.json", "--secure-port=0", f"-v={verbosity}")
+        self._spawn("kube-scheduler", "--config=scheduler.json", "--secure-port=0", f"-v={verbosity}", *flags)
 
     def start_controllers(self, *flags):
         self._spawn(

@@ -30,6 +30,7 @@ from tests.diagnosis.objects import (
     waiting,
     workload,
 )
+from tests.engine.device_builders import USES_CLAIM, a_device_class, a_resource_claim, a_slice, a_taint_rule
 from tests.scheduler.builders import a_claim, a_storage_class, a_volume
 from tests.scheduler.commands import run, written
 
@@ -292,6 +293,19 @@ CASES = {
         "claim-for-devices",
         "ResourceClaimTemplate/gpu",
     ),
+    "tainted device": (
+        [
+            N1,
+            a_device_class(),
+            a_slice("n1", "a"),
+            a_taint_rule(),
+            a_resource_claim(),
+            unschedulable(resourceClaims=USES_CLAIM),
+        ],
+        "down",
+        "conflict",
+        "DeviceTaintRule/broken",
+    ),
     "command": (
         [
             N1,
@@ -548,6 +562,9 @@ CASES = {
     ),
 }
 
+AWAITS_DEVICE = a_resource_claim() | {
+    "status": {"allocation": {"devices": {"results": [{"device": "a", "bindingConditions": ["Attached"]}]}}}
+}
 QUIET = {
     "running": ([N1, SET, assigned("web-0", SET, container=exited(1, age=HOUR)), budget(maxUnavailable=1)], []),
     "completed": (
@@ -560,6 +577,10 @@ QUIET = {
     ),
     "replicas behind a starting pod": (
         [N1, workload(replicas=2), waiting("ContainerCreating", name="web-0", owner=SET, age=5)],
+        ["waiting"],
+    ),
+    "device that is being attached": (
+        [N1, a_device_class(), a_slice("n1", "a"), AWAITS_DEVICE, pod(age=60, resourceClaims=USES_CLAIM)],
         ["waiting"],
     ),
     "shutting down": ([N1, deleted(assigned(), age=-20)], ["waiting"]),

@@ -39,3 +39,23 @@ def a_resource_claim(*requests, **devices):
 
 def a_claim_template(*requests):
     return _manifest("ResourceClaimTemplate", "gpu", {"spec": a_resource_claim(*requests)["spec"]})
+
+
+def a_taint_rule(effect="NoSchedule", selector=None, name="broken"):
+    """`selector` defaults to the driver's devices."""
+    spec = {"deviceSelector": selector or {"driver": DRIVER}, "taint": {"key": "acme/broken", "effect": effect}}
+    return _manifest("DeviceTaintRule", name, spec)
+
+
+def a_partitioned_gpu(node, *sizes, **fields):
+    """Two slices: a counter of 40Gi, and a partition that consumes each size in Gi."""
+    devices, counters = a_slice(node, *map(str, sizes), slices=2, **fields), a_slice(node, slices=2)
+    for device, size in zip(devices["spec"]["devices"], sizes, strict=True):
+        device["consumesCounters"] = [{"counterSet": "card", "counters": {"memory": {"value": f"{size}Gi"}}}]
+    counters["metadata"]["name"] += "-counters"
+    counters["spec"]["sharedCounters"] = [{"name": "card", "counters": {"memory": {"value": "40Gi"}}}]
+    return [devices, counters]
+
+
+def a_share(memory, **fields):
+    return a_request(capacity={"requests": {"memory": memory}}, **fields)

@@ -82,8 +82,7 @@ def test_templates_of_kruise_are_looked_into() -> None:
 
 
 def test_the_table_has_every_kind_that_is_stored() -> None:
-    unread = {("resource.k8s.io", "DeviceTaintRule")}  # only its presence matters
-    unread |= {
+    unread = {
         ("autoscaling", "HorizontalPodAutoscaler"),
         ("metrics.k8s.io", "PodMetrics"),
         *((kind.group, kind.name) for kind in STORED_KINDS if kind.is_for_admission),

@@ -1,14 +1,16 @@
 """The Devices tab of a pod: its claims, and how the devices of each node relate to its requests."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from scheduler.engine.analysis.preview import preview_filters
 from scheduler.engine.cluster.resource_claims import CLAIM, list_existing_claims
 from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.errors import NotSimulated
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.resource import ResourceClaim
 from scheduler.engine.plugins.dynamic_resources.explanation import DeviceMatch, list_matches
 from scheduler.engine.plugins.dynamic_resources.plan import get_plan
+from scheduler.engine.plugins.dynamic_resources.taints import DeviceTaints
 from scheduler.engine.runtime.filtering import find_eligible_nodes
 from scheduler.engine.simulation.simulation import Simulation
 
@@ -27,12 +29,14 @@ class DeviceReport:
     """A pod's device claims and the matching devices of each node.
 
     `allocated` lists the claims that already have devices. `omitted` and `without_devices` count the nodes not listed.
+    `notes` has sentences about the allocated devices, with names in backticks.
     """
 
     allocated: list[ResourceClaim]
     nodes: list[NodeDevices]
     omitted: int
     without_devices: int
+    notes: list[str]
 
 
 def preview_devices(simulation: Simulation, pod: Pod) -> DeviceReport | None:
@@ -40,7 +44,7 @@ def preview_devices(simulation: Simulation, pod: Pod) -> DeviceReport | None:
     if pod.node_name:
         claims = list_existing_claims(pod, simulation.cluster.objects.get(CLAIM, {}))
         allocated = [one for one in claims if one.allocation]
-        return DeviceReport(allocated, [], 0, 0) if allocated else None
+        return DeviceReport(allocated, [], 0, 0, []) if allocated else None
     cycle = preview_filters(simulation, pod.key) if simulation.cluster.objects.get("DeviceClass") else None
     return build_device_report(cycle) if cycle else None
 
@@ -61,5 +65,23 @@ def build_device_report(cycle: Cycle, chosen_node: str = "") -> DeviceReport | N
         for row in rows[:MAX_NODES]
     ]
     allocated = [one for one in plan.claims if one.allocation]
-    report = DeviceReport(allocated, nodes, len(rows) - len(nodes), len(searched) - len(rows))
+    notes = [f"ResourceClaim `{key}` is allocated, but {wait}." for key, wait in plan.waits.items()]
+    report = DeviceReport(allocated, nodes, len(rows) - len(nodes), len(searched) - len(rows), notes)
     return report if allocated or searched else None
+
+
+def add_evictions(report: DeviceReport, simulation: Simulation, pod: Pod) -> DeviceReport:
+    """Add a note for each taint that evicts the pod now, whichever attempt the report is about."""
+    objects = simulation.cluster.objects
+    taints, claims = (
+        DeviceTaints(objects, simulation.settings.behavior),
+        list_existing_claims(pod, objects.get(CLAIM, {})),
+    )
+    try:
+        notes = [
+            f"Device `{device}` has the taint {taint}, which evicts this pod. Podium does not simulate that."
+            for _, device, taint in taints.find_evictions(claims)
+        ]
+    except NotSimulated as error:
+        notes = [f"Taints were not checked. {error}."]
+    return replace(report, notes=[*report.notes, *notes])

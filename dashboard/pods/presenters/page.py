@@ -10,7 +10,7 @@ from dashboard.common.formatting import SECOND_US, count, join_words
 from dashboard.cycles.presenters.loading import attempt_of
 from dashboard.pods.presenters.comparison import versus
 from dashboard.pods.presenters.constraints import constraints
-from dashboard.pods.presenters.devices import DeviceReport, preview_devices
+from dashboard.pods.presenters.devices import DeviceReport, add_evictions, preview_devices
 from dashboard.pods.presenters.evidence import Evidence, evidence, preview_evidence
 from dashboard.pods.presenters.history import Line, history
 from dashboard.pods.presenters.message import messages
@@ -146,6 +146,7 @@ def build_pod_page(
         if not records:
             found = preview_evidence(cluster, simulation, row.key)
         devices = found.devices if found else preview_devices(simulation, pod)
+        devices = devices and add_evictions(devices, simulation, pod)
         has_version = bool(simulation.settings.kube_version)
         is_last = not records or chosen is records[0]
         current_fit = check_current_fit(simulation, row.key, records[0] if records else None) if is_last else NOTHING

@@ -8,12 +8,12 @@ from scheduler.engine.analysis.pools import PoolSummary
 from scheduler.engine.formatting import count, format_compared, list_some
 from scheduler.engine.framework.taint_sources import is_surely_temporary
 from scheduler.engine.karpenter.resources import NODES
-from scheduler.engine.plugins.taint_toleration import format_taint
 from scheduler.engine.state.node_groups import INSTANCE_TYPE
 from scheduler.engine.state.node_pools import is_inferred
 from scheduler.engine.state.provisioning import measure_pool_usage
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU, MEMORY
+from scheduler.engine.values.taints import format_taint
 
 
 @dataclass(frozen=True)

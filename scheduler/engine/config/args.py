@@ -11,6 +11,7 @@ from typing import Any
 import msgspec
 
 from scheduler.engine import labels, objects
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.config.durations import parse_signed_duration
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest
@@ -49,6 +50,8 @@ def validate_preemption_args(path: str, args: Manifest) -> Iterator[Invalid]:
 def validate_dynamic_resources_args(path: str, args: Manifest) -> Iterator[Invalid]:
     if (parse_signed_duration(args["filterTimeout"]) or 0) < 0:
         yield invalid_value(f"{path}.filterTimeout", args["filterTimeout"], "must be zero or positive")
+    if "bindingTimeout" in args and (parse_signed_duration(args["bindingTimeout"]) or 0) < SECOND_US:
+        yield invalid_value(f"{path}.bindingTimeout", args["bindingTimeout"], "must be at least 1 second")
 
 
 def validate_pod_affinity_args(path: str, args: Manifest) -> Iterator[Invalid]:

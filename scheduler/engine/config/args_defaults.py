@@ -106,7 +106,11 @@ def _topology_spread(args: Manifest) -> Manifest:
 
 _ARGS_DEFAULTS: dict[str, Callable[[Manifest], Manifest]] = {
     "DefaultPreemption": _build_defaulter(minCandidateNodesPercentage=10, minCandidateNodesAbsolute=100),
-    "DynamicResources": lambda args: {"filterTimeout": normalize_duration(args.get("filterTimeout", "10s"))},
+    "DynamicResources": lambda args: {
+        name: normalize_duration(text)
+        for name, text in ({"filterTimeout": "10s"} | args).items()
+        if name.endswith("Timeout")
+    },
     "InterPodAffinity": _build_defaulter(hardPodAffinityWeight=1, ignorePreferredTermsOfExistingPods=False),
     "NodeAffinity": _node_affinity,
     "NodeResourcesBalancedAllocation": _balanced_allocation,

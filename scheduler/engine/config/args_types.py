@@ -17,6 +17,7 @@ class DefaultPreemptionArgs(_Args, frozen=True):
 
 class DynamicResourcesArgs(_Args, frozen=True):
     filter_timeout: str | None = None
+    binding_timeout: str | None = None
 
 
 class InterPodAffinityArgs(_Args, frozen=True):

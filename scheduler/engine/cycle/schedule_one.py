@@ -76,6 +76,7 @@ class Cycle(CycleContext):
         draws_nomination: bool = False,
         draws_at_each_tie: bool = False,
         collects_errors: bool = False,
+        now_us: int = 0,
     ) -> None:
         super().__init__(
             snapshot,
@@ -87,6 +88,7 @@ class Cycle(CycleContext):
             start_index,
             nominated or {},
             draws_nomination,
+            now_us,
         )
         self.percentage = profile.percentage_of_nodes_to_score if percentage is None else percentage
         self.extra_scores = tuple(extra_scores)
@@ -129,6 +131,7 @@ class Cycle(CycleContext):
             draws_nomination=self.draws_nomination,
             draws_at_each_tie=self.draws_at_each_tie,
             collects_errors=self.score_errors is not None,
+            now_us=self.now_us,
         )
         other.checks_gang = self.checks_gang
         return other

@@ -23,8 +23,14 @@ from scheduler.engine.labels import NodeSelector, preferred_terms
 from scheduler.engine.objects import Node, Pod, Toleration
 from scheduler.engine.objects.pods import is_daemon
 from scheduler.engine.plugins.inter_pod_affinity.domains import get_term_counter, sum_by_domain
-from scheduler.engine.plugins.taint_toleration import format_taint
-from scheduler.engine.values.taints import NO_EXECUTE, NO_SCHEDULE, PREFER_NO_SCHEDULE, is_tolerated, tolerates
+from scheduler.engine.values.taints import (
+    NO_EXECUTE,
+    NO_SCHEDULE,
+    PREFER_NO_SCHEDULE,
+    format_taint,
+    is_tolerated,
+    tolerates,
+)
 from scheduler.engine.volumes import claims
 from scheduler.engine.volumes.affinity import get_node_selector
 from scheduler.engine.volumes.zones import topology

@@ -17,10 +17,10 @@ from scheduler.engine.framework.cluster_event import (
     ASSIGNED_POD_ADD,
     ASSIGNED_POD_DELETE,
     NODE,
-    RESOURCES,
     Action,
     ClusterEvent,
     event_of,
+    get_kind_event,
 )
 from scheduler.engine.framework.hints import HintResult
 from scheduler.engine.hints.changes import node_changes, pod_changes
@@ -174,8 +174,8 @@ def _is_assigned(pod: Pod) -> bool:
 
 
 def _list_kind_events(kind: str, action: int) -> list[ClusterEvent]:
-    resource = NODE if kind == NODE else RESOURCES.get(kind)
-    return [event_of(resource, action)] if resource else []
+    event = event_of(NODE, action) if kind == NODE else get_kind_event(kind, action)
+    return [event] if event else []
 
 
 def explain_hint(plugin: str, asked: HintResult) -> str:

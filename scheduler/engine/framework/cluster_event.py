@@ -115,3 +115,10 @@ POD_UPDATE = "UnschedulablePodUpdate"
 ATTEMPT_FAILURE = "ScheduleAttemptFailure"
 BACKOFF_COMPLETE = "BackoffComplete"
 """These four are the causes of queue moves that are not cluster events."""
+
+
+def get_kind_event(kind: str, action: int) -> ClusterEvent | None:
+    """Return the event for a change to an object that is neither a pod nor a node, or None if it requeues no pods."""
+    if kind == "DeviceTaintRule":  # kube-scheduler sees a rule as a change to the slices whose devices it taints
+        return event_of(RESOURCES["ResourceSlice"], Action.UPDATE)
+    return event_of(RESOURCES[kind], action) if kind in RESOURCES else None

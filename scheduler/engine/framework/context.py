@@ -43,7 +43,11 @@ class CycleContext:
         start_index: int,
         nominated: Mapping[str, Sequence[Pod]],
         draws_nomination: bool,
+        now_us: int = 0,
     ) -> None:
+        self.now_us = now_us
+        # For a past cycle: the message in the log, if it ended because of a feature that was not simulated then.
+        self.logged_unsupported = ""
         self.snapshot, self.profile, self.pod = snapshot, profile, pod
         self.line_up, self.asked = line_up, line_up.of(pod)
         self.number, self.seed, self.start_index = number, seed, start_index

@@ -127,6 +127,7 @@ class ReasonCode(Enum):
         "node(s) didn't satisfy existing pods anti-affinity rules",
     )
     CANNOT_ALLOCATE_CLAIMS = ("DynamicResources", "devices", "", "cannot allocate all claims")
+    INVALID_POOLS = ("DynamicResources", "devices", "", "invalid resource pools were encountered")
     CLAIM_UNAVAILABLE = ("DynamicResources", "devices", "", "resourceclaim not available on the node")
     GANG_CANNOT_FIT = (
         "GangScheduling",

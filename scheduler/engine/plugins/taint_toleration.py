@@ -59,6 +59,7 @@ from scheduler.engine.values.taints import (
     count_untolerated_soft_taints,
     first_untolerated,
     flatten_tolerations,
+    format_taint,
     is_tolerated,
     tolerates,
 )
@@ -345,11 +346,6 @@ def _remove_taints(node: Node, taints: list[Taint]) -> Put:
     removed = {(taint.key, taint.effect) for taint in taints}
     kept = [taint for taint in node.taints if (taint.key, taint.effect) not in removed]
     return Put(("spec", "taints"), msgspec.to_builtins(kept) or None)
-
-
-def format_taint(taint: Taint) -> str:
-    """Format a taint as kubectl does: `key=value:effect` or `key:effect`."""
-    return f"{taint.key}={taint.value}:{taint.effect}" if taint.value else f"{taint.key}:{taint.effect}"
 
 
 def _may_fit_after_node_change(waiting: Pod, old: EventObject, new: EventObject, about: HintContext) -> bool:

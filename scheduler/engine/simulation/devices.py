@@ -4,11 +4,11 @@ from typing import cast
 
 import msgspec
 
-from scheduler.engine.cluster.devices import find_holders
 from scheduler.engine.cluster.resource_claims import (
     CLAIM,
     DEALLOCATE,
     MAX_CONSUMERS,
+    Objects,
     build_reserve_patch,
     get_extended_claim_name,
     list_other_consumers,
@@ -17,7 +17,7 @@ from scheduler.engine.commands import AddObject
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.objects import Pod
 from scheduler.engine.objects.base import namespace_of
-from scheduler.engine.objects.resource import ResourceClaim
+from scheduler.engine.objects.resource import AllocatedDevice, ResourceClaim, ResourceSlice
 from scheduler.engine.state.objects import add, patch, release_resource_claim
 from scheduler.engine.state.state import SimulationState
 
@@ -27,16 +27,38 @@ _PRE_BIND = 'running PreBind plugin "DynamicResources": '
 def find_conflict(state: SimulationState, pod: Pod, decision: Decision) -> str:
     """Return why the decision's ResourceClaim reservations can no longer be written, or "" if they can."""
     before, now = state.get_open_cycle().snapshot.kind(CLAIM), state.cluster.objects.get(CLAIM, {})
-    taken = set() if now is before else find_holders(now).keys() - find_holders(before).keys()
+    taken = [] if now is before else _list_new_results(before, now)
     for one in decision.devices:
         claim = _get_claim(state, one.claim)
         if claim != before.get(one.claim) or (claim is None) == (one.new_claim is None):
             return f"{_PRE_BIND}ResourceClaim {one.claim} has changed since the pod was popped"
         if claim and len(list_other_consumers(claim, pod)) >= MAX_CONSUMERS:
             return f"{_PRE_BIND}ResourceClaim {one.claim} is already reserved for {MAX_CONSUMERS} consumers"
-        if one.allocation and any(device.id in taken for device in one.allocation.devices.results):
+        if one.allocation and any(
+            _compete(state, own, other) for own in one.allocation.devices.results for other in taken
+        ):
             return f"{_PRE_BIND}a device for ResourceClaim {one.claim} was allocated since the pod was popped"
     return ""
+
+
+def _list_new_results(before: Objects, now: Objects) -> list[AllocatedDevice]:
+    changed = (cast(ResourceClaim, claim) for key, claim in now.items() if claim is not before.get(key))
+    return [
+        result
+        for claim in changed
+        for result in claim.results
+        if not result.admin_access and result not in cast(ResourceClaim, before.get(claim.key, ResourceClaim())).results
+    ]
+
+
+def _compete(state: SimulationState, own: AllocatedDevice, other: AllocatedDevice) -> bool:
+    """Return whether two results may exclude each other: they name one device, or one pool that has shared counters."""
+    pool = own.driver, own.pool
+    specs = (cast(ResourceSlice, one).parsed for one in state.objects("ResourceSlice"))
+    return (other.driver, other.pool) == pool and (
+        own.device == other.device
+        or any(one and one.shared_counters and (one.driver, one.pool.name) == pool for one in specs)
+    )
 
 
 def reserve_claims(state: SimulationState, pod: Pod, decision: Decision) -> None:

@@ -1,6 +1,5 @@
 """Evaluates the CEL expressions of admission policies and webhooks. cel-python is slow to load: import this lazily."""
 
-import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import reduce
@@ -20,7 +19,6 @@ from scheduler.engine.plugins.dynamic_resources.cel_functions import OptionalVal
 
 Answer = Literal["true", "false", "error", "undecided"]
 MAX_COST = 5_000
-_OPTIONAL_INDEX = re.compile(r"""\[\?('[^'\\]*'|"[^"\\]*")\]""")
 _DEFAULTED = frozenset(
     """
     imagePullPolicy terminationMessagePath terminationMessagePolicy dnsPolicy restartPolicy schedulerName protocol
@@ -87,7 +85,7 @@ class Evaluation:
 
     def _compute(self, expression: str) -> Any:
         try:
-            tree = compile_expression(_OPTIONAL_INDEX.sub(r"._optional(\1)", expression))[0]
+            tree = compile_expression(expression)[0]
             evaluator = _Evaluator(tree, Activation(functions=OPERATIONS), [MAX_COST], self._doubt)
             return evaluator.evaluate(self._names)
         except _MissingFieldError as error:

@@ -17,10 +17,10 @@ from scheduler.engine.framework.cluster_event import (
     ASSIGNED_POD_DELETE,
     NODE,
     POD_UPDATE,
-    RESOURCES,
     Action,
     ClusterEvent,
     event_of,
+    get_kind_event,
 )
 from scheduler.engine.framework.reasons import GANG_SCHEDULING
 from scheduler.engine.hints.changes import node_changes, pod_changes
@@ -65,8 +65,8 @@ def add(state: SimulationState, command: AddObject) -> None:
         _handle_pod_add(state, state.pods[new.key])
     elif isinstance(new, Node):
         state.control.move_all(_NODE_ADD, None, new)
-    elif kind in RESOURCES:
-        state.control.move_all(event_of(RESOURCES[kind], Action.ADD), None, new)
+    elif event := get_kind_event(kind, Action.ADD):
+        state.control.move_all(event, None, new)
     if kind in (POD_GROUP, WORKLOAD):
         _retry_group(state, get_key(kind, new))
 
@@ -127,7 +127,7 @@ def patch(state: SimulationState, kind: str, old: KubernetesObject, fields: dict
     """Patch an object other than a node, and requeue pods that may benefit."""
     namespace, name = "" if kind in CLUSTER_SCOPED else old.metadata.namespace or "default", old.metadata.name
     state.emit(ObjectPatched(kind, namespace, name, fields))
-    if kind not in RESOURCES and kind not in ("Pod", "Node"):  # the scheduler does not watch it
+    if kind not in ("Pod", "Node") and not get_kind_event(kind, Action.UPDATE):  # the scheduler does not watch it
         return
     new = state.cluster.get(kind, namespace, name)
     assert new is not None
@@ -197,8 +197,8 @@ def _remove(state: SimulationState, kind: str, namespace: str, name: str, cause:
         _handle_pod_delete(state, old)
     elif isinstance(old, Node):
         state.control.move_all(_NODE_DELETE, old, None)
-    elif kind in RESOURCES:
-        state.control.move_all(event_of(RESOURCES[kind], Action.DELETE), old, None)
+    elif event := get_kind_event(kind, Action.DELETE):
+        state.control.move_all(event, old, None)
 
 
 def activate(state: SimulationState, command: ActivatePods) -> None:
@@ -321,7 +321,7 @@ def _build_priority_filter(priority: int) -> Callable[[Pod], bool]:
 def _list_update_events(kind: str, old: KubernetesObject, new: KubernetesObject) -> list[ClusterEvent]:
     if isinstance(old, Node) and isinstance(new, Node):
         return node_changes(old, new)
-    return [event_of(RESOURCES[kind], Action.UPDATE)] if kind in RESOURCES else []
+    return [event] if (event := get_kind_event(kind, Action.UPDATE)) else []
 
 
 def decode_manifest(kind: str, manifest: dict[str, object]) -> KubernetesObject:

@@ -180,6 +180,7 @@ class SimulationState(ABC):
             self.last_cycle + 1 if number is None else number,
             start_index,
             self.nominated_pods(),
+            self.now_us,
             100 if all_nodes else None,
         )
 
@@ -187,7 +188,13 @@ class SimulationState(ABC):
         """Return a runnable Cycle for the open cycle, on the state when its pod was popped. Raises Refused if none."""
         opened = self.get_open_cycle()
         return self._build_cycle(
-            opened.snapshot, opened.profile, opened.pod, opened.number, opened.start_index, opened.nominated
+            opened.snapshot,
+            opened.profile,
+            opened.pod,
+            opened.number,
+            opened.start_index,
+            opened.nominated,
+            opened.popped_us,
         )
 
     def get_open_cycle(self) -> OpenCycle:
@@ -204,6 +211,7 @@ class SimulationState(ABC):
         number: int,
         start_index: int,
         nominated: Mapping[str, Sequence[Pod]],
+        now_us: int,
         percentage: int | None = None,
     ) -> Cycle:
         return Cycle(
@@ -218,4 +226,5 @@ class SimulationState(ABC):
             draws_nomination=self.settings.draw_nominations,
             draws_at_each_tie=self.settings.draw_at_each_tie,
             collects_errors=self.settings.collect_score_errors,
+            now_us=now_us,
         )

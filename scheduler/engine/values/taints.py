@@ -70,3 +70,8 @@ def count_untolerated_soft_taints(taints: Iterable[Taint], tolerations: Iterable
     """Count the untolerated PreferNoSchedule taints. This is the TaintToleration plugin's raw score."""
     soft = [one for one in tolerations if one.effect in (None, "", PREFER_NO_SCHEDULE)]
     return sum(taint.effect == PREFER_NO_SCHEDULE and not is_tolerated(taint, soft) for taint in taints)
+
+
+def format_taint(taint: Taint) -> str:
+    """Format a taint as kubectl does: `key=value:effect` or `key:effect`."""
+    return f"{taint.key}={taint.value}:{taint.effect}" if taint.value else f"{taint.key}:{taint.effect}"

@@ -11,7 +11,7 @@ from scheduler.engine.objects import PersistentVolumeClaim, Pod, decode
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.values.requests import pod_requests
-from scheduler.manifests.anonymize.devices import DEVICE_KINDS, find_texts
+from scheduler.manifests.anonymize.devices import DEVICE_KINDS, find_device_names, find_texts
 from scheduler.manifests.anonymize.pseudonyms import Pseudonyms
 
 DEFAULT_SCHEDULER = "default-scheduler"
@@ -169,7 +169,7 @@ def _find_device_names(simulation: Simulation, manifest: Mapping[str, Any]) -> s
     ):
         return set()
     objects = msgspec.to_builtins([one for kind in DEVICE_KINDS for one in simulation.objects(kind)])
-    names = find_texts(objects, "name", "driver", "deviceClassName", "matchAttribute")
+    names = filter(None, find_device_names(objects))
     extended = build_claim(pod, "extended-resources", {}, ())["metadata"]["name"]
     return {pod.namespace, pod.name, extended, *names, *find_texts(dict(manifest), "resourceClaimName")}
 

@@ -4,17 +4,27 @@ import pytest
 from django.utils.html import strip_tags
 
 from scheduler import services, store
+from scheduler.engine.errors import NotSimulated
 from scheduler.models import KubeObject
 from scheduler.services.pods import pods_clone
 from scheduler.services.undo import undo
-from tests.engine.device_builders import USES_TEMPLATE, a_claim_template, a_device_class, a_request, a_slice
+from tests.engine.device_builders import (
+    USES_TEMPLATE,
+    a_claim_template,
+    a_device_class,
+    a_partitioned_gpu,
+    a_request,
+    a_slice,
+    a_taint_rule,
+)
 from tests.scheduler.builders import START_US, a_node, a_pod
 
 pytestmark = pytest.mark.django_db
 
 
-def create(request):
-    objects = [a_node("n1"), a_node("n2"), a_device_class(), a_slice("n1", "<b>acme", "l4"), a_claim_template(request)]
+def create(request, *devices):
+    objects = [a_node("n1"), a_node("n2"), a_device_class(), a_claim_template(request)]
+    objects += devices or [a_slice("n1", "<b>acme", "l4")]
     cluster = services.cluster_create("dra", objects, start_us=START_US)
     for name in ("first", "second"):
         services.objects_apply(cluster.pk, [a_pod(name, resourceClaims=USES_TEMPLATE)])
@@ -39,6 +49,28 @@ def test_the_pages_show_matches_selectors_and_holders(browser):
     text = read(browser, "nodes/n1/")
     assert "1 of 2 allocated" in text
     assert "default/first model=&lt;b&gt;acme, memory=40Gi" in text
+
+
+def test_the_pages_show_counters_and_taints_and_the_report_hides_their_names(browser):
+    cluster = create(a_request(), *a_partitioned_gpu("n1", 30, 20, 10), a_taint_rule(selector={"device": "gpu-2"}))
+    text = read(browser, "pods/default/second/")
+    assert "gpu-1 uses counter memory of card, which has 10Gi of 40Gi left, and 20Gi is needed; the rest is" in text
+    assert "gpu-2 has the untolerated taint acme/broken:NoSchedule from DeviceTaintRule broken" in text
+    assert "too little left of counter memory of card" in read(browser, "nodes/n1/")
+    report = read(browser, "pods/default/second/issue.md")
+    assert not [word for word in ("acme", "gpu", "card", "broken") if word in report], report
+    services.objects_apply(cluster.pk, [a_taint_rule("NoExecute", name="evict")])
+    assert "from DeviceTaintRule evict, which evicts this pod" in read(browser, "pods/default/first/")
+
+
+def test_a_past_cycle_that_was_not_simulated_stays_so(browser, monkeypatch):
+    def refuse(device):
+        raise NotSimulated("partitionable devices")
+
+    with monkeypatch.context() as earlier_release:
+        earlier_release.setattr("scheduler.engine.plugins.dynamic_resources.allocator.check_device", refuse)
+        create(a_request(), *a_partitioned_gpu("n1", 30))
+    assert "Podium does not simulate partitionable devices" in read(browser, "pods/default/first/")
 
 
 def test_a_pod_without_its_claim_says_so(browser):

@@ -13,6 +13,8 @@ from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.explain.pending.text import summarize_pending
 from scheduler.engine.explain.steps import evaluate
 from scheduler.engine.framework.fixes.change import Clone
+from scheduler.engine.objects import decode
+from scheduler.engine.plugins.dynamic_resources.cel import evaluate_selector
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.validation import validate
@@ -28,6 +30,7 @@ from tests.engine.device_builders import (
     a_resource_claim,
     a_slice,
 )
+from tests.engine.device_selectors import SELECTOR_SLICE, SELECTORS, UNCHECKED_SELECTORS
 from tests.engine.scenario import Scenario
 from tests.engine.vectors import ROOT, read
 
@@ -192,23 +195,34 @@ def test_selectors(cel, outcome):
     assert cycle.error.endswith("selector #0: CEL runtime error: no such key: other") == (outcome == "error")
 
 
+def test_selectors_have_the_values_that_kubernetes_gives_them():
+    (device,) = decode("ResourceSlice", SELECTOR_SLICE).devices
+    assert [text for text in (*SELECTORS, *UNCHECKED_SELECTORS) if evaluate_selector(text, device) is not True] == []
+
+
 @pytest.mark.parametrize(
     ("manifest", "feature"),
     [
-        (a_slice("n1", "a100", taints=[{"key": "a", "effect": "NoSchedule"}]), "device taints"),
-        (a_slice("n1", "a100", consumesCounters=[{}]), "partitionable devices"),
-        (a_slice("n1", "a100", allowMultipleAllocations=True), "shared device capacity"),
-        (a_slice("n1", "a100", bindingConditions=["Ready"]), "binding conditions"),
+        (a_slice("n1", "a100", taints=[{"effect": "NoSchedule"}]), "taints without a key"),
+        (a_slice("n1", "a100", consumesCounters=[{}]), "partitions without counters"),
+        (a_slice("n1", "a100", nodeAllocatableResourceMappings={"cpu": {}}), "node resources"),
+        (a_slice("n1", "a100", nodeAllocatableResources={"cpu": {}}), "node resources"),
+        (a_slice("n1", "a100", consumesCounters=[{"compatibilityGroups": ["a"]}]), "compatibility groups"),
+        (a_slice("n1", "a100", allowMultipleAllocations=True, capacity={"a": {"value": "?"}}), "malformed device"),
+        (a_resource_claim(a_request(derivedAttributes=[{"name": "a"}])), "derived attributes"),
         (a_slice("n1", "a100") | {"apiVersion": "resource.k8s.io/v1beta1"}, "v1beta1"),
         (a_slice("n1") | {"spec": {"devices": 7}}, "malformed ResourceSlice"),
         (a_resource_claim() | {"status": "?"}, "malformed ResourceClaim"),
-        (a_resource_claim(constraints=[{"distinctAttribute": "a/b"}]), "distinctAttribute"),
-        (a_resource_claim(a_request(cel="isURL('a') || true")), "isURL()"),
+        (a_resource_claim(constraints=[{"futureAttribute": "a/b"}]), "unknown constraints"),
+        (a_resource_claim(a_request(cel="'%d'.format([1]) == '1'")), "format()"),
+        (a_resource_claim(a_request(cel="'ab'.substring(3) == ''")), "true or false"),
+        (a_resource_claim(a_request(cel="'aa'" + f".replace('a', '{'a' * 500}')" * 3 + " == ''")), "cost limit"),
+        (a_resource_claim(a_request(cel="lists.range(1000000000).size() > 0")), "cost limit"),
         (a_resource_claim(a_request(cel="1 +")), "syntax"),
         (a_resource_claim(a_request(cel="'a\\n'")), "true or false"),
         (a_resource_claim(a_request(cel="(" * 50 + "true" + ")" * 50)), "nested"),
         (a_resource_claim(a_request(cel=f"{[0] * 20}.all(x, " * 8 + "true" + ")" * 8)), "cost limit"),
-        ({"kind": "DeviceTaintRule", "metadata": {"name": "a"}}, "device taints"),
+        ({"kind": "DeviceTaintRule", "metadata": {"name": "a"}}, "malformed DeviceTaintRule"),
         (
             {
                 "kind": "ResourceQuota",

@@ -10,10 +10,9 @@ from scheduler.engine.karpenter.requirements import Conflict, Requirements, find
 from scheduler.engine.karpenter.results import Limit, Refusal
 from scheduler.engine.objects import Pod, Taint
 from scheduler.engine.objects.karpenter import POOL_LABEL, NodePool, NodePoolSpec
-from scheduler.engine.plugins.taint_toleration import format_taint
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import is_extended_resource
-from scheduler.engine.values.taints import HARD_EFFECTS, is_tolerated
+from scheduler.engine.values.taints import HARD_EFFECTS, format_taint, is_tolerated
 
 OF_THE_POD = ("opt-out", "unsupported", "volume-claim")
 _MAX_POOLS = 4

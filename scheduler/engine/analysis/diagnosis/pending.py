@@ -33,6 +33,7 @@ from scheduler.engine.framework.taint_sources import identify_taint
 from scheduler.engine.objects import Container, Node, Pod, PodSpec, ResourceRequirements, Workload
 from scheduler.engine.objects.base import get_key, namespace_of, read_field
 from scheduler.engine.objects.pods import is_daemon
+from scheduler.engine.plugins.dynamic_resources.plan import get_plan
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.work import AUTOSCALER
 from scheduler.engine.values.requests import is_extended_resource, pod_requests
@@ -308,6 +309,23 @@ def trace_device_claim(evidence: Evidence, pod: Pod, message: str) -> RootCause:
                 cause, text=f"It reports {quote(event)}", advice=known.advice, source="reported", path=(link,)
             )
     return cause
+
+
+def trace_device_binding(cycle: Cycle) -> Iterator[RootCause]:
+    """Yield a cause for each allocated claim of a pod that fits, if its devices are not ready for binding yet."""
+    plan = get_plan(cycle)
+    for key, wait in plan.waits.items() if plan else ():
+        namespace, _, name = key.partition("/")
+        subject = ("ResourceClaim", namespace, name)
+        yield RootCause(
+            f"ResourceClaim `{key}` is allocated, but {wait}.",
+            "If this lasts, check the controller of the DRA driver. The scheduler gives up after its binding timeout.",
+            "claim-awaits-device",
+            subject,
+            f"{format_key(subject)} waits for its device",
+            progress=Progress.WAITING,
+            allows_search=False,
+        )
 
 
 def trace_gates(evidence: Evidence, pod: Pod) -> RootCause:

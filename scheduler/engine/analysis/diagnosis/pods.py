@@ -23,6 +23,7 @@ from scheduler.engine.analysis.diagnosis.objects import trace_object
 from scheduler.engine.analysis.diagnosis.pending import (
     choose_cause,
     rank_causes,
+    trace_device_binding,
     trace_device_claim,
     trace_gates,
     trace_refusal,
@@ -392,7 +393,10 @@ class Diagnoser:
         if cycle.error:
             return Diagnosis(Outcome.UNSCHEDULABLE, "The attempt fails with an error", cycle.error, message=cycle.error)
         if decision.node:
-            return Diagnosis(Outcome.SCHEDULABLE, "Schedulable", f"Fits on {list_names(cycle.trace.feasible)}.")
+            waits, text = tuple(trace_device_binding(cycle)), f"Fits on {list_names(cycle.trace.feasible)}."
+            return Diagnosis(
+                Outcome.SCHEDULABLE, "Waiting for a device" if waits else "Schedulable", text, root_causes=waits
+            )
         if decision.victims:
             text = f"Fits on `{decision.nominated_node}` after preempting {list_names(decision.victims)}."
             return Diagnosis(Outcome.SCHEDULABLE, "Schedulable after preemption", text)

@@ -10,7 +10,7 @@ from scheduler.engine.analysis.diagnosis.causes import Progress, RootCause, form
 from scheduler.engine.controllers.cluster_autoscaler.verdicts import GroupVerdict
 from scheduler.engine.formatting import join_sentences, join_words, list_some
 from scheduler.engine.karpenter.results import Refusal
-from scheduler.engine.plugins.taint_toleration import format_taint
+from scheduler.engine.values.taints import format_taint
 
 REFUSAL_CODES = ("no-node-group", "pool-refusal")
 """The codes of causes that say that no pool or group suits a pod. The second names one that is meant for it."""

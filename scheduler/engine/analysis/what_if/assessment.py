@@ -13,6 +13,7 @@ from scheduler.engine.analysis.what_if.admission.pods import list_unchecked, rev
 from scheduler.engine.analysis.what_if.allocation import compare_allocation
 from scheduler.engine.analysis.what_if.autoscalers import explain_no_node, review_autoscalers
 from scheduler.engine.analysis.what_if.baseline import Baseline
+from scheduler.engine.analysis.what_if.devices import review_devices
 from scheduler.engine.analysis.what_if.pictures import list_changed_nodes, list_later_tiles, list_placements
 from scheduler.engine.analysis.what_if.result import (
     POD_STARTS,
@@ -134,6 +135,9 @@ class Assessment:
             workloads.append(self._judge(key, before, after, disrupted.get(key, []), placed.get(key, [])))
             moves += self._match_replacements(after, disrupted.get(key, []))
         self.unknowns += unknowns.doubt_storage_capacity(run)
+        doubts, not_checked = review_devices(run)
+        self.unknowns += doubts
+        self.not_checked += not_checked
         self.assumptions += describe_replacements(run.disrupted.values())
         scaling = review_autoscalers(self.baseline, run)
         self.unknowns += scaling.unknowns

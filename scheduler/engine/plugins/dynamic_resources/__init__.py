@@ -31,8 +31,19 @@ from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.framework.results import DeviceReservation
 from scheduler.engine.framework.scale import default_normalize, default_scale
 from scheduler.engine.plugins.dynamic_resources import hints, parties
-from scheduler.engine.plugins.dynamic_resources.explanation import diagnose_allocation, explain_node
-from scheduler.engine.plugins.dynamic_resources.plan import MAX_ALTERNATIVES, UNAVAILABLE, DevicePlan, get_plan
+from scheduler.engine.plugins.dynamic_resources.explanation import (
+    diagnose_allocation,
+    diagnose_binding,
+    explain_node,
+    list_broken_pools,
+)
+from scheduler.engine.plugins.dynamic_resources.plan import (
+    MAX_ALTERNATIVES,
+    SHORTAGE_CODES,
+    UNAVAILABLE,
+    DevicePlan,
+    get_plan,
+)
 
 NOT_MODELLED = unresolvable(str(NotSimulated("ResourceClaims before Kubernetes 1.34")))
 
@@ -45,6 +56,8 @@ class DynamicResources(Plugin):
         cycle.state[self.name] = None
         if not cycle.pod.pod.spec.resource_claims and not cycle.device_resources:
             return SKIPPED
+        if cycle.logged_unsupported:
+            return PreFilterResult(unresolvable(cycle.logged_unsupported))
         try:
             claims = resolve_claims(cycle.pod.pod, cycle.snapshot)
             if not claims and not cycle.device_resources:
@@ -72,16 +85,21 @@ class DynamicResources(Plugin):
         return list(parties.find_parties(cycle, plan, query) if plan else parties.find_missing(cycle))
 
     def describe_failure(self, cycle: CycleContext, failure: FilterFailure) -> str:
-        if failure.reason.code is ReasonCode.CANNOT_ALLOCATE_CLAIMS:
-            return f"{failure.inflect('has', 'have')} too few free matching devices"
+        if failure.reason.code in SHORTAGE_CODES:
+            plan, rows = get_plan(cycle), np.flatnonzero(failure.rows)[:1].tolist()
+            invalid = [pool for pool in list_broken_pools(plan, rows) if pool.fault] if plan else []
+            aside = f" (pool `{invalid[0].id}` is invalid: {invalid[0].fault})" if invalid else ""
+            return f"{failure.inflect('has', 'have')} too few free matching devices{aside}"
         if failure.reason.code is ReasonCode.CLAIM_UNAVAILABLE and (plan := get_plan(cycle)):
             claims = [key for key, rows in plan.available.items() if not rows[failure.rows].all()]
             return f"cannot reach the devices already allocated to {list_names(claims)}"
         return ""
 
     def diagnose_failure(self, cycle: CycleContext, failure: FilterFailure) -> Cause | None:
-        if failure.reason.code is ReasonCode.CANNOT_ALLOCATE_CLAIMS and (plan := get_plan(cycle)):
+        if failure.reason.code in SHORTAGE_CODES and (plan := get_plan(cycle)):
             return diagnose_allocation(cycle, plan, failure)
+        if failure.reason.code is ReasonCode.CLAIM_UNAVAILABLE and (plan := get_plan(cycle)):
+            return diagnose_binding(plan)
         return None
 
     def post_filter(self, cycle: CycleContext) -> PostFilterResult:

@@ -4,29 +4,33 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable
-from functools import lru_cache, partial
+from collections.abc import Callable, Sequence
+from functools import lru_cache, partial, reduce
 from typing import Any
 
 from celpy import celtypes
 from celpy.adapter import json_to_cel
 from celpy.celparser import CELParseError, CELParser
-from celpy.evaluation import Activation, CELEvalError, Evaluator
+from celpy.evaluation import Activation, CELEvalError, Evaluator, operator_in
 
 from scheduler.engine.errors import NotSimulated
 from scheduler.engine.objects.resource import PublishedDevice
+from scheduler.engine.plugins.dynamic_resources import cel_collections, cel_functions
 from scheduler.engine.plugins.dynamic_resources.cel_functions import (
-    FUNCTIONS,
     OptionalValue,
     parse_quantity,
     parse_version,
+    select_optional,
 )
+from scheduler.engine.plugins.dynamic_resources.unsupported import is_list_attribute
 
 MAX_LENGTH, MAX_DEPTH, MAX_COST = 10 * 1024, 120, 2000
-_MACROS = {"has", "all", "exists", "exists_one", "map", "filter", "bind"}
+FUNCTIONS = cel_functions.FUNCTIONS | cel_collections.FUNCTIONS
+_MACROS = {"has", "all", "exists", "exists_one", "map", "filter", "bind", "optMap", "optFlatMap", "sortBy"}
+_MACROS |= {"existsOne", "transformList", "transformMap"}
 _STANDARD = {"size", "contains", "startsWith", "endsWith", "matches", "int", "uint", "double", "dyn"}
 _STRING = r"""(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*')"""
-_OPTIONAL_FIELD = re.compile(rf"{_STRING}|\.\?(\w+)")
+_TOKEN = re.compile(rf"{_STRING}|\.\?(\w+)|(?<![\w.])((?:sets|lists|optional|ip)\.\w+)(?=\s*\()|\[\?|[][]")
 _FIELD = re.compile(rf"device\.(?:driver|(?:attributes|capacity)\[{_STRING}\]\.\??(\w+)\b(?!\s*\())")
 _MISSING_KEY = re.compile(r"no such member in mapping: '(.*)'")
 
@@ -37,10 +41,12 @@ def evaluate_selector(expression: str, device: PublishedDevice) -> bool | str:
     Raises NotSimulated.
     """
     used = compile_expression(expression)[1]
-    fields = [
+    fields: list[dict[str, Any]] = [
         {name: value for name, value in values.items() if used is None or name.partition("/")[2] in used}
         for values in (device.attributes, device.capacity)
     ]
+    if name := next((name for name, value in fields[0].items() if is_list_attribute(value)), None):
+        raise NotSimulated(f"list attributes ({name} of {device.id})")
     return _evaluate(
         expression, json.dumps([device.source.driver, bool(device.spec.allow_multiple_allocations), *fields])
     )
@@ -54,9 +60,8 @@ def compile_expression(expression: str) -> tuple[Any, set[str] | None]:
     """
     if len(expression) > MAX_LENGTH:
         raise NotSimulated(f"CEL selectors longer than {MAX_LENGTH:,} characters")
-    text = _OPTIONAL_FIELD.sub(lambda match: f"._optional('{match[1]}')" if match[1] else match[0], expression)
     try:
-        tree: Any = CELParser().parse(text)
+        tree: Any = CELParser().parse(_rewrite_syntax(expression))
     except CELParseError as error:
         raise NotSimulated(f"the syntax of CEL selector {expression[:80]!r}") from error
     level = [tree]
@@ -69,6 +74,23 @@ def compile_expression(expression: str) -> tuple[Any, set[str] | None]:
         raise NotSimulated("deeply nested CEL selectors")
     fields = _FIELD.findall(expression)
     return tree, set(fields) if len(fields) == expression.count("device") else None
+
+
+def _rewrite_syntax(expression: str) -> str:
+    """Turn what cel-python lacks into plain calls: `.?field`, `[?key]`, and names such as `sets.contains`."""
+    closers: list[str] = []
+
+    def rewrite(token: re.Match[str]) -> str:
+        if token[1]:
+            return f"._optional('{token[1]}')"
+        if token[2]:
+            return name if (name := token[2].replace(".", "_")) in FUNCTIONS else token[0]
+        if token[0] in ("[", "[?"):
+            closers.append("]" if token[0] == "[" else ")")
+            return "[" if token[0] == "[" else "._optional("
+        return closers.pop() if token[0] == "]" and closers else token[0]
+
+    return _TOKEN.sub(rewrite, expression)
 
 
 @lru_cache(maxsize=4096)
@@ -113,7 +135,7 @@ def _read_attribute(attribute: Any) -> Any:
 
 
 class BoundedEvaluator(Evaluator):
-    """A CEL evaluator that enforces a cost limit and supports the `cel.bind` macro.
+    """A CEL evaluator that enforces a cost limit and has the macros and optional chaining that cel-python lacks.
 
     Each operand costs in proportion to its size. Nested evaluators share `budget`.
     """
@@ -130,13 +152,70 @@ class BoundedEvaluator(Evaluator):
         self._charge(value)
         return value
 
+    def member_dot(self, tree: Any) -> Any:
+        holder = self.visit(tree.children[0])
+        if isinstance(holder, OptionalValue):
+            return _call(select_optional, holder, celtypes.StringType(tree.children[1]))
+        return self._replay(holder, tree, super().member_dot)
+
+    def member_index(self, tree: Any) -> Any:
+        holder = self.visit(tree.children[0])
+        if isinstance(holder, OptionalValue):
+            return _call(select_optional, holder, self.visit(tree.children[1]))
+        return self._replay(holder, tree, super().member_index)
+
+    def _replay(self, holder: Any, tree: Any, evaluate: Callable[[Any], Any]) -> Any:
+        """Let cel-python evaluate a selection whose left side is already known to be `holder`."""
+        return evaluate(type(tree)(tree.data, [type(tree)("known", [holder]), *tree.children[1:]], tree.meta))
+
+    def known(self, tree: Any) -> Any:
+        return tree.children[0]
+
     def member_dot_arg(self, tree: Any) -> Any:
-        if tree.children[1] != "bind":
+        name, arguments = str(tree.children[1]), tree.children[2].children if tree.children[2:] else []
+        is_own = name in _MACROS and (len(arguments) > 2 or name in ("optMap", "optFlatMap", "sortBy"))
+        if not is_own:
             return super().member_dot_arg(tree)
-        variable, value, body = tree.children[2].children
-        (name,) = variable.find_data("ident")
+        if name == "bind":
+            return self._evaluate_with(arguments[2], arguments[:1], [self.visit(arguments[1])])
+        if isinstance(holder := self.visit(tree.children[0]), CELEvalError):
+            return holder
+        if name in ("optMap", "optFlatMap"):
+            if holder.value is None:
+                return holder
+            value = self._evaluate_with(arguments[1], arguments[:1], [holder.value])
+            return _call(OptionalValue, value) if name == "optMap" else value
+        return self._comprehend(name, holder, arguments)
+
+    def _comprehend(self, name: str, holder: Any, arguments: list[Any]) -> Any:
+        """Evaluate a macro that has two variables, or a filter before its last expression, or `sortBy`."""
+        if not isinstance(holder, list | dict):
+            raise TypeError
+        rows: list[tuple[Any, ...]] = [(item,) for item in holder]
+        if name not in ("map", "sortBy"):
+            keys = holder if isinstance(holder, dict) else map(celtypes.IntType, range(len(holder)))
+            rows = [(key, holder[key]) for key in keys]
+        width = 1 if name in ("map", "sortBy") else 2
+        variables, (*conditions, body) = arguments[:width], arguments[width:]
+        for condition in conditions:
+            passes = [self._evaluate_with(condition, variables, row) for row in rows]
+            if (error := _find_non_boolean(passes)) is not None:
+                return error
+            rows = [row for row, is_kept in zip(rows, passes, strict=True) if is_kept]
+        values = [self._evaluate_with(body, variables, row) for row in rows]
+        if name in ("all", "exists"):
+            return reduce(partial(_combine, name == "exists"), values, celtypes.BoolType(name == "all"))
+        if name in ("existsOne", "exists_one"):
+            error = _find_non_boolean(values)
+            return celtypes.BoolType(sum(map(bool, values)) == 1) if error is None else error
+        if name == "transformMap":
+            return _call(lambda *_: celtypes.MapType(dict(zip((row[0] for row in rows), values, strict=True))), *values)
+        return _call(lambda *_: cel_collections.sort_by([*holder], values) if name == "sortBy" else values, *values)
+
+    def _evaluate_with(self, body: Any, variables: list[Any], values: Sequence[Any]) -> Any:
+        names = [str(name.children[0]) for variable in variables for name in variable.find_data("ident")]
         try:
-            return self.sub_evaluator(body).evaluate({str(name.children[0]): self.visit(value)})
+            return self.sub_evaluator(body).evaluate(dict(zip(names, values, strict=True)))
         except CELEvalError as error:
             return error
 
@@ -151,44 +230,54 @@ class BoundedEvaluator(Evaluator):
                 self._charge(item)
 
 
+class _UncertainError(CELEvalError):
+    """A function failed here. In Kubernetes it may fail too, or have a value."""
+
+
 def _call(function: Callable[..., Any], *arguments: Any) -> Any:
     for argument in arguments:
         if isinstance(argument, CELEvalError):
             return argument
-    result = function(*arguments)
-    return json_to_cel(result) if type(result) in (bool, int, float, str, list) else result
+    try:
+        return _convert_result(function(*arguments))
+    except (TypeError, ValueError, AttributeError):
+        return _UncertainError("not simulated")
 
 
-def _are_equal(left: Any, right: Any) -> bool:
-    """Implement CEL's `==` as Kubernetes does: numbers compare by value, other scalars of different types differ."""
-    if isinstance(left, (str, int, float)) and isinstance(right, (str, int, float)):
-        return _unwrap(left) == _unwrap(right)
-    if type(left) is not type(right):
-        raise TypeError
-    return bool(left == right)
+def _convert_result(value: Any) -> Any:
+    if type(value) is list:
+        return celtypes.ListType(map(_convert_result, value))
+    return json_to_cel(value) if type(value) in (bool, int, float, str, dict) else value
 
 
-def _unwrap(value: str | float) -> tuple[bool, str | float]:
-    plain = str(value) if isinstance(value, str) else int(value) if isinstance(value, int) else float(value)
-    return isinstance(value, (bool, celtypes.BoolType)), plain
+def _find_non_boolean(values: list[Any]) -> CELEvalError | None:
+    for value in values:
+        if not isinstance(value, (bool, celtypes.BoolType)):
+            return value if isinstance(value, CELEvalError) else CELEvalError("no such overload")
+    return None
+
+
+def _is_in(item: Any, holder: Any) -> Any:
+    return _call(cel_collections.has_item, holder, item) if isinstance(holder, list) else operator_in(item, holder)
 
 
 def _combine(deciding: bool, left: Any, right: Any) -> Any:
     """Evaluate CEL's `||` (if `deciding` is True) or `&&` (if it is False).
 
     An operand equal to `deciding` decides the result even if the other is an error. Otherwise the first error is
-    returned.
+    returned, unless the second may have been the deciding value.
     """
     booleans = [bool(one) for one in (left, right) if isinstance(one, (bool, celtypes.BoolType))]
     if deciding in booleans or len(booleans) == 2:
         return celtypes.BoolType(deciding if deciding in booleans else not deciding)
+    if isinstance(right, _UncertainError):
+        return right
     return next((one for one in (left, right) if isinstance(one, CELEvalError)), CELEvalError("no such overload"))
 
 
 OPERATIONS: dict[str, Any] = {
     **{name: partial(_call, function) for name, function in FUNCTIONS.items()},
-    "_==_": partial(_call, _are_equal),
-    "_!=_": partial(_call, lambda left, right: not _are_equal(left, right)),
+    "_in_": _is_in,
     "_||_": partial(_combine, True),
     "_&&_": partial(_combine, False),
 }

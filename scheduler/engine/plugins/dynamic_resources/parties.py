@@ -12,10 +12,19 @@ from scheduler.engine.cluster.resource_claims import CLAIM
 from scheduler.engine.formatting import count, list_names
 from scheduler.engine.framework import Constraint, CycleContext, Distance, Party, PartyQuery, ReasonCode
 from scheduler.engine.framework.parties import MAX_NODES, MAX_PARTIES, find_similar, name_nodes
-from scheduler.engine.objects.base import get_key, namespace_of
-from scheduler.engine.objects.resource import ResourceClaim
-from scheduler.engine.plugins.dynamic_resources.explanation import could_allocate, list_matches
-from scheduler.engine.plugins.dynamic_resources.plan import CANNOT_ALLOCATE, DevicePlan
+from scheduler.engine.objects.base import ObjectKey, get_key, namespace_of
+from scheduler.engine.objects.resource import PublishedDevice, ResourceClaim
+from scheduler.engine.plugins.dynamic_resources.explanation import (
+    DeviceMatch,
+    could_allocate,
+    describe_broken_pool,
+    describe_obstacle,
+    describe_scheduler_bug,
+    list_broken_pools,
+    list_matches,
+)
+from scheduler.engine.plugins.dynamic_resources.plan import SHORTAGE_CODES, DevicePlan
+from scheduler.engine.plugins.dynamic_resources.supply import Obstacle
 
 
 def list_constraints(cycle: CycleContext, plan: DevicePlan) -> Iterator[Constraint]:
@@ -25,39 +34,94 @@ def list_constraints(cycle: CycleContext, plan: DevicePlan) -> Iterator[Constrai
         if claim.key in plan.available:
             distances = ~plan.available[claim.key] * Distance.ELSEWHERE
             yield Constraint(code.plugin, code.reason, f"ResourceClaim {claim.name}", distances, subject=claim)
-    distances, levels = np.zeros(len(cycle.snapshot), np.int64), dict[int, Distance]()
-    for row, node in enumerate(plan.nodes):
-        if node.status == CANNOT_ALLOCATE:
-            if id(node) not in levels:  # Nodes with the same devices share one allocation.
-                levels[id(node)] = Distance.IN_USE if could_allocate(cycle, plan, row) else Distance.UNEQUIPPED
-            distances[row] = levels[id(node)]
-    code, names = ReasonCode.CANNOT_ALLOCATE_CLAIMS, [claim.name for claim in plan.claims if not claim.allocation]
-    yield Constraint(code.plugin, code.reason, f"devices for {', '.join([*names, *cycle.device_resources])}", distances)
+    names = [*(claim.name for claim in plan.claims if not claim.allocation), *cycle.device_resources]
+    for code in SHORTAGE_CODES:
+        distances, levels = np.zeros(len(cycle.snapshot), np.int64), dict[int, Distance]()
+        for row, node in enumerate(plan.nodes):
+            if node.status.message == code.message:
+                if id(node) not in levels:  # Nodes with the same devices share one allocation.
+                    levels[id(node)] = _measure_distance(cycle, plan, row)
+                distances[row] = levels[id(node)]
+        if levels or code is ReasonCode.CANNOT_ALLOCATE_CLAIMS:
+            yield Constraint(code.plugin, code.reason, f"devices for {', '.join(names)}", distances)
+
+
+def _measure_distance(cycle: CycleContext, plan: DevicePlan, row: int) -> Distance:
+    if could_allocate(cycle, plan, row):
+        return Distance.IN_USE
+    if could_allocate(cycle, plan, row, ignores_taints=True):
+        return Distance.UNAVAILABLE
+    matches = list_matches(cycle, plan, row)
+    if any(match.unusable for match in matches):
+        return Distance.UNAVAILABLE
+    return Distance.TOO_SMALL if any(match.blocked for match in matches) else Distance.UNEQUIPPED
 
 
 def find_parties(cycle: CycleContext, plan: DevicePlan, query: PartyQuery) -> Iterator[Party]:
-    snapshot = cycle.snapshot
     if isinstance(claim := query.constraint.subject, ResourceClaim):
-        allowed = plan.available[claim.key]
-        there = query.describe_obstacles(allowed) or name_nodes(snapshot, allowed) or "no node can reach them"
+        allowed, wait = plan.available[claim.key], plan.waits.get(claim.key)
+        if wait and wait.state != "pending":
+            yield Party(get_key(CLAIM, claim), "source", f"ResourceClaim `{claim.key}` is allocated, but {wait}.")
+            return
+        there = query.describe_obstacles(allowed) or name_nodes(cycle.snapshot, allowed) or "no node can reach them"
         yield Party(get_key(CLAIM, claim), "location", f"ResourceClaim `{claim.key}` has its devices already: {there}.")
         return
     rows = query.rows[:MAX_NODES]
     matches = [match for row in rows.tolist() for match in list_matches(cycle, plan, row) if not match.has_enough]
-    busy = {device.id: holder for match in matches for device, holder in match.busy.items()}
-    holders = {holder.key: holder for holder in busy.values()}
-    for key, devices in Counter(holder.key for holder in busy.values()).most_common(MAX_PARTIES):
-        users = list_names(consumer.name for consumer in holders[key].reserved_for) or "no pod"
-        text = f"ResourceClaim `{key}` holds {count(devices, 'matching device')} for {users}."
-        yield Party(get_key(CLAIM, holders[key]), "holder", text)
-    for match in matches[:1] if not busy else ():
-        name, nodes = match.alternative.spec.device_class_name, name_nodes(snapshot, rows)
+    parties = [*_name_obstacles(matches), *_name_holders(matches), *_name_broken_pools(plan, rows.tolist())]
+    if not matches:
+        parties += _name_combination(plan, rows.tolist())
+    yield from parties
+    for match in matches[:1] if not parties else ():
+        name, nodes = match.alternative.spec.device_class_name, name_nodes(cycle.snapshot, rows)
         if exclusions := sorted({exclusion for other in matches for exclusion in other.excluded}):
             text = f"The selector `{' '.join(exclusions[0].expression.split())[:200]}` excludes devices on {nodes}."
             yield Party(get_key(CLAIM, match.alternative.claim), "near-match", text)
         else:
             text = f"ResourceSlices offer {count(len(match.free), 'usable device')} of DeviceClass `{name}` on {nodes}."
             yield Party(("DeviceClass", "", name), "missing", text)
+
+
+def _name_holders(matches: list[DeviceMatch]) -> Iterator[Party]:
+    busy = {device.id: holder for match in matches for device, holder in match.busy.items()}
+    holders = {holder.key: holder for holder in busy.values()}
+    for key, devices in Counter(holder.key for holder in busy.values()).most_common(MAX_PARTIES):
+        users = list_names(consumer.name for consumer in holders[key].reserved_for) or "no pod"
+        text = f"ResourceClaim `{key}` holds {count(devices, 'matching device')} for {users}."
+        yield Party(get_key(CLAIM, holders[key]), "holder", text)
+
+
+def _name_obstacles(matches: list[DeviceMatch]) -> list[Party]:
+    """Name each source of a taint, and the first holder of each counter or capacity that has run out."""
+    parties: dict[ObjectKey, Party] = {}
+    for match in matches:
+        for device, obstacle in match.blocked.items():
+            if len(parties) < MAX_PARTIES:
+                party = _build_party(match.alternative.claim, device, obstacle)
+                parties.setdefault(party.key, party)
+    return list(parties.values())
+
+
+def _build_party(claim: ResourceClaim, device: PublishedDevice, obstacle: Obstacle) -> Party:
+    text = describe_obstacle(device, obstacle)
+    if obstacle.holders:
+        return Party(get_key(CLAIM, obstacle.holders[0]), "holder", text)
+    return Party(obstacle.source or get_key(CLAIM, claim), "source", text)
+
+
+def _name_broken_pools(plan: DevicePlan, rows: list[int]) -> Iterator[Party]:
+    for pool in list_broken_pools(plan, rows)[:MAX_PARTIES]:
+        yield Party(("ResourceSlice", "", pool.slices[0].name), "source", describe_broken_pool(pool))
+
+
+def _name_combination(plan: DevicePlan, rows: list[int]) -> Iterator[Party]:
+    """Name what fails although each request alone has enough devices."""
+    for node in (plan.nodes[row] for row in rows):
+        if node.shortage:
+            yield _build_party(node.requests[0][0].claim, *node.shortage)
+            return
+    if bug := describe_scheduler_bug(plan, rows):
+        yield Party(get_key(CLAIM, plan.nodes[rows[0]].requests[0][0].claim), "source", bug)
 
 
 def find_missing(cycle: CycleContext) -> Iterator[Party]:

@@ -7,10 +7,16 @@ from typing import NamedTuple
 
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import ResourceList
 from scheduler.engine.objects.resource import DeviceClass, DeviceClassSpec, ExactRequest, PublishedDevice, ResourceClaim
 from scheduler.engine.plugins.dynamic_resources.unsupported import check_readable, check_requests
+from scheduler.engine.versions import Behavior
 
 _MAX_CACHED_SELECTORS = 64
+_MISSING_KEY_HINT = (
+    ". consider using CEL optional chaining (.? followed by orValue()) or guarding the check with has() for optional "
+    "fields"
+)
 
 
 class Exclusion(NamedTuple):
@@ -19,6 +25,14 @@ class Exclusion(NamedTuple):
     source: str
     expression: str
     error: str
+    number: int = 0
+
+    def format_error(self, device: PublishedDevice, behavior: Behavior) -> str:
+        """Return kube-scheduler's message for the error."""
+        if not behavior.explains_selector_errors:
+            return f"{self.source}: selector #{self.number}: CEL runtime error: {self.error}"
+        hint = _MISSING_KEY_HINT if "no such key:" in self.error else ""
+        return f"{self.source}: selector #{self.number} on device {device.id}: CEL runtime error: {self.error}{hint}"
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -42,6 +56,14 @@ class Alternative:
         return self.spec.count or 1
 
     @property
+    def request_name(self) -> str:
+        return self.name.partition("/")[0]
+
+    @property
+    def capacity(self) -> ResourceList:
+        return (self.spec.capacity.requests if self.spec.capacity else None) or {}
+
+    @property
     def error_prefix(self) -> str:
         return f"claim {self.claim.key}, request {self.name.rpartition('/')[2]}"
 
@@ -49,15 +71,14 @@ class Alternative:
         """Return whether a constraint's or config's request names include this alternative. An empty list
         includes all.
         """
-        return not names or self.name in names or self.name.partition("/")[0] in names
+        return not names or self.name in names or self.request_name in names
 
     def find_exclusion(self, device: PublishedDevice) -> Exclusion | None:
         for owner in (self.device_class, self.spec):
             for index, selector in enumerate(owner.selectors):
                 if (result := run_selector(selector.cel.expression, device)) is not True:
                     source = f"claim {self.claim.key}" if owner is self.spec else f"class {self.spec.device_class_name}"
-                    error = f"{source}: selector #{index}: CEL runtime error: {result}" if result else ""
-                    return Exclusion(source, selector.cel.expression, error)
+                    return Exclusion(source, selector.cel.expression, result or "", index)
         return None
 
 

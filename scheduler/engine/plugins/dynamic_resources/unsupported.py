@@ -21,8 +21,6 @@ def check_readable(one: DeviceClass | ResourceClaim | ResourceSlice) -> None:
 
 def check_cluster(cycle: CycleContext) -> None:
     snapshot = cycle.snapshot
-    if rules := snapshot.kind("DeviceTaintRule"):
-        raise NotSimulated(f"device taints (DeviceTaintRule {next(iter(rules.values())).name})")
     for one in (*snapshot.kind("ResourceSlice").values(), *snapshot.kind(CLAIM).values()):
         if isinstance(one, ResourceSlice):
             check_readable(one)
@@ -35,19 +33,14 @@ def check_cluster(cycle: CycleContext) -> None:
                 raise NotSimulated(f"scoring by {resource['name']}, which a DeviceClass serves")
 
 
-def check_claim(claim: ResourceClaim) -> None:
-    check_readable(claim)
-    if claim.allocation and any(one.binding_conditions for one in claim.allocation.devices.results):
-        raise NotSimulated(f"device binding conditions (ResourceClaim {claim.name})")
-
-
 def check_requests(claim: ResourceClaim, snapshot: Snapshot) -> None:
     requests = [one for request in claim.devices.requests for one in request.alternatives.values()]
     features = {
-        "shared device capacity": any(one.capacity for one in requests),
+        "derived attributes": any(one.derived_attributes for one in requests),
+        "capacity requests without amounts": any(one.capacity and one.capacity.requests == {} for one in requests),
         "unknown allocationMode": any(one.allocation_mode not in ("", "ExactCount", "All") for one in requests),
         "negative count": any(one.count < 0 for one in requests),
-        "distinctAttribute constraints": not all(one.match_attribute for one in claim.devices.constraints),
+        "unknown constraints": not all(one.attribute for one in claim.devices.constraints),
         "device quotas": not claim.metadata.creation_timestamp and _has_device_quota(namespace_of(claim), snapshot),
     }
     _check_features(features, f"ResourceClaim {claim.name}")
@@ -62,15 +55,19 @@ def _has_device_quota(namespace: str, snapshot: Snapshot) -> bool:
 
 
 def check_device(device: PublishedDevice) -> None:
-    spec = device.spec
+    spec, uses = device.spec, device.spec.consumes_counters
+    # Earlier releases of Podium dropped the keys of taints and the counters of partitions when they anonymised.
     features = {
-        "device taints": spec.taints and any(taint.get("effect") != "None" for taint in spec.taints),
-        "partitionable devices": spec.consumes_counters or device.source.per_device_node_selection,
-        "shared device capacity": spec.allow_multiple_allocations,
-        "device binding conditions": spec.binding_conditions or spec.binds_to_node,
-        "devices that use node resources": spec.node_allocatable_resource_mappings,
+        "devices that use node resources": spec.node_allocatable_resource_mappings or spec.node_allocatable_resources,
+        "device compatibility groups": uses and any(one.compatibility_groups for one in uses),
+        "device taints without a key": spec.taints and not all(one.key for one in spec.taints),
+        "partitions without counters": uses and not all(one.counters for one in uses),
     }
     _check_features(features, device.id)
+
+
+def is_list_attribute(attribute: dict[str, Any]) -> bool:
+    return any(isinstance(value, list) for value in attribute.values())
 
 
 def _check_features(features: dict[str, Any], user: str) -> None:
