@@ -48,6 +48,17 @@ def test_the_table_holds_every_figure_of_the_layer(visit, cluster, site, key, la
         assert line.locator("td").all_inner_texts() == [str(cycle["rows"]["totals"][row]), *expected]
 
 
+def test_the_heatmap_can_be_downloaded_as_svg_and_png(visit, cluster, site):
+    page, files = opened(visit()), {}
+    for extension in ("SVG", "PNG"):
+        with page.expect_download() as download:
+            page.get_by_role("button", name=extension).click()
+        files[extension] = download.value.path().read_bytes()
+    assert files["PNG"].startswith(b"\x89PNG")
+    assert b"heatmaplayer" in files["SVG"]
+    assert all(name.encode() in files["SVG"] for name in data(page, site)["rows"]["names"])
+
+
 def test_the_table_of_timings_has_every_task_and_says_whose_time_it_is(visit, cluster, site):
     page = opened(visit())
     tasks = data(page, site)["tasks"]
