@@ -175,8 +175,9 @@ LIMITED_APIS = {
     "flowcontrol.apiserver.k8s.io/v1beta2": range(29),
     "flowcontrol.apiserver.k8s.io/v1beta3": range(32),
     "resource.k8s.io/v1": range(34, 1000),
+    "resource.k8s.io/v1 DeviceTaintRule": range(37, 1000),
 }
-"""The minor versions that serve Kubernetes' long-standing kinds in these API versions."""
+"""The minor versions that serve Kubernetes' long-standing kinds, or the named one, in these API versions."""
 _NEWER_DIFFERENCES = "Its changes to scheduling, and the features that it turns on by default, are not simulated."
 _NEWEST_UNPINNED = (36, 3)
 """The newest version of the releases that did not store which version they simulated."""

@@ -16,9 +16,8 @@ from scheduler.engine.cycle.score_errors import ScoreErrors
 from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.cycle.trace import Trace
 from scheduler.engine.errors import PluginError
-from scheduler.engine.explain.unknown import is_unsupported
 from scheduler.engine.framework import Int64Array, Plugin
-from scheduler.engine.framework.reasons import GANG_SCHEDULING
+from scheduler.engine.framework.reasons import GANG_SCHEDULING, ReasonCode, decode_reason
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.selectors.cycles import CycleRecord
 
@@ -139,7 +138,7 @@ def recompute_attempt(cycle: Cycle, record: CycleRecord, report: dict[str, Any] 
     finished = record.decision is not None
     reached = len(PHASES) - 1 if finished else max(FIRST_SHOWN, _index(record.phase))
     made = Attempt(cycle, record, reached, report or {})
-    if record.decision is not None and is_unsupported(record.decision.message):
+    if record.decision is not None and decode_reason(record.decision.message).code is ReasonCode.NOT_SIMULATED:
         cycle.logged_unsupported = record.decision.message
     if record.observation is not None:  # which nodes the real scheduler sampled is not known
         cycle.percentage, cycle.start_index = 100, 0

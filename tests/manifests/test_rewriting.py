@@ -125,7 +125,7 @@ def test_a_pod_keeps_its_lifetime(given, kept):
     assert rewritten(anonymise_objects, pod)[0]["metadata"].get("annotations") == kept
 
 
-def test_devices_keep_no_names_and_stay_unsupported():
+def test_devices_keep_no_names_and_stay_tainted():
     objects = [
         a_node("n1"),
         a_device_class(config=[{"opaque": {"driver": "acme", "parameters": {"count": 4711}}}]),
@@ -136,4 +136,4 @@ def test_devices_keep_no_names_and_stay_unsupported():
     after = rewritten(anonymise_objects, *objects)
     assert not [word for word in ("acme", "4711", "gpu", "model") if word in json.dumps(after)]
     cycle, _ = vector_cycle({"objects": after, "pod": "default/pod-1", "config": None})
-    assert cycle.run_filters().unsupported_feature.startswith("device taints")
+    assert "1 cannot allocate all claims" in cycle.run().message

@@ -102,9 +102,9 @@ class Inventory:
             selected = set(self._selected.get(row, ()))
             pools = [pool for key, names in groups.items() if (pool := self._build_pool(key, names, selected))]
             pools += [pool for pool in self._broken_everywhere if (pool.driver, pool.name) not in groups]
-            if self._behavior.sorts_device_pools:
-                pools.sort(key=lambda pool: (pool.driver, pool.name))
-            pools.sort(key=self._is_tried_last)
+            if len(pools) > 1:
+                by_name = self._behavior.sorts_device_pools
+                pools.sort(key=lambda pool: (self._is_tried_last(pool), by_name and (pool.driver, pool.name)))
             self._pools[self.get_key(row)] = pools
         return pools
 
@@ -137,7 +137,8 @@ class Inventory:
     @cached_property
     def _broken_everywhere(self) -> list[Pool]:
         """The incomplete or invalid pools that every node sees, because of their counters."""
-        pools = (self._build_pool(key, [], set()) for key in self._members)
+        keys = dict.fromkeys((spec.driver, spec.pool.name) for spec in self._specs.values() if spec.shared_counters)
+        pools = (self._build_pool(key, [], set()) for key in keys)
         return [pool for pool in pools if pool and pool.is_skipped]
 
     def _build_pool(self, key: PoolKey, names: list[str], selected: set[PublishedDevice]) -> Pool | None:
@@ -157,12 +158,7 @@ class Inventory:
             names = sorted(names)
         else:
             names = sorted(names, key=lambda name: self.slices[name].has_binding_conditions)
-        offered = [
-            device
-            for name in names
-            if behavior.counters_per_slice or not specs[name].shared_counters
-            for device in self.slices[name].devices
-        ]
+        offered = [device for name in names for device in self.slices[name].devices]
         pool = Pool(
             *key,
             [one for one in offered if not one.source.per_device_node_selection or one in selected],
@@ -185,9 +181,10 @@ class Inventory:
         return name if self._behavior.counters_per_slice and spec.devices else f"{spec.driver}/{spec.pool.name}"
 
     def _find_faults(self, pool: Pool, devices: list[PublishedDevice]) -> Iterator[str]:
-        for name, times in Counter(one.spec.name for one in devices).items():
-            if times > 1:
-                yield f"duplicate device name {name}"
+        if len(set(names := [one.spec.name for one in devices])) < len(names):
+            yield f"duplicate device name {next(name for name, times in Counter(names).items() if times > 1)}"
+        if not pool.counters and not any(one.consumed_counters for one in pool.slices):
+            return
         sets = Counter(
             (self._get_scope(one.name), counter_set.name)
             for one in pool.slices

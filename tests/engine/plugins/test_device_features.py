@@ -7,13 +7,18 @@ import pytest
 
 from scheduler.conformance.versions import replay_attempt
 from scheduler.engine.analysis.capacity import count_schedulable_replicas
+from scheduler.engine.analysis.what_if.analysis import Analysis
+from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.commands import DeleteObject
 from scheduler.engine.explain.filters import explain_filters
 from scheduler.engine.explain.pending.conflict import find_conflict
 from scheduler.engine.explain.pending.text import summarize_pending
 from scheduler.engine.explain.steps import evaluate
-from scheduler.engine.objects import copy_without_nulls
+from scheduler.engine.objects import copy_without_nulls, merge_patch
+from scheduler.engine.settings import Settings, set_version
+from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.validation import validate
+from scheduler.engine.validation.api_versions import is_served
 from scheduler.manifests.anonymize import anonymise_input
 from tests.cluster import gated_objects
 from tests.engine.builders import a_pod
@@ -31,13 +36,14 @@ from tests.engine.device_builders import (
     a_taint_rule,
 )
 from tests.engine.plugins.test_dynamic_resources import apply_pod, attempt, start
-from tests.engine.what_if.asking import ask
+from tests.engine.what_if.asking import ask, read
 from tests.engine.what_if.manifests import deployment, node, pod
 
 SHARED = {"allowMultipleAllocations": True}
 TAINTED = {"taints": [{"key": "a", "effect": "NoSchedule"}]}
 DISTINCT = [{"distinctAttribute": f"{DRIVER}/model"}]
 ALL = {"allocationMode": "All"}
+COUNTERS_BESIDE_DEVICES = merge_patch(a_slice("n1", "a"), {"spec": {"sharedCounters": [{"name": "card"}]}})
 
 
 def holding(device, **result):
@@ -164,6 +170,7 @@ def test_a_bug_is_reproduced_until_the_release_that_fixed_it(objects, before, af
     ("version", "objects", "feature"),
     [
         ("1.34", [a_slice("n1", "a", **SHARED), a_resource_claim(a_share("1Gi", count=2))], "can crash"),
+        ("1.35", [COUNTERS_BESIDE_DEVICES, a_resource_claim()], "counters beside devices"),
         ("1.36.1", [*a_partitioned_gpu("n1", 10), a_resource_claim(a_request(**ALL))], "can crash"),
         (
             "1.36",
@@ -177,7 +184,7 @@ def test_a_bug_is_reproduced_until_the_release_that_fixed_it(objects, before, af
         ),
     ],
 )
-def test_crashes_and_list_attributes_are_unknown(version, objects, feature):
+def test_crashes_refused_slices_and_list_attributes_are_unknown(version, objects, feature):
     assert feature in attempt(*objects, version=version).unsupported_feature
 
 
@@ -326,8 +333,17 @@ def test_a_value_that_would_be_misread_is_refused_with_its_path(manifest, path):
 def test_a_release_with_a_rule_that_evicts_a_running_pod_is_not_ok(effect, tolerations, verdict):
     claim = holding("gpu-0", tolerations=tolerations)
     user = pod("other", nodeName="n1", resourceClaims=[{"name": "gpu", "resourceClaimName": "holds-gpu-0"}])
-    result = ask([node("n1"), a_device_class(), a_slice("n1", "a"), claim, user], "apply", [a_taint_rule(effect)])
+    objects = [node("n1"), a_device_class(), a_slice("n1", "a"), claim, user]
+    simulation = load_simulation(objects, {}, settings=set_version(Settings(), "1.37"))
+    result = Analysis(simulation, Question("apply", seeds=1, release=read([a_taint_rule(effect)]))).answer()
     assert (result.verdict, "evicts default/other" in str(result.unknowns)) == (verdict, verdict == "unknown")
+
+
+def test_rules_are_served_in_v1_from_1_37():
+    assert [is_served("resource.k8s.io/v1", "DeviceTaintRule", version) for version in ("1.36", "1.37")] == [
+        False,
+        True,
+    ]
 
 
 def test_a_what_if_says_that_binding_conditions_were_not_checked():

@@ -91,6 +91,8 @@ class DynamicResources(Plugin):
             aside = f" (pool `{invalid[0].id}` is invalid: {invalid[0].fault})" if invalid else ""
             return f"{failure.inflect('has', 'have')} too few free matching devices{aside}"
         if failure.reason.code is ReasonCode.CLAIM_UNAVAILABLE and (plan := get_plan(cycle)):
+            if failed := [key for key, wait in plan.waits.items() if wait.state != "pending"]:
+                return f"cannot use the devices of {list_names(failed)}, which did not get ready for binding"
             claims = [key for key, rows in plan.available.items() if not rows[failure.rows].all()]
             return f"cannot reach the devices already allocated to {list_names(claims)}"
         return ""

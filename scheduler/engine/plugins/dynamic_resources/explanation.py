@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 import numpy as np
+from msgspec.structs import replace
 
 from scheduler.engine.cluster.devices import Pool
 from scheduler.engine.errors import NotSimulated
@@ -175,7 +176,8 @@ def describe_scheduler_bug(plan: DevicePlan, rows: list[int]) -> str:
     supply = plan.supply
     if supply.behavior.version == NEWEST_BEHAVIOR.version:
         return ""
-    newest = Supply(supply.snapshot, supply.claims, NEWEST_BEHAVIOR)
+    fixed = replace(NEWEST_BEHAVIOR, counters_per_slice=supply.behavior.counters_per_slice)  # a format, not a bug
+    newest = Supply(supply.snapshot, supply.claims, fixed)
     for row in rows[:MAX_NODES]:
         with suppress(NotSimulated):
             if allocate_on_node(newest, row, plan.nodes[row].requests).status.is_success:

@@ -57,7 +57,7 @@ class Supply:
 
     def measure_share(self, alternative: Alternative, device: PublishedDevice) -> ResourceList:
         """Return the capacity that the request needs of the device. Raises UnfitRequest."""
-        if not (alternative.capacity or device.spec.allow_multiple_allocations or device.id in self.shares):
+        if not (alternative.spec.capacity or device.spec.allow_multiple_allocations or device.id in self.shares):
             return {}
         return compute_share(alternative.capacity, device.spec.capacity, self.behavior)
 
@@ -105,8 +105,8 @@ class Supply:
             return False
         return not (
             self.taints.find_untolerated(device, alternative.spec.tolerations)
-            or self._find_short_capacity(device, share)
-            or self.find_short_counter(pool, self.list_draws(pool, device))
+            or (share and self._find_short_capacity(device, share))
+            or (device.spec.consumes_counters and self.find_short_counter(pool, self.list_draws(pool, device)))
         )
 
     def find_obstacle(self, alternative: Alternative, pool: Pool, device: PublishedDevice) -> Obstacle | None:

@@ -50,8 +50,10 @@ class DeviceTaints:
 
     def find_untolerated(self, device: PublishedDevice, tolerations: Iterable[Toleration]) -> DeviceTaint | None:
         """Return the first taint that keeps a request off the device. The effect `None` keeps nothing off."""
-        hard = (one for one in self.list_taints(device) if one.taint.effect in HARD_EFFECTS)
-        return next((one for one in hard if not is_tolerated(one.taint, tolerations)), None)
+        for one in self.list_taints(device):
+            if one.taint.effect in HARD_EFFECTS and not is_tolerated(one.taint, tolerations):
+                return one
+        return None
 
     def find_evictions(self, claims: Iterable[ResourceClaim]) -> Iterator[tuple[ResourceClaim, str, DeviceTaint]]:
         """Yield (claim, device id, taint) for each NoExecute taint that evicts a claim's pods, at once or later.

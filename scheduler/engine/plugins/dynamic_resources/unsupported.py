@@ -24,6 +24,15 @@ def check_cluster(cycle: CycleContext) -> None:
     for one in (*snapshot.kind("ResourceSlice").values(), *snapshot.kind(CLAIM).values()):
         if isinstance(one, ResourceSlice):
             check_readable(one)
+            if (
+                one.parsed
+                and one.parsed.shared_counters
+                and one.devices
+                and not cycle.profile.behavior.counters_per_slice
+            ):
+                raise NotSimulated(
+                    f"counters beside devices, which Kubernetes refuses from 1.35 (ResourceSlice {one.name})"
+                )
         elif isinstance(one, ResourceClaim) and one.parsed_status is None:
             raise NotSimulated(f"malformed ResourceClaim {one.name}")
     fit = cycle.profile.args("NodeResourcesFit").get("scoringStrategy") or {}
@@ -56,6 +65,8 @@ def _has_device_quota(namespace: str, snapshot: Snapshot) -> bool:
 
 def check_device(device: PublishedDevice) -> None:
     spec, uses = device.spec, device.spec.consumes_counters
+    if not (uses or spec.taints or spec.node_allocatable_resource_mappings or spec.node_allocatable_resources):
+        return
     # Earlier releases of Podium dropped the keys of taints and the counters of partitions when they anonymised.
     features = {
         "devices that use node resources": spec.node_allocatable_resource_mappings or spec.node_allocatable_resources,
