@@ -1,101 +1,129 @@
-"""Measure what-if analyses against the time of scheduling all of the cluster's pods once.
+"""Compare what-if commands with those of another checkout, and measure how they grow and use several cores.
 
-    python -m scripts.measure_what_if [--nodes 1000] [--pods 20000] [--load 0.5] [--rounds 3] [--profile QUESTION]
+    python -m scripts.measure_what_if OTHER_CHECKOUT [--only outage-30 growth ...] [--runs 3]
 
-The cluster has three zones, and Deployments of 20 replicas in four sizes. Each is spread over zones as a preference,
-and every fourth has a disruption budget. Times are CPU seconds of this process. Exits with 1 if a target is missed.
+The clusters come from busy_cluster.py, at 80%. Times are those of the whole command and its child processes, with
+start-up and loading. The two sides of a ratio take turns, on one core unless the row is about cores. Needs Linux.
+Exits with 1 if a target is missed, or if this checkout has another verdict or fewer seeds.
 """
 
 import argparse
-import cProfile
-import gc
-import pstats
-import statistics
+import json
+import os
+import subprocess
 import sys
+import tempfile
 import time
-from typing import Any
+from collections.abc import Callable, Sequence
+from functools import partial
+from pathlib import Path
+from statistics import median
+from typing import NamedTuple
 
-import msgspec
+from scripts.busy_cluster import HOSTNAME, ZONE
 
-from config.cli import GC_THRESHOLD
-from scheduler.engine.analysis.what_if.analysis import Analysis
-from scheduler.engine.analysis.what_if.question import Question
-from scheduler.engine.simulation.batch import load_simulation
-from scheduler.engine.simulation.driver import Driver
-from scheduler.engine.simulation.simulation import Simulation
-from tests.engine.what_if.manifests import ZONE, budget, deployment, node, running, spread
-
-REPLICAS, NAMESPACES, NODE_CPU = 20, 20, 16
-SIZES = (0.4, 0.8, 1.2, 1.6)
-TARGETS = {"outage": (Question("outage", each=ZONE), 2.0), "scale-down": (Question("scale-down"), 5.0)}
-READY = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
-
-
-def build_objects(nodes: int, pods: int, load: float) -> list[dict[str, Any]]:
-    objects = [node(f"node-{number}", f"zone-{number % 3}", NODE_CPU, "64Gi") for number in range(nodes)]
-    for number in range(pods // REPLICAS):
-        name, milli_cpu = f"app-{number}", round(SIZES[number % len(SIZES)] * load * NODE_CPU * nodes / pods * 1000)
-        rules = spread(name, whenUnsatisfiable="ScheduleAnyway")
-        own = running(deployment(name, REPLICAS, f"{milli_cpu}m", memory="512Mi", **rules), *[""] * REPLICAS)
-        for one in [*own, *[budget(name, maxUnavailable="25%")] * (number % 4 == 0)]:
-            one["metadata"]["namespace"] = f"team-{number % NAMESPACES}"
-            objects.append(one)
-    return objects
+ROOT = Path(__file__).resolve().parent.parent
+OUTAGE, SURGE = ("outage", "--each", ZONE), ("drain", "--selector", HOSTNAME, "--surge", "1")
+SPEEDUPS = {
+    "outage-30": (30, OUTAGE, 3.0),
+    "outage-300": (300, OUTAGE, 3.0),
+    "scale-down": (300, ("scale-down",), 2.0),
+    "drain": (300, SURGE, 2.0),
+}
+"""The nodes, the question and the least speed-up over commit d33e0473."""
+MAX_CPU_GROWTH, MAX_MEMORY_GROWTH = 12.0, 5.0
+PARTS = (*SPEEDUPS, "growth", "cores")
 
 
-def schedule_once(objects: list[dict[str, Any]]) -> tuple[float, Simulation]:
-    """Return the time of scheduling alone, and the cluster as it would be imported afterwards."""
-    simulation = load_simulation(objects, {})
-    gc.freeze()  # as the command does after loading
-    started = time.process_time()
-    Driver(simulation).run_until()
-    seconds = time.process_time() - started
-    for one in (one for one in objects if one["kind"] == "Pod"):
-        on = simulation.pods["{namespace}/{name}".format(**one["metadata"])].node_name
-        assert on, "the pods do not fit; lower --load"
-        one["spec"]["nodeName"], one["status"] = on, READY
-    return seconds, load_simulation(msgspec.json.decode(msgspec.json.encode(objects)), {})
+class Sample(NamedTuple):
+    """One run of a command. `peak_mib` is that of its largest process."""
+
+    wall_s: float
+    cpu_s: float
+    peak_mib: float
+    verdict: str
+    seeds: int
 
 
-def measure(simulation: Simulation, name: str, once: float) -> float:
-    started = time.process_time()
-    result = Analysis(simulation, TARGETS[name][0]).answer()
-    seconds = time.process_time() - started
-    print(
-        f"{name}: {seconds:.1f} s / {once:.1f} s = {seconds / once:.2f}. {result.verdict}: {result.summary}", flush=True
-    )
-    return seconds / once
+def write_cluster(directory: Path, nodes: int) -> Path:
+    """Generate the cluster in another process, because a child's peak memory starts at that of this one."""
+    path = directory / f"{nodes}.json"
+    if not path.exists():
+        with path.open("w") as file:
+            subprocess.run([sys.executable, ROOT / "scripts/busy_cluster.py", str(nodes)], stdout=file, check=True)
+    return path
+
+
+def ask(checkout: Path, cluster: Path, question: Sequence[str], *, all_cores: bool = False) -> Sample:
+    """Run the checkout's command, with its own .venv if it has one."""
+    python = own if (own := checkout / ".venv/bin/python").exists() else Path(sys.executable)
+    command = [str(python), "manage.py", "what_if", *question, "-f", str(cluster), "-o", "json"]
+    pin = None if all_cores else partial(os.sched_setaffinity, 0, {max(os.sched_getaffinity(0))})
+    with tempfile.TemporaryFile() as output, tempfile.TemporaryFile() as errors:
+        started = time.perf_counter()
+        with subprocess.Popen(command, cwd=checkout, stdout=output, stderr=errors, preexec_fn=pin) as process:
+            _, status, usage = os.wait4(process.pid, 0)
+        wall_s = time.perf_counter() - started
+        output.seek(0)
+        errors.seek(0)
+        if os.waitstatus_to_exitcode(status) not in (0, 3):
+            sys.exit(f"{question[0]} failed in {checkout}:\n{errors.read().decode()}")
+        result = json.load(output)
+    cpu_s = usage.ru_utime + usage.ru_stime
+    return Sample(wall_s, cpu_s, usage.ru_maxrss / 1024, result["verdict"], len(result["seeds"]))
+
+
+def take_turns(first: Callable[[], Sample], second: Callable[[], Sample], runs: int) -> list[tuple[Sample, Sample]]:
+    return [(first(), second()) for _ in range(runs)]
+
+
+def report_ratio(title: str, pairs: list[tuple[Sample, Sample]], field: str) -> float:
+    """Print and return the median of the pairs' ratios."""
+    values = [(getattr(first, field), getattr(second, field)) for first, second in pairs]
+    ratios: list[float] = sorted(first / second for first, second in values)
+    first, second = (median(side) for side in zip(*values, strict=True))
+    spread = f"{ratios[0]:.2f} to {ratios[-1]:.2f}"
+    print(f"{title}, {field}: {median(ratios):.2f} times ({spread}); {first:.1f} and {second:.1f}", flush=True)
+    return median(ratios)
+
+
+def measure_part(part: str, other: Path, directory: Path, runs: int) -> bool:
+    """Print the part's ratios, and return whether it meets its target."""
+    if part == "growth":
+        large, small = (partial(ask, ROOT, write_cluster(directory, nodes), SURGE) for nodes in (500, 50))
+        pairs = take_turns(large, small, runs)
+        cpu, memory = (report_ratio("drain, 500 nodes / 50 nodes", pairs, field) for field in ("cpu_s", "peak_mib"))
+        return cpu <= MAX_CPU_GROWTH and memory <= MAX_MEMORY_GROWTH
+    if part == "cores":
+        one = partial(ask, ROOT, write_cluster(directory, 30), OUTAGE)
+        pairs = take_turns(one, partial(one, all_cores=True), runs)
+        for field in ("wall_s", "cpu_s"):
+            report_ratio(f"outage-30, 1 core / {len(os.sched_getaffinity(0))} cores", pairs, field)
+        return True
+    nodes, question, target = SPEEDUPS[part]
+    theirs, ours = (partial(ask, checkout, write_cluster(directory, nodes), question) for checkout in (other, ROOT))
+    pairs = take_turns(theirs, ours, runs)
+    speedup, (old, new) = report_ratio(f"{part}, other / this", pairs, "cpu_s"), pairs[0]
+    print(f"  verdicts: {old.verdict} and {new.verdict}; seeds: {old.seeds} and {new.seeds}", flush=True)
+    return speedup >= target and old.verdict == new.verdict and new.seeds >= old.seeds
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--nodes", type=int, default=1_000)
-    parser.add_argument("--pods", type=int, default=20_000)
-    parser.add_argument("--load", type=float, default=0.5, help="share of the CPU that is requested")
-    parser.add_argument("--rounds", type=int, default=3)
-    parser.add_argument("--profile", choices=TARGETS, help="profile this question instead")
+    parser.add_argument("other", type=Path, help="the checkout to compare with")
+    parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS)
+    parser.add_argument("--runs", type=int, default=3)
     options = parser.parse_args()
-    gc.set_threshold(GC_THRESHOLD)
-    once, simulation = schedule_once(build_objects(options.nodes, options.pods, options.load))
-    print(f"Scheduling {len(simulation.pods):,} pods on {options.nodes:,} nodes once: {once:.1f} s", flush=True)
-    gc.freeze()
-    if options.profile:
-        with cProfile.Profile() as profile:
-            Analysis(simulation, TARGETS[options.profile][0]).answer()
-        pstats.Stats(profile).sort_stats("cumulative").print_stats(70)
-        return 0
-    rounds = []
-    for number in range(options.rounds):
-        if number:
-            once, simulation = schedule_once(build_objects(options.nodes, options.pods, options.load))
-            gc.freeze()
-        rounds.append({name: measure(simulation, name, once) for name in TARGETS})
-    missed = False
-    for name, (_, target) in TARGETS.items():
-        ratio = statistics.median(one[name] for one in rounds)
-        missed |= ratio > target
-        print(f"{name}: median {ratio:.2f} times (target {target:g})")
-    return int(missed)
+    other = options.other.resolve()
+    with tempfile.TemporaryDirectory(prefix="podium-measure-") as name:
+        os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+        os.environ["PYTHONPYCACHEPREFIX"] = f"{name}/bytecode"
+        for checkout in (ROOT, other):  # compiles the bytecode, as installing does
+            ask(checkout, write_cluster(Path(name), 9), OUTAGE, all_cores=True)
+        missed = [part for part in options.only if not measure_part(part, other, Path(name), options.runs)]
+    if missed:
+        print(f"Missed: {', '.join(missed)}")
+    return int(bool(missed))
 
 
 if __name__ == "__main__":
