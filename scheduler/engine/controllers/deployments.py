@@ -34,7 +34,7 @@ def reconcile_deployment(state: SimulationState, key: ObjectKey, workload: Workl
     spec, sets, seq = workload.spec, _replica_sets(state, key), state.seq
     inputs = spec, [(one.metadata, one.spec) for one in sets.values()]
     if (name := state.owners.current_sets.get(key, inputs)) is None:
-        name, sets = _roll_out(state, key, workload)
+        name, sets = _roll_out(state, key, workload, sets)
         # Pods that become available change the sizes only during a rollout.
         if state.seq == seq and _is_rolled_out(workload, sets, name):
             state.owners.current_sets.put(key, inputs, name)
@@ -47,16 +47,19 @@ def reconcile_deployment(state: SimulationState, key: ObjectKey, workload: Workl
     return wait_us
 
 
-def _roll_out(state: SimulationState, key: ObjectKey, workload: Workload) -> tuple[str, dict[str, ReplicaSet]]:
+def _roll_out(
+    state: SimulationState, key: ObjectKey, workload: Workload, sets: dict[str, ReplicaSet]
+) -> tuple[str, dict[str, ReplicaSet]]:
     """Create and scale the ReplicaSets. Return the current one's name, and all of them as they were before scaling."""
     spec = workload.spec
     replicas, strategy = 1 if spec.replicas is None else spec.replicas, spec.strategy or {}
-    if not _replica_sets(state, key):
+    if not sets:
         _restore_replica_sets(state, key, workload)
-    name = _new_name(workload, _replica_sets(state, key))
+        sets = _replica_sets(state, key)
+    name = _new_name(workload, sets)
     if state.cluster.get("ReplicaSet", key[1], name) is None:
         validate_and_add(state, "ReplicaSet", _manifest(state, key, workload, name))
-    sets = _replica_sets(state, key)
+        sets = _replica_sets(state, key)
     pods = {one: owned_pods(state, ("ReplicaSet", key[1], one)) for one in sets}
     seconds = spec.min_ready_seconds or 0
     found = {one: _read_replica_set(sets[one], pods[one], seconds, state.now_us) for one in sets}

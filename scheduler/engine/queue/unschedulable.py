@@ -50,8 +50,9 @@ class UnschedulablePods:
         particular order.
         """
         found: dict[str, QueuedPod] = {}
-        for plugin in (*plugins, NO_PLUGIN):
-            found.update(self._by_plugin.get(plugin, {}))
+        for plugin in (*plugins, NO_PLUGIN) if self._by_plugin else ():
+            if plugin in self._by_plugin:
+                found.update(self._by_plugin[plugin])
         return list(found.values())
 
     def oldest_us(self, place: str) -> int | None:

@@ -33,6 +33,8 @@ Evaluator = Callable[[Plugin, Nodes], NDArray[Any]]
 
 _FEW_ROWS = 8
 _MANY_STATES = 4096
+_FEW_NODES = 256
+"""Up to this size, evaluating all nodes is no slower than selecting some."""
 
 
 class LocalRows:
@@ -65,15 +67,12 @@ class LocalRows:
         return rows
 
     def _compute_all(self, columns: Columns, ask: Evaluator) -> None:
-        nodes, recorder = columns.all_nodes, columns.recording_view()
-        has_same_nodes = self._node_position == columns.node_log.position
+        nodes, has_same_nodes = columns.all_nodes, self._node_position == columns.node_log.position
         for place, plugin in enumerate(self.plugins):
-            if place in self._by_columns:
-                self.values[place] = ask(plugin, Nodes(recorder, nodes.rows))
-            elif not (has_same_nodes and place in self._by_node):
+            if not (has_same_nodes and place in self._by_node):
                 self.values[place] = ask(plugin, nodes)
         self._position, self._node_position = columns.pod_log.position, columns.node_log.position
-        self._read: list[Key] = list(recorder.keys)
+        self._read: list[Key] | None = None
         self._states.clear()
 
     def _recompute(self, columns: Columns, rows: list[int], nodes: list[int], ask: Evaluator) -> None:
@@ -81,10 +80,20 @@ class LocalRows:
             self._compute_rows(self._by_node, columns, list(dict.fromkeys(nodes)), ask)
         if self._by_pods:
             self._compute_rows(self._by_pods, columns, rows, ask)
+        if len(rows) > 1 and columns.size <= _FEW_NODES:
+            for place in self._by_columns:
+                self.values[place] = ask(self.plugins[place], columns.all_nodes)
+            return
         if len(rows) > 1:
             self._compute_rows(self._by_columns, columns, rows, ask)
             return
         if not self._by_columns:
+            return
+        if self._read is None:
+            recorder = columns.recording_view()
+            for place in self._by_columns:
+                self.values[place] = ask(self.plugins[place], Nodes(recorder, columns.all_rows))
+            self._read = list(recorder.keys)
             return
         vectors = [columns[key] for key in self._read]
         for row in rows:

@@ -103,13 +103,13 @@ def sync_outdated_budgets(state: SimulationState, namespaces: Iterable[str]) -> 
     cluster = state.cluster
     if not (budgets := cluster.objects.get(KIND)):
         return
-    outdated = {key for namespace in namespaces for key in cluster.get_budget_index(namespace).outdated}
+    outdated = set[str]().union(*[cluster.get_budget_index(namespace).outdated for namespace in namespaces])
     for key in list(filter(outdated.__contains__, budgets) if len(outdated) > 1 else outdated):
         budget = cast(PodDisruptionBudget, budgets[key])
-        covered = cluster.get_budget_index(namespace_of(budget)).covered[key]
+        covered = cluster.get_budget_index(namespace := namespace_of(budget)).covered[key]
         write_status(state, budget, _derive_status(state, budget, covered))
         if not covered.unreported:  # their readiness depends on timers, which the index does not see
-            cluster.mark_budget_current(namespace_of(budget), key)
+            cluster.mark_budget_current(namespace, key)
 
 
 def write_status(state: SimulationState, budget: PodDisruptionBudget, status: PodDisruptionBudgetStatus) -> None:

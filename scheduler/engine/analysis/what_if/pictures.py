@@ -55,7 +55,8 @@ def list_later_tiles(
 
 def _has_arrived(before: SimulationState, pod: Pod) -> bool:
     old = before.pod(pod.key)
-    return (old is None or (old.uid, old.node_name) != (pod.uid, pod.node_name)) and not is_node_bound(pod)
+    has_stayed = old is pod or (old is not None and (old.uid, old.node_name) == (pod.uid, pod.node_name))
+    return not has_stayed and not is_node_bound(pod)
 
 
 def list_placements(before: SimulationState, workloads: Iterable[WorkloadSummary]) -> list[Placement]:

@@ -91,7 +91,7 @@ class DefaultPreemption(Plugin):
                 potential=tuple([names[row] for row in rows]),
                 wanted=wanted,
                 candidates={names[row]: victims for row, victims in found.candidates.items()},
-                rejected={names[row]: status for row, status in found.rejected.items()},
+                rejected=dict(zip(map(names.__getitem__, found.rejected), found.rejected.values(), strict=True)),
             ),
         )
 

@@ -156,7 +156,7 @@ def keys_of(rules: Sequence[Constraint]) -> tuple[str, ...]:
 def labelled_rows(cycle: CycleContext, keys: tuple[str, ...]) -> BoolArray | None:
     """Return a mask of the nodes that have all of these labels, or None if every node has them."""
     columns = cycle.snapshot.columns
-    if not any(columns.domains.of(key).exists[0] for key in keys):
+    if not keys or not any(columns.domains.of(key).exists[0] for key in keys):
         return None
     labelled: BoolArray = np.logical_and.reduce([columns.label(key)[0] > 0 for key in keys])
     return labelled
