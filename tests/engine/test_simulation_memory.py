@@ -3,6 +3,7 @@
 import gc
 import weakref
 
+from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.commands import AddObject, Schedule
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
@@ -37,5 +38,20 @@ def test_replaced_columns_leave_memory_at_once() -> None:
                 simulation.handle(AddObject(manifest["kind"], manifest))
             simulation.handle(Schedule())
         assert [columns() for columns in replaced] == [None] * 3
+    finally:
+        gc.enable()
+
+
+def test_the_fork_of_a_seeded_run_leaves_memory_at_once() -> None:
+    simulation, _ = Simulation.create("one", 1, 1_700_000_000_000_000)
+    for manifest in (a_node("node-1"), a_pod("pod-1"), a_pod("pod-2")):
+        simulation.handle(AddObject(manifest["kind"], manifest))
+    gc.disable()
+    try:
+        run = Run(simulation, max_steps=100, seed=1)
+        run.settle()
+        fork = weakref.ref(run.after)
+        del run
+        assert fork() is None
     finally:
         gc.enable()

@@ -237,16 +237,17 @@ class Run(SettlingRun):
         """Reorder pods of equal priority in activeQ by this run's seed, because their real order is not fixed."""
 
         def rank(queued: QueuedPod) -> tuple[int, float]:
-            if self.seed in (SMALLEST_FIRST, LARGEST_FIRST):
-                place = _measure(queued.pod) * (1 if self.seed == SMALLEST_FIRST else -1)
+            if seed in (SMALLEST_FIRST, LARGEST_FIRST):
+                place = _measure(queued.pod) * (1 if seed == SMALLEST_FIRST else -1)
             else:
-                place = draw(self.seed, zlib.crc32(queued.key.encode()), 0, 2**32)
+                place = draw(seed, zlib.crc32(queued.key.encode()), 0, 2**32)
             return ranks.setdefault(queued.key, (-queued.pod.priority, place))
 
         def is_before(first: QueuedPod, second: QueuedPod) -> bool:
             return (ranks.get(first.key) or rank(first)) < (ranks.get(second.key) or rank(second))
 
         ranks: dict[str, tuple[int, float]] = {}
+        seed = self.seed  # a queue that referred to the run would keep it in memory
         queue, waiting = self.after.queue, self.after.queue.active.in_order()
         queue.active = Heap(is_before, attrgetter("key"))
         queue.active.heapify(waiting)
