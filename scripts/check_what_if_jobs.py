@@ -12,6 +12,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+from scripts.busy_cluster import build_cluster
 from scripts.temporary import temporary_site
 
 PATIENCE_SECONDS = 300
@@ -35,10 +36,9 @@ def find_what_if_processes(worker: int) -> list[int]:
 def check_jobs(worker: int) -> None:
     from scheduler import execution, services
     from scheduler.services import what_if
-    from scripts.measure_what_if import build_objects
     from tests.engine.what_if.manifests import ZONE, pod, zoned_nodes
 
-    large = services.cluster_create("large", build_objects(150, 3_000, 0.5))
+    large = services.cluster_create("large", build_cluster(300, 50))
     small = services.cluster_create("small", [*zoned_nodes(), *(pod(f"p{number}", cpu="10m") for number in range(20))])
     question = what_if.parse_question({"kind": "outage", "each": ZONE})
     assert not find_what_if_processes(worker)

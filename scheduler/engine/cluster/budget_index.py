@@ -113,17 +113,17 @@ class BudgetIndex:
                 self.covered[key].count_readiness(old, -1)
                 self.covered[key].count_readiness(new, 1)
                 self.outdated.add(key)
-        elif isinstance(old, Pod) or isinstance(new, Pod):
+        elif isinstance(changed := old or new, Pod):
             if isinstance(old, Pod):
                 self.count(old, -1)
             if isinstance(new, Pod):
                 self.count(new)
-        elif isinstance(old, PodDisruptionBudget) and isinstance(new, PodDisruptionBudget):
-            self.outdated.add(get_budget_key(new))
-            return old.spec.selector == new.spec.selector
+        elif isinstance(changed, PodDisruptionBudget):
+            self.outdated.add(get_budget_key(changed))
+            return old is not None and isinstance(new, PodDisruptionBudget) and new.spec == changed.spec
         else:  # a workload's replicas count for the budgets of its pods, and of its ReplicaSets' pods
             self.outdated.update(self.covered)
-        return not isinstance(old or new, PodDisruptionBudget)
+        return True
 
     def copy(self) -> BudgetIndex:
         other = copy(self)

@@ -144,9 +144,9 @@ class ClusterState:
     def _update_budgets(
         self, kind: str, namespace: str, old: KubernetesObject | None, new: KubernetesObject | None
     ) -> None:
-        if self._budgets[namespace].depends_on(kind, old, new) and not self._budgets_for_writing(namespace).update(
-            old, new
-        ):
+        if not self._budgets[namespace].depends_on(kind, old, new):
+            return
+        if not self._budgets_for_writing(namespace).update(old, new):
             del self._budgets[namespace]
 
     def _budgets_for_writing(self, namespace: str) -> BudgetIndex:
@@ -227,7 +227,7 @@ class ClusterState:
         self._current = self._glance = None
         if not self._shared:
             return
-        if [snapshot for snapshot in self._shared if snapshot() is not None]:
+        if any(snapshot() is not None for snapshot in self._shared):
             self.columns, self._rows = self.columns.fork(), list(self._rows)
             self.objects, self._own_kinds, self._owns_images = dict(self.objects), set(), False
             self._epoch += 1

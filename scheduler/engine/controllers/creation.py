@@ -108,15 +108,13 @@ def make_pod(
 ) -> Manifest:
     """Create a pod for a workload. If the API server would reject it, record FailedCreate and raise ReconcileFailed.
 
-    Return the admitted manifest. Pass it as `like` for further replicas, to skip their validation and defaulting,
-    for as long as `list_pod_inputs` is equal.
+    Return the admitted manifest. Pass it as `like` for further replicas in the same reconcile, to skip their admission.
     """
     try:
         if like is None or len(state.pods) >= MAX_PODS:
             admitted = admit_pod(state, policies, build_pod(state, owner, template, name, labels))
         else:
             admitted = {**like, "metadata": {**like["metadata"], "name": name, "uid": _make_uid(state, owner[1], name)}}
-            check_dependencies(state, admitted)
             _check_policies(state, policies, admitted)
     except Invalid as error:
         record_event(state, owner, "Warning", "FailedCreate", f"Error creating: {error}")
@@ -128,11 +126,22 @@ def make_pod(
     return admitted
 
 
-def list_pod_inputs(state: SimulationState, owner: ObjectKey, workload: Workload) -> tuple[object, ...]:
-    """Return all that the admitted manifest of a workload's new pod depends on, apart from its name and uid."""
-    context = _list_admission_objects(state), state.settings.behavior
+def make_first_replica(
+    state: SimulationState, policies: Policies, owner: ObjectKey, workload: Workload, name: str, labels: dict[str, str]
+) -> Manifest:
+    """Create the first pod of a reconcile as `make_pod` does, but reuse an earlier admission with equal inputs."""
+    assert state.owners is not None
     group = _find_job_group(state, workload) if owner[0] == "Job" else ""
-    return workload.metadata, workload.spec, get_injected(state, owner), group, context
+    context = _list_admission_objects(state), state.settings.behavior
+    inputs = workload.metadata, workload.spec, labels, get_injected(state, owner), group, context
+    if (earlier := state.owners.replicas.get(owner, inputs)) is not None:
+        try:
+            check_dependencies(state, earlier)
+        except Invalid:
+            earlier = None  # so that the error names the new pod
+    admitted = make_pod(state, policies, owner, workload.spec.template or {}, name, labels, earlier)
+    state.owners.replicas.put(owner, inputs, admitted)
+    return admitted
 
 
 def admit_pod(state: SimulationState, policies: Policies, manifest: Manifest) -> Manifest:

@@ -10,7 +10,7 @@ from functools import partial
 from typing import Any
 
 from scheduler.engine.controllers import revisions
-from scheduler.engine.controllers.creation import create_claim, generate_name, list_pod_inputs, make_pod, spec_of
+from scheduler.engine.controllers.creation import create_claim, generate_name, make_first_replica, make_pod, spec_of
 from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
 from scheduler.engine.controllers.writing import apply_actions, read_status_count, status_of, write_counts
 from scheduler.engine.objects import ObjectKey, Workload
@@ -92,20 +92,16 @@ def _replicas(workload: Workload) -> int:
 
 def _build_pod_creator(state: SimulationState, key: ObjectKey, workload: Workload) -> Callable[[PodCreation], None]:
     """Return a function that creates one pod of a ReplicaSet or Job, whose pods differ only in their names."""
-    policies, last = Policies(state), None
+    labels = dict.fromkeys(JOB_NAME_LABELS, workload.name[:63].rstrip("-.")) if key[0] == "Job" else {}
+    policies, first = Policies(state), None
 
     def make(new: PodCreation) -> None:
-        nonlocal last
-        assert state.owners is not None
-        labels = dict.fromkeys(JOB_NAME_LABELS, workload.name[:63].rstrip("-.")) if key[0] == "Job" else {}
+        nonlocal first
         name = generate_name(state, f"{workload.name}-", "Pod", key[1])
-        if last is not None:
-            make_pod(state, policies, key, workload.spec.template or {}, name, labels, last)
-            return
-        inputs = list_pod_inputs(state, key, workload)
-        earlier = state.owners.replicas.get(key, inputs)
-        last = make_pod(state, policies, key, workload.spec.template or {}, name, labels, earlier)
-        state.owners.replicas.put(key, inputs, last)
+        if first is None:
+            first = make_first_replica(state, policies, key, workload, name, labels)
+        else:
+            make_pod(state, policies, key, workload.spec.template or {}, name, labels, first)
 
     return make
 

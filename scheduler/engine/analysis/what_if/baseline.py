@@ -46,6 +46,7 @@ BASE_STEPS, STEPS_PER_POD = 50_000, 20
 RESTORED = "podium.dev/restored"
 """Marks a PriorityClass that the input lacks, and that was rebuilt from its pods."""
 NO_AUTOSCALER = AutoscalerInputs(no_autoscaler=True)
+_COUNTING_PLUGINS = ("PodTopologySpread", "InterPodAffinity")
 _LIMITING_KINDS = ("PodDisruptionBudget", "ResourceQuota", "LimitRange", "CSINode")
 
 
@@ -127,8 +128,10 @@ class Baseline:
             if len(one.pods) > 1 and not one.is_node_bound:
                 pod = Pod(one.pods[0].metadata, replace(one.pods[0].spec, node_name=None))
                 cycle = self.state.new_cycle(pod, snapshot=snapshot)
-                cycle.pre_filter()
-                cycle.score_feasible()
+                for plugin in (plugin for plugin in cycle.asked.pre_filters if plugin.name in _COUNTING_PLUGINS):
+                    plugin.pre_filter(cycle)
+                for plugin in (plugin for plugin in cycle.asked.pre_scores if plugin.name in _COUNTING_PLUGINS):
+                    plugin.pre_score(cycle)
 
     def _prepare(self, inputs: AutoscalerInputs) -> None:
         state, run = self.state, self.run
