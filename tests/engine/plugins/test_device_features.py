@@ -366,3 +366,8 @@ def test_anonymising_keeps_the_feasible_nodes_and_drops_the_names(seed):
     anonymised, _ = anonymise_input(copy_without_nulls(objects), {})
     assert list_feasible(anonymised) == list_feasible(objects)
     assert not [word for word in ("gpu", "bandwidth", "chips", "Attached", "numa") if word in json.dumps(anonymised)]
+
+
+def test_a_partition_without_capacities_whose_counters_leaked_is_not_charged_again():
+    claim = a_resource_claim([a_request(name="two", count=2), a_request(name="one")])
+    assert attempt(*a_partitioned_gpu("n1", 40, capacity={}, **SHARED), claim, version="1.36.2").decision.node == "n1"

@@ -59,6 +59,7 @@ class Selection:
         )
         self._claims: dict[PublishedDevice, set[str]] = defaultdict(set)
         self._drawn = Counter[CounterKey]()
+        self._still_paid: set[PublishedDevice] = set()
 
     def is_taken(self, alternative: Alternative, device: PublishedDevice) -> bool:
         claims = self._claims.get(device, ())
@@ -104,12 +105,16 @@ class Selection:
         alternative, device, share, draws = self.choices.pop()
         self._release(alternative, device)
         self._return_counters(draws, may_leak=share is not None)
+        if share == {} and self._behavior.leaks_counters:
+            self._still_paid.add(device)  # without capacities, it also keeps the mark that its counters are drawn
 
     def _draw_counters(self, alternative: Alternative, pool: Pool, device: PublishedDevice) -> Draws | None:
         """Take what the device consumes from its pool's counters and return that, or None if too little is left."""
         draws = self._supply.list_draws(pool, device)
-        is_paid = not self._behavior.charges_counters_per_share and device.spec.allow_multiple_allocations
-        if not draws or (is_paid and any(one.device is device for one in self.choices)):
+        pays_once = not self._behavior.charges_counters_per_share and device.spec.allow_multiple_allocations
+        if not draws or (
+            pays_once and (device in self._still_paid or any(one.device is device for one in self.choices))
+        ):
             return {}
         if alternative.wants_all and self._behavior.crashes_on_all_partitions:
             raise self._describe_crash(f"`All` for {device.id}, which consumes counters")
