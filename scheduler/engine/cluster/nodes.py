@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-import msgspec
 from numpy.typing import NDArray
 
 from scheduler.engine.objects import Node
@@ -14,7 +14,8 @@ if TYPE_CHECKING:
     from scheduler.engine.cluster.columns import Columns
 
 
-class Nodes(msgspec.Struct, frozen=True):
+@dataclass(frozen=True, slots=True)
+class Nodes:
     """A subset of a snapshot's nodes.
 
     `rows` has their row numbers in the columns (int64, in any order, without repeats). `columns[key]` is a whole

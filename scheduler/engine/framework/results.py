@@ -45,7 +45,8 @@ class PostFilterResult:
     deallocated_claim: str = ""
 
 
-class Verdict(msgspec.Struct, frozen=True):
+@dataclass(frozen=True, slots=True)
+class Verdict:
     """One Filter plugin's result for a set of nodes: node `i` has the status `statuses[index[i]]`.
 
     `index` is int16 of shape (len(nodes),), and `statuses[0]` is success. `refused` is the number of rejected nodes.
