@@ -102,7 +102,7 @@ class DeviceAnonymiser:
         if manifest["kind"] in DEVICE_KINDS:
             self._keeps_capacity |= any(map(_uses_capacity, _walk(manifest)))
             for text in find_texts(manifest, "expression"):
-                self._selectors.setdefault(text, f"selector{len(self._selectors) + 1}")
+                self._selectors.setdefault(text, f"match{len(self._selectors) + 1}")
             for text in find_texts(manifest, "matchAttribute", "distinctAttribute"):
                 self._attributes.setdefault(text, f"{_DOMAIN}/attribute{len(self._attributes) + 1}")
 

@@ -205,6 +205,16 @@ def test_selectors_have_the_values_that_kubernetes_gives_them():
     [
         (a_slice("n1", "a100", taints=[{"effect": "NoSchedule"}]), "taints without a key"),
         (a_slice("n1", "a100", consumesCounters=[{}]), "partitions without counters"),
+        (
+            a_slice(
+                "n1",
+                "a100",
+                allowMultipleAllocations=True,
+                capacity={},
+                attributes={"example.com/selector1": {"bool": True}},
+            ),
+            "dropped by anonymising",
+        ),
         (a_slice("n1", "a100", nodeAllocatableResourceMappings={"cpu": {}}), "node resources"),
         (a_slice("n1", "a100", nodeAllocatableResources={"cpu": {}}), "node resources"),
         (a_slice("n1", "a100", consumesCounters=[{"compatibilityGroups": ["a"]}]), "compatibility groups"),

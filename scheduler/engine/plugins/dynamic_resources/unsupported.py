@@ -10,6 +10,7 @@ from scheduler.engine.objects.base import namespace_of, read_field
 from scheduler.engine.objects.resource import DeviceClass, PublishedDevice, ResourceClaim, ResourceSlice
 
 DEVICE_QUOTA, CLAIM_QUOTA = ".deviceclass.resource.k8s.io/devices", "count/resourceclaims.resource.k8s.io"
+_EARLIER_ANONYMISER_MARK = "example.com/selector1"
 
 
 def check_readable(one: DeviceClass | ResourceClaim | ResourceSlice) -> None:
@@ -65,9 +66,11 @@ def _has_device_quota(namespace: str, snapshot: Snapshot) -> bool:
 
 def check_device(device: PublishedDevice) -> None:
     spec, uses = device.spec, device.spec.consumes_counters
+    # When they anonymised, earlier releases of Podium dropped capacities, taints' keys and partitions' counters.
+    if spec.allow_multiple_allocations and not spec.capacity and _EARLIER_ANONYMISER_MARK in spec.attributes:
+        raise NotSimulated(f"shared devices whose capacities were dropped by anonymising ({device.id})")
     if not (uses or spec.taints or spec.node_allocatable_resource_mappings or spec.node_allocatable_resources):
         return
-    # Earlier releases of Podium dropped the keys of taints and the counters of partitions when they anonymised.
     features = {
         "devices that use node resources": spec.node_allocatable_resource_mappings or spec.node_allocatable_resources,
         "device compatibility groups": uses and any(one.compatibility_groups for one in uses),
