@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
 from functools import lru_cache
-from typing import Final
-
-import msgspec
+from typing import Any, Final
 
 from scheduler.engine import objects
 from scheduler.engine.errors import Invalid
@@ -40,7 +39,8 @@ def parse_int64(text: str) -> int | None:
     return number if -(2**63) <= number < 2**63 else None
 
 
-class Requirement(msgspec.Struct, frozen=True, gc=False):
+@dataclass(frozen=True, slots=True)
+class Requirement:
     """One condition of a label selector, such as `app in (web,db)`. The values keep their order."""
 
     key: str
@@ -82,7 +82,8 @@ class Requirement(msgspec.Struct, frozen=True, gc=False):
         return f"{self.key}{_SPELLING[self.operator]}{self.values[0]}"
 
 
-class Selector(msgspec.Struct, frozen=True, cache_hash=True):
+@dataclass(frozen=True, slots=True)
+class Selector:
     """A compiled label selector, whose requirements must all match.
 
     An empty one matches everything, unless `nothing` is set. It is hashable and compared by content, so that similar
@@ -91,6 +92,17 @@ class Selector(msgspec.Struct, frozen=True, cache_hash=True):
 
     requirements: tuple[Requirement, ...] = ()
     nothing: bool = False
+    _hash: int = field(init=False, compare=False, repr=False)
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "_hash", hash((self.requirements, self.nothing)))
+
+    def __hash__(self) -> int:
+        return self._hash
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """Pickle without the cached hash, which differs between processes."""
+        return Selector, (self.requirements, self.nothing)
 
     @property
     def is_empty(self) -> bool:
