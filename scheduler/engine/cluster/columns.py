@@ -346,9 +346,7 @@ class Columns:
         new.counters, new.lowest_priority = self.counters, self.lowest_priority
         source = np.array(old, np.int64)
         added = np.flatnonzero(source < 0)
-        cleared = (
-            added.item() if len(added) == 1 else added
-        )  # an index is faster than an array, and there are many columns
+        cleared = added.item() if len(added) == 1 else added  # indexing by a number is faster
         new.vectors = dict(self.vectors)
         for key in outgrown:
             new.vectors.pop(key, None)

@@ -97,10 +97,8 @@ class DomainSums:
 
     def _sum_up(self, counter: Key, label: str, counted: IncludedNodes) -> _Sums:
         (numbers, size), vector = self._numbers(label), self._columns.vectors[counter]
-        rows = counted.rows
-        sums = np.bincount(*((numbers, vector) if rows is None else (numbers[rows], vector[rows])), size).astype(
-            np.int64
-        )
+        rows = slice(None) if counted.rows is None else counted.rows
+        sums = np.bincount(numbers[rows], vector[rows], size).astype(np.int64)
         self._bytes += sums.nbytes
         return numbers, counted.rows, sums
 

@@ -97,9 +97,9 @@ def queue_autoscalers(state: SimulationState) -> None:
     autoscaling, pools = state.settings.get_autoscaling(), state.cluster.objects.get("NodePool")
     if not (pools or autoscaling.node_groups or autoscaling.mode == "detected") or autoscaling.mode == "off":
         return
-    for key, is_declared in (
-        ((KARPENTER, pools), (CLUSTER_AUTOSCALER, autoscaling.node_groups)) if len(state.queue) else ()
-    ):
+    if not len(state.queue):
+        return
+    for key, is_declared in ((KARPENTER, pools), (CLUSTER_AUTOSCALER, autoscaling.node_groups)):
         if (is_declared or autoscaling.mode == "detected") and key not in state.paused_autoscalers:
             state.work.reconciles.mark(key, state.now_us + SCAN_US)
 

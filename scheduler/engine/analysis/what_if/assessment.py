@@ -102,10 +102,8 @@ class Assessment:
     def find_controller(self, pod: Pod) -> ObjectKey:
         """Return the key under which a pod of the run is counted, even if the run has deleted its owners."""
         if self._controllers_seq != self.run.after.seq:
-            self._controllers, self._controllers_seq = (
-                ControllerFinder(self.run.after, self.run.before),
-                self.run.after.seq,
-            )
+            self._controllers = ControllerFinder(self.run.after, self.run.before)
+            self._controllers_seq = self.run.after.seq
         return self._controllers.find(pod)
 
     def may_be_refused(self, pod: Pod) -> bool:
