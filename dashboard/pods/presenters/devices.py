@@ -65,7 +65,7 @@ def build_device_report(cycle: Cycle, chosen_node: str = "") -> DeviceReport | N
         for row in rows[:MAX_NODES]
     ]
     allocated = [one for one in plan.claims if one.allocation]
-    notes = [f"ResourceClaim `{key}` is allocated, but {wait}." for key, wait in plan.waits.items()]
+    notes = [wait.describe_claim(key) for key, wait in plan.waits.items()]
     report = DeviceReport(allocated, nodes, len(rows) - len(nodes), len(searched) - len(rows), notes)
     return report if allocated or searched else None
 

@@ -57,9 +57,10 @@ class PodLabelIndex:
         """Move the entries to a new index for `new`, which has been made from `old` by adding or removing nodes."""
         other = PodLabelIndex()
         indexes, self._indexes = self._indexes, {}
+        removed = len(old.row_of.keys() - new.row_of.keys()) if indexes else 0
         for label, index in indexes.items():
             changed = old.pod_log.since(index.position)
-            index.removed_nodes += len(old.row_of.keys() - new.row_of.keys())
+            index.removed_nodes += removed
             if changed is not None and index.removed_nodes <= new.size:
                 index.unread.update([old.nodes[row].name for row in changed])
                 index.position, other._indexes[label] = 0, index

@@ -125,7 +125,7 @@ def _with_status(manifest: dict[str, Any], old: KubernetesObject) -> dict[str, A
 
 def patch(state: SimulationState, kind: str, old: KubernetesObject, fields: dict[str, Any]) -> None:
     """Patch an object other than a node, and requeue pods that may benefit."""
-    namespace, name = "" if kind in CLUSTER_SCOPED else old.metadata.namespace or "default", old.metadata.name
+    _, namespace, name = identify(kind, old)
     state.emit(ObjectPatched(kind, namespace, name, fields))
     if kind not in ("Pod", "Node") and not get_kind_event(kind, Action.UPDATE):  # the scheduler does not watch it
         return

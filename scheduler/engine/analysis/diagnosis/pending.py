@@ -318,7 +318,7 @@ def trace_device_binding(cycle: Cycle) -> Iterator[RootCause]:
         namespace, _, name = key.partition("/")
         subject = ("ResourceClaim", namespace, name)
         yield RootCause(
-            f"ResourceClaim `{key}` is allocated, but {wait}.",
+            wait.describe_claim(key),
             "If this lasts, check the controller of the DRA driver. The scheduler gives up after its binding timeout.",
             "claim-awaits-device",
             subject,

@@ -26,6 +26,9 @@ class BindingWait(NamedTuple):
         end = "" if self.state == "pending" else " within the binding timeout"
         return f"device `{self.device}` {verb} the binding condition `{self.condition}`{end}"
 
+    def describe_claim(self, key: str) -> str:
+        return f"ResourceClaim `{key}` is allocated, but {self}."
+
 
 def find_binding_wait(claim: ResourceClaim, now_us: int, args: Manifest) -> BindingWait | None:
     """Return the first binding condition that the claim's devices do not meet. `args` are the plugin's arguments."""

@@ -61,7 +61,7 @@ def find_parties(cycle: CycleContext, plan: DevicePlan, query: PartyQuery) -> It
     if isinstance(claim := query.constraint.subject, ResourceClaim):
         allowed, wait = plan.available[claim.key], plan.waits.get(claim.key)
         if wait and wait.state != "pending":
-            yield Party(get_key(CLAIM, claim), "source", f"ResourceClaim `{claim.key}` is allocated, but {wait}.")
+            yield Party(get_key(CLAIM, claim), "source", wait.describe_claim(claim.key))
             return
         there = query.describe_obstacles(allowed) or name_nodes(cycle.snapshot, allowed) or "no node can reach them"
         yield Party(get_key(CLAIM, claim), "location", f"ResourceClaim `{claim.key}` has its devices already: {there}.")
