@@ -133,8 +133,9 @@ CELERY_BROKER_TRANSPORT_OPTIONS = {
     "socket_timeout": 30,
     "socket_connect_timeout": 2,
 }
-PODIUM_MAP_RANGES = env_int("PODIUM_MAP_RANGES", 4, 1, 64)
-PODIUM_RANGE_SIZE = env_int("PODIUM_RANGE_SIZE", 0, 0, 100_000)  # nodes a map task; 0 = PODIUM_MAP_RANGES ranges
+# None means not set. With neither set, `scheduler.execution.ranges` chooses between a task per node and equal ranges.
+PODIUM_MAP_RANGES = env_int("PODIUM_MAP_RANGES", None, 1, 64)
+PODIUM_RANGE_SIZE = env_int("PODIUM_RANGE_SIZE", None, 0, 100_000)  # nodes a map task; 0 = equal ranges
 PODIUM_STEP_DEADLINE_MS = env_int("PODIUM_STEP_DEADLINE_MS", 2_000, 10)
 
 LANGUAGE_CODE = "en"

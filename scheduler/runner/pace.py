@@ -15,6 +15,11 @@ def is_watchable(speed: float, cycle_us: int) -> bool:
     return 0 < speed * 1_000_000 <= MAX_WATCHABLE_CYCLES_PER_SECOND * cycle_us
 
 
+def is_stepwise(speed: float, cycle_us: int) -> bool:
+    """Return whether a run makes at most one cycle a second, so that its cycles are split into tasks as steps are."""
+    return 0 < speed * 1_000_000 <= cycle_us
+
+
 def is_slow_motion(speed: float) -> bool:
     return 0 < speed < 1
 

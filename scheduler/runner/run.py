@@ -5,16 +5,16 @@ from collections.abc import Sequence
 
 from scheduler import execution, store
 from scheduler.engine.commands import AdvanceClock
-from scheduler.engine.cycle.decision import Decision
-from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.events import Event
 from scheduler.engine.simulation import until
+from scheduler.engine.simulation.driver import Decide
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.execution import live_clock, precedence
+from scheduler.execution.ranges import choose_range_size
 from scheduler.models import Cluster
 from scheduler.runner import lease
 from scheduler.runner.idle import Failures, format_idle_reason, is_idle
-from scheduler.runner.pace import Pace, is_watchable
+from scheduler.runner.pace import Pace, is_stepwise, is_watchable
 from scheduler.runner.slices import SLICE_SECONDS, StopConditions, next_due_us, run_slice
 from scheduler.services import run_pause, write
 
@@ -111,7 +111,7 @@ class Run:
         )
         pace = self._update_pace(simulation, cluster.speed)
         stop = self._load_stop_conditions(simulation, cluster)
-        decide = self._decide_on_workers if is_watchable(pace.speed, simulation.settings.cycle_us) else None
+        decide = self._choose_decide(pace.speed, simulation.settings.cycle_us)
         events = run_slice(simulation, pace, self._failures, self._seconds, stop, decide)
         done = is_idle(simulation, self._failures, pace.flat_out or stop.on_idle)
         idle = done and not events
@@ -123,9 +123,12 @@ class Run:
             self._plan_sleep(simulation, pace, stop.at_us)
         return events
 
-    def _decide_on_workers(self, cycle: Cycle) -> Decision:
-        decision, _ = execution.decide(cycle, cluster_id=self.cluster_id)
-        return decision
+    def _choose_decide(self, speed: float, cycle_us: int) -> Decide | None:
+        """Return the function that decides a cycle on the workers, or None if the run is too fast for them."""
+        if not is_watchable(speed, cycle_us):
+            return None
+        size = None if is_stepwise(speed, cycle_us) else choose_range_size(per_node=False)
+        return lambda cycle: execution.decide(cycle, cluster_id=self.cluster_id, range_size=size).decision
 
     def _load_stop_conditions(self, simulation: Simulation, cluster: Cluster) -> StopConditions:
         """Parse the run's stop conditions and check them against the events that this run has not seen yet.

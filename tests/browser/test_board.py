@@ -50,7 +50,7 @@ def test_a_step_through_workers_says_who_worked(visit, cluster, writer, start_wo
     start_worker()
     page = board(visit().log_in())
     page.keyboard.press("s")
-    expect(page.locator("cycle-says")).to_contain_text(re.compile(r"Map: 6 nodes in 4 ranges on \d Celery workers?"))
+    expect(page.locator("cycle-says")).to_contain_text(re.compile(r"Map: 6 nodes in 6 tasks on \d Celery workers?"))
     expect(page.locator(PAINTED).first).to_be_visible()
 
 
@@ -89,7 +89,7 @@ def test_map_cells_appear_range_by_range_as_the_workers_returned_them(visit, clu
     step_phase(page)
     expect(page.locator(".matrix-head .state", has_text="next").first).to_be_visible()
     assert "map" in page.evaluate("[...window.heads]")
-    expect(page.locator("cycle-says")).to_contain_text(re.compile(r"Map: 6 nodes in \d ranges on \d Celery workers?"))
+    expect(page.locator("cycle-says")).to_contain_text(re.compile(r"Map: 6 nodes in 6 tasks on \d Celery workers?"))
 
 
 def test_two_browsers_stay_in_step(visit, cluster, writer):

@@ -63,7 +63,7 @@ def test_the_tour(demo, visit):
     # The same cycle as Map and Reduce: each bracket is a task of a real worker, and the queues return afterwards.
     page.keyboard.press("r")
     expect(page.locator("map-reduce .heatmaplayer")).to_have_count(3)
-    expect(page.locator(".map-reduce-task")).to_have_text([re.compile(r"worker w\d+ \d+ of 1[23]")] * 4)
+    expect(page.locator(".map-reduce-task")).to_have_text([re.compile(r"worker w\d+")] * 51)
     expect(page.locator(".map-reduce-total[data-state=win]")).to_have_text("448chosen")
     expect(page.locator(".map-reduce-foot")).to_be_in_viewport()
     expect(active).to_be_hidden()

@@ -5,7 +5,7 @@ import pytest
 
 from scheduler.execution import decide, load_report
 from scheduler.execution.exchange import Exchange, Result, pack
-from scheduler.execution.ranges import MAX_TASKS, split_ranges
+from scheduler.execution.ranges import MAX_TASKS, choose_range_size, split_ranges
 from scheduler.execution.redis import client
 from scheduler.execution.signing import SealError, seal, unseal
 from tests.scheduler.fake_cycle import FakeCycle, Prepared
@@ -24,9 +24,28 @@ services = pytest.mark.services
         pytest.param(5, 100, [(0, 5)], id="all at once"),
     ],
 )
-def test_ranges_cover_every_row_once(rows, size, expected, settings):
-    settings.PODIUM_MAP_RANGES = 4
+def test_ranges_cover_every_row_once(rows, size, expected):
     assert split_ranges(rows, size) == expected
+
+
+@pytest.mark.parametrize(
+    ("rows", "ranges", "size", "in_a_step", "in_a_fast_run"),
+    [
+        (100, None, None, 100, 4),
+        (101, None, None, 4, 4),
+        (100, 4, None, 4, 4),
+        (100, None, 0, 4, 4),
+        (100, 2, 0, 2, 2),
+        (100, 2, 10, 10, 10),
+        (150, None, 1, 150, 150),
+    ],
+)
+def test_up_to_100_nodes_get_a_task_each_unless_a_setting_says_otherwise(
+    rows, ranges, size, in_a_step, in_a_fast_run, settings
+):
+    settings.PODIUM_MAP_RANGES, settings.PODIUM_RANGE_SIZE = ranges, size
+    assert len(split_ranges(rows)) == in_a_step
+    assert len(split_ranges(rows, choose_range_size(per_node=False))) == in_a_fast_run
 
 
 @pytest.mark.parametrize("rows", [MAX_TASKS, MAX_TASKS + 1, 5000])
@@ -80,7 +99,7 @@ def test_without_a_worker_nobody_waits(redis_url):
 def test_workers_return_the_same_numbers_for_every_range_size(shared_worker):
     expected = FakeCycle(23)
     expected_decision = expected.run()
-    for size in (1, 7, 23):
+    for size in (None, 7, 23):
         cycle = FakeCycle(23)
         decision, tasks = decide(cycle, cluster_id=1, range_size=size)
         assert decision == expected_decision
@@ -88,7 +107,7 @@ def test_workers_return_the_same_numbers_for_every_range_size(shared_worker):
         assert all(
             np.array_equal(cycle.normalized[name], expected.normalized[name]) for name in cycle.score_plugin_names
         )
-        assert sum(task["kind"] == "map" for task in tasks) == -(-23 // size)
+        assert sum(task["kind"] == "map" for task in tasks) == -(-23 // (size or 1))
         assert [task["label"] for task in tasks if task["kind"] == "reduce"] == ["Even"]
         assert not any(task["resent"] for task in tasks)
         assert {task["worker"] for task in tasks if task["kind"] != "phase"} <= {"w1", "w2"}

@@ -57,18 +57,20 @@ def test_a_run_decides_as_single_steps_do(runner):
 
 
 @pytest.mark.services
-def test_a_watchable_run_scores_on_workers_and_a_fast_one_in_process_with_the_same_log(runner, start_worker):
+def test_the_log_is_the_same_with_a_task_per_node_with_ranges_and_in_process(runner, start_worker):
     start_worker()
-    logs, executors = [], []
-    for speed in (0.1, 0.2):
-        cluster = a_cluster(pods=2)
+    logs, executors, maps = [], [], []
+    for speed in (0.01, 0.1, 0.2):
+        cluster = a_cluster(nodes=6, pods=2)
         run_start(cluster.pk, speed=speed, until="cycle=2")
         turns(runner, cluster, limit=10_000)
         logs.append(list(store.events_between(cluster.pk, 1, cluster.seq)))
         executors.append(cluster_state(cluster, build_snapshot(cluster, cluster.seq))["executor"])
-        assert bool(load_report(cluster.pk, 2)) == (speed == 0.1)
-    assert executors == ["celery", "in_process"]
-    assert logs[0] == logs[1]
+        report = load_report(cluster.pk, 2)
+        maps.append(report and sum(task["kind"] == "map" for task in report["tasks"]))
+    assert executors == ["celery", "celery", "in_process"]
+    assert maps == [6, 4, None]
+    assert logs[0] == logs[1] == logs[2]
 
 
 def test_flat_out_a_run_lives_through_what_controllers_do(runner):

@@ -58,7 +58,7 @@ function tasks(cycle, timings) {
   return h(
     'p',
     { class: 'cyc-tasks label' },
-    h('span', {}, `Map: ${plural(cycle.feasible, 'node')} in ${plural(maps.length, 'range')} ${where}`),
+    h('span', {}, `Map: ${plural(cycle.feasible, 'node')} in ${plural(maps.length, 'task')} ${where}`),
     maps
       .slice(0, SHOWN)
       .flatMap((task) => [' ', h('span', { class: 'mono', title: `${task.worker} computed ${task.label} (measured in Podium, not kube-scheduler)` }, `${task.worker} ${task.ms.toFixed(2)} ms`)]),

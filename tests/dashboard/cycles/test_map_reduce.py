@@ -19,7 +19,8 @@ def get(cluster, path="/map-reduce.json", **query):
     return Client(SERVER_NAME="localhost").get(f"/c/{cluster.name}/cycles/1{path}", query).json()
 
 
-def test_a_large_cycle_shows_some_nodes_of_each_task_with_their_exact_scores():
+def test_a_large_cycle_shows_some_nodes_of_each_task_with_their_exact_scores(settings):
+    settings.PODIUM_MAP_RANGES = 4
     cluster = create_cluster(150)
     services.cycle_step(cluster.pk)
     view, cycle, whole = get(cluster)["view"], get(cluster, ".json"), get(cluster, limit=500)["view"]
@@ -43,11 +44,11 @@ def test_it_says_when_scoring_ran_in_process_or_was_not_recorded(monkeypatch):
     cluster = create_cluster(8)
     services.cycle_step(cluster.pk)
     view = get(cluster)["view"]
-    assert [span["worker"] for span in view["ranges"]] == ["core"] * 4
-    assert view["execution"].startswith("Map ran as 4 tasks in process. Computed in process: ")
+    assert [span["worker"] for span in view["ranges"]] == ["core"] * 8
+    assert view["execution"].startswith("Map ran as 8 tasks in process. Computed in process: ")
     monkeypatch.setattr(execution, "load_report", lambda *_: None)
     view = get(cluster)["view"]
-    assert [span["worker"] for span in view["ranges"]] == [""] * 4
+    assert [span["worker"] for span in view["ranges"]] == [""] * 8
     assert view["execution"].startswith("No tasks were recorded")
 
 
