@@ -19,6 +19,7 @@ from scheduler.conformance import (
     run_united_deployment_vector,
     tables,
 )
+from scheduler.conformance.classic_queue import list_observations
 from scheduler.conformance.karpenter import run_karpenter_vector
 from scheduler.conformance.versions import replay_attempt, report_attempt
 from scheduler.engine.config import InvalidConfiguration
@@ -56,6 +57,9 @@ def cases_of(path: Path) -> Iterator[Case]:
         yield from _rows(name, data)
     elif "op" in data:
         yield Case(f"ud-{path.parent.name}", name, comparable(data), partial(run_united_deployment_vector, data))
+    elif data.get("kind") == "classic-queue":
+        for observation, expected, run in list_observations(data):
+            yield Case(data["kind"], f"{name}.{observation}", expected, run)
     elif "kind" in data:
         yield _vector(path.parent.name, name, data)
     elif "instanceTypes" in data and "objects" in data:
@@ -63,7 +67,8 @@ def cases_of(path: Path) -> Iterator[Case]:
     elif "instanceTypes" in data and "cluster" in data:
         yield Case("karpenter-loops", name, data.get("expected"), None)  # a what-if question or a dump to diagnose
     elif "version" in data and "objects" in data:
-        yield Case(data["version"], name, data["expected"], partial(_run_attempt, data))
+        expected = data["expected"] | {key: data[key] for key in ("feasible", "totals") if key in data}
+        yield Case(data["version"], name, expected, partial(_run_attempt, data, expected))
     elif "valid" in data and "about" in data:
         yield _configuration(name, data)
     else:
@@ -88,10 +93,12 @@ def _select(report: Data, expected: Data) -> Data:
     return {key: value for key, value in report.items() if key in expected}
 
 
-def _run_attempt(data: Data) -> Data:
+def _run_attempt(data: Data, expected: Data) -> Data:
     cycle = replay_attempt(data)
-    more = {"feasible": sorted(cycle.trace.feasible), "error": cycle.error or None}
-    return _select(report_attempt(cycle) | more, data["expected"])
+    more: Data = {"feasible": sorted(cycle.trace.feasible), "error": cycle.error or None}
+    if cycle.needs_scoring and cycle.scores is not None:
+        more["totals"] = dict(zip(cycle.trace.feasible, cycle.scores.totals.tolist(), strict=True))
+    return _select(report_attempt(cycle) | {"totals": {}} | more, expected)
 
 
 def _other_runner(kind: str, data: Data) -> Callable[[], Any] | None:

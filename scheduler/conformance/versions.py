@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from scheduler.engine.config.policy import convert_policy
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import list_best_nodes
 from scheduler.engine.settings import Settings, set_version
@@ -9,7 +10,8 @@ from scheduler.engine.simulation.batch import load_simulation
 
 
 def replay_attempt(vector: dict[str, Any]) -> Cycle:
-    simulation = load_simulation(vector["objects"], {}, settings=set_version(Settings(), vector["version"]))
+    configuration = convert_policy(vector["policy"]) if "policy" in vector else {}
+    simulation = load_simulation(vector["objects"], configuration, settings=set_version(Settings(), vector["version"]))
     cycle = simulation.new_cycle(simulation.pods[vector["pod"]], all_nodes=True)
     cycle.run()
     return cycle

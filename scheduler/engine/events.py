@@ -379,6 +379,7 @@ class Entry(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     Times are virtual µs. `timestamp_us` is when the pod was last added or failed, and is activeQ's second sort key.
     `backoff_expiry_us` is 0 until the first failure. Both plugin lists are sorted and free of duplicates.
+    `backoff_count` is used only by 1.16 and 1.17, which forget earlier failures after a while.
     """
 
     timestamp_us: int
@@ -390,6 +391,7 @@ class Entry(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     unschedulable_plugins: tuple[str, ...] = ()
     pending_plugins: tuple[str, ...] = ()
     gating_plugin: str = ""
+    backoff_count: int = 0
 
     @property
     def failures(self) -> int:
@@ -406,4 +408,5 @@ class Entry(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
             unschedulable_count=self.unschedulable_count,
             consecutive_errors=self.consecutive_errors,
             backoff_expiry_us=self.backoff_expiry_us,
+            backoff_count=self.backoff_count,
         )

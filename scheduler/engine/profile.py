@@ -22,13 +22,15 @@ from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 class Profiles(msgspec.Struct, frozen=True):
     """The profiles of one scheduler process by scheduler name, and the backoff limits that they share.
 
-    `effective` is the complete KubeSchedulerConfiguration, as kube-scheduler would log it.
+    `effective` is the complete KubeSchedulerConfiguration, as kube-scheduler would log it. `ignored` names the parts
+    of the given one that the Kubernetes version lacks.
     """
 
     by_name: dict[str, Profile]
     initial_backoff_seconds: int = 1
     max_backoff_seconds: int = 10
     effective: dict[str, Any] = {}
+    ignored: tuple[str, ...] = ()
 
     @classmethod
     def default(cls, behavior: Behavior = DEFAULT_BEHAVIOR) -> Profiles:
@@ -98,6 +100,7 @@ def _build_profiles(configuration: config.Configuration, errors: Sequence[Errors
         effective["podInitialBackoffSeconds"],
         effective["podMaxBackoffSeconds"],
         effective,
+        configuration.ignored,
     )
 
 

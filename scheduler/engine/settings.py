@@ -4,7 +4,7 @@ as timing and queue behavior.
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Any, Literal
 
 import msgspec
 
@@ -72,8 +72,8 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     first error ends the attempt.
     `controllers`: workload controllers create and delete pods. They reconcile `controller_us` after a change, and their
     pods become ready `ready_us` after binding.
-    `simulated_version`: what a `kube_version` after 1.36 is simulated as. `set_version` stores it, so that past cycles
-    keep their numbers when Podium learns a new version.
+    `simulated_version`: what a `kube_version` before 1.18 or after 1.36 is simulated as. `set_version` stores it, so
+    that past cycles keep their numbers when Podium learns a new version.
     `coverage`: which resources the input included or lacked; read it with `get_coverage`. `omissions`: the messages
     about missing data, which is all that earlier releases stored.
     `autoscaling`: read it with `get_autoscaling`.
@@ -150,7 +150,7 @@ CLASSIC = Settings(
     draw_at_each_tie=True,
     collect_score_errors=True,
 )
-"""The behavior of kube-scheduler from about v1.14 to v1.17. The preset also raises the maximum backoff to 60 s."""
+"""Today's scheduler with a simplified queue, not that of 1.16. The preset also raises the maximum backoff to 60 s."""
 
 PRESETS: dict[str, tuple[Settings, dict[str, int]]] = {
     "v1.34": (Settings(), {}),
@@ -169,7 +169,8 @@ def keep_non_preset_settings(settings: Settings, of: Settings) -> Settings:
 def set_version(settings: Settings, version: str, source: str = "") -> Settings:
     """Return the settings for another Kubernetes version ("" changes nothing). Raise Invalid for a malformed version.
 
-    The queue settings take that version's defaults, unless they were customized.
+    The queue settings take that version's defaults, unless they were customized. A change to or from 1.16 or 1.17
+    always sets them.
     """
     if not version:
         return settings
@@ -177,12 +178,23 @@ def set_version(settings: Settings, version: str, source: str = "") -> Settings:
     old, new = _get_queue_gates(settings.behavior), _get_queue_gates(behavior)
     pinned = msgspec.UNSET if behavior == get_unpinned_behavior(version) else behavior.version
     gates = new if all(getattr(settings, name) == value for name, value in old.items()) else {}
+    if behavior.version != settings.behavior.version and (behavior.is_classic or settings.behavior.is_classic):
+        gates = get_version_defaults(behavior)
     return msgspec.structs.replace(
         settings, kube_version=normalize_version(version), kube_version_source=source, simulated_version=pinned, **gates
     )
 
 
-def _get_queue_gates(behavior: Behavior) -> dict[str, bool]:
+def get_version_defaults(behavior: Behavior) -> dict[str, Any]:
+    """Return the values of the settings whose defaults depend on the Kubernetes version."""
+    return _get_queue_gates(behavior) | {
+        "draw_at_each_tie": behavior.is_classic,
+        "collect_score_errors": behavior.has_priority_functions,
+        "max_unschedulable_us": (60 if behavior.is_classic else 300) * SECOND_US,
+    }
+
+
+def _get_queue_gates(behavior: Behavior) -> dict[str, Any]:
     return {
         "queueing_hints": behavior.queueing_hints,
         "pop_from_backoff": behavior.pop_from_backoff,

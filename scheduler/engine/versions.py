@@ -10,7 +10,7 @@ import msgspec
 from scheduler.engine.errors import Invalid
 
 DEFAULT_VERSION = "1.34.1"
-RECORDED_PATCHES = {31: 4, 32: 3, 33: 4, 34: 3, 35: 6, 36: 3, 37: 3}
+RECORDED_PATCHES = {16: 6, 17: 5, 31: 4, 32: 3, 33: 4, 34: 3, 35: 6, 36: 3, 37: 3}
 """The supported minor versions, each with the patch release that Podium follows. docs/fidelity.md says how closely."""
 _VERSION = re.compile(r"v?1\.([0-9]{1,3})(?:\.([0-9]{1,4}))?(?:[-+][\w.+-]*)?")
 
@@ -88,8 +88,27 @@ class Behavior(msgspec.Struct, frozen=True):
     # cluster-autoscaler, whose minor versions follow those of Kubernetes
     evicts_old_system_pods: bool = False
     awaits_completion: bool = False
+    # 1.16 and 1.17, which have their own plugins (`plugins.classic`) and queue rules
+    is_classic: bool = False
+    max_node_score: int = 100
+    has_priority_functions: bool = False
+    reports_every_reason: bool = True
+    reads_topology_labels: bool = True
+    backoff_memory: int = 0
+    """After how many times the maximum backoff a pod's failures are forgotten; 0 means never."""
 
 
+_CLASSIC: dict[int, dict[str, Any]] = {
+    16: {
+        "is_classic": True,
+        "max_node_score": 10,
+        "has_priority_functions": True,
+        "reads_topology_labels": False,
+        "backoff_memory": 1,
+    },
+    17: {"is_classic": True, "reports_every_reason": False, "backoff_memory": 2},
+}
+"""How these minor versions differ from 1.31. No later version inherits it."""
 _CHANGES: dict[tuple[int, int], dict[str, Any]] = {
     (32, 0): {
         "queueing_hints": True,
@@ -179,8 +198,8 @@ LIMITED_APIS = {
 }
 """The minor versions that serve Kubernetes' long-standing kinds, or the named one, in these API versions."""
 _NEWER_DIFFERENCES = "Its changes to scheduling, and the features that it turns on by default, are not simulated."
-_NEWEST_UNPINNED = (36, 3)
-"""The newest version of the releases that did not store which version they simulated."""
+_OLDEST_UNPINNED, _NEWEST_UNPINNED = (31, 4), (36, 3)
+"""The oldest and newest version of the releases that did not store which version they simulated."""
 
 
 def parse_version(text: str) -> tuple[int, int]:
@@ -210,21 +229,24 @@ def find_newest_version(texts: Iterable[object]) -> str:
 
 @lru_cache(maxsize=64)
 def get_behavior(version: str) -> Behavior:
-    """Return the behavior of a version, or of the nearest supported one. Raises Invalid."""
+    """Return the behavior of a version, or of the next supported one, or else of the newest. Raises Invalid."""
     minor, patch = parse_version(version)
     if minor not in RECORDED_PATCHES:
-        minor, patch = min(RECORDED_PATCHES.items(), key=lambda release: abs(release[0] - minor))
+        minor = min((known for known in RECORDED_PATCHES if known > minor), default=max(RECORDED_PATCHES))
+        patch = RECORDED_PATCHES[minor]
     changes = {
         name: value for since, fields in _CHANGES.items() if since <= (minor, patch) for name, value in fields.items()
     }
-    return Behavior(f"1.{minor}.{patch}", **changes)
+    return Behavior(f"1.{minor}.{patch}", **changes, **_CLASSIC.get(minor, {}))
 
 
 @lru_cache(maxsize=64)
 def get_unpinned_behavior(version: str) -> Behavior:
     """Return the behavior of a version in settings that do not say what it is simulated as. Raises Invalid."""
-    is_newer = parse_version(version)[0] > _NEWEST_UNPINNED[0]
-    return get_behavior("1.{}.{}".format(*_NEWEST_UNPINNED) if is_newer else version)
+    minor, patch = parse_version(version)
+    if not _OLDEST_UNPINNED[0] <= minor <= _NEWEST_UNPINNED[0]:
+        minor, patch = _OLDEST_UNPINNED if minor < _OLDEST_UNPINNED[0] else _NEWEST_UNPINNED
+    return get_behavior(f"1.{minor}.{patch}")
 
 
 def describe_unsupported(version: str) -> str:
@@ -236,6 +258,7 @@ def describe_unsupported(version: str) -> str:
     return f"Kubernetes {version} is not supported and is simulated as {get_behavior(version).version}. {detail}"
 
 
+CLASSIC_VERSIONS = tuple(f"1.{minor}" for minor in _CLASSIC)
 DEFAULT_BEHAVIOR = get_behavior(DEFAULT_VERSION)
 NEWEST_BEHAVIOR = get_behavior(f"1.{max(RECORDED_PATCHES)}")
 """The newest version's behavior.

@@ -253,7 +253,7 @@ class Columns:
         self._log_change(row)
 
     def replace_pod(self, row: int, old: PodInfo, new: PodInfo) -> None:
-        """Replace a pod on one node with a version that has the same spec."""
+        """Replace a pod on one node with another version of it."""
         if old.placed is not new.placed:
             self.add_pods(row, (old,), -1)
             self.add_pods(row, (new,))

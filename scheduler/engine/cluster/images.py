@@ -54,27 +54,38 @@ def image_names(node: Node) -> dict[str, int]:
 
 
 class ImageStates:
-    """The size and the nodes of every container image in the cluster, by exact image name."""
+    """The size and the nodes of every container image in the cluster, by exact image name.
+
+    `counts_at_update` has, for each of a node's `image_names`, how many nodes had it when that node was last added or
+    updated. Kubernetes 1.16 and 1.17 score with these counts.
+    """
 
     def __init__(self) -> None:
         self.by_name: dict[str, ImageState] = {}
+        self.counts_at_update: dict[str, list[int]] = {}
 
     def copy(self) -> ImageStates:
         other = ImageStates()
         other.by_name = {name: state.copy() for name, state in self.by_name.items()}
+        other.counts_at_update = dict(self.counts_at_update)
         return other
 
     def add_node(self, node: Node, epoch: int) -> None:
         """Record a node's images. `epoch` is the number of the next snapshot, the first to include them."""
+        counts = []
         for name, size in image_names(node).items():
             state = self.by_name.get(name)
             if state is None:
                 state = self.by_name[name] = ImageState(size)
             state.nodes.add(node.name)
             state.record(epoch)
+            counts.append(len(state.nodes))
+        if counts:
+            self.counts_at_update[node.name] = counts
 
     def remove_node(self, node: Node, epoch: int) -> None:
         """Remove a node from its images' records, and drop each image that is no longer on any node."""
+        self.counts_at_update.pop(node.name, None)
         for name in image_names(node):
             state = self.by_name.get(name)
             if state is None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from scheduler.engine.cluster.classic_pods import adapt_pod
 from scheduler.engine.cluster.pod_info import HostPort, PodInfo
 from scheduler.engine.objects import Node
 
@@ -49,6 +50,14 @@ class NodeInfo:
         if place is None:
             raise ValueError(f"pod {pod.key} is not on node {self.name}")
         return place
+
+    def adapt_pods(self, is_classic: bool) -> list[tuple[PodInfo, PodInfo]]:
+        """Apply `adapt_pod` to each pod, and return the (old, new) pairs of those that changed."""
+        before, self.pods = self.pods, [adapt_pod(pod, is_classic) for pod in self.pods]
+        changed = [(old, new) for old, new in zip(before, self.pods, strict=True) if old is not new]
+        if changed:
+            self.ports = {port for pod in self.pods for port in pod.ports}
+        return changed
 
     def patched(self, added: Iterable[PodInfo], removed: Iterable[PodInfo]) -> NodeInfo:
         """Return a copy without the `removed` pods and with the `added` ones."""

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from scheduler.engine.cluster.affinity_terms import Role, Term
+from scheduler.engine.cluster.classic_pods import adapt_pod
 from scheduler.engine.cluster.columns import Columns
 from scheduler.engine.cluster.images import ImageStates
 from scheduler.engine.cluster.keys import Key
@@ -25,7 +26,8 @@ class Snapshot:
     """An immutable view of the cluster, with one row per node in evaluation order. `number` is its sequence number.
 
     `objects` has all objects by kind and key (`namespace/name`, or the name of a cluster-scoped object). `versions` has
-    a counter per kind, which increases whenever one of its objects changes.
+    a counter per kind, which increases whenever one of its objects changes. With `is_classic`, the nodes' pods are
+    as Kubernetes 1.16 and 1.17 see them.
     """
 
     columns: Columns
@@ -37,6 +39,7 @@ class Snapshot:
     number: int = 0
     base: Snapshot | None = None
     versions: Mapping[str, int] = field(default_factory=dict)
+    is_classic: bool = False
 
     def __len__(self) -> int:
         return len(self.names)
@@ -78,6 +81,11 @@ class Snapshot:
         Only the affected columns are copied, once each. Raises ValueError if a removed pod is not on its node.
         """
         added, removed = added or {}, removed or {}
+        if self.is_classic:
+            added, removed = (
+                {row: [adapt_pod(pod, True) for pod in pods] for row, pods in moved.items()}
+                for moved in (added, removed)
+            )
         columns, infos = self.columns.fork(keep=False), list(self.infos)
         for row in sorted({*added, *removed}):
             gone, come = list(removed.get(row, ())), list(added.get(row, ()))
@@ -86,6 +94,16 @@ class Snapshot:
         for moved, sign in ((removed, -1), (added, 1)):
             there = [(row, pod) for row, pods in moved.items() for pod in pods]
             columns.add_pods_in_bulk([row for row, _ in there], [pod for _, pod in there], sign)
-        return Snapshot(
-            columns, infos, self.names, self.row_of, self.images, self.objects, self.number, self, self.versions
-        )
+        shared = self.names, self.row_of, self.images, self.objects, self.number
+        return Snapshot(columns, infos, *shared, self, self.versions, self.is_classic)
+
+    def adapt(self, is_classic: bool) -> Snapshot:
+        """Return the cluster as Kubernetes 1.16 and 1.17 see it if `is_classic`, or else as later versions do."""
+        if is_classic == self.is_classic:
+            return self
+        columns, infos = self.columns.fork(keep=False), [info.clone() for info in self.infos]
+        for row, info in enumerate(infos):
+            for old, new in info.adapt_pods(is_classic):
+                columns.replace_pod(row, old, new)
+            columns.write_ports(row, len(info.ports))
+        return replace(self, columns=columns, infos=infos, base=None, is_classic=is_classic)

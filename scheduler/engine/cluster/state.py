@@ -12,6 +12,7 @@ from copy import copy
 from typing import cast
 
 from scheduler.engine.cluster.budget_index import KIND, BudgetIndex
+from scheduler.engine.cluster.classic_pods import adapt_pod
 from scheduler.engine.cluster.columns import Columns
 from scheduler.engine.cluster.images import ImageStates
 from scheduler.engine.cluster.node_info import NodeInfo
@@ -39,6 +40,7 @@ class ClusterState:
         self.objects: dict[str, dict[str, KubernetesObject]] = {}
         self.columns = Columns()
         self.snapshot_number = 0
+        self.is_classic = False
         self._rows: list[NodeInfo] = []
         self._names: list[str] = []
         self._touched: set[str] = set()
@@ -70,15 +72,16 @@ class ClusterState:
         new = intern_template(new)
         self._put("Pod", new)
         if new.node_name and not new.is_finished:
-            self._add_to_node(PodInfo(new))
+            self._add_to_node(adapt_pod(PodInfo(new), True) if self.is_classic else PodInfo(new))
         return new
 
     def update_pod(self, new: Pod) -> Pod:
         """Replace a pod with its new version. As upstream, a bound pod is removed from its node and added again."""
         old = self.pods.get(new.key)
-        if old is not None and old.pod.spec is new.spec and not new.is_finished:
+        if type(old) is PodInfo and old.pod.spec is new.spec and not new.is_finished:
             self._put("Pod", new)
-            self._replace_on_node(old, PodInfo(new, old))
+            info = PodInfo(new, old)
+            self._replace_on_node(old, adapt_pod(info, True) if self.is_classic else info)
             return new
         if old is not None:
             self._remove_from_node(old)
@@ -161,6 +164,20 @@ class ClusterState:
         """Return the pods on a node in kube-scheduler's order, or [] for an unknown node."""
         info = self.infos.get(node_name)
         return list(info.pods) if info else []
+
+    def set_classic(self, is_classic: bool) -> None:
+        """Count the pods as Kubernetes 1.16 and 1.17 do if `is_classic`, or else as later versions do."""
+        if is_classic == self.is_classic:
+            return
+        self._prepare_write()
+        self.is_classic = is_classic
+        for name in list(self.infos):
+            info, row = self._info_for_writing(name), self.columns.row_of.get(name)
+            for old, new in info.adapt_pods(is_classic):
+                self.pods[new.key] = new
+                if row is not None:
+                    self.columns.replace_pod(row, old, new)
+                    self.columns.write_ports(row, len(info.ports))
 
     def _add_to_node(self, pod: PodInfo) -> None:
         info = self._info_for_writing(pod.node_name)
@@ -283,6 +300,7 @@ class ClusterState:
             self.objects,
             self.snapshot_number,
             versions=dict(self._versions),
+            is_classic=self.is_classic,
         )
         self._current = weakref.ref(snapshot)
         self._shared = [one for one in self._shared if one() is not None] + [self._current]

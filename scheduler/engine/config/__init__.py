@@ -11,6 +11,7 @@ import msgspec
 from scheduler.engine.config.args_defaults import strip_empty_values
 from scheduler.engine.config.decode import API_VERSION, KIND, decode
 from scheduler.engine.config.defaults import DEFAULT_SCHEDULER_NAME, apply_defaults
+from scheduler.engine.config.dialects import restrict_configuration
 from scheduler.engine.config.expand import CrashError, Expanded, expand
 from scheduler.engine.config.validate import validate
 from scheduler.engine.errors import Invalid, aggregate
@@ -39,19 +40,21 @@ class Configuration(msgspec.Struct, frozen=True):
     """A valid scheduler configuration.
 
     `effective` is its JSON with all defaults, and `expanded[i]` has the resolved plugins of `effective["profiles"][i]`.
+    `ignored` names the parts of the document that the Kubernetes version lacks.
     """
 
     effective: Manifest
     expanded: tuple[Expanded, ...]
     behavior: Behavior = DEFAULT_BEHAVIOR
+    ignored: tuple[str, ...] = ()
 
 
 def read(document: Any, behavior: Behavior = DEFAULT_BEHAVIOR) -> Configuration:
     """Build a `Configuration` from a parsed JSON or YAML document. Raise InvalidConfiguration if it is invalid."""
     try:
-        effective = apply_defaults(
-            decode(_drop_placement(document) if behavior.placement_extension_points else document), behavior
-        )
+        decoded = decode(_drop_placement(document) if behavior.placement_extension_points else document)
+        decoded, ignored = restrict_configuration(decoded, behavior)
+        effective = apply_defaults(decoded, behavior)
     except Invalid as error:
         raise InvalidConfiguration("load", [error]) from None
     if errors := list(validate(effective, behavior)):
@@ -59,9 +62,8 @@ def read(document: Any, behavior: Behavior = DEFAULT_BEHAVIOR) -> Configuration:
     _ignore_extender_resources(effective)
     for profile in effective["profiles"]:
         profile["pluginConfig"] = [strip_empty_values(entry) for entry in profile["pluginConfig"]]
-    return Configuration(
-        effective, tuple(_expand_profile(profile, behavior) for profile in effective["profiles"]), behavior
-    )
+    expanded = tuple(_expand_profile(profile, behavior) for profile in effective["profiles"])
+    return Configuration(effective, expanded, behavior, tuple(ignored))
 
 
 def _ignore_extender_resources(effective: Manifest) -> None:

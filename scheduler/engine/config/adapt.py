@@ -7,10 +7,12 @@ from typing import Any
 from scheduler.engine import plugins
 from scheduler.engine.config.catalogue import DEFAULT_MULTI_POINT, known_plugins
 from scheduler.engine.config.decode import API_VERSION, KIND, decode
+from scheduler.engine.config.policy import convert_policy, is_policy
 from scheduler.engine.errors import Invalid
 from scheduler.engine.notices import Notice, build_omission
 from scheduler.engine.objects import copy_without_nulls
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.plugins.classic import PRIORITY_NAMES
 
 OLDER_VERSIONS = tuple(f"{API_VERSION}beta{number}" for number in (1, 2, 3))
 _PROCESS_SETTINGS = ("healthzBindAddress", "metricsBindAddress", "leaderElection")
@@ -20,8 +22,10 @@ _REQUIRED = {"queueSort": "PrioritySort", "bind": "DefaultBinder"}
 def adapt_document(document: Any) -> tuple[Any, list[Notice]]:
     """Convert a scheduler configuration to v1 and remove unknown plugins. Return it with a list of warnings.
 
-    Other errors are left for `config.read` to report.
+    A Policy is converted too, which may raise InvalidConfiguration. Other errors are left for `config.read` to report.
     """
+    if is_policy(document):
+        return convert_policy(document), []
     if not isinstance(document, dict) or document.get("kind") != KIND:
         return document, []
     warnings = []
@@ -50,7 +54,11 @@ def _remove_unknown_plugins(profile: Manifest) -> set[str]:
     sections, known = profile.get("plugins", {}), known_plugins()
     enabled = {name for point in sections for name in _list_plugins(sections, point, "enabled")}
     # A plugin that is installed but failed to load remains an error.
-    unknown = {name for name in enabled if name and name not in known and not plugins.get_load_error(name)}
+    unknown = {
+        name
+        for name in enabled
+        if name and name not in known and name not in PRIORITY_NAMES and not plugins.get_load_error(name)
+    }
     if not unknown:
         return unknown
     for owner, key in [(profile, "pluginConfig"), *((section, "enabled") for section in sections.values())]:

@@ -14,6 +14,7 @@ from typing import cast
 
 from scheduler.engine import plugins
 from scheduler.engine.framework import IN_TREE, Plugin
+from scheduler.engine.plugins.classic import CLASSIC_DEFAULTS
 from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 POINTS = (
@@ -80,6 +81,8 @@ FEATURE_GATES: dict[str, bool] = {
 
 def get_default_plugins(behavior: Behavior) -> dict[str, int]:
     """Return the plugins that a Kubernetes version enables by default, in order, with their score weights."""
+    if behavior.is_classic:
+        return dict(CLASSIC_DEFAULTS)
     weights = DEFAULT_MULTI_POINT | {"DynamicResources": behavior.dynamic_resources_weight}
     if not behavior.dynamic_resources:
         del weights["DynamicResources"]
@@ -88,9 +91,10 @@ def get_default_plugins(behavior: Behavior) -> dict[str, int]:
 
 def known_plugins(behavior: Behavior = DEFAULT_BEHAVIOR) -> dict[str, frozenset[str]]:
     """Return the extension points of every plugin that a configuration may enable, by plugin name."""
-    own = {
-        name: _points_of(cast(Hashable, plugin)) for name, plugin in plugins.registry().items() if name not in IN_TREE
-    }
+    classes = plugins.get_registry(behavior)
+    own = {name: _points_of(cast(Hashable, plugin)) for name, plugin in classes.items() if name not in IN_TREE}
+    if behavior.is_classic:  # only priorities score
+        return own | {name: points - {"preScore", "score"} for name, points in IN_TREE.items() if name in classes}
     known = {**own, **IN_TREE}
     if behavior.dynamic_resources_weight:
         known["DynamicResources"] |= {"score"}

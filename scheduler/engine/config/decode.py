@@ -33,7 +33,7 @@ def decode(document: Any) -> Manifest:
     """
     _check_head(document)
     configuration = copy_without_nulls(document)
-    _check(configuration, Configuration)
+    check_shape(configuration, Configuration)
     _check_durations("leaderElection", configuration.get("leaderElection", {}), DURATIONS)
     for number, extender in enumerate(configuration.get("extenders", ())):
         _check_durations(f"extenders[{number}]", extender, ("httpTimeout",))
@@ -55,7 +55,8 @@ def _check_head(document: Any) -> None:
         raise Invalid(f'no kind "{kind}" is registered for version "{version}": this reads {KIND} of {API_VERSION}')
 
 
-def _check(value: Any, shape: type[msgspec.Struct]) -> None:
+def check_shape(value: Any, shape: type[msgspec.Struct]) -> None:
+    """Raise Invalid, with the field's path, unless a value has the fields and types of a strict schema."""
     try:
         msgspec.convert(value, shape)
     except msgspec.ValidationError as error:
@@ -109,7 +110,7 @@ def _check_known_args(name: str, args: Manifest) -> None:
         raise Invalid(f'no kind "{kind}" is registered for version "{version}"')
     if kind != f"{name}Args":
         raise Invalid(f"args for plugin {name} were not of type {name}Args, got {kind}")
-    _check(args, ARGS[name])
+    check_shape(args, ARGS[name])
     _check_durations(f"{name}Args", args, ("filterTimeout",))
 
 
@@ -118,4 +119,4 @@ def _check_own_args(args: Manifest, shape: type[msgspec.Struct]) -> None:
     known = {field.encode_name for field in msgspec.structs.fields(shape)}
     if unknown := [name for name in args if name not in known]:
         raise Invalid(f'strict decoding error: unknown field "{unknown[0]}"')
-    _check(args, shape)
+    check_shape(args, shape)

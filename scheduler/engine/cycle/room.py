@@ -19,6 +19,8 @@ def is_countable(cycle: Cycle) -> bool:
     if not cycle.pod.shape.has_pod_affinity:
         filters.discard("InterPodAffinity")  # only existing pods' terms apply, and replicas add none
     ignores_resources = args.get("ignoredResources") or args.get("ignoredResourceGroups")
+    if cycle.snapshot.is_classic and cycle.pod.pod.spec.init_containers:
+        return False  # a replica may hold less than it needs to be scheduled
     return _FIT in filters and filters <= _COUNTABLE_FILTERS and not ignores_resources
 
 

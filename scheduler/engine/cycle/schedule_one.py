@@ -14,6 +14,7 @@ from functools import cached_property
 import numpy as np
 
 from scheduler.engine import plugins as algorithms
+from scheduler.engine.cluster.classic_pods import adapt_pod
 from scheduler.engine.cluster.pod_groups import has_group
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.snapshot import Snapshot
@@ -38,6 +39,7 @@ from scheduler.engine.framework.results import (
 )
 from scheduler.engine.framework.sampling import feasible_nodes_to_find, search
 from scheduler.engine.objects import Pod
+from scheduler.engine.plugins.classic.messages import format_classic_failure
 from scheduler.engine.plugins.dynamic_resources import NOT_MODELLED, DynamicResources
 from scheduler.engine.runtime.diagnosis import Diagnosis, diagnose, fit_error
 from scheduler.engine.runtime.filtering import find_first_error, run_filters
@@ -78,10 +80,11 @@ class Cycle(CycleContext):
         collects_errors: bool = False,
         now_us: int = 0,
     ) -> None:
+        is_classic = profile.behavior.is_classic
         super().__init__(
-            snapshot,
+            snapshot.adapt(is_classic),
             profile,
-            pod if isinstance(pod, PodInfo) else PodInfo(pod),
+            adapt_pod(pod if isinstance(pod, PodInfo) else PodInfo(pod), is_classic),
             algorithms.get_enabled_plugins(profile),
             number,
             seed,
@@ -397,7 +400,7 @@ def _fits_nominated_node(cycle: Cycle) -> bool:
     A rejection by that node is recorded on the cycle, but an error is ignored.
     """
     row = cycle.snapshot.row_of.get(cycle.pod.pod.nominated_node_name, -1)
-    if row < 0:
+    if row < 0 or cycle.profile.behavior.is_classic:
         return False
     alone = run_filters(cycle, np.array([row], np.int64))
     if alone.passed[0]:
@@ -526,6 +529,8 @@ def format_fit_error(cycle: Cycle, diagnosis: Diagnosis, *, post_filter: bool = 
     """Return the `0/N nodes are available: …` message for a cycle. `post_filter` appends PostFilter's message."""
     if cycle.unsupported_feature:
         return cycle.pre_filter_status.message
+    if cycle.profile.behavior.is_classic:
+        return format_classic_failure(cycle)
     result = cycle.post_filter_result
     post_filter_message = result.status.message if post_filter and result else ""
     return fit_error(

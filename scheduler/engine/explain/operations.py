@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Any, TypeAlias
 
 from scheduler.engine.framework import MAX_NODE_SCORE
-from scheduler.engine.framework.scale import SCALES
+from scheduler.engine.framework.scale import SCALES, ZONE_WEIGHT
 from scheduler.engine.labels import Requirement
 from scheduler.engine.objects import Taint, Toleration
 from scheduler.engine.uniteddeployment.numbers import apply_percentage
@@ -119,6 +119,15 @@ FORMULAS: dict[str, Callable[..., Any]] = {
     "evenness": lambda deviation: int((1 - deviation) * float(MAX_NODE_SCORE)),
     "domain_weight": lambda domains: golang.log(float(domains + 2)),
     "spread_term": lambda pods, weight, max_skew: float(pods) * weight + float(max_skew - 1),
+    # The priorities of 1.16 and 1.17. `top` is the highest possible score.
+    "free_share": lambda requested, capacity, top: (capacity - requested) * top // capacity,
+    "requested_share": lambda requested, capacity, top: requested * top // capacity,
+    "balance": lambda cpu, memory, top: int((1 - abs(cpu - memory)) * top),
+    "scaled": lambda value, highest, top: top * value // highest,
+    "scaled_between": lambda value, lowest, highest, top: int(top * ((value - lowest) / (highest - lowest))),
+    "inverted": lambda value, highest, top: top * ((highest - value) / highest),
+    "zone_blend": lambda node, zone: int(node * (1 - ZONE_WEIGHT) + ZONE_WEIGHT * zone),
+    "truncate": int,
 }
 
 

@@ -20,10 +20,10 @@ from scheduler.engine.framework.cluster_event import (
     Action,
     ClusterEvent,
     event_of,
-    get_kind_event,
 )
 from scheduler.engine.framework.hints import HintResult
 from scheduler.engine.hints.changes import node_changes, pod_changes
+from scheduler.engine.hints.classic import ClassicHints
 from scheduler.engine.hints.decide import Hints
 from scheduler.engine.hints.table import events_of
 from scheduler.engine.objects import KubernetesObject, Node, Pod, decode, key_of, patch_object
@@ -110,6 +110,8 @@ def _explain_answer(hints: Hints, plugin: str, pod: Pod, change: Change) -> Expl
     event, old, new = change
     helps = hints.run_hint(plugin, pod, event, old, new)
     answer = HintAnswer(event.label, plugin, helps)
+    if isinstance(hints, ClassicHints):
+        return ExplainedAnswer(answer, hints.decide(pod, event, old, new)[1], is_asked=False)
     if not hints.enabled:
         return ExplainedAnswer(answer, "queueing hints are disabled, so any cluster event triggers a retry")
     if helps is None:
@@ -123,15 +125,17 @@ def _explain_answer(hints: Hints, plugin: str, pod: Pod, change: Change) -> Expl
 def list_cluster_events(before: Simulation, happening: EventPayload, uid: str) -> list[Change]:
     """Return, in order, the cluster events that a log event triggers for the pending pod with this UID."""
     if isinstance(happening, events.ObjectAdded):
-        return _list_add_events(decode(happening.object_kind, happening.manifest), happening.object_kind)
+        return _list_add_events(before, decode(happening.object_kind, happening.manifest), happening.object_kind)
     if isinstance(happening, events.ObjectUpdated):
         old = before.cluster.get(*key_of(happening.object_kind, happening.manifest))
         new = decode(happening.object_kind, happening.manifest)
-        return [] if old is None else _list_update_events(old, new, happening.object_kind, uid)
+        return [] if old is None else _list_update_events(before, old, new, happening.object_kind, uid)
     if isinstance(happening, events.ObjectPatched):
         kind = happening.object_kind
         old = before.cluster.get(kind, happening.namespace, happening.name)
-        return [] if old is None else _list_update_events(old, patch_object(kind, old, happening.patch), kind, uid)
+        return (
+            [] if old is None else _list_update_events(before, old, patch_object(kind, old, happening.patch), kind, uid)
+        )
     if isinstance(happening, events.ObjectDeleted):
         gone = before.cluster.get(happening.object_kind, happening.namespace, happening.name)
         return [] if gone is None else _list_delete_events(before, gone, happening.object_kind)
@@ -143,20 +147,22 @@ def list_cluster_events(before: Simulation, happening: EventPayload, uid: str) -
     return []
 
 
-def _list_add_events(new: KubernetesObject, kind: str) -> list[Change]:
+def _list_add_events(before: Simulation, new: KubernetesObject, kind: str) -> list[Change]:
     if isinstance(new, Pod):
         return [(ASSIGNED_POD_ADD, None, new)] if _is_assigned(new) else []
-    return [(event, None, new) for event in _list_kind_events(kind, Action.ADD)]
+    return [(event, None, new) for event in _list_kind_events(before, kind, Action.ADD)]
 
 
 def _list_delete_events(before: Simulation, old: KubernetesObject, kind: str) -> list[Change]:
     if isinstance(old, Pod):
         had_room = bool(old.nominated_node_name) and not old.is_finished and has_matching_profile(before, old)
         return [(ASSIGNED_POD_DELETE, old, None)] if _is_assigned(old) or had_room else []
-    return [(event, old, None) for event in _list_kind_events(kind, Action.DELETE)]
+    return [(event, old, None) for event in _list_kind_events(before, kind, Action.DELETE)]
 
 
-def _list_update_events(old: KubernetesObject, new: KubernetesObject, kind: str, uid: str) -> list[Change]:
+def _list_update_events(
+    before: Simulation, old: KubernetesObject, new: KubernetesObject, kind: str, uid: str
+) -> list[Change]:
     if isinstance(old, Pod) and isinstance(new, Pod):
         if _is_assigned(old) and new.is_finished:
             return [(ASSIGNED_POD_DELETE, old, None)]
@@ -166,15 +172,15 @@ def _list_update_events(old: KubernetesObject, new: KubernetesObject, kind: str,
         return [(event, old, new) for event in pod_changes(old, new)] if concerned else []
     if isinstance(old, Node) and isinstance(new, Node):
         return [(event, old, new) for event in node_changes(old, new)]
-    return [(event, old, new) for event in _list_kind_events(kind, Action.UPDATE)]
+    return [(event, old, new) for event in _list_kind_events(before, kind, Action.UPDATE)]
 
 
 def _is_assigned(pod: Pod) -> bool:
     return bool(pod.node_name) and not pod.is_finished
 
 
-def _list_kind_events(kind: str, action: int) -> list[ClusterEvent]:
-    event = event_of(NODE, action) if kind == NODE else get_kind_event(kind, action)
+def _list_kind_events(before: Simulation, kind: str, action: int) -> list[ClusterEvent]:
+    event = event_of(NODE, action) if kind == NODE else before.control.hints.get_kind_event(kind, action)
     return [event] if event else []
 
 

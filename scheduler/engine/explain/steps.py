@@ -11,7 +11,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from scheduler.engine.explain.operations import OPERATIONS, VERDICTS
-from scheduler.engine.framework import Step
+from scheduler.engine.framework import MAX_NODE_SCORE, Step
+from scheduler.engine.plugins.classic.priority import Priority
 from scheduler.engine.runtime.overrides import explain_raw_score
 
 if TYPE_CHECKING:
@@ -105,7 +106,8 @@ def explain_normalize(cycle: Cycle, algorithm: str, raw: Int64Array, place: int)
     if cycle.scoring is not None and plugin is not None and plugin.implements("normalize"):
         return plugin.explain_normalize(cycle.scoring, raw, place)
     number = int(raw[place])
-    return [Step("normalised", "value", (number,), number, "already in the range 0 to 100")]
+    top = plugin.max_score if isinstance(plugin, Priority) else MAX_NODE_SCORE
+    return [Step("normalised", "value", (number,), number, f"already in the range 0 to {top}")]
 
 
 def _locate_score(cycle: Cycle, algorithm: str, row: int) -> tuple[Scores, int]:

@@ -49,10 +49,9 @@ def _format_step(step: Step, known: dict[Any, Any]) -> Line:
     if step.op in CONDITION_FORMATS:
         return Line(step.name, CONDITION_FORMATS[step.op](*step.inputs), _format_result(step), step.note, _holds(step))
     inputs = [known.get(one, one) if isinstance(one, str) else one for one in step.inputs]
-    text, answer = (
-        FORMULA_FORMATS.get(step.op, _build_call_formatter(step.op))(_format_inputs(step.name, inputs)),
-        _format_result(step),
-    )
+    amounts = 2 if step.op in ("free_share", "requested_share") else len(inputs)  # their last input has no unit
+    figures = [*_format_inputs(step.name, inputs[:amounts]), *map(_format_input, inputs[amounts:])]
+    text, answer = FORMULA_FORMATS.get(step.op, _build_call_formatter(step.op))(figures), _format_result(step)
     notes = (step.note, describe_rounding(step.op, inputs, step.result, answer))
     return Line(step.name, text, answer, ", ".join(filter(None, notes)), _holds(step))
 
@@ -146,6 +145,14 @@ FORMULA_FORMATS: dict[str, Callable[[list[str]], str]] = {
     "evenness": "(1 − {0[0]}) × 100".format,
     "domain_weight": "ln({0[0]} + 2)".format,
     "spread_term": "{0[0]} × {0[1]} + ({0[2]} − 1)".format,
+    "free_share": "({0[1]} − {0[0]}) × {0[2]} / {0[1]}".format,
+    "requested_share": "{0[0]} × {0[2]} / {0[1]}".format,
+    "balance": "(1 − |{0[0]} − {0[1]}|) × {0[2]}".format,
+    "scaled": "{0[2]} × {0[0]} / {0[1]}".format,
+    "scaled_between": "{0[3]} × ({0[0]} − {0[1]}) / ({0[2]} − {0[1]})".format,
+    "inverted": "{0[2]} × ({0[1]} − {0[0]}) / {0[1]}".format,
+    "zone_blend": "{0[0]} × 1/3 + {0[1]} × 2/3".format,
+    "truncate": lambda it: it[0],
     "share_of_highest": "{0[0]} × 100 / {0[1]}".format,
     "turned_round": "100 − {0[0]}".format,
     "min_max": "100 × ({0[0]} − {0[1]}) / ({0[2]} − {0[1]})".format,
@@ -198,6 +205,13 @@ EXACT: dict[str, Callable[..., Ratio]] = {
     "rounded_mean": lambda *scores: (sum(scores), len(scores)),
     "balance_change": lambda after, before: (150 + after - before, 2),
     "evenness": lambda deviation: ((1 - deviation) * 100, 1),
+    "free_share": lambda requested, capacity, top: ((capacity - requested) * top, capacity),
+    "requested_share": lambda requested, capacity, top: (requested * top, capacity),
+    "balance": lambda cpu, memory, top: ((1 - abs(cpu - memory)) * top, 1),
+    "scaled": lambda value, highest, top: (value * top, highest),
+    "scaled_between": lambda value, low, high, top: (top * (value - low), high - low),
+    "zone_blend": lambda node, zone: (node + 2 * zone, 3),
+    "truncate": lambda value: (value, 1),
     "share_of_highest": lambda value, highest: (value * 100, highest),
     "fewest_first": lambda value, least, highest: (100 * (highest + least - value), highest),
 }
@@ -217,6 +231,8 @@ def describe_rounding(op: str, inputs: Sequence[Any], result: object, shown: str
     if not below:
         return ""
     left = round(above / below - result, 9)  # ignore floating-point noise
+    if left == 1:
+        return "rounded down, because floating point gives slightly less"
     return "rounded down" if 0 < left < 1 else "rounded" if -1 < left < 0 else ""
 
 

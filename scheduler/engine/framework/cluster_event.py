@@ -42,6 +42,7 @@ ACTIONS = {action_name(action): action for action in (*Action, Action.UPDATE, Ac
 """Actions by kube-scheduler's name for them."""
 
 POD, ASSIGNED_POD, UNSCHEDULABLE_POD, NODE, ANY = "Pod", "AssignedPod", "UnschedulablePod", "Node", "*"
+SERVICE = "Service"  # watched only by 1.16 and 1.17
 
 RESOURCES = {
     "CSINode": "storage.k8s.io/CSINode",

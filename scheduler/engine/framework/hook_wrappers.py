@@ -31,7 +31,7 @@ def wrap_hooks(plugin: type) -> None:
     """Wrap each hook that a plugin class defines with contract checks, unless it is one of kube-scheduler's own
     plugins.
     """
-    if getattr(plugin, "name", "") in IN_TREE:
+    if getattr(plugin, "name", "") in IN_TREE or plugin.__module__.startswith("scheduler.engine.plugins.classic."):
         return
     for hook, check in CHECKS.items():
         method = vars(plugin).get(hook)

@@ -1,4 +1,4 @@
-"""Structured failure reasons, and the only code that parses kube-scheduler's messages (1.31 to 1.37).
+"""Structured failure reasons, and the only code that parses kube-scheduler's messages (every version).
 
 Statuses and the event log hold plain messages, so scheduling pays nothing for this: readers decode them on demand.
 """
@@ -29,12 +29,14 @@ class ReasonCode(Enum):
         "untolerated taint $taint",
         "node(s) had untolerated taint $taint",
         "node(s) had untolerated taint(s)",
+        "node(s) had taints that the pod didn't tolerate",
     )
     NODE_AFFINITY = (
         "NodeAffinity",
         "affinity",
         "node affinity/selector mismatch",
         "node(s) didn't match Pod's node affinity/selector",
+        "node(s) didn't match node selector",
     )
     ENFORCED_NODE_AFFINITY = (
         "NodeAffinity",
@@ -43,7 +45,7 @@ class ReasonCode(Enum):
         "node(s) didn't match scheduler-enforced node affinity",
     )
     HOST_PORT = ("NodePorts", "ports", "host port in use", "node(s) didn't have free ports for the requested pod ports")
-    TOO_MANY_PODS = ("NodeResourcesFit", "pod limit", "", "Too many pods")
+    TOO_MANY_PODS = ("NodeResourcesFit", "pod limit", "", "Too many pods", "Insufficient pods")
     INSUFFICIENT_RESOURCE = ("NodeResourcesFit", "", "", "Insufficient $resource")
     DISK_CONFLICT = ("VolumeRestrictions", "volume", "disk in use", "node(s) had no available disk")
     READ_WRITE_ONCE_POD = (
@@ -86,7 +88,15 @@ class ReasonCode(Enum):
         "PersistentVolume not found",
         "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)",
     )
-    UNBOUND_CLAIM = ("VolumeBinding", "volume", "", "pod has unbound immediate PersistentVolumeClaims")
+    UNBOUND_CLAIM = (
+        "VolumeBinding",
+        "volume",
+        "",
+        "pod has unbound immediate PersistentVolumeClaims",
+        "pod has unbound immediate PersistentVolumeClaims (repeated $nodes times)",
+        'error while running "VolumeBinding" filter plugin for pod "$pod": '
+        "pod has unbound immediate PersistentVolumeClaims",
+    )
     CLAIM_NOT_FOUND = ("", "volume", "", 'persistentvolumeclaim "$claim" not found')
     CLAIM_DELETING = ("VolumeBinding", "volume", "", 'persistentvolumeclaim "$claim" is being deleted')
     CLAIM_LOST = (
@@ -125,6 +135,12 @@ class ReasonCode(Enum):
         "pod affinity",
         "anti-affinity of existing pods",
         "node(s) didn't satisfy existing pods anti-affinity rules",
+    )
+    POD_AFFINITY_OR_ANTI_AFFINITY = (
+        "InterPodAffinity",
+        "pod affinity",
+        "pod affinity or anti-affinity",
+        "node(s) didn't match pod affinity/anti-affinity",
     )
     CANNOT_ALLOCATE_CLAIMS = ("DynamicResources", "devices", "", "cannot allocate all claims")
     INVALID_POOLS = ("DynamicResources", "devices", "", "invalid resource pools were encountered")

@@ -12,6 +12,8 @@ from scheduler.engine.values.arrays import Int64Array, find_max
 from scheduler.engine.values.step import Step
 
 MAX_NODE_SCORE = 100
+ZONE_WEIGHT = 2 / 3
+"""The share of a node's zone in SelectorSpreadPriority. `1 - ZONE_WEIGHT` is not the same float as 1 / 3."""
 
 
 def default_normalize(scores: Int64Array, *, reverse: bool = False) -> Int64Array:
@@ -55,7 +57,7 @@ def default_scale(scores: Int64Array, place: int, *, reverse: bool = False) -> l
     raw, highest = int(scores[place]), int(scores.max())
     share = _share_of_highest(raw, highest)
     steps = [
-        _build_extreme_step("highest", highest, scores),
+        build_extreme_step("highest", highest, scores),
         Step("share", "share_of_highest", (raw, "highest"), share),
     ]
     return [*steps, Step("normalised", "turned_round", ("share",), MAX_NODE_SCORE - share)] if reverse else steps
@@ -78,11 +80,11 @@ def explain_fewest_first(raw: int, counted: Int64Array) -> list[Step]:
 def _explain_scaling(op: str, raw: int, scores: Int64Array) -> list[Step]:
     lowest, highest = int(scores.min()), int(scores.max())
     return [
-        _build_extreme_step("lowest", lowest, scores),
-        _build_extreme_step("highest", highest, scores),
+        build_extreme_step("lowest", lowest, scores),
+        build_extreme_step("highest", highest, scores),
         Step("normalised", op, (raw, "lowest", "highest"), SCALES[op](raw, lowest, highest)),
     ]
 
 
-def _build_extreme_step(name: str, number: int, scores: Int64Array) -> Step:
+def build_extreme_step(name: str, number: int, scores: Int64Array) -> Step:
     return Step(name, "value", (number,), number, f"raw score of {count(len(scores), 'node')}")

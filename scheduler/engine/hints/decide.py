@@ -7,7 +7,14 @@ from enum import IntEnum
 from functools import lru_cache
 
 from scheduler.engine.events import Entry
-from scheduler.engine.framework.cluster_event import ASSIGNED_POD, UNSCHEDULABLE_POD, Action, ClusterEvent, matches
+from scheduler.engine.framework.cluster_event import (
+    ASSIGNED_POD,
+    UNSCHEDULABLE_POD,
+    Action,
+    ClusterEvent,
+    get_kind_event,
+    matches,
+)
 from scheduler.engine.framework.hints import HintContext, Registration
 from scheduler.engine.hints.table import IMPLICIT, registrations
 from scheduler.engine.objects import KubernetesObject, Pod
@@ -43,6 +50,10 @@ class Hints:
         }
         self._interested = lru_cache(maxsize=512)(self._find_interested)
         self._concerned = lru_cache(maxsize=512)(self._find_concerned)
+
+    def get_kind_event(self, kind: str, action: int) -> ClusterEvent | None:
+        """Return the event for a change to an object other than a pod or node, or None if its kind is not watched."""
+        return get_kind_event(kind, action)
 
     def is_of_interest(self, event: ClusterEvent) -> bool:
         if not self.enabled:

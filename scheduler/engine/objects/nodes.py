@@ -8,6 +8,8 @@ import msgspec
 
 from scheduler.engine.objects.base import KubernetesObject, ResourceList, Value
 
+PREFER_AVOID_PODS = "scheduler.alpha.kubernetes.io/preferAvoidPods"
+
 
 class Taint(Value, frozen=True):
     key: str = ""
@@ -76,3 +78,17 @@ def get_readiness(node: Node) -> str:
 
 def is_down(node: Node) -> bool:
     return get_readiness(node) != "True"
+
+
+def list_avoided_controllers(node: Node) -> list[tuple[str, str]]:
+    """Return the (kind, uid) of each controller in the node's preferAvoidPods annotation, or [] if it is malformed."""
+    return parse_avoided_controllers(node.annotations.get(PREFER_AVOID_PODS, ""))
+
+
+def parse_avoided_controllers(text: str) -> list[tuple[str, str]]:
+    try:
+        entries = msgspec.json.decode(text)["preferAvoidPods"] if text else ()
+        owners = [entry["podSignature"]["podController"] for entry in entries]
+        return [(str(owner.get("kind", "")), str(owner.get("uid", ""))) for owner in owners]
+    except (msgspec.DecodeError, RecursionError, LookupError, TypeError, AttributeError):
+        return []

@@ -1,6 +1,7 @@
 """Discovers and instantiates plugins: every module or package in this folder, then those named by entry points.
 
-A package registers the `Plugin` classes that its `__init__.py` defines or imports from its own submodules.
+A package registers the `Plugin` classes that its `__init__.py` defines or imports from its own submodules. The
+exception is `classic`, whose plugins take the place of today's in Kubernetes 1.16 and 1.17.
 """
 
 from __future__ import annotations
@@ -16,8 +17,10 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from scheduler.engine.framework import Plugin, check_plugin_class
+from scheduler.engine.framework import IN_TREE, Plugin, check_plugin_class
 from scheduler.engine.framework.enabled_plugins import EnabledPlugins
+from scheduler.engine.plugins.classic import list_classic_plugins
+from scheduler.engine.versions import Behavior
 
 if TYPE_CHECKING:
     from scheduler.engine.framework.profile import Profile
@@ -52,7 +55,7 @@ def register(modules: Iterable[ModuleType]) -> tuple[dict[str, type[Plugin]], Lo
 @cache
 def _discover_plugins() -> tuple[dict[str, type[Plugin]], LoadErrors]:
     modules, unreadable = list[ModuleType](), LoadErrors()
-    built_in = [f"{__name__}.{info.name}" for info in pkgutil.iter_modules(__path__)]
+    built_in = [f"{__name__}.{info.name}" for info in pkgutil.iter_modules(__path__) if info.name != "classic"]
     installed = sorted({point.module for point in entry_points(group=ENTRY_POINT_GROUP)})
     for name in built_in + installed:
         try:
@@ -66,6 +69,15 @@ def _discover_plugins() -> tuple[dict[str, type[Plugin]], LoadErrors]:
 def registry() -> dict[str, type[Plugin]]:
     """Return all plugin classes by name: built-in plugins in module order, then installed ones."""
     return _discover_plugins()[0]
+
+
+def get_registry(behavior: Behavior) -> dict[str, type[Plugin]]:
+    """Return the plugin classes that a Kubernetes version can enable, by name."""
+    known = registry()
+    if not behavior.is_classic:
+        return known
+    own = {name: plugin for name, plugin in known.items() if name not in IN_TREE}
+    return own | {plugin.name: plugin for plugin in list_classic_plugins(behavior)}
 
 
 def list_load_errors() -> list[str]:
@@ -131,7 +143,7 @@ def build(profile: Profile) -> tuple[dict[str, Plugin], dict[str, str]]:
     """Instantiate a profile's plugins without caching. Return the instances and the error messages, both by name."""
     instances, missing = dict[str, Plugin](), dict(profile.faults)
     for name in dict.fromkeys(name for enabled in profile.plugins.values() for name in enabled):
-        plugin = registry().get(name)
+        plugin = get_registry(profile.behavior).get(name)
         if plugin is None:
             missing[name] = explain_missing_plugin(name)
             continue

@@ -82,7 +82,7 @@ class VolumeRestrictions(Plugin):
         for claim in claims_of(pod, cycle.snapshot, ephemeral=False):
             if claim.found is None:
                 return PreFilterResult(unresolvable(claim_not_found(claim.name)))
-            if READ_WRITE_ONCE_POD in (claim.found.spec.access_modes or ()):
+            if self._is_exclusive(claim.found.spec.access_modes or []):
                 alone.add(claim.name)
         disks = [volume for volume in pod.spec.volumes or () if is_disk(volume)]
         users = _count_claims_in_use(cycle, {f"{namespace_of(pod)}/{name}" for name in alone}) if alone else 0
@@ -90,6 +90,9 @@ class VolumeRestrictions(Plugin):
             return PreFilterResult(SKIP)
         cycle.state[self.name] = _State(disks, frozenset(alone), users)
         return PreFilterResult()
+
+    def _is_exclusive(self, access_modes: list[str]) -> bool:
+        return READ_WRITE_ONCE_POD in access_modes
 
     def without_pre_filter(self, cycle: CycleContext) -> Status:
         return error('cannot read "PreFilterVolumeRestrictions" from cycleState')

@@ -61,17 +61,19 @@ class _State:
 
     zones: Zones
     columns: Columns
+    node_labels: tuple[str, ...]
 
     @cached_property
     def refused(self) -> BoolArray:
         matches = np.ones(self.columns.size, np.bool_)
         for label, values in self.zones:
-            matches &= _has_value(self.columns, label, values)
-        return ~matches & _has_any_label(self.columns)
+            matches &= _has_value(self.columns, label, values, self.node_labels)
+        return ~matches & _has_any_label(self.columns, self.node_labels)
 
 
 class VolumeZone(Plugin):
     name = "VolumeZone"
+    _labels: tuple[str, ...] = LABELS
 
     def concerns(self, pod: PodInfo) -> bool:
         return bool(pod.pod.spec.volumes)
@@ -83,13 +85,13 @@ class VolumeZone(Plugin):
                 return PreFilterResult(unresolvable("PersistentVolumeClaim had no name"))
             if claim.found is None:
                 return PreFilterResult(unresolvable(claims.claim_not_found(claim.name)))
-            found = _get_claim_zones(snapshot, claim.found)
+            found = _get_claim_zones(snapshot, claim.found, self._labels)
             if isinstance(found, Status):
                 return PreFilterResult(found)
             zones += found
         if not zones:
             return PreFilterResult(SKIP)
-        cycle.state[self.name] = _State(zones, snapshot.columns)
+        cycle.state[self.name] = _State(zones, snapshot.columns, self._labels)
         return PreFilterResult()
 
     def without_pre_filter(self, cycle: CycleContext) -> Status:
@@ -107,8 +109,9 @@ class VolumeZone(Plugin):
 
     def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         """Explain the node's result by comparing its zone and region with each volume's. A node with neither passes."""
-        state, labels = cycle.state[self.name], cycle.snapshot.columns.nodes[row].labels
-        has_zone_label = any(label in labels for label in LABELS)
+        state, node = cycle.state[self.name], cycle.snapshot.columns.nodes[row]
+        labels = {label: value for label, value in node.labels.items() if label in self._labels}
+        has_zone_label = bool(labels)
         label_steps = [
             Step("tells", "value", (has_zone_label,), has_zone_label, "whether the node has a zone or region label"),
             Step("no zone labels", "not", ("tells",), not has_zone_label),
@@ -124,8 +127,8 @@ class VolumeZone(Plugin):
     def list_constraints(self, cycle: CycleContext) -> list[Constraint]:
         constraints = []
         for claim in claims.claims_of(cycle.pod.pod, cycle.snapshot, ephemeral=False):
-            if claim.found and isinstance(found := _get_claim_zones(cycle.snapshot, claim.found), list):
-                distances = _State(found, cycle.snapshot.columns).refused * Distance.ELSEWHERE
+            if claim.found and isinstance(found := _get_claim_zones(cycle.snapshot, claim.found, self._labels), list):
+                distances = _State(found, cycle.snapshot.columns, self._labels).refused * Distance.ELSEWHERE
                 outside = f"outside the zone of its volume `{claim.found.spec.volume_name}`"
                 reason, predicates = ReasonCode.VOLUME_ZONE.reason, (f"is {outside}", f"are {outside}")
                 subject = (claim.found, found)
@@ -155,12 +158,14 @@ class VolumeZone(Plugin):
         )
 
 
-def _get_claim_zones(snapshot: Snapshot, claim: PersistentVolumeClaim) -> Zones | Status:
+def _get_claim_zones(snapshot: Snapshot, claim: PersistentVolumeClaim, labels: tuple[str, ...]) -> Zones | Status:
     """Return the zones and regions of the claim's volume, or a status that explains why the pod is unschedulable."""
     if not claim.spec.volume_name:
         return _check_unbound_claim(snapshot, claim)
     volume = claims.persistent_volume(snapshot, claim.spec.volume_name)
-    return unresolvable(claims.volume_not_found(claim.spec.volume_name)) if volume is None else topology(volume)
+    if volume is None:
+        return unresolvable(claims.volume_not_found(claim.spec.volume_name))
+    return [(label, values) for label, values in topology(volume) if label in labels]
 
 
 def _check_unbound_claim(snapshot: Snapshot, claim: PersistentVolumeClaim) -> Zones | Status:
@@ -178,22 +183,22 @@ def _check_unbound_claim(snapshot: Snapshot, claim: PersistentVolumeClaim) -> Zo
     return unresolvable("PersistentVolume had no name")
 
 
-def _has_any_label(columns: Columns) -> BoolArray:
+def _has_any_label(columns: Columns, labels: tuple[str, ...]) -> BoolArray:
     """Return a mask of the nodes with a zone or region label. Other nodes are assumed to be in a single-zone
     cluster.
     """
     found = np.zeros(columns.size, np.bool_)
-    for label in LABELS:
+    for label in labels:
         found |= columns.label(label)[0] > 0
     return found
 
 
-def _has_value(columns: Columns, label: str, values: frozenset[str]) -> BoolArray:
+def _has_value(columns: Columns, label: str, values: frozenset[str], labels: tuple[str, ...]) -> BoolArray:
     """Return a mask of the nodes whose `label` is in `values`. A missing beta label falls back to its stable name."""
     numbers, vocabulary = columns.label(label)
     matches: BoolArray = np.isin(numbers, [vocabulary.find(value) for value in values])
-    if label in RENAMED:
-        matches |= (numbers == 0) & _has_value(columns, RENAMED[label], values)
+    if RENAMED.get(label) in labels:
+        matches |= (numbers == 0) & _has_value(columns, RENAMED[label], values, labels)
     return matches
 
 

@@ -143,6 +143,9 @@ class QueueControl:
             if target not in (UNSCHEDULABLE, GATED):
                 return
 
+    def update_backing_off(self, queued: QueuedPod, old: Pod, new: Pod) -> None:
+        """Handle an update to a pod in backoffQ. Today's scheduler leaves it there."""
+
     def record_in_flight_update(self, events: Iterable[ClusterEvent], old: Pod, new: Pod) -> None:
         """Record an update to an in-flight pod, so that queueing hints can consider it if the attempt fails."""
         for event in events:

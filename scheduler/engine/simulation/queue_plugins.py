@@ -15,6 +15,7 @@ from scheduler.engine.framework import SUCCESS, Plugin, Status, unresolvable
 from scheduler.engine.framework.hints import HintContext
 from scheduler.engine.framework.profile import Profile
 from scheduler.engine.framework.reasons import GANG_SCHEDULING
+from scheduler.engine.hints.classic import ClassicHints
 from scheduler.engine.hints.decide import Hints
 from scheduler.engine.objects import KubernetesObject, Pod
 from scheduler.engine.objects.pods import uid_of
@@ -73,6 +74,8 @@ def _build_preemption_gate(preempting: Container[str]) -> PreEnqueue:
 
 
 def build_hints(state: SimulationState) -> Hints:
+    if state.settings.behavior.is_classic:
+        return ClassicHints()
     plugins = {profile.scheduler_name: [*_list_enabled_plugins(profile), GANG_SCHEDULING] for profile in state.profiles}
     objects = cast("Snapshot", _CurrentObjects(state))
     contexts = {

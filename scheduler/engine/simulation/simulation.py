@@ -12,6 +12,7 @@ from weakref import proxy
 import msgspec
 
 from scheduler.engine.clock import LATEST_US, LONGEST_US, SECOND_US
+from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.commands import (
     ActivatePods,
     AddObject,
@@ -40,13 +41,14 @@ from scheduler.engine.events import ClusterCreated, Event, ProfileChanged, Reset
 from scheduler.engine.plugins import get_enabled_plugins
 from scheduler.engine.profile import Profiles
 from scheduler.engine.queue.backoff import Backoff
+from scheduler.engine.queue.classic import ClassicQueueControl
 from scheduler.engine.queue.control import QueueControl
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation import apply as folding
 from scheduler.engine.simulation import cycles as simulation_cycles
 from scheduler.engine.simulation import invariants, scenarios
 from scheduler.engine.simulation import time as simulation_time
-from scheduler.engine.simulation.queue_plugins import build_gates, build_hints
+from scheduler.engine.simulation.queue_plugins import build_gates, build_hints, run_pre_enqueue
 from scheduler.engine.state import objects as simulation_objects
 from scheduler.engine.state.moves import MOVING_EVENTS
 from scheduler.engine.state.nodes import delete_nodes, drain_nodes
@@ -131,13 +133,14 @@ class Simulation(SimulationState):
         self.configuration = configuration
         if settings is not None:
             self.settings = msgspec.convert(settings, Settings)
-        self.profiles = Profiles.from_recorded(configuration, self.settings.behavior)
+        behavior = self.settings.behavior
+        self.profiles = Profiles.from_recorded(configuration, behavior)
+        self.cluster.set_classic(behavior.is_classic)
         self.queue.reconfigure(self.settings, self._backoff())
         gates = build_gates(self.profiles, self.preempting, self)
         me = proxy(self)  # with a reference to itself, a dropped state would wait for the garbage collector
-        self.control = QueueControl(
-            self.queue, self.clock, lambda happening: me.emit(happening), build_hints(self), gates
-        )
+        control = ClassicQueueControl if behavior.is_classic else QueueControl
+        self.control = control(self.queue, self.clock, lambda happening: me.emit(happening), build_hints(self), gates)
         self.changes.profiles = True
         handlers.apply_controller_setting(self)
 
@@ -176,7 +179,13 @@ def _update_object(simulation: Simulation, command: UpdateObject) -> None:
 def _change_profile(simulation: Simulation, command: ChangeProfile) -> None:
     settings = msgspec.to_builtins(simulation.settings) if command.settings is None else command.settings
     check_configuration(command.configuration, settings)
+    was_classic = simulation.settings.behavior.is_classic
     simulation.emit(ProfileChanged(command.configuration, command.settings))
+    if simulation.settings.behavior.is_classic != was_classic:  # only one of the two has scheduling gates
+        for queued in list(simulation.queue):
+            held = run_pre_enqueue(simulation.get_profile(queued.pod), PodInfo(queued.pod), simulation)
+            if queued.is_gated != (held is not None):
+                simulation.control.remove(queued.key)
     simulation_objects.sync_queue_with_profiles(simulation)
 
 

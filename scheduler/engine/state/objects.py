@@ -20,7 +20,6 @@ from scheduler.engine.framework.cluster_event import (
     Action,
     ClusterEvent,
     event_of,
-    get_kind_event,
 )
 from scheduler.engine.framework.reasons import GANG_SCHEDULING
 from scheduler.engine.hints.changes import node_changes, pod_changes
@@ -41,7 +40,7 @@ from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.objects.resource import ResourceClaim
-from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
+from scheduler.engine.queue.entry import ACTIVE, GATED, UNSCHEDULABLE
 from scheduler.engine.state.owners import Owners, controller_of
 from scheduler.engine.state.state import SimulationState
 
@@ -65,7 +64,7 @@ def add(state: SimulationState, command: AddObject) -> None:
         _handle_pod_add(state, state.pods[new.key])
     elif isinstance(new, Node):
         state.control.move_all(_NODE_ADD, None, new)
-    elif event := get_kind_event(kind, Action.ADD):
+    elif event := state.control.hints.get_kind_event(kind, Action.ADD):
         state.control.move_all(event, None, new)
     if kind in (POD_GROUP, WORKLOAD):
         _retry_group(state, get_key(kind, new))
@@ -95,7 +94,7 @@ def update(state: SimulationState, command: UpdateObject) -> None:
     if kind in _REVISED_KINDS and isinstance(old, Workload) and isinstance(new, Workload):
         manifest = _track_generation(state, get_key(kind, old), manifest, old, new)
     state.emit(ObjectUpdated(kind, _with_status(manifest, old)))
-    for event in _list_update_events(kind, old, new):
+    for event in _list_update_events(state, kind, old, new):
         state.control.move_all(event, old, new)
     if kind in (POD_GROUP, WORKLOAD):
         _retry_group(state, get_key(kind, new))
@@ -127,13 +126,15 @@ def patch(state: SimulationState, kind: str, old: KubernetesObject, fields: dict
     """Patch an object other than a node, and requeue pods that may benefit."""
     _, namespace, name = identify(kind, old)
     state.emit(ObjectPatched(kind, namespace, name, fields))
-    if kind not in ("Pod", "Node") and not get_kind_event(kind, Action.UPDATE):  # the scheduler does not watch it
+    if kind not in ("Pod", "Node") and not state.control.hints.get_kind_event(
+        kind, Action.UPDATE
+    ):  # the scheduler does not watch it
         return
     new = state.cluster.get(kind, namespace, name)
     assert new is not None
     if isinstance(old, Pod) and isinstance(new, Pod):
         handle_pod_update(state, old, new)
-    for event in _list_update_events(kind, old, new):
+    for event in _list_update_events(state, kind, old, new):
         state.control.move_all(event, old, new)
 
 
@@ -197,7 +198,7 @@ def _remove(state: SimulationState, kind: str, namespace: str, name: str, cause:
         _handle_pod_delete(state, old)
     elif isinstance(old, Node):
         state.control.move_all(_NODE_DELETE, old, None)
-    elif event := get_kind_event(kind, Action.DELETE):
+    elif event := state.control.hints.get_kind_event(kind, Action.DELETE):
         state.control.move_all(event, old, None)
 
 
@@ -265,6 +266,8 @@ def _handle_pending_pod_update(state: SimulationState, old: Pod, new: Pod) -> No
         state.control.add(new, POD_UPDATE)
     elif queued.place in (UNSCHEDULABLE, GATED):
         state.control.update_unschedulable(queued, events, old, new)
+    elif queued.place != ACTIVE:
+        state.control.update_backing_off(queued, old, new)
     if old.nominated_node_name != new.nominated_node_name:
         requeue_after_nomination(state, old)
 
@@ -318,10 +321,12 @@ def _build_priority_filter(priority: int) -> Callable[[Pod], bool]:
 # --- inner ------------------------------------------------------------------------------------------------------------
 
 
-def _list_update_events(kind: str, old: KubernetesObject, new: KubernetesObject) -> list[ClusterEvent]:
+def _list_update_events(
+    state: SimulationState, kind: str, old: KubernetesObject, new: KubernetesObject
+) -> list[ClusterEvent]:
     if isinstance(old, Node) and isinstance(new, Node):
         return node_changes(old, new)
-    return [event] if (event := get_kind_event(kind, Action.UPDATE)) else []
+    return [event] if (event := state.control.hints.get_kind_event(kind, Action.UPDATE)) else []
 
 
 def decode_manifest(kind: str, manifest: dict[str, object]) -> KubernetesObject:

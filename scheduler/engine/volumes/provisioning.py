@@ -83,7 +83,7 @@ def get_required_capacity(snapshot: Snapshot, claim: PersistentVolumeClaim, stor
     """Return the capacity in bytes that the claim needs, or None if it has no request or capacity is not tracked."""
     requests = (claim.spec.resources.requests if claim.spec.resources else None) or {}
     driver = cast(CSIDriver | None, snapshot.kind("CSIDriver").get(storage_class.provisioner))
-    if STORAGE not in requests or driver is None or not driver.spec.storage_capacity:
+    if STORAGE not in requests or driver is None or not driver.spec.storage_capacity or snapshot.is_classic:
         return None
     return quantity.value(requests[STORAGE])
 

@@ -26,7 +26,11 @@ from scheduler.engine.framework.hints import HintResult, Registration, on_event
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import Pod
 from scheduler.engine.plugins.default_preemption.choice import rank_candidates
-from scheduler.engine.plugins.default_preemption.dry_run import count_wanted_candidates, find_candidates
+from scheduler.engine.plugins.default_preemption.dry_run import (
+    CandidateSearch,
+    count_wanted_candidates,
+    find_candidates,
+)
 from scheduler.engine.plugins.default_preemption.record import (
     ONLY_CANDIDATE,
     RANDOM_TIE_BREAK,
@@ -37,7 +41,7 @@ from scheduler.engine.runtime.diagnosis import diagnose, fit_error, histogram
 from scheduler.engine.values.draw import draw
 
 _NEVER = "not eligible due to preemptionPolicy=Never."
-_VICTIMS_TERMINATING = "not eligible due to a terminating pod on the nominated node."
+VICTIMS_TERMINATING = "not eligible due to a terminating pod on the nominated node."
 
 _NOT_HELPFUL = ReasonCode.PREEMPTION_NOT_HELPFUL.message
 _OFFSET, _TIE = range(2)
@@ -61,7 +65,7 @@ class DefaultPreemption(Plugin):
     Args = DefaultPreemptionArgs
 
     def post_filter(self, cycle: CycleContext) -> PostFilterResult:
-        if reason := ineligible_reason(cycle):
+        if reason := self._check_eligibility(cycle):
             return PostFilterResult(unschedulable(_prefix_message(reason)), details=Preemption(ineligible=reason))
         record = self._run_dry_run(cycle)
         if record.candidates:
@@ -76,20 +80,26 @@ class DefaultPreemption(Plugin):
             return PostFilterResult(error(_prefix_message(aggregate(errors))))
         return PostFilterResult(unschedulable(_prefix_message(_format_fit_error(cycle, record))), "", details=record)
 
-    def _run_dry_run(self, cycle: CycleContext) -> Preemption:
-        rows, names = potential_rows(cycle), cycle.snapshot.names
+    def _check_eligibility(self, cycle: CycleContext) -> str:
+        return ineligible_reason(cycle)
+
+    def _search_nodes(self, cycle: CycleContext, rows: list[int]) -> CandidateSearch:
         args: DefaultPreemptionArgs = self.args
         wanted = count_wanted_candidates(
             len(rows), args.min_candidate_nodes_percentage, args.min_candidate_nodes_absolute
         )
         # If every node is tried, the order does not matter, so no random offset is needed.
         offset = draw(cycle.seed, cycle.number, _OFFSET, len(rows)) if wanted < len(rows) else 0
-        found = find_candidates(cycle, rows[offset:] + rows[:offset], wanted)
+        return find_candidates(cycle, rows[offset:] + rows[:offset], wanted)
+
+    def _run_dry_run(self, cycle: CycleContext) -> Preemption:
+        rows, names = potential_rows(cycle), cycle.snapshot.names
+        found = self._search_nodes(cycle, rows)
         return _nominate_node(
             cycle,
             Preemption(
                 potential=tuple([names[row] for row in rows]),
-                wanted=wanted,
+                wanted=found.wanted,
                 candidates={names[row]: victims for row, victims in found.candidates.items()},
                 rejected=dict(zip(map(names.__getitem__, found.rejected), found.rejected.values(), strict=True)),
             ),
@@ -147,7 +157,7 @@ def ineligible_reason(cycle: CycleContext) -> str:
     if row < 0 or _get_rejection_code(cycle, row) is Code.UNSCHEDULABLE_AND_UNRESOLVABLE:
         return ""
     others = [pod for pod in cycle.snapshot.infos[row].pods if pod.priority < cycle.pod.priority]
-    return _VICTIMS_TERMINATING if any(is_being_preempted(other.pod) for other in others) else ""
+    return VICTIMS_TERMINATING if any(is_being_preempted(other.pod) for other in others) else ""
 
 
 def is_being_preempted(pod: Pod) -> bool:

@@ -26,6 +26,8 @@ class _Budget:
 class Budgets:
     """A cluster's PodDisruptionBudgets, by namespace. A budget with a missing or empty selector protects no pods."""
 
+    sorts_victims_again = True
+
     def __init__(self, snapshot: Snapshot) -> None:
         self._objects = snapshot.kind(KIND)
         self._matching: dict[Hashable, list[_Budget]] = {}

@@ -60,11 +60,13 @@ def count_wanted_candidates(potential: int, percentage: int, absolute: int) -> i
     return min(potential, max(potential * percentage // 100, absolute))
 
 
-def find_candidates(cycle: CycleContext, rows: Sequence[int], wanted: int) -> CandidateSearch:
+def find_candidates(
+    cycle: CycleContext, rows: Sequence[int], wanted: int, budget_type: type[Budgets] = Budgets
+) -> CandidateSearch:
     """Simulate preemption on the nodes at `rows`, in order, until `wanted` candidates are found."""
     if cycle.pod.priority <= cycle.snapshot.columns.lowest_priority:
         return CandidateSearch(wanted, rejected=dict.fromkeys(rows, _NO_VICTIMS))
-    found, budgets = CandidateSearch(wanted), Budgets(cycle.snapshot)
+    found, budgets = CandidateSearch(wanted), budget_type(cycle.snapshot)
     for row, outcome in _iter_outcomes(cycle, rows, budgets, found):
         found.add_outcome(row, outcome, cycle.snapshot.names[row])
         if found.is_enough:

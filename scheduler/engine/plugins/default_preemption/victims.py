@@ -63,7 +63,7 @@ def select_victims(cycle: CycleContext, potential: Mapping[int, list[PodInfo]], 
     split = {row: budgets.split(sort_by_importance(pods)) for row, pods in potential.items() if row not in rejections}
     trial.skip_filters([one.name for one in trial.cycle.active_filters if one.filter_reads == "node"])
     left = _reprieve(trial, {row: violating + others for row, (violating, others) in split.items()})
-    return {**rejections, **{row: _build_victims(left[row], *groups) for row, groups in split.items()}}
+    return {**rejections, **{row: _build_victims(left[row], *groups, budgets) for row, groups in split.items()}}
 
 
 def _reprieve(trial: Trial, lines: Mapping[int, list[PodInfo]]) -> dict[int, list[PodInfo]]:
@@ -83,11 +83,11 @@ def _reprieve(trial: Trial, lines: Mapping[int, list[PodInfo]]) -> dict[int, lis
     return victims
 
 
-def _build_victims(left: list[PodInfo], violating: list[PodInfo], others: list[PodInfo]) -> Victims:
+def _build_victims(left: list[PodInfo], violating: list[PodInfo], others: list[PodInfo], budgets: Budgets) -> Victims:
     """Build a node's `Victims` from the pods that could not be added back.
 
     They are sorted by importance again only if both `violating` and `others` are non-empty, even if one of the two
     groups was spared entirely.
     """
-    ordered = sort_by_importance(left) if violating and others else left
+    ordered = sort_by_importance(left) if violating and others and budgets.sorts_victims_again else left
     return Victims(tuple(ordered), frozenset(pod.key for pod in violating) & {pod.key for pod in left})

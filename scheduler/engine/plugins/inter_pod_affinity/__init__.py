@@ -77,6 +77,7 @@ MATCHING_PODS_NOTE = "matching pods in the node's domain"
 _AFFINITY_UNMET = unresolvable(ReasonCode.POD_AFFINITY.message)
 _ANTI_AFFINITY_VIOLATED = unschedulable(ReasonCode.POD_ANTI_AFFINITY.message)
 _EXISTING_ANTI_AFFINITY_VIOLATED = unschedulable(ReasonCode.EXISTING_ANTI_AFFINITY.message)
+_STATUSES = (SUCCESS, _AFFINITY_UNMET, _ANTI_AFFINITY_VIOLATED, _EXISTING_ANTI_AFFINITY_VIOLATED)
 
 
 class InterPodAffinityArgs(msgspec.Struct, frozen=True, rename="camel"):
@@ -90,21 +91,38 @@ class InterPodAffinityArgs(msgspec.Struct, frozen=True, rename="camel"):
 
 
 @dataclass(frozen=True, slots=True)
-class _Score:
+class DomainWeights:
     """The PreScore state: for each topology key, each node's domain index and each domain's weight and label value."""
 
     values: dict[str, NDArray[np.intp]]
     weights: Domains
     texts: dict[str, list[str | None]]
 
-    def take(self, rows: Int64Array) -> _Score:
-        return _Score({key: values[rows] for key, values in self.values.items()}, self.weights, self.texts)
+    def take(self, rows: Int64Array) -> DomainWeights:
+        return DomainWeights({key: values[rows] for key, values in self.values.items()}, self.weights, self.texts)
+
+    def sum_weights(self, nodes: Nodes) -> Int64Array:
+        total = np.zeros(len(nodes), np.int64)
+        for key, weights in self.weights.items():
+            total += weights[nodes.take(self.values[key])]
+        return total
+
+    def explain_sum(self, row: int, name: str = "score") -> list[Step]:
+        steps = [
+            Step(f"{key}={self.texts[key][number]}", "value", (weight,), weight, "weights of the matching terms")
+            for key, weights in self.weights.items()
+            if (number := int(self.values[key][row]))
+            for weight in [int(weights[number])]
+        ]
+        return [*steps, Step(name, "sum", tuple(step.name for step in steps), sum(step.result for step in steps))]
 
 
 class InterPodAffinity(Plugin):
     name = "InterPodAffinity"
     weight = 2
     Args = InterPodAffinityArgs
+    _order = (1, 2, 3)
+    """The order in which the rules are checked, as indexes of `_STATUSES`."""
 
     # --- Filter -------------------------------------------------------------------------------------------------------
 
@@ -127,15 +145,28 @@ class InterPodAffinity(Plugin):
     def filter(self, cycle: CycleContext, nodes: Nodes) -> Verdict:
         state: RequiredState = cycle.state[FILTER_STATE]
         index = np.zeros(len(nodes), np.int16)
-        for number, domains in ((3, state.existing), (2, state.away)):  # the first reason is written last
-            if domains:
+        for number in reversed(self._order):  # the first reason is written last
+            if number == 1 and state.near:
+                index[~self._match_affinity(cycle, state, nodes)] = number
+            elif number > 1 and (domains := state.away if number == 2 else state.existing):
                 index[_has_matching_pods(domains, nodes)] = number
-        if state.near:
-            index[~_satisfies_affinity(cycle, state, nodes)] = 1
-        return Verdict.of(
-            index,
-            (SUCCESS, _AFFINITY_UNMET, _ANTI_AFFINITY_VIOLATED, _EXISTING_ANTI_AFFINITY_VIOLATED),
-        )
+        return Verdict.of(index, _STATUSES)
+
+    def _match_affinity(self, cycle: CycleContext, state: RequiredState, nodes: Nodes) -> BoolArray:
+        """Return a mask of the nodes that satisfy the pod's required affinity.
+
+        If no existing pod matches, a pod that matches its own terms may go to any node that has the topology labels.
+        """
+        has_keys, has_pods = np.ones(len(nodes), np.bool_), np.ones(len(nodes), np.bool_)
+        for key, counts in state.near.items():
+            values = nodes.take(cycle.snapshot.columns.label(key)[0])
+            has_keys &= values > 0
+            has_pods &= counts[values] > 0
+        return has_keys if state.is_first_of_group(cycle.pod) else has_keys & has_pods
+
+    def _explain_affinity(self, cycle: CycleContext, state: RequiredState, row: int) -> list[Step]:
+        anywhere = sum(int(np.count_nonzero(counts)) for counts in state.near.values())
+        return explain_affinity(_count_matches_on_node(cycle, row, state.near), anywhere, state.matches_all(cycle.pod))
 
     def pods_changed(self, cycle: CycleContext, row: int, added: list[PodInfo], removed: list[PodInfo]) -> None:
         state: RequiredState = cycle.state[FILTER_STATE]
@@ -146,19 +177,13 @@ class InterPodAffinity(Plugin):
     def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         """Explain the node's result by the pods in its domains: affinity needs some matches, anti-affinity none."""
         state: RequiredState = cycle.state[FILTER_STATE]
-        anywhere = sum(int(np.count_nonzero(counts)) for counts in state.near.values())
-        itself = state.matches_all(cycle.pod)
-        near = explain_affinity(_count_matches_on_node(cycle, row, state.near), anywhere, itself) if state.near else []
+        near = self._explain_affinity(cycle, state, row) if state.near else []
         away = explain_anti_affinity("anti-affinity", _count_matches_on_node(cycle, row, state.away))
         existing = explain_anti_affinity(
             "anti-affinity of existing pods", _count_matches_on_node(cycle, row, state.existing)
         )
-        parts = (
-            (near[-1:], _AFFINITY_UNMET),
-            (away, _ANTI_AFFINITY_VIOLATED),
-            (existing, _EXISTING_ANTI_AFFINITY_VIOLATED),
-        )
-        reasons = [(step.name, status.message) for steps, status in parts for step in steps]
+        checks = {1: near[-1:], 2: away, 3: existing}
+        reasons = [(step.name, _STATUSES[number].message) for number in self._order for step in checks[number]]
         return with_verdict([*near, *away, *existing], reasons)
 
     def list_constraints(self, cycle: CycleContext) -> list[Constraint]:
@@ -220,7 +245,7 @@ class InterPodAffinity(Plugin):
         for key, domains, sign in found:
             add_counts(weights, key, domains * sign)
         values = {key: columns.domains.of(key).numbers for key in weights}
-        cycle.state[self.name] = _Score(values, weights, {key: columns.label(key)[1].values for key in weights})
+        cycle.state[self.name] = DomainWeights(values, weights, {key: columns.label(key)[1].values for key in weights})
         return SUCCESS
 
     def _list_own_weights(self, cycle: CycleContext, terms: Terms) -> list[tuple[str, Key, int]]:
@@ -241,11 +266,8 @@ class InterPodAffinity(Plugin):
         return error('failed to read "PreScoreInterPodAffinity" from cycleState: not found')
 
     def score(self, cycle: ScoreContext, nodes: Nodes) -> Int64Array:
-        state: _Score = cycle.state[self.name]
-        total = np.zeros(len(nodes), np.int64)
-        for key, weights in state.weights.items():
-            total += weights[nodes.take(state.values[key])]
-        return total
+        state: DomainWeights = cycle.state[self.name]
+        return state.sum_weights(nodes)
 
     def normalize(self, cycle: ScoreContext, scores: Int64Array) -> Int64Array:
         lowest, highest = find_min(scores), find_max(scores)
@@ -257,14 +279,8 @@ class InterPodAffinity(Plugin):
         return explain_min_max(scores, place)
 
     def explain(self, cycle: ScoreContext, row: int) -> list[Step]:
-        state: _Score = cycle.state[self.name]
-        steps = [
-            Step(f"{key}={state.texts[key][number]}", "value", (weight,), weight, "weights of the matching terms")
-            for key, weights in state.weights.items()
-            if (number := int(state.values[key][row]))
-            for weight in [int(weights[number])]
-        ]
-        return [*steps, Step("score", "sum", tuple(step.name for step in steps), sum(step.result for step in steps))]
+        state: DomainWeights = cycle.state[self.name]
+        return state.explain_sum(row)
 
     @staticmethod
     def events_to_register() -> tuple[Registration, ...]:
@@ -284,20 +300,6 @@ def _has_no_terms(cycle: CycleContext) -> bool:
         return False
     counters = cycle.snapshot.columns.counters
     return not (counters.terms and counters.terms_matching(cycle.pod, namespace_labels(cycle)))
-
-
-def _satisfies_affinity(cycle: CycleContext, state: RequiredState, nodes: Nodes) -> BoolArray:
-    """Return a mask of the nodes that satisfy the pod's required affinity.
-
-    If no existing pod matches, a pod that matches its own terms may go to any node that has the topology labels.
-    """
-    has_keys, has_pods = np.ones(len(nodes), np.bool_), np.ones(len(nodes), np.bool_)
-    for key, counts in state.near.items():
-        values = nodes.take(cycle.snapshot.columns.label(key)[0])
-        has_keys &= values > 0
-        has_pods &= counts[values] > 0
-    has_no_match = not any(counts.any() for counts in state.near.values())
-    return has_keys if has_no_match and state.matches_all(cycle.pod) else has_keys & has_pods
 
 
 def _count_matches_on_node(cycle: CycleContext, row: int, domains: Domains) -> DomainMatches:

@@ -47,6 +47,10 @@ class RequiredState:
     def matches_all(self, pod: PodInfo) -> bool:
         return bool(self.terms.required) and all(term.matches(pod) for term in self.terms.required)
 
+    def is_first_of_group(self, pod: PodInfo) -> bool:
+        """Return whether the incoming pod matches its own affinity terms, and no existing pod does."""
+        return not any(counts.any() for counts in self.near.values()) and self.matches_all(pod)
+
 
 def build_required_state(cycle: CycleContext, terms: Terms) -> RequiredState:
     """Build the PreFilter state by counting the existing pods that match `terms`, the incoming pod's terms."""

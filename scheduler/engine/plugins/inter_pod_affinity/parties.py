@@ -44,7 +44,7 @@ from scheduler.engine.plugins.inter_pod_affinity.topology import iter_existing_t
 def list_constraints(cycle: CycleContext) -> Iterator[Constraint]:
     state: RequiredState = cycle.state[FILTER_STATE]
     columns = cycle.snapshot.columns
-    is_first = state.matches_all(cycle.pod) and not any(counts.any() for counts in state.near.values())
+    is_first = state.is_first_of_group(cycle.pod)
     for term in state.terms.required:
         domains = columns.label(term.key)[0]
         rejected = domains == 0 if is_first else state.near[term.key][domains] <= 0

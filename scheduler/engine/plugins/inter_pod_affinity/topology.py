@@ -56,8 +56,7 @@ def filtering_terms(cycle: CycleContext) -> list[FoundTerm]:
     if state is None:
         return []
     together = get_all_terms_counter(cycle, state)
-    has_no_match = not any(counts.any() for counts in state.near.values())
-    first = has_no_match and state.matches_all(cycle.pod)
+    first = state.is_first_of_group(cycle.pod)
     return [
         *(_describe_term(cycle, term, together, "needs", first=first) for term in state.terms.required),
         *(_describe_term(cycle, term, get_term_counter(cycle, term), "refuses") for term in state.terms.required_anti),
@@ -94,7 +93,7 @@ def scoring_terms(cycle: CycleContext) -> list[FoundTerm]:
 
 
 def _hard_weight(cycle: CycleContext) -> int:
-    return next(int(one.args.hard_pod_affinity_weight) for one in cycle.at("score") if one.name == "InterPodAffinity")
+    return int(cycle.profile.args("InterPodAffinity").get("hardPodAffinityWeight", 1))
 
 
 def iter_existing_terms(cycle: CycleContext, role: Role) -> Iterator[tuple[Key, Term]]:

@@ -115,7 +115,7 @@ class NodeResourcesFit(Plugin):
         columns = nodes.columns
         full = nodes.take(columns[("requested", PODS)]) >= nodes.take(columns[("allocatable", PODS)])
         reasons, bits, hopeless = [_reason(PODS)], full.astype(np.int64), np.zeros(len(nodes), np.bool_)
-        for name, amount in self.list_checked_requests(cycle.pod):
+        for name, amount in self._list_compared(cycle.pod):
             allocatable = nodes.take(columns[("allocatable", name)])
             short = amount > allocatable - nodes.take(columns[("requested", name)])
             if name in cycle.device_resources:
@@ -133,12 +133,17 @@ class NodeResourcesFit(Plugin):
         scalar = [(name, requests[name]) for name in sorted(requests) if name not in _BASIC and requests[name] != 0]
         return basic + [(name, amount) for name, amount in scalar if not self._ignores(name)]
 
+    def _list_compared(self, pod: PodInfo) -> list[tuple[str, int]]:
+        """Return the (resource, amount) pairs that Filter compares with a node's free resources."""
+        return self.list_checked_requests(pod)
+
     def _list_checked_on(self, cycle: CycleContext, rows: Int64Array | BoolArray) -> list[tuple[str, int]]:
         """Return the requests that Filter checks, except extended resources that only DRA provides on these nodes."""
-        served = {
-            name for name in cycle.device_resources if not cycle.snapshot.columns["allocatable", name][rows].any()
-        }
+        served = self._find_served(cycle, rows)
         return [one for one in self.list_checked_requests(cycle.pod) if one[0] not in served]
+
+    def _find_served(self, cycle: CycleContext, rows: Int64Array | BoolArray) -> set[str]:
+        return {name for name in cycle.device_resources if not cycle.snapshot.columns["allocatable", name][rows].any()}
 
     def _ignores(self, name: str) -> bool:
         if not is_extended_resource(name):
@@ -147,7 +152,8 @@ class NodeResourcesFit(Plugin):
 
     def explain_filter(self, cycle: CycleContext, row: int) -> list[Step]:
         columns = cycle.snapshot.columns
-        asked = [(PODS, 1), *self._list_checked_on(cycle, np.array([row]))]
+        served = self._find_served(cycle, np.array([row]))
+        asked = [(PODS, 1), *(one for one in self._list_compared(cycle.pod) if one[0] not in served)]
         numbers = [
             (int(columns[("allocatable", name)][row]), int(columns[("requested", name)][row])) for name, _ in asked
         ]

@@ -155,7 +155,7 @@ class VolumeBinding(Plugin):
         claims = list(claims_of(pod, snapshot)) if cycle.pod.has_volumes else []
         if not claims:
             return PreFilterResult(SKIP)
-        if message := next((message for claim in claims if (message := _get_claim_error(pod, claim))), ""):
+        if message := next((message for claim in claims if (message := self._check_claim(pod, claim))), ""):
             return PreFilterResult(unresolvable(message))
         current, legacy = ReasonCode.VOLUME_NODE_AFFINITY.messages
         unreachable = legacy if self.kube_behavior.legacy_volume_affinity_message else current
@@ -163,6 +163,9 @@ class VolumeBinding(Plugin):
         status = _classify(state, [claim.found for claim in claims if claim.found is not None])
         cycle.state[self.name] = state
         return PreFilterResult(status)
+
+    def _check_claim(self, pod: Pod, claim: Claim) -> str:
+        return _get_claim_error(pod, claim)
 
     def explain_pre_filter(self, cycle: CycleContext) -> list[Step]:
         """Explain a rejection for unbound claims by checking that each claim is bound or waits for its first consumer.

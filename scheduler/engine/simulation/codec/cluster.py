@@ -11,6 +11,7 @@ from typing import cast
 import msgspec
 import numpy as np
 
+from scheduler.engine.cluster.classic_pods import adapt_pod
 from scheduler.engine.cluster.columns import Columns
 from scheduler.engine.cluster.images import ImageState
 from scheduler.engine.cluster.node_info import NodeInfo
@@ -58,6 +59,8 @@ class ClusterData(msgspec.Struct, array_like=True):
     rows: list[str]
     cloned_at: list[int]
     changed: list[int] | None
+    image_counts: dict[str, list[int]] = {}
+    is_classic: bool = False
 
 
 _encode = msgspec.msgpack.encode
@@ -88,6 +91,8 @@ def dump_cluster(cluster: ClusterState) -> ClusterData:
         rows=list(cluster._names),
         cloned_at=cluster.columns[("cloned_at",)].tolist(),
         changed=None if changed is None else sorted(set(changed)),
+        image_counts=cluster.images.counts_at_update,
+        is_classic=cluster.is_classic,
     )
 
 
@@ -98,7 +103,7 @@ def dump_snapshot(snapshot: Snapshot) -> ClusterData:
     cluster.infos = {info.name: info for info in snapshot.infos}
     cluster.images, cluster.columns = snapshot.images, snapshot.columns
     cluster.snapshot_number, cluster._names = snapshot.number, snapshot.names
-    cluster._cloned_position = snapshot.columns.pod_log.position
+    cluster._cloned_position, cluster.is_classic = snapshot.columns.pod_log.position, snapshot.is_classic
     return dump_cluster(cluster)
 
 
@@ -117,6 +122,7 @@ def restore_snapshot(cluster: ClusterState) -> Snapshot:
         cluster.images,
         cluster.objects,
         cluster.snapshot_number,
+        is_classic=cluster.is_classic,
     )
     cluster._current = weakref.ref(snapshot)
     cluster._shared.append(cluster._current)
@@ -135,13 +141,14 @@ def restore(data: ClusterData) -> ClusterState:
         cluster.tree._zone_of.update(dict.fromkeys(names, zone_key(nodes[names[0]])))
     for one in data.infos:
         info = cluster.infos[one.name] = NodeInfo(one.name, nodes.get(one.name))
-        info.pods = [PodInfo(pods[key]) for key in one.pods]
+        info.pods = [adapt_pod(PodInfo(pods[key]), data.is_classic) for key in one.pods]
         info.ports = set(one.ports)
     cluster.pods = {pod.key: pod for info in cluster.infos.values() for pod in info.pods}
     cluster.images.by_name = {
         one.name: ImageState(one.size, set(one.nodes), one.epochs, one.counts) for one in data.images
     }
-    cluster.snapshot_number = data.snapshot_number
+    cluster.images.counts_at_update = data.image_counts
+    cluster.snapshot_number, cluster.is_classic = data.snapshot_number, data.is_classic
     cluster._touched = set(data.touched)
     _restore_rows(cluster, data)
     return cluster
