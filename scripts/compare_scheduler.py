@@ -4,7 +4,8 @@
 
 BIN_DIR holds etcd, kubectl and the Kubernetes servers. `--keep` saves each difference as a conformance vector.
 `--gates` switches on device taints, partitions, shared capacity, binding conditions and the storage score, and probes
-those; it needs 1.34. `--selectors` sends the CEL expressions of tests/engine/device_selectors.py instead.
+those; it needs 1.34. The binaries of 1.16 and 1.17 get probes of their own, with Policies.
+`--selectors` sends the CEL expressions of tests/engine/device_selectors.py instead.
 """
 
 import argparse
@@ -13,11 +14,29 @@ import json
 import sys
 import tempfile
 from collections import Counter
+from collections.abc import Iterable
 from pathlib import Path
+from typing import Any
 
+from scheduler.engine.versions import get_behavior, normalize_version
+from tests.cluster.classic_differential import API_FLAGS, compare_classic_probes
 from tests.cluster.control_plane import ControlPlane
 from tests.cluster.differential import GATED_API_FLAGS, compare_gated_probes, compare_probes, compare_selectors
 from tests.engine.device_selectors import SELECTORS
+
+
+def run_probes(plane: ControlPlane, options: argparse.Namespace) -> Iterable[tuple[dict[str, Any], str]]:
+    """Start the API server, and return each probe's vector with its difference, or with ""."""
+    version = normalize_version(plane.shell("kube-scheduler --version").split()[-1])
+    results: Iterable[tuple[dict[str, Any], str]]
+    if get_behavior(version).is_classic:
+        plane.start_api_server(*API_FLAGS)
+        results = compare_classic_probes(plane, version, options.probes, options.seed)
+        return results
+    plane.start_api_server(*(GATED_API_FLAGS if options.gates or options.selectors else ()))
+    compare = compare_gated_probes if options.gates else compare_probes
+    results = compare_selectors(plane, SELECTORS) if options.selectors else compare(plane, options.probes, options.seed)
+    return results
 
 
 def main() -> int:
@@ -36,15 +55,10 @@ def main() -> int:
         tempfile.TemporaryDirectory() as directory,
         ControlPlane(options.binaries, Path(directory), options.port) as plane,
     ):
-        plane.start_api_server(*(GATED_API_FLAGS if options.gates or options.selectors else ()))
-        compare = compare_gated_probes if options.gates else compare_probes
-        results = (
-            compare_selectors(plane, SELECTORS) if options.selectors else compare(plane, options.probes, options.seed)
-        )
-        for vector, difference in results:
+        for vector, difference in run_probes(plane, options):
             counts["different" if difference else "equal"] += 1
             counts[
-                "preempting" if "victims" in vector else "scheduled" if vector["expected"]["best"] else "pending"
+                "preempting" if "victims" in vector else "scheduled" if vector["expected"].get("best") else "pending"
             ] += 1
             counts["with claims"] += "resourceClaims" in vector["objects"][-1]["spec"]
             counts["with volumes"] += "volumes" in vector["objects"][-1]["spec"]

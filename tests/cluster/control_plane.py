@@ -113,6 +113,19 @@ class ControlPlane(ExitStack):
         (self.directory / "scheduler.json").write_text(json.dumps(config))
         self._spawn("kube-scheduler", "--config=scheduler.json", "--secure-port=0", f"-v={verbosity}", *flags)
 
+    def start_classic_scheduler(self, policy):
+        """Start kube-scheduler 1.16 or 1.17 with a Policy. It logs every node's total."""
+        (self.directory / "policy.json").write_text(json.dumps(policy))
+        self._spawn(
+            "kube-scheduler",
+            f"--kubeconfig={self.kubeconfig}",
+            "--policy-config-file=policy.json",
+            "--port=0",
+            "--secure-port=0",
+            "--leader-elect=false",
+            "-v=10",
+        )
+
     def start_controllers(self, *flags):
         self._spawn(
             "kube-controller-manager",

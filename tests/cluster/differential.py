@@ -147,8 +147,12 @@ def find_difference(vector):
         reserved = plan.list_reservations(cycle.snapshot.row_of[vector["node"]])
         found = msgspec.to_builtins([one.allocation for one in reserved if one.allocation])
         return first_difference(*map(normalize_allocations, (vector["allocations"], found)), "allocations")
+    return find_victim_difference(vector, cycle)
+
+
+def find_victim_difference(vector, cycle):
     if "victims" not in vector:
-        return ""
+        return f"the real scheduler did not preempt {cycle.decision.victims}" if cycle.decision.victims else ""
     record, node = cycle.post_filter_result.details, vector["nominated"]
     if node not in record.tied:
         return f"nominated {node}, not one of {record.tied}"
