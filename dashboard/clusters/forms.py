@@ -10,10 +10,11 @@ from django import forms
 from dashboard.common.autoscaler_fields import InstanceTypesField, NodeGroupsField
 from scheduler.engine.clock import duration_us
 from scheduler.engine.errors import Invalid
-from scheduler.engine.settings import PRESETS, Autoscaling, Settings, keep_non_preset_settings, set_version
+from scheduler.engine.formatting import join_words
+from scheduler.engine.settings import PRESETS, Autoscaling, Settings, apply_preset, find_preset, set_version
 from scheduler.engine.simulation.autoscaler_inputs import MAX_LAUNCH_US, format_node_group
 from scheduler.engine.values.integers import parse_whole_number
-from scheduler.engine.versions import DEFAULT_VERSION, normalize_version
+from scheduler.engine.versions import CLASSIC_VERSIONS, DEFAULT_VERSION, normalize_version
 
 SWITCHES = {
     "queueing_hints": "Queueing hints: retry a pod only on relevant events",
@@ -26,6 +27,13 @@ SWITCHES = {
     "controllers": "Run workload controllers (create and delete pods)",
     "collect_score_errors": "Continue scoring after a plugin error and report all errors (before v1.18)",
 }
+_NEWER_SWITCHES = (
+    "queueing_hints",
+    "pop_from_backoff",
+    "async_preemption",
+    "single_backoff_queue",
+    "fulfilled_nominations_wake",
+)
 DURATIONS = {
     "cycle_us": "Cycle duration",
     "backoff_flush_us": "BackoffQ flush interval",
@@ -64,26 +72,32 @@ def lines(settings: Settings, configuration: Mapping[str, Any]) -> tuple[list[Li
     texts += [Line(name, label, format_duration(getattr(settings, name))) for name, label in DURATIONS.items()]
     for name, label in BACKOFF.items():
         texts.append(Line(name, f"{label}, s", str(configuration.get(name) or BACKOFF_DEFAULTS[name])))
-    return texts, [Line(name, label, getattr(settings, name)) for name, label in SWITCHES.items()]
+    names = [name for name in SWITCHES if not (settings.behavior.is_classic and name in _NEWER_SWITCHES)]
+    return texts, [Line(name, SWITCHES[name], getattr(settings, name)) for name in names]
 
 
-def preset(name: str, configuration: dict[str, Any], now: Settings) -> tuple[Settings, dict[str, Any]]:
+def preset(
+    name: str, configuration: dict[str, Any], now: Settings, backoff_cap: str = ""
+) -> tuple[Settings, dict[str, Any]]:
     """Return a preset's settings and scheduler configuration, keeping the current profiles and controller settings.
 
-    Raise `Invalid` for an unknown preset.
+    `backoff_cap` applies to the versions 1.16 and 1.17. Raise `Invalid` for an unknown preset or cap.
     """
-    if name not in PRESETS:
-        raise Invalid(f"Unknown preset {name[:40]!r}: use {' or '.join(PRESETS)}", "preset")
-    settings, backoff = PRESETS[name]
+    if name in PRESETS:
+        backoff = PRESETS[name][1]
+    elif name not in CLASSIC_VERSIONS:
+        raise Invalid(f"Unknown preset {name[:40]!r}: use {join_words([*PRESETS, *CLASSIC_VERSIONS], 'or')}", "preset")
+    elif backoff_cap not in ("", "10", "60"):
+        raise Invalid("must be 10 or 60", "backoff_cap")
+    else:
+        backoff = {"podMaxBackoffSeconds": 60} if backoff_cap == "60" else {}
     retained = {key: value for key, value in configuration.items() if key not in BACKOFF}
-    return keep_non_preset_settings(settings, now), with_kind(retained | backoff)
+    return apply_preset(now, name), with_kind(retained | backoff)
 
 
 def preset_of(settings: Settings) -> str:
     """Return the name of the preset that matches the settings, or "" for custom settings."""
-    return next(
-        (name for name, (known, _) in PRESETS.items() if keep_non_preset_settings(known, settings) == settings), ""
-    )
+    return find_preset(settings)
 
 
 def with_kind(configuration: dict[str, Any]) -> dict[str, Any]:

@@ -12,7 +12,10 @@ from scheduler.engine import plugins
 from scheduler.engine.config.args_defaults import apply_args_defaults
 from scheduler.engine.config.args_types import ARGS
 from scheduler.engine.config.catalogue import known_plugins
+from scheduler.engine.config.dialects import has_argument
 from scheduler.engine.framework.profile import Profile
+from scheduler.engine.plugins import classic
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 NOT_HERE = "Stored in the profile, but not simulated."
 NO_SCORE = "Does not score in this version, so its weight has no effect."
@@ -71,13 +74,20 @@ def list_plugins(profile: Profile) -> list[PluginInfo]:
 def _build_plugin_info(profile: Profile, name: str) -> PluginInfo:
     weight = profile.weight(name) if name in profile.enabled("score") else 0
     return PluginInfo(
-        name, describe_plugin(name), tuple(_points(profile, name)), weight, tuple(_flat(arguments_of(profile, name)))
+        name,
+        describe_plugin(name, behavior=profile.behavior),
+        tuple(_points(profile, name)),
+        weight,
+        tuple(_flat(arguments_of(profile, name))),
     )
 
 
 def _points(profile: Profile, name: str) -> Iterator[Point]:
-    implemented, known = set(known_plugins(profile.behavior).get(name, ())), plugins.registry().get(name)
-    if known and known.implements("normalize"):
+    implemented, known = (
+        set(known_plugins(profile.behavior).get(name, ())),
+        plugins.get_registry(profile.behavior).get(name),
+    )
+    if known and "score" in implemented and known.implements("normalize"):
         implemented.add("normalize")
     for point in POINTS:
         if point in implemented:
@@ -90,7 +100,7 @@ def arguments_of(profile: Profile, name: str) -> dict[str, Any]:
     known = plugins.registry().get(name)
     if name in ARGS or known is None or known.Args is None:
         given = profile.args(name) or apply_args_defaults(name, {}) or {}
-        return {key: one for key, one in given.items() if key not in ("apiVersion", "kind")}
+        return {key: one for key, one in given.items() if has_argument(profile.behavior, name, key)}
     filled: dict[str, Any] = json.loads(msgspec.json.encode(msgspec.convert(profile.args(name), known.Args)))
     return filled
 
@@ -110,21 +120,22 @@ def _format_argument(value: Any) -> str:
     return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
 
 
-def describe_plugin(name: str, point: str = "") -> str:
-    """Return the first paragraph of the plugin's module docstring, without its source reference.
+def describe_plugin(name: str, point: str = "", behavior: Behavior = DEFAULT_BEHAVIOR) -> str:
+    """Return the first paragraph of the plugin's docstring, without its source reference.
 
     Return a notice instead if the plugin is not simulated, or if `point` is "score" and it does not score.
     """
-    known = plugins.registry().get(name)
+    known = plugins.get_registry(behavior).get(name)
     if known is None:
         return NOT_HERE
     if point == "score" and not known.implements(point):
         return NO_SCORE
-    text = sys.modules[known.__module__].__doc__ or ""
+    shares_module = known.__module__.startswith(f"{classic.__name__}.")
+    text = (known if shares_module else sys.modules[known.__module__]).__doc__ or ""
     return " ".join(text.partition("\n\n")[0].partition("Source:")[0].split())
 
 
-def scores_whole_lists(algorithm: str) -> bool:
+def scores_whole_lists(algorithm: str, behavior: Behavior = DEFAULT_BEHAVIOR) -> bool:
     """Return whether the plugin scores all nodes at once, and therefore in a single map task."""
-    known = plugins.registry().get(algorithm)
+    known = plugins.get_registry(behavior).get(algorithm)
     return known is not None and known.whole_list

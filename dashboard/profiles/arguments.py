@@ -9,6 +9,7 @@ from typing import Any
 from dashboard.common.plugins import arguments_of
 from dashboard.profiles.fields import Field, fields_of, with_arguments
 from scheduler.engine.config.args_errors import list_args_errors
+from scheduler.engine.config.dialects import has_argument
 from scheduler.engine.errors import Invalid
 from scheduler.engine.framework.profile import Profile
 from scheduler.engine.profile import Profiles
@@ -114,13 +115,16 @@ def groups_of(profile: Profile, index: int) -> list[Group]:
     """Return the argument inputs of every plugin that has arguments, including disabled ones,
     which a save may enable.
     """
-    return [_group(profile, index, name) for name in with_arguments()]
+    groups = (_group(profile, index, name) for name in with_arguments())
+    return [group for group in groups if group.arguments]
 
 
 def _group(profile: Profile, index: int, name: str) -> Group:
     args, defaults = arguments_of(profile, name), arguments_of(Profiles.default().first, name)
     arguments = []
     for field in fields_of(name, args):
+        if not has_argument(profile.behavior, name, field.path):
+            continue
         text = _text(field, args)
         arguments.append(Argument(field, f"{index}-{name}-{field.path}", text, text, _text(field, defaults)))
     return Group(name, arguments, deepcopy(args))

@@ -10,8 +10,10 @@ from django.core.exceptions import ValidationError
 
 from scheduler.admin.fields import YamlField
 from scheduler.engine import config
+from scheduler.engine.config.policy import check_priorities_apply, convert_policy, is_policy
+from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import copy_without_nulls
-from scheduler.engine.versions import NEWEST_BEHAVIOR
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, NEWEST_BEHAVIOR, Behavior
 from scheduler.manifests.list_writer import yaml_text
 from scheduler.manifests.locate import field_line
 
@@ -32,16 +34,20 @@ class Document:
     def rows(self) -> int:
         return max(ROWS[0], min(ROWS[1], self.text.count("\n") + 1))
 
-    def read(self, text: str) -> dict[str, Any]:
-        """Parse and validate `text` as a scheduler configuration. If it is invalid, set `errors` and return {}."""
+    def read(self, text: str, behavior: Behavior = DEFAULT_BEHAVIOR) -> dict[str, Any]:
+        """Parse `text` as a scheduler configuration or a Policy. If it is invalid, set `errors` and return {}."""
         self.text = text.replace("\r\n", "\n").lstrip("\n")
         try:
             configuration: dict[str, Any] = YamlField(error_messages={"required": "Paste a configuration."}).clean(text)
+            configuration = convert_policy(configuration) if is_policy(configuration) else configuration
             config.read(configuration, NEWEST_BEHAVIOR)
+            check_priorities_apply(configuration, behavior)
         except ValidationError as error:
             self.errors = error.messages
         except config.InvalidConfiguration as error:
             self.errors = [self._located(one) for one in error.errors[:MAX_ERRORS]]
+        except Invalid as error:
+            self.errors = [f"{error}. Change the version on the Time page first."]
         else:
             return normalize_configuration(configuration)
         return {}

@@ -17,6 +17,7 @@ from scheduler.engine.config.validate import validate_percentage
 from scheduler.engine.errors import Invalid
 from scheduler.engine.framework.profile import Profile
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 MAX_WEIGHT = 100  # the highest weight that the form takes: beyond it one plugin outweighs all others
 POINTS = ("filter", "score")
@@ -39,6 +40,7 @@ class Line:
     position: int = 0
     error: str = ""
     about: str = ""
+    behavior: Behavior = DEFAULT_BEHAVIOR
     saved: dict[str, str] = dataclasses.field(init=False)
 
     def __post_init__(self) -> None:
@@ -56,12 +58,12 @@ class Line:
     @property
     def default(self) -> int:
         """The plugin's default score weight."""
-        return default_weight(self.name)
+        return default_weight(self.name, self.behavior)
 
     @property
     def whole_list(self) -> bool:
         """Whether this is a score plugin that scores all nodes at once."""
-        return self.point == "score" and scores_whole_lists(self.name)
+        return self.point == "score" and scores_whole_lists(self.name, self.behavior)
 
 
 @dataclass(slots=True)
@@ -114,15 +116,19 @@ def form_of(profile: Profile, index: int, inherited: int = 0) -> Form:
     `inherited` is the percentageOfNodesToScore that applies if the profile does not set its own.
     """
     lines: list[Line] = []
+    behavior, points = profile.behavior, known_plugins(profile.behavior)
     for point in POINTS:
         enabled = profile.enabled(point)
-        others = [name for name, one in plugins.registry().items() if one.implements(point) and name not in enabled]
+        others = [
+            name
+            for name, one in plugins.get_registry(behavior).items()
+            if one.implements(point) and name not in enabled and (point in points[name] or not behavior.is_classic)
+        ]
         for position, name in enumerate([*enabled, *others], 1):
             weight = str(profile.weight(name)) if point == "score" and name in enabled else ""
             inputs = f"{index}-{point}-{name}"
-            lines.append(
-                Line(name, point, inputs, name in enabled, weight, position, about=describe_plugin(name, point))
-            )
+            about = describe_plugin(name, point, behavior)
+            lines.append(Line(name, point, inputs, name in enabled, weight, position, about=about, behavior=behavior))
     text, errors = str(profile.percentage_of_nodes_to_score), plugins.get_enabled_plugins(profile).faults
     share = Argument(PERCENTAGE, f"{index}-{PERCENTAGE.path}", text, text, str(inherited))
     return Form(
@@ -130,8 +136,8 @@ def form_of(profile: Profile, index: int, inherited: int = 0) -> Form:
     )
 
 
-def default_weight(name: str) -> int:
-    known = plugins.registry().get(name)
+def default_weight(name: str, behavior: Behavior = DEFAULT_BEHAVIOR) -> int:
+    known = plugins.get_registry(behavior).get(name)
     return (known.weight if known else 0) or 1
 
 
@@ -154,13 +160,13 @@ def fill(form: Form, posted: Mapping[str, str]) -> None:
 
 
 def _weigh(line: Line, typed: str, was_off: bool) -> None:
-    line.weight = typed
+    line.weight, highest = typed, max(MAX_WEIGHT, line.default)
     if not typed and (was_off or not line.enabled):
         line.weight = str(line.default) if line.enabled else ""
     elif typed == line.saved["weight"]:  # a configuration may hold more than the form takes
         return
-    elif (weight := parse_whole_number(typed, 6)) is None or weight > MAX_WEIGHT:
-        line.error = f"Enter a whole number from 1 to {MAX_WEIGHT}, or 0 to disable the plugin."
+    elif (weight := parse_whole_number(typed, 6)) is None or weight > highest:
+        line.error = f"Enter a whole number from 1 to {highest}, or 0 to disable the plugin."
     elif weight == 0:
         line.enabled = False
 

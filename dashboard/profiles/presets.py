@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from dashboard.profiles.form import form_of
 from scheduler.engine.profile import Profiles
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 
 STRATEGY = "NodeResourcesFit-scoringStrategy"
 
@@ -49,13 +50,26 @@ _CHANGES = (
         },
     ),
 )
+_CLASSIC_CHANGES = (
+    _CHANGES[0],
+    _CHANGES[1]._replace(
+        fields={
+            "score-LeastRequestedPriority-on": "",
+            "score-LeastRequestedPriority-weight": "",
+            "score-MostRequestedPriority-on": "on",
+            "score-MostRequestedPriority-weight": "1",
+        }
+    ),
+)
 
 
-def presets() -> list[Preset]:
+def presets(behavior: Behavior = DEFAULT_BEHAVIOR) -> list[Preset]:
     """Return the profile presets, each completed with default values for all other form fields."""
-    form = form_of(Profiles.default().first, 0)
+    form = form_of(Profiles.default(behavior).first, 0)
     fields = {one.name: one.text for one in form.arguments}
     for line in form.lines:
         fields |= {f"{line.field}-{part}": text for part, text in line.saved.items()}
     default = {name.removeprefix("0-"): text for name, text in fields.items()}
-    return [one._replace(fields=default | one.fields) for one in _CHANGES]
+    return [
+        one._replace(fields=default | one.fields) for one in (_CLASSIC_CHANGES if behavior.is_classic else _CHANGES)
+    ]

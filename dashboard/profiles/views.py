@@ -81,7 +81,7 @@ def _edited(row: Cluster) -> Edited:
 def _save_yaml(request: HttpRequest, edited: Edited) -> HttpResponse | None:
     """Save the submitted YAML configuration and return a redirect. On failure, record the errors and return None."""
     document = edited.document
-    desired = document.read(request.POST["document"])
+    desired = document.read(request.POST["document"], edited.shared.first.behavior)
     if request.POST.get("base", edited.base) != edited.base:
         document.errors.append("Another user saved changes since you opened this page. Saving again overwrites them.")
     if document.errors:
@@ -131,7 +131,8 @@ def _to_write(forms: list[Form], profiles: list[Profile]) -> str:
 
 
 def _show(request: HttpRequest, edited: Edited, status: int = 200) -> HttpResponse:
-    offered = presets()
+    behavior = edited.shared.first.behavior
+    offered = presets(behavior)
     response = show(
         request,
         "profiles/edit.html",
@@ -145,6 +146,7 @@ def _show(request: HttpRequest, edited: Edited, status: int = 200) -> HttpRespon
         here=request.path,
         unsaved=status != 200,
         shared=edited.shared,
+        behavior=behavior,
         files=plugins.list_load_errors(),
         many=len(edited.forms) > 1,
         level=3 if len(edited.forms) > 1 else 2,

@@ -78,6 +78,7 @@ class QueueRules(TypedDict):
 
     preset: str
     hints: bool
+    without_hints: dict[str, str]  # what retries a pod then, as `short` and `whole`
     pop_from_backoff: bool
     initial_backoff_us: int
     max_backoff_us: int

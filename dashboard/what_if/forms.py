@@ -10,9 +10,10 @@ from msgspec.structs import replace
 
 from scheduler.engine.analysis.what_if.option import Names, Option
 from scheduler.engine.analysis.what_if.question import OPTIONS, Question, Release
-from scheduler.engine.config.decode import API_VERSION, KIND
+from scheduler.engine.config.strategy import set_strategy
 from scheduler.engine.errors import Invalid
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior, get_behavior
 from scheduler.manifests.list_writer import yaml_text
 from scheduler.manifests.sensitive import has_sensitive_values, is_masked
 from scheduler.models import Cluster, Node
@@ -24,11 +25,15 @@ _DOCUMENTS = {"release": "manifests", "configuration": "configuration", "instanc
 
 
 def read_fields(
-    data: QueryDict, upload: "UploadedFile[bytes] | None", cluster: Cluster, configuration: dict[str, Any]
+    data: QueryDict,
+    upload: "UploadedFile[bytes] | None",
+    cluster: Cluster,
+    configuration: dict[str, Any],
+    behavior: Behavior = DEFAULT_BEHAVIOR,
 ) -> dict[str, Any]:
     """Convert a submitted What-if form to the fields of a question. Raise `Invalid` for malformed input.
 
-    `configuration` is the cluster's scheduler configuration, to which a selected scoring strategy is applied.
+    `configuration` and `behavior` are the cluster's. A selected scoring strategy is applied to them.
     """
     fields: dict[str, Any] = {"kind": data.get("kind", "")}
     for name, option in OPTIONS.items():
@@ -44,11 +49,22 @@ def read_fields(
             fields["nodes"] = names
             del fields["selector"]
     if "to" not in fields and (strategy := data.get("strategy")):
-        fields["to"] = json.dumps(_set_scoring_strategy(configuration, strategy))
+        fields["to"] = json.dumps(
+            set_strategy(configuration, strategy, _get_target(fields.get("to_version"), behavior))
+        )
     return fields
 
 
-def fill_form(question: Question, configuration: dict[str, Any]) -> dict[str, Any]:
+def _get_target(version: str | None, current: Behavior) -> Behavior:
+    try:
+        return get_behavior(version) if version else current
+    except Invalid:  # the question's own check reports it
+        return current
+
+
+def fill_form(
+    question: Question, configuration: dict[str, Any], behavior: Behavior = DEFAULT_BEHAVIOR
+) -> dict[str, Any]:
     """Return the context of the form that asks a stored question again.
 
     `given` has its fields, and `carried` the options that have no control. `documents` names those that cannot be shown
@@ -63,7 +79,7 @@ def fill_form(question: Question, configuration: dict[str, Any]) -> dict[str, An
         fields["manifest"] = "---\n".join(map(yaml_text, question.release.objects))
         del documents["release"]
     for strategy in _STRATEGIES:
-        if question.configuration == _set_scoring_strategy(configuration, strategy):
+        if question.configuration == set_strategy(configuration, strategy, _get_target(question.to_version, behavior)):
             fields["strategy"] = strategy
             del documents["configuration"]
     hidden = ("helm_release",) if question.kind == "apply" else ("helm_release", "tool", "scope")
@@ -103,18 +119,3 @@ def _read_upload(upload: "UploadedFile[bytes]") -> str:
         )
     except UnicodeDecodeError:
         raise Invalid("not UTF-8 text, expected YAML or JSON", "manifest") from None
-
-
-def _set_scoring_strategy(configuration: dict[str, Any], strategy: str) -> dict[str, Any]:
-    """Return the configuration with this strategy of NodeResourcesFit in every profile."""
-    profiles = []
-    for profile in configuration.get("profiles") or [{}]:
-        entries = {one.get("name"): one for one in profile.get("pluginConfig") or ()}
-        args = entries.get("NodeResourcesFit", {}).get("args") or {}
-        resources = {name: value for name, value in (args.get("scoringStrategy") or {}).items() if name == "resources"}
-        entries["NodeResourcesFit"] = {
-            "name": "NodeResourcesFit",
-            "args": args | {"scoringStrategy": resources | {"type": strategy}},
-        }
-        profiles.append(profile | {"pluginConfig": list(entries.values())})
-    return {"apiVersion": API_VERSION, "kind": KIND, **configuration, "profiles": profiles}

@@ -56,7 +56,9 @@ def _render_questions(request: HttpRequest, cluster: Cluster, edited: WhatIfJob 
     with store.reading(cluster.pk, cluster.seq) as simulation:
         context = presenters.suggest_answers(simulation)
         if edited:
-            context |= forms.fill_form(msgspec.convert(edited.question, Question), simulation.configuration)
+            context |= forms.fill_form(
+                msgspec.convert(edited.question, Question), simulation.configuration, simulation.settings.behavior
+            )
     parent = get_visible_clusters(request.user).filter(pk=cluster.parent_id or 0).first()
     jobs = what_if.list_jobs(cluster)[:RECENT_JOBS] if may_read_imported(request) else []
     deletable = [job.pk for job in jobs if _may_delete(request, job)]
@@ -81,8 +83,8 @@ def start_job(request: HttpRequest, cluster: str) -> HttpResponseBase:
     try:
         seq = read_seq(row, at)
         with store.reading(row.pk, seq) as simulation:
-            configuration = simulation.configuration
-        fields = forms.read_fields(request.POST, request.FILES.get("file"), row, configuration)
+            configuration, behavior = simulation.configuration, simulation.settings.behavior
+        fields = forms.read_fields(request.POST, request.FILES.get("file"), row, configuration, behavior)
         uploads = convert_uploads(request.FILES.getlist("instance_types"))
         keep = set(request.POST.getlist("keep")) - ({"release"} if "manifest" in fields else set())
         kept = what_if.keep_documents(edited, keep) if edited else None

@@ -63,7 +63,7 @@ class DeploymentForm(forms.Form):
         }
         if data["node_selector"]:
             pod["nodeSelector"] = data["node_selector"]
-        if data["zone_spread"]:
+        if data.get("zone_spread"):
             rule = {"maxSkew": 1, "topologyKey": ZONE, "whenUnsatisfiable": data["zone_spread"]}
             pod["topologySpreadConstraints"] = [rule | {"labelSelector": {"matchLabels": dict(labels)}}]
         return {

@@ -11,6 +11,7 @@ import msgspec
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.notices import Coverage, format_omissions
 from scheduler.engine.versions import (
+    CLASSIC_VERSIONS,
     DEFAULT_VERSION,
     Behavior,
     describe_unsupported,
@@ -164,6 +165,22 @@ def keep_non_preset_settings(settings: Settings, of: Settings) -> Settings:
     names: tuple[str, ...] = ("controllers", "controller_us", "ready_us", "omissions", "coverage", "autoscaling")
     names += ("kube_version", "kube_version_source", "simulated_version")
     return msgspec.structs.replace(settings, **{name: getattr(of, name) for name in names})
+
+
+def apply_preset(settings: Settings, name: str) -> Settings:
+    """Return the settings under one of `PRESETS`, which are today's scheduler, or of `CLASSIC_VERSIONS`."""
+    if name in PRESETS:
+        kept = set_version(settings, DEFAULT_VERSION) if settings.behavior.is_classic else settings
+        return keep_non_preset_settings(PRESETS[name][0], kept)
+    behavior = get_behavior(name)
+    is_same = settings.behavior.version.startswith(f"{name}.")
+    kept = settings if is_same else set_version(settings, name)
+    return keep_non_preset_settings(Settings(**get_version_defaults(behavior)), kept)
+
+
+def find_preset(settings: Settings) -> str:
+    """Return the name for which `apply_preset` changes nothing, or ""."""
+    return next((name for name in (*PRESETS, *CLASSIC_VERSIONS) if apply_preset(settings, name) == settings), "")
 
 
 def set_version(settings: Settings, version: str, source: str = "") -> Settings:

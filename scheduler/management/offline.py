@@ -14,6 +14,7 @@ from scheduler.engine.admission.new_pods import is_unapplied
 from scheduler.engine.analysis.expansion import list_unapplied
 from scheduler.engine.config import InvalidConfiguration
 from scheduler.engine.config.adapt import adapt_document
+from scheduler.engine.config.policy import check_priorities_apply
 from scheduler.engine.errors import Invalid
 from scheduler.engine.notices import MinorNotice, Notice
 from scheduler.engine.objects import ObjectKey
@@ -131,7 +132,7 @@ def add_arguments(
         "--config",
         type=Path,
         metavar="FILE",
-        help="KubeSchedulerConfiguration, or a ConfigMap containing one (default: the default profile)",
+        help="KubeSchedulerConfiguration, Policy, or a ConfigMap containing one (default: the default profile)",
     )
     parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and use the rest")
     parser.add_argument("--show-notes", action="store_true", help="on a terminal, print every note about the input")
@@ -191,19 +192,22 @@ def read(
     ignored = [f"skipped: {count:,} {kind}: {why}" for (kind, why), count in sorted(reader.report.ignored.items())]
     if isinstance(filenames, Context):
         ignored = [f"Read context {filenames.name}."]  # the user did not choose the objects that were skipped
+    try:
+        settings = reader.build_settings(kube_version)
+        if config is not None:
+            _check_version(config, configuration, settings.behavior)
+        profiles = Profiles.from_configuration(configuration, settings.behavior)
+    except Invalid as error:
+        raise Unreadable([f"error: {error}"]) from None
     found = [
         *reader.report.warnings,
         *(Notice(text, code="invalid-object") for text in invalid),
         *reader.list_notices(),
         *reader.unknown.list_notices(),
-        *notices(manifests, profiles.by_name),
+        *notices(manifests, profiles.by_name, settings.behavior, configuration),
     ]
     warnings = list(dict.fromkeys((*found, *warnings)))
-    try:
-        settings = reader.build_settings(kube_version).replace_coverage(reader.coverage.add_omissions(warnings))
-        profiles = Profiles.from_configuration(configuration, settings.behavior)
-    except Invalid as error:
-        raise Unreadable([f"error: {error}"]) from None
+    settings = settings.replace_coverage(reader.coverage.add_omissions(warnings))
     notes = [*ignored, *(f"warning: {one}" for one in warnings)]
     if isinstance(filenames, Context):
         namespace, context = filenames.namespace, filenames.name if filenames.kubeconfig else ""
@@ -220,6 +224,13 @@ def read(
             live=filenames,
         )
     return Input(manifests, configuration, profiles, notes, settings, notices=warnings)
+
+
+def _check_version(path: Path, configuration: dict[str, Any], behavior: Behavior) -> None:
+    try:
+        check_priorities_apply(configuration, behavior)
+    except Invalid as error:
+        raise Unreadable([f"error: {path}: {error}. Add --kube-version 1.16 or 1.17."]) from None
 
 
 def _leave_out_idle_hooks(reader: Reader) -> None:
@@ -266,7 +277,7 @@ def read_stored(
     if inputs.instance_types:
         catalog = build_catalog_manifest(inputs.instance_types)
         manifests = [found for found in manifests if identify_manifest(found) != identify_manifest(catalog)] + [catalog]
-    warnings += notices(manifests, profiles.by_name)
+    warnings += notices(manifests, profiles.by_name, settings.behavior, configuration)
     if hasattr(cluster, "mirror") and cluster.mirror.is_stale:
         since = f"{cluster.mirror.synced:%Y-%m-%d %H:%M:%S} UTC" if cluster.mirror.synced else "never"
         warnings.append(Notice(f"This mirror is stale (last in sync: {since}).", code="stale-mirror"))
@@ -336,6 +347,8 @@ def read_configuration_file(
         raise Unreadable(_format_configuration_error(str(path), text, one) for one in error.errors) from None
     if problems := [problem for profile in profiles if (problem := get_enabled_plugins(profile).fault)]:
         raise Unreadable(f"error: {path}: {problem}" for problem in problems)
+    if behavior:
+        _check_version(path, document, behavior)
     try:
         profiles = Profiles.from_configuration(document, behavior) if behavior else profiles
     except Invalid as error:

@@ -127,8 +127,9 @@ def prepare(
     """
     start_us = given.find_start_us()
     start_us += -start_us % SECOND_US
-    settings = set_version(replace(SETTINGS, autoscaling=given.settings.autoscaling), given.settings.kube_version or "")
-    settings = replace(settings, simulated_version=given.settings.simulated_version)
+    source = given.settings
+    settings = set_version(replace(SETTINGS, autoscaling=source.autoscaling), source.behavior.version)
+    settings = replace(settings, kube_version=source.kube_version, simulated_version=source.simulated_version)
     if not settings.pop_from_backoff:  # only the flush brings a pod back from backoff
         settings = replace(settings, backoff_flush_us=SECOND_US)
     simulation, _ = Simulation.create("simulate", seed, start_us, given.configuration, settings)

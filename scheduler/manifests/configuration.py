@@ -1,4 +1,4 @@
-"""Find a KubeSchedulerConfiguration in a file, in a ConfigMap or among the objects of a dump."""
+"""Find a KubeSchedulerConfiguration or a Policy in a file, in a ConfigMap or among the objects of a dump."""
 
 import re
 from typing import Any
@@ -6,6 +6,7 @@ from typing import Any
 from scheduler.engine.config import DEFAULT_SCHEDULER_NAME, InvalidConfiguration
 from scheduler.engine.config.adapt import adapt_document
 from scheduler.engine.config.decode import KIND
+from scheduler.engine.config.policy import POLICY, is_policy
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
 from scheduler.engine.notices import Notice, build_omission
@@ -16,7 +17,7 @@ from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.limits import DEFAULT, MIB, Limits
 from scheduler.manifests.yaml_reader import read_yaml
 
-_KIND_FIELD = re.compile(rf"""kind"?: *["']?{KIND}""")
+_KIND_FIELD = re.compile(rf"""kind"?: *["']?({KIND}|{POLICY}\b)""")
 
 
 def configuration_document(name: str, text: str, limits: Limits = DEFAULT) -> Any:
@@ -41,7 +42,7 @@ def find_configurations(value: Any) -> list[Any]:
     """Return the object if it is a configuration, or those in a ConfigMap's data. Raises FileError."""
     if not isinstance(value, dict):
         return []
-    if value.get("kind") == KIND:
+    if _is_configuration(value):
         return [value]
     if value.get("kind") != "ConfigMap" or not isinstance(value.get("data"), dict):
         return []
@@ -50,8 +51,12 @@ def find_configurations(value: Any) -> list[Any]:
         for key, text in value["data"].items()
         if isinstance(text, str) and len(text) <= MIB and _KIND_FIELD.search(text)
         for item in read_yaml(f"data[{key}]", text, DEFAULT)
-        if isinstance(item.value, dict) and item.value.get("kind") == KIND
+        if _is_configuration(item.value)
     ]
+
+
+def _is_configuration(value: Any) -> bool:
+    return is_policy(value) or (isinstance(value, dict) and value.get("kind") == KIND)
 
 
 def select_configuration(found: dict[str, Any]) -> tuple[dict[str, Any], list[Notice]]:
@@ -62,8 +67,8 @@ def select_configuration(found: dict[str, Any]) -> tuple[dict[str, Any], list[No
     if any(other != document for other in found.values()):
         places = ", ".join(list(found)[:3])
         return {}, [_build_fallback(f"Found {len(found)} scheduler configurations ({places}).")]
-    document, warnings = adapt_document(document)
     try:
+        document, warnings = adapt_document(document)
         if DEFAULT_SCHEDULER_NAME not in Profiles.from_configuration(document, NEWEST_BEHAVIOR).by_name:
             # A second scheduler runs alongside the default one.
             sort = document["profiles"][0].get("plugins", {}).get("queueSort", {})

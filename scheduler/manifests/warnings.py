@@ -5,9 +5,11 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
+from scheduler.engine.analysis.ignored_fields import IgnoredFields
 from scheduler.engine.notices import MinorNotice, Notice
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.values.requests import is_extended_resource
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 from scheduler.manifests.sensitive import MASK, has_sensitive_values, is_masked
 
 HOSTNAME = "kubernetes.io/hostname"
@@ -37,9 +39,14 @@ class Names:
             yield kind(f"{what}: {self.count:,}. {meaning}", self.count, tuple(self.first))
 
 
-def notices(manifests: Iterable[Manifest], schedulers: Iterable[str] = ("default-scheduler",)) -> list[Notice]:
+def notices(
+    manifests: Iterable[Manifest],
+    schedulers: Iterable[str] = ("default-scheduler",),
+    behavior: Behavior = DEFAULT_BEHAVIOR,
+    configuration: Manifest | None = None,
+) -> list[Notice]:
     """Return the warnings about a set of manifests. `schedulers` are the names of the cluster's scheduler profiles."""
-    seen = Notices(schedulers)
+    seen = Notices(schedulers, behavior, configuration)
     for manifest in manifests:
         seen.see(manifest)
     return seen.list_notices()
@@ -48,12 +55,19 @@ def notices(manifests: Iterable[Manifest], schedulers: Iterable[str] = ("default
 class Notices:
     """Collects warnings from manifests passed in one at a time, without storing the manifests."""
 
-    def __init__(self, schedulers: Iterable[str] = ("default-scheduler",)) -> None:
-        self._nodes, self._pods, self._references = _Nodes(), _Pods(set(schedulers)), _References()
+    def __init__(
+        self,
+        schedulers: Iterable[str] = ("default-scheduler",),
+        behavior: Behavior = DEFAULT_BEHAVIOR,
+        configuration: Manifest | None = None,
+    ) -> None:
+        self._nodes, self._pods, self._references = _Nodes(behavior), _Pods(set(schedulers)), _References()
+        self._ignored = IgnoredFields(behavior, configuration or {})
         self._has_seen = False
 
     def see(self, manifest: Manifest) -> None:
         self._has_seen = True
+        self._ignored.add_manifest(manifest)
         if manifest["kind"] == "Pod":
             self._pods.see(manifest)
             self._references.see_pod(manifest)
@@ -67,6 +81,7 @@ class Notices:
         if not self._has_seen:
             return []
         return [
+            *self._ignored.list_notices(),
             *self._nodes.list_notices(),
             *self._pods.list_notices(self._nodes.names),
             *self._references.list_notices(),
@@ -78,8 +93,13 @@ class ImportNotices(Notices):
     objects.
     """
 
-    def __init__(self, schedulers: Iterable[str] = ("default-scheduler",)) -> None:
-        super().__init__(schedulers)
+    def __init__(
+        self,
+        schedulers: Iterable[str] = ("default-scheduler",),
+        behavior: Behavior = DEFAULT_BEHAVIOR,
+        configuration: Manifest | None = None,
+    ) -> None:
+        super().__init__(schedulers, behavior, configuration)
         self._sensitive, self._masked = Names(), Names()
 
     def see(self, manifest: Manifest) -> None:
@@ -107,16 +127,17 @@ class ImportNotices(Notices):
 
 
 class _Nodes:
-    def __init__(self) -> None:
+    def __init__(self, behavior: Behavior) -> None:
+        self._has_spread_constraints = not behavior.is_classic
         self.names: set[str] = set()
         self.no_hostname, self.old_zone, self.no_zone, self.no_allocatable = Names(), Names(), Names(), Names()
 
     def see(self, node: Manifest) -> None:
         name, labels = node["metadata"]["name"], node["metadata"].get("labels") or {}
         self.names.add(name)
-        if HOSTNAME not in labels:
+        if self._has_spread_constraints and HOSTNAME not in labels:
             self.no_hostname.add(name)
-        if ZONE not in labels:
+        if self._has_spread_constraints and ZONE not in labels:
             (self.old_zone if OLD_ZONE in labels else self.no_zone).add(name)
         if (node.get("status") or {}).get("allocatable") is None:
             self.no_allocatable.add(name)

@@ -146,7 +146,8 @@ def _import(
     before_commit: Callable[[Imported], None] | None,
     is_rescheduled: bool,
 ) -> Imported:
-    report, seen = reader.report, ImportNotices(Profiles.from_configuration(configuration, NEWEST_BEHAVIOR).by_name)
+    schedulers = Profiles.from_configuration(configuration, NEWEST_BEHAVIOR).by_name
+    report, seen = reader.report, ImportNotices(schedulers, settings.behavior, configuration)
     supply = ImportedManifests(reader, seen)
     cluster = None
 

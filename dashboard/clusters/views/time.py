@@ -22,10 +22,12 @@ from dashboard.common.branches import announce_branch, branches_of
 from dashboard.common.formatting import clock
 from dashboard.common.views import asked_seq, cluster_or_404, show
 from scheduler import execution, services, store
+from scheduler.engine.analysis.ignored_fields import IgnoredFields
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.settings import PRESETS
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.instance_types import get_supplied_catalog
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.engine.versions import CLASSIC_VERSIONS, get_behavior
 from scheduler.manifests.scenario import ACTIONS, ScenarioError, read_scenario
 from scheduler.models import Cluster
 from scheduler.selectors.clock import sync_clock
@@ -151,7 +153,7 @@ def _settings(request: HttpRequest, row: Cluster, faults: _FormErrors) -> HttpRe
     with store.reading(row.pk) as simulation:
         configuration, settings = simulation.configuration, simulation.settings
     if name := request.POST.get("preset"):
-        desired = time_form.preset(name, configuration, settings)
+        desired = time_form.preset(name, configuration, settings, request.POST.get("backoff_cap", ""))
     else:
         faults.lines = time_form.lines(settings, configuration)
         found = time_form.parse_settings(request.POST.dict(), *faults.lines, configuration, settings)
@@ -203,7 +205,7 @@ def _show(request: HttpRequest, row: Cluster, at: int | None, faults: _FormError
         typed=request.POST,
         text=faults.text,
         actions=ACTIONS,
-        presets=list(PRESETS),
+        classic_versions=CLASSIC_VERSIONS,
         may_create=may_create(request.user),
         off=_get_disabled_reason(request, at),
         awaited=_awaited(row) if at is None else [],
@@ -228,10 +230,18 @@ def _state(row: Cluster, at: int | None, faults: _FormErrors) -> dict[str, Any]:
             "switches": switches,
             "settings_key": zlib.crc32(repr([(line.name, line.value) for line in (*texts, *switches)]).encode()),
             "preset": time_form.preset_of(simulation.settings),
+            "max_backoff": simulation.profiles.max_backoff_seconds,
+            "ignored": _list_ignored(simulation),
             "autoscalers": faults.autoscalers
             or time_form.AutoscalersForm.from_settings(simulation.settings.get_autoscaling()),
             "catalog": get_supplied_catalog(simulation),
         }
+
+
+def _list_ignored(simulation: Simulation) -> list[str]:
+    ignored = IgnoredFields(get_behavior(CLASSIC_VERSIONS[0]), simulation.configuration)
+    ignored.add_objects(simulation)
+    return ignored.list_names()
 
 
 def _get_disabled_reason(request: HttpRequest, at: int | None) -> str:

@@ -155,7 +155,7 @@ def build_pod_page(
             if is_last and needs_diagnosis(pod)
             else None
         )
-        owner = format_owner(simulation, row.key)
+        owner, pod = format_owner(simulation, row.key), simulation.adapt_pod(pod)
     if diagnosis and not is_foreign and row.queue != IN_FLIGHT:
         if diagnosis.overrides_simulation:
             stands, current_fit = stands._replace(sentence=diagnosis.build_headline(pod), sign="wait"), NOTHING

@@ -168,9 +168,15 @@ class RetryEvents(NamedTuple):
 
 def describe_retry_events(settings: Settings, plugins: Sequence[str], listed: int) -> RetryEvents:
     """Describe the events that the rejecting `plugins` are registered for. The short form names the first `listed`."""
-    return (
-        _format_retry_events(listed, *plugins) if settings.queueing_hints and plugins else RetryEvents("any event", "")
-    )
+    if settings.behavior.is_classic:
+        return RetryEvents(
+            "most changes",
+            "Retried when a scheduled pod is deleted, a node, volume or Service changes, or a pod that its required "
+            "affinity matches is scheduled.",
+        )
+    if not settings.queueing_hints:
+        return RetryEvents("any event", "Queueing hints are disabled: any cluster event triggers a retry.")
+    return _format_retry_events(listed, *plugins) if plugins else RetryEvents("any event", "")
 
 
 @lru_cache

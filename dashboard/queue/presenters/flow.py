@@ -2,12 +2,13 @@
 
 from collections import defaultdict
 
+from dashboard.queue.presenters.cards import describe_retry_events
 from dashboard.queue.schemas import Flow, FlowCause, FlowEdge, QueueRules
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.explain.causes import describe_cause
 from scheduler.engine.hints.table import events_of
 from scheduler.engine.queue.entry import NOWHERE, PLACES
-from scheduler.engine.settings import PRESETS, keep_non_preset_settings
+from scheduler.engine.settings import PRESETS, find_preset
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.moves import BOUND, Move
 
@@ -53,6 +54,7 @@ def rules(simulation: Simulation) -> QueueRules:
     return {
         "preset": preset_of(simulation),
         "hints": settings.queueing_hints,
+        "without_hints": describe_retry_events(settings, (), 0)._asdict(),
         "pop_from_backoff": settings.pop_from_backoff,
         "initial_backoff_us": profiles.initial_backoff_seconds * SECOND_US,
         "max_backoff_us": longest * SECOND_US,
@@ -65,12 +67,8 @@ def rules(simulation: Simulation) -> QueueRules:
 
 def preset_of(simulation: Simulation) -> str:
     """Return the name of the preset that matches the simulation's settings and maximum backoff, or "" if none does."""
-    longest = simulation.profiles.max_backoff_seconds
-    for name, (settings, bounds) in PRESETS.items():
-        is_set = simulation.settings == keep_non_preset_settings(settings, simulation.settings)
-        if is_set and longest == bounds.get("podMaxBackoffSeconds", 10):
-            return name
-    return ""
+    name, longest = find_preset(simulation.settings), simulation.profiles.max_backoff_seconds
+    return "" if name in PRESETS and longest != PRESETS[name][1].get("podMaxBackoffSeconds", 10) else name
 
 
 def listens(simulation: Simulation) -> dict[str, list[str]]:

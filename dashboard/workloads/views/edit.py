@@ -61,6 +61,9 @@ def scale_workload(request: HttpRequest, cluster: str, kind: str, namespace: str
 def add_deployment(request: HttpRequest, cluster: str) -> HttpResponseBase:
     actions.check(request)
     row, form = cluster_or_404(cluster), DeploymentForm(request.POST if request.method == "POST" else None)
+    with store.reading(row.pk) as simulation:
+        if simulation.settings.behavior.is_classic:
+            del form.fields["zone_spread"]
     if form.is_valid():
         key = ("Deployment", form.cleaned_data["namespace"], form.cleaned_data["name"])
         try:

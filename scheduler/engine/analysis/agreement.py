@@ -9,6 +9,7 @@ from typing import Any
 import msgspec
 import numpy as np
 
+from scheduler.engine.config.strategy import set_strategy
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.events import Observation
@@ -54,10 +55,10 @@ PRESETS = {
 @cache
 def _build_presets(behavior: Behavior) -> dict[str, Profile]:
     head = {"apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration"}
-    return {
-        name: Profiles.from_configuration({**head, "profiles": [profile]}, behavior).first
-        for name, profile in PRESETS.items()
-    }
+    configurations = {name: {**head, "profiles": [profile]} for name, profile in PRESETS.items()}
+    if behavior.is_classic:
+        configurations = {"Default": {}, "MostAllocated": set_strategy({}, "MostAllocated", behavior)}
+    return {name: Profiles.from_configuration(found, behavior).first for name, found in configurations.items()}
 
 
 def compare_binding(
@@ -120,7 +121,7 @@ def _match_presets(cycle: Cycle, node: str, rank: int) -> tuple[str, ...]:
     The presets differ only in scoring, so no more cycles run if the node was rejected or is the only feasible one.
     """
     if not rank or len(cycle.feasible) == 1:
-        return tuple(PRESETS) if rank else ()
+        return tuple(_build_presets(cycle.profile.behavior)) if rank else ()
     return tuple(
         name
         for name, profile in _build_presets(cycle.profile.behavior).items()

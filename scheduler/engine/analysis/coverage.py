@@ -1,7 +1,11 @@
 """Report the object kinds that may be missing from a cluster's imported input but do not prevent an analysis."""
 
+from collections.abc import Iterable
+
+from scheduler.engine.analysis.ignored_fields import describe_ignored_fields
 from scheduler.engine.formatting import list_some
 from scheduler.engine.notices import CustomCoverage, Notice, describe_unchecked
+from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.kinds import STORED_KINDS, Kind
 from scheduler.engine.simulation.simulation import Simulation
 
@@ -32,11 +36,15 @@ def _may_use(state: Simulation, kind: Kind) -> bool:
     return not kind.node_label or any(kind.node_label in node.labels for node in state.objects("Node"))
 
 
-def list_input_notices(state: Simulation) -> list[Notice]:
-    """Return everything that the input of this state lacked: omissions, and kinds that were not checked."""
+def list_input_notices(state: Simulation, added: Iterable[Manifest] = ()) -> list[Notice]:
+    """Return what the input of this state lacked, and what its version ignores there and in `added`."""
     coverage = state.settings.get_coverage()
     absent = [kind for kind in list_unchecked_kinds(state) if kind.resource not in coverage.lists]
-    return [*coverage.list_notices(), *describe_unchecked(absent, "are not in the input")]
+    return [
+        *coverage.list_notices(),
+        *describe_unchecked(absent, "are not in the input"),
+        *describe_ignored_fields(state, added),
+    ]
 
 
 def describe_unread_custom(custom: CustomCoverage) -> list[str]:

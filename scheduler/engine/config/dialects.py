@@ -12,6 +12,7 @@ from scheduler.engine.config.catalogue import known_plugins
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.versions import CLASSIC_VERSIONS, NEWEST_BEHAVIOR, Behavior, get_behavior
 
+_TYPE_KEYS = ("apiVersion", "kind")
 _CLASSIC_ARGUMENTS = {("InterPodAffinity", "hardPodAffinityWeight")}
 
 
@@ -27,9 +28,17 @@ def restrict_configuration(configuration: Manifest, behavior: Behavior) -> tuple
         ignored += [f"plugins.{point}" for point in foreign]
         profile = profile | {"plugins": {point: sections[point] for point in sections if point not in foreign}}
         if behavior.is_classic:
-            profile["pluginConfig"] = [_restrict_arguments(entry, ignored) for entry in profile.get("pluginConfig", ())]
+            profile["pluginConfig"] = [
+                _restrict_arguments(entry, behavior, ignored) for entry in profile.get("pluginConfig", ())
+            ]
         profiles.append(profile)
     return configuration | {"profiles": profiles} if ignored else configuration, list(dict.fromkeys(ignored))
+
+
+def has_argument(behavior: Behavior, plugin: str, key: str) -> bool:
+    """Return whether a key of a plugin's `args` is an argument in this version."""
+    is_lacking = behavior.is_classic and plugin in ARGS and (plugin, key) not in _CLASSIC_ARGUMENTS
+    return not is_lacking and key not in _TYPE_KEYS
 
 
 def _find_foreign(point: str, section: Manifest, behavior: Behavior) -> Iterator[str]:
@@ -44,10 +53,10 @@ def _find_foreign(point: str, section: Manifest, behavior: Behavior) -> Iterator
             yield name
 
 
-def _restrict_arguments(entry: Manifest, ignored: list[str]) -> Manifest:
+def _restrict_arguments(entry: Manifest, behavior: Behavior, ignored: list[str]) -> Manifest:
     name, args = entry.get("name", ""), entry.get("args", {})
     if name not in ARGS:
         return entry
-    newer = [key for key in args if key not in ("apiVersion", "kind") and (name, key) not in _CLASSIC_ARGUMENTS]
+    newer = [key for key in args if key not in _TYPE_KEYS and not has_argument(behavior, name, key)]
     ignored += [f"{name}.{key}" for key in newer]
     return entry | {"args": {key: value for key, value in args.items() if key not in newer}}

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
 import msgspec
 from msgspec.structs import force_setattr
 
-from scheduler.engine.objects.base import KubernetesObject, Value, read_field
+from scheduler.engine.objects.base import KubernetesObject, Manifest, Value, read_field
 from scheduler.engine.objects.selectors import LabelSelector
 
 
@@ -208,3 +209,12 @@ class PodDisruptionBudgetStatus(Value, frozen=True):
 class PodDisruptionBudget(KubernetesObject, frozen=True):
     spec: PodDisruptionBudgetSpec = PodDisruptionBudgetSpec()
     status: PodDisruptionBudgetStatus | None = None
+
+
+def find_templates(value: Any) -> Iterator[Manifest]:
+    """Yield the pod templates in a workload's spec."""
+    if isinstance(value, dict):
+        if isinstance(value.get("spec"), dict) and "containers" in value["spec"]:
+            yield value
+        else:
+            yield from (template for item in value.values() for template in find_templates(item))

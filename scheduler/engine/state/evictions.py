@@ -135,7 +135,9 @@ class EvictionApi:
 
     def evict(self, pod: Pod) -> str:
         """Return why the eviction is refused, or "" after counting it against the pod's budget."""
-        if pod.is_finished or pod.is_terminating or (pod.status and pod.status.phase == "Pending"):
+        exempts_unready = not self._state.settings.behavior.is_classic
+        is_idle = pod.is_terminating or (pod.status and pod.status.phase == "Pending")
+        if pod.is_finished or (exempts_unready and is_idle):
             return ""
         covering = self.find_budgets(pod)
         if not covering:
@@ -145,7 +147,7 @@ class EvictionApi:
             return f"covered by more than one PodDisruptionBudget ({names}), which eviction does not support"
         ((index, budget),) = covering.items()
         status = self.get_status(index)
-        if not is_ready(self._state, pod):
+        if exempts_unready and not is_ready(self._state, pod):
             is_healthy = read_field(status.current_healthy, int, 0) >= read_field(status.desired_healthy, int, 0) > 0
             if is_healthy or budget.spec.unhealthy_pod_eviction_policy == "AlwaysAllow":
                 return ""

@@ -16,8 +16,10 @@ _FIXED_TEMPLATES = ("ReplicaSet", "Job")  # other workloads may have changed sin
 
 def get_standard(state: SimulationState, namespace: str) -> Standard | None:
     """Return the standard that the namespace's labels enforce, or None."""
-    found = state.cluster.get("Namespace", "", namespace)
-    return read_standard(found.labels, parse_version(state.settings.behavior.version)[0]) if found else None
+    found, behavior = state.cluster.get("Namespace", "", namespace), state.settings.behavior
+    return (
+        read_standard(found.labels, parse_version(behavior.version)[0]) if found and not behavior.is_classic else None
+    )
 
 
 def check_pod_security(state: SimulationState, namespace: str, pod: Manifest | Pod) -> None:

@@ -10,6 +10,8 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.clock import Clock
+from scheduler.engine.cluster.classic_pods import adapt_pod
+from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.cluster.snapshot import Snapshot
 from scheduler.engine.cluster.state import ClusterState
 from scheduler.engine.cycle.schedule_one import Cycle
@@ -89,6 +91,10 @@ class SimulationState(ABC):
 
     def pod(self, key: str) -> Pod | None:
         return self.pods.get(key)
+
+    def adapt_pod(self, pod: Pod) -> Pod:
+        """Return the pod without the fields that the cluster's Kubernetes version lacks."""
+        return adapt_pod(PodInfo(pod), True).pod if self.settings.behavior.is_classic else pod
 
     def objects(self, kind: str) -> Iterable[KubernetesObject]:
         """Return all objects of a kind, in insertion order."""

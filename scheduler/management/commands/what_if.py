@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from scheduler.engine.analysis.expansion import initialize_unapplied
 from scheduler.engine.analysis.fixes.kubectl import add_context
+from scheduler.engine.analysis.ignored_fields import IGNORED_FIELDS
 from scheduler.engine.analysis.what_if.analysis import Analysis
 from scheduler.engine.analysis.what_if.option import Names, Option
 from scheduler.engine.analysis.what_if.question import (
@@ -125,7 +126,7 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
         finally:
             gc.unfreeze()
         result.existing_problems += [Finding(*key, error) for key, error in forbidden.items()]
-        warnings = [str(notice) for notice in given.notices if not notice.is_omission]
+        warnings = [str(notice) for notice in given.notices if not notice.is_omission and notice.code != IGNORED_FIELDS]
         result.assumptions = list(dict.fromkeys((*result.assumptions, *warnings)))
         for fix in result.fixes:
             fix.commands = [add_context(line, given.context) for line in fix.commands]

@@ -1,5 +1,6 @@
 """Rebuilds a manifest from its allowlisted fields, replacing names with pseudonyms."""
 
+import json
 from functools import partial
 from typing import Any
 
@@ -7,6 +8,7 @@ from scheduler.engine.admission.admission import Context, admit
 from scheduler.engine.clock import duration_us
 from scheduler.engine.objects import kind_of
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.nodes import PREFER_AVOID_PODS, parse_avoided_controllers
 from scheduler.engine.simulation.apply import DURATION_ANNOTATION
 from scheduler.engine.state.scale_down_rules import DO_NOT_DISRUPT, SAFE_TO_EVICT
 from scheduler.engine.volumes.csi import BY_PLUGIN, MIGRATED_PLUGINS
@@ -131,9 +133,19 @@ class Anonymiser:
                 made[key] = self.names.name(kept.NAME_ANNOTATIONS[key], str(value))
             elif key == f"{SAFE_TO_EVICT}-local-volumes":
                 made[key] = ",".join(self.names.name("volume", name.strip()) for name in str(value).split(","))
+            elif key == PREFER_AVOID_PODS:
+                made[key] = self._rewrite_avoided(str(value))
             elif key == MIGRATED_PLUGINS:
                 made[key] = ",".join(one for one in str(value).split(",") if one in BY_PLUGIN)
         return made
+
+    def _rewrite_avoided(self, text: str) -> str:
+        owners = [
+            {"kind": kind, "uid": self.names.name("uid", uid), "controller": True}
+            for kind, uid in parse_avoided_controllers(text)
+            if kind in ("ReplicaSet", "ReplicationController")
+        ]
+        return json.dumps({"preferAvoidPods": [{"podSignature": {"podController": owner}} for owner in owners]})
 
     def _owner(self, owner: Manifest) -> Manifest:
         """Return an anonymised owner reference. A custom resource's API group and kind are replaced too."""

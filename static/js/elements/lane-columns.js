@@ -37,7 +37,7 @@ const events = {
   title: 'retried on',
   looks: 'dim',
   cell: (card, { rules }, td) => {
-    const text = short(waitsFor(card, rules), rules.hints ? 'periodic flush only' : 'any event');
+    const text = short(waitsFor(card, rules), rules.hints ? 'periodic flush only' : rules.without_hints.short);
     return once(td, text, () => worded(text));
   },
 };

@@ -45,7 +45,7 @@ function listening(card, lane, rules) {
     const early = rules.pop_from_backoff && !card.errors;
     return h('p', { class: 'soft' }, early ? EARLY : 'Retried when its backoff expires.');
   }
-  if (!rules.hints) return h('p', { class: 'soft' }, 'Queueing hints are disabled: any cluster event triggers a retry.');
+  if (!rules.hints) return h('p', { class: 'soft' }, rules.without_hints.whole);
   const names = [...new Set([...(card.plugins ?? []), ...(card.gate_plugin ? [card.gate_plugin] : [])])];
   const list = names.map((name) => {
     const events = rules.listens[name] ?? [];

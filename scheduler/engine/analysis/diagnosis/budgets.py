@@ -70,6 +70,9 @@ def suggest_eviction_remedies(
     budget, key = budgets[0], get_key(KIND, budgets[0])
     healthy, required, expected = count_budget(state, budget)
     if not is_ready(state, pod):
+        if state.settings.behavior.is_classic:
+            title, command = f"Delete `{pod.key}`, which is not ready", format_kubectl("delete", get_key("Pod", pod))
+            return (Remedy(title, "low", ("A deletion bypasses the budget.",), (command,)),)
         puts: dict[Path, Any] = {("spec", "unhealthyPodEvictionPolicy"): "AlwaysAllow"}
         title = f"Let {format_key(key)} evict pods that are not ready"
         return (build_patch_remedy(state, title, key, puts, "low", "A pod that is still starting can be evicted."),)

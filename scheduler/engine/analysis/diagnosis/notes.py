@@ -99,7 +99,7 @@ def _check_daemon_set(summary: WorkloadSummary, reserved: list[Node]) -> RootCau
 
 def _check_spread(evidence: Evidence, summary: WorkloadSummary, nodes: list[Node]) -> RootCause | None:
     """Return a note if a workload's rule selects no pod, or its replicas are closer together than a rule asks."""
-    key, pod = summary.key, summary.pods[0]
+    key, pod = summary.key, evidence.state.adapt_pod(summary.pods[0])
     if idle := join_sentences(*find_idle_selectors(evidence.state, pod)):
         advice = "Make the rule's labelSelector match the pods' labels."
         return _build_note("idle-selector", key, "has a rule without effect", idle, advice)
@@ -113,9 +113,11 @@ def _check_spread(evidence: Evidence, summary: WorkloadSummary, nodes: list[Node
             continue
         domains = _count_domains(evidence, pod, label, nodes)
         if max(counts.values()) - (min(counts.values()) if len(counts) >= domains else 0) > allowed:
+            is_classic = evidence.state.settings.behavior.is_classic
+            hard = "required anti-affinity" if is_classic else "DoNotSchedule with matchLabelKeys [pod-template-hash]"
             advice = (
-                "Nothing moves running pods. Use DoNotSchedule with matchLabelKeys [pod-template-hash] if the rule "
-                "must hold, then restart the workload, or run a descheduler."
+                f"Nothing moves running pods. Use {hard} if the rule must hold, then restart the workload, or run a "
+                "descheduler."
             )
             text = f"One value of `{label}` has {max(counts.values())} of its {count(len(summary.pods), 'pod')}."
             return _build_note("uneven", key, "is spread less than it asks", text, advice)
@@ -139,10 +141,10 @@ def _check_single_node(evidence: Evidence, summary: WorkloadSummary, nodes: list
         f"Its {count(len(summary.pods), 'pod is', 'pods are')} on `{pod.node_name}`. By default, spreading is one "
         "score among several, and nothing moves running pods."
     )
-    advice = (
-        "Add a topologySpreadConstraint on kubernetes.io/hostname with DoNotSchedule, which also replaces the pods. "
-        "podium explain shows how the nodes rank now."
-    )
+    rule = "a topologySpreadConstraint on kubernetes.io/hostname with DoNotSchedule"
+    if evidence.state.settings.behavior.is_classic:
+        rule = "a pod anti-affinity on kubernetes.io/hostname"
+    advice = f"Add {rule}, which also replaces the pods. podium explain shows how the nodes rank now."
     return _build_note("one-node", summary.key, "has all its replicas on one node", text, advice)
 
 

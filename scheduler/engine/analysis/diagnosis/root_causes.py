@@ -82,6 +82,7 @@ def list_terms(pod: Pod) -> list[PodAffinityTerm]:
 
 def find_idle_selectors(state: SimulationState, pod: Pod) -> Iterator[str]:
     """Describe the spread and anti-affinity rules that select no pod at all."""
+    pod = state.adapt_pod(pod)
     rules = [
         ("topology spread constraint", one.topology_key, one.label_selector)
         for one in pod.spec.topology_spread_constraints or ()
@@ -103,7 +104,7 @@ def find_idle_selectors(state: SimulationState, pod: Pod) -> Iterator[str]:
 
 def find_absent_kinds(state: SimulationState, pod: Pod) -> list[str]:
     """Return the kinds that the result for this pod depends on, and of which the state has no object."""
-    needed, snapshot = ["Node"], state.cluster.peek_snapshot()
+    needed, snapshot, pod = ["Node"], state.cluster.peek_snapshot(), state.adapt_pod(pod)
     for _, _, _, claim in claims.claims_of(pod, snapshot):
         if claim is None:
             needed.append("PersistentVolumeClaim")
@@ -114,7 +115,7 @@ def find_absent_kinds(state: SimulationState, pod: Pod) -> list[str]:
             driver = state.cluster.get("CSIDriver", "", found.provisioner)
             if found.provisioner == NO_PROVISIONER:
                 needed.append("PersistentVolume")
-            elif isinstance(driver, CSIDriver) and driver.spec.storage_capacity:
+            elif isinstance(driver, CSIDriver) and driver.spec.storage_capacity and not snapshot.is_classic:
                 needed.append("CSIStorageCapacity")
         else:
             needed.append("PersistentVolume" if claim.spec.storage_class_name == "" else "StorageClass")

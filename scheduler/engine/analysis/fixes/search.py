@@ -106,7 +106,9 @@ class Search:
     @property
     def _is_filtered(self) -> bool:
         """Whether the pod reaches the filters, and they reject every node."""
-        return not len(self.cycle.feasible) and not any(suggest_enqueue_fixes(self.pod, self.simulation.profiles))
+        return not len(self.cycle.feasible) and not any(
+            suggest_enqueue_fixes(self.cycle.pod.pod, self.simulation.profiles)
+        )
 
     def _repeat(self, fix: Fix) -> Fix:
         return repeat_for_others(self.simulation, self.pod, self.others, fix)
@@ -205,7 +207,7 @@ def _candidates(simulation: Simulation, pod: Pod, cycle: Cycle, depth: int = 0) 
 
     Obstacles that stop the pod before Filter, such as scheduling gates, are fixed first.
     """
-    entry = list(suggest_enqueue_fixes(pod, simulation.profiles))
+    entry = list(suggest_enqueue_fixes(simulation.adapt_pod(pod), simulation.profiles))
     if entry:
         return _with_more(simulation, pod, combine_fixes(entry) if len(entry) > 1 else entry[0], depth)
     if cycle.error:

@@ -77,7 +77,7 @@ def explain_placement(state: Simulation, pod: Pod) -> PodPlacement:
         return PodPlacement(
             pod, f"{headline}. It is a static pod: that node's kubelet runs it from a file, without the scheduler."
         )
-    allowed = tuple(list_permissions(snapshot, pod, snapshot.row_of[node]))
+    allowed = tuple(list_permissions(snapshot, state.adapt_pod(pod), snapshot.row_of[node]))
     if origin := _describe_origin(state, pod):
         return PodPlacement(pod, f"{headline}. {origin}", allowed)
     try:

@@ -117,7 +117,10 @@ def _describe_spread(state: Simulation, pods: list[Pod], by_node: dict[str, int]
     if len(pods) < 2 or cycle is None or cycle.error:
         return
     rules = [*_describe_spread_rules(cycle, pods), *_describe_anti_affinity(cycle)]
-    yield from rules or ["No spread constraint or anti-affinity keeps these pods apart."]
+    if state.settings.behavior.is_classic:
+        yield from rules or ["No anti-affinity keeps these pods apart. SelectorSpreadPriority only adds to a score."]
+    else:
+        yield from rules or ["No spread constraint or anti-affinity keeps these pods apart."]
     if tied := [pod.name for pod in pods if any(describe_volume_ties(snapshot, pod))]:
         yield f"Volumes tie {list_names(sorted(tied))} to the node or zone where each first ran."
     usable = [cycle.snapshot.columns.nodes[row] for row in cycle.feasible.tolist()]

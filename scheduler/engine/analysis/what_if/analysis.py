@@ -158,7 +158,7 @@ class Analysis:
             if one.owner not in listed
         )
         result.question, result.workloads = self.question.title, merge_by_owner([*result.workloads, *rest])
-        notices = list_input_notices(self.simulation)
+        notices = list_input_notices(self.simulation, self.question.release.objects if self.question.release else ())
         omissions = dict.fromkeys((*self.question.unsimulated, *format_omissions(notices)))
         result.unknowns = [*omissions, *result.unknowns]
         if omissions and result.verdict == "ok":

@@ -1,11 +1,12 @@
 """What would another profile or version change? Both sides schedule the same pods onto the emptied nodes."""
 
 from collections import Counter, defaultdict
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import msgspec
 import numpy as np
 
+from scheduler.engine.analysis.ignored_fields import describe_ignored_fields
 from scheduler.engine.analysis.what_if import unknowns
 from scheduler.engine.analysis.what_if.allocation import compare_allocation, get_zone
 from scheduler.engine.analysis.what_if.assessment import Outcome, describe_shortfall, summarize_damage
@@ -22,6 +23,8 @@ from scheduler.engine.analysis.what_if.result import (
 from scheduler.engine.analysis.what_if.run import Run
 from scheduler.engine.analysis.what_if.solver import Solver
 from scheduler.engine.analysis.workloads import count_all_replicas, find_pod_controller
+from scheduler.engine.config.policy import check_priorities_apply
+from scheduler.engine.config.strategy import list_strategies
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Invalid
@@ -51,7 +54,9 @@ def check_target(state: Simulation, question: Question) -> None:
     """Raise Invalid if the target version does not accept the configuration."""
     configuration = state.configuration if question.configuration is None else question.configuration
     try:
-        check_configuration(configuration, msgspec.to_builtins(set_version(state.settings, question.to_version)))
+        settings = set_version(state.settings, question.to_version)
+        check_configuration(configuration, msgspec.to_builtins(settings))
+        check_priorities_apply(question.configuration or {}, settings.behavior)
     except Invalid as error:
         raise Invalid(str(error), "to") from None
 
@@ -97,7 +102,8 @@ def compare_profiles(baseline: Baseline, question: Question, seed: int) -> Outco
         f"Both sides schedule {count(len(pods), 'pod')} from scratch, in the same order, so neither is the "
         "present placement. DaemonSet pods, static pods and bound volumes stay where they are."
     )
-    result.summary = _summarize(result, len(pods), _name_change(state.configuration, configuration, question))
+    result.assumptions += map(str, describe_ignored_fields(proposed.after))
+    result.summary = _summarize(result, len(pods), _name_change(state, proposed.after, question))
     is_close = result.verdict == "fails" or any(side.pending for side in result.sides)
     return Outcome(result, proposed.steps, bool(pods) and (is_close or not baseline.is_large))
 
@@ -224,19 +230,9 @@ def measure_side(name: str, state: Simulation) -> Side:
     return Side(name, int(used.sum()), pending, fragmentation, dict(sorted(zones.items())), single)
 
 
-def list_strategies(configuration: dict[str, Any]) -> list[str]:
-    """Return the distinct scoring strategies of NodeResourcesFit in a valid configuration's profiles."""
-    strategies = []
-    for profile in configuration.get("profiles") or [{}]:
-        args = {entry.get("name"): entry.get("args") for entry in profile.get("pluginConfig") or ()}
-        strategy = (args.get("NodeResourcesFit") or {}).get("scoringStrategy") or {}
-        strategies.append(strategy.get("type") or "LeastAllocated")
-    return list(dict.fromkeys(strategies))
-
-
-def _name_change(old: dict[str, Any], new: dict[str, Any], question: Question) -> str:
+def _name_change(old: Simulation, new: Simulation, question: Question) -> str:
     """Return what is compared, such as "MostAllocated instead of LeastAllocated"."""
-    before, after = (join_words(list_strategies(configuration)) for configuration in (old, new))
+    before, after = (join_words(list_strategies(side.configuration, new.settings.behavior)) for side in (old, new))
     if before != after:
         profile = f"{after} instead of {before}"
     else:

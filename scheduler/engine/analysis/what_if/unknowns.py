@@ -38,7 +38,7 @@ def doubt_pending_pod(baseline: Baseline, state: Simulation, pod: Pod) -> str:
     """Return why a pod that stays Pending here may well run in the cluster, or "" if nothing suggests that."""
     if not has_matching_profile(state, pod):
         return f"Its scheduler, {pod.spec.scheduler_name}, is not simulated."
-    if gates := pod.spec.scheduling_gates:
+    if gates := state.adapt_pod(pod).spec.scheduling_gates:
         return f"It waits for the removal of the scheduling gate {list_some(one.name for one in gates)}."
     if unsupported := doubt_features(state, pod):
         return unsupported
@@ -155,7 +155,7 @@ def doubt_storage_capacity(run: Run) -> Iterator[str]:
     )
     volumes = (run.after.cluster.get("PersistentVolume", "", name) for name in new)
     drivers = Counter(str((one.spec.csi or {}).get("driver")) for one in volumes if isinstance(one, PersistentVolume))
-    for name, number in sorted(drivers.items()):
+    for name, number in () if run.after.settings.behavior.is_classic else sorted(drivers.items()):
         driver = run.after.cluster.get("CSIDriver", "", name)
         if number > 1 and isinstance(driver, CSIDriver) and driver.spec.storage_capacity:
             yield f"{name} must provision {number} volumes. Each fits its capacity, but their sum is not checked."

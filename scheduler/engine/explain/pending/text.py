@@ -42,6 +42,7 @@ from scheduler.engine.values.arrays import BoolArray
 from scheduler.engine.values.requests import CPU, PODS, pod_requests
 
 _MAX_NAMED = 3
+_OLDER_AFFINITY = ReasonCode.NODE_AFFINITY.messages[-1]
 _NODE_STATES = {ReasonCode.NODE_UNSCHEDULABLE: "cordoned", ReasonCode.UNTOLERATED_TAINT: "tainted"}
 # Nodes that PreFilter excluded have no plugin name. Out-of-tree plugins run last.
 _FILTER_ORDER = {name: index for index, name in enumerate(["", *DEFAULT_MULTI_POINT])}
@@ -238,6 +239,8 @@ def summarize_rejections(refusals: Sequence[RejectedNodes], nodes: int, pod: Pod
             notes.append(f"the rest are {' or '.join(_NODE_STATES[code] for code in codes)}")
     excluding = INELIGIBLE_CODES | {ReasonCode.EXCLUDED_BY_PRE_FILTER}
     eligible = nodes - sum(one.count for one in rest if one.decode_reason().code in excluding)
+    if sum(one.count for one in refusals) > nodes and any(one.reason == _OLDER_AFFINITY for one in rest):
+        eligible = nodes  # 1.16 gives a node this reason together with others
     if first.count == nodes:
         where = f" on all {count(nodes, 'node')}" if nodes > 1 else ""
     elif first.count == eligible and reason.code not in excluding:

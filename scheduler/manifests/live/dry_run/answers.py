@@ -11,7 +11,6 @@ from scheduler.engine.admission.admission import CONTEXT_KINDS, admit
 from scheduler.engine.admission.rejections import RejectionCode, decode_rejection
 from scheduler.engine.analysis.what_if.merge import Ownership, merge_object
 from scheduler.engine.analysis.what_if.question import Question, ServerAnswer
-from scheduler.engine.analysis.what_if.releases.dropped_values import find_templates
 from scheduler.engine.analysis.what_if.releases.references import list_config_keys
 from scheduler.engine.analysis.what_if.releases.tools import Tool, infer_tool
 from scheduler.engine.analysis.what_if.result import format_key
@@ -22,6 +21,7 @@ from scheduler.engine.objects import ObjectKey, Opaque, Pod, get_kind, kind_of, 
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.field_sets import condense_managed_fields
 from scheduler.engine.objects.patch import build_merge_patch, strip_identity
+from scheduler.engine.objects.workloads import find_templates
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.custom_resources import is_custom_resource
 from scheduler.manifests.limits import DEFAULT

@@ -1,12 +1,12 @@
 """Compares a release with a workload whose sensitive values were dropped, through keyed digests of those values."""
 
-from collections.abc import Iterator
 from copy import deepcopy
 from typing import Any
 from urllib.parse import unquote
 
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, Digests, list_steps
+from scheduler.engine.objects.workloads import find_templates
 
 _CHANGED_ANNOTATION = "podium.dev/changed-values"
 _TEMPLATES = ("template", "topology", "jobTemplate")
@@ -47,15 +47,6 @@ def conform_templates(live: Manifest, merged: Manifest, *, is_changed: bool) -> 
         metadata = template.setdefault("metadata", {})
         metadata["annotations"] = (metadata.get("annotations") or {}) | {_CHANGED_ANNOTATION: "true"}
     return merged
-
-
-def find_templates(value: Any) -> Iterator[Manifest]:
-    """Yield the pod templates in a workload's spec."""
-    if isinstance(value, dict):
-        if isinstance(value.get("spec"), dict) and "containers" in value["spec"]:
-            yield value
-        else:
-            yield from (template for item in value.values() for template in find_templates(item))
 
 
 def select_templates(manifest: Manifest) -> Manifest:

@@ -8,13 +8,13 @@ import msgspec
 from scheduler.engine.analysis.what_if.assessment import Assessment
 from scheduler.engine.analysis.what_if.question import Release, ServerAnswer
 from scheduler.engine.analysis.what_if.releases.contents import Contents
-from scheduler.engine.analysis.what_if.releases.dropped_values import find_templates
 from scheduler.engine.analysis.what_if.releases.tools import Tool
 from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.hooks import is_deleted_after_success
 from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.objects.workloads import find_templates
 from scheduler.engine.validation.api_versions import is_built_in
 
 _WRITERS = ("Job", "CronJob", "Role", "ClusterRole")

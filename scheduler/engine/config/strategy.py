@@ -1,0 +1,54 @@
+"""Reads and sets whether a configuration prefers empty or full nodes, in the terms of each Kubernetes version."""
+
+from scheduler.engine.config import DEFAULT_DOCUMENT, read
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
+
+_PRIORITIES = {"LeastAllocated": "LeastRequestedPriority", "MostAllocated": "MostRequestedPriority"}
+
+
+def list_strategies(configuration: Manifest, behavior: Behavior = DEFAULT_BEHAVIOR) -> list[str]:
+    """Return the distinct scoring strategies of NodeResourcesFit in a valid configuration, or the like priorities."""
+    if behavior.is_classic:
+        enabled = {name for weights in _read_weights(configuration, behavior) for name in weights}
+        return [name for name in _PRIORITIES.values() if name in enabled] or ["no resource priority"]
+    strategies = []
+    for profile in configuration.get("profiles") or [{}]:
+        args = {entry.get("name"): entry.get("args") for entry in profile.get("pluginConfig") or ()}
+        strategy = (args.get("NodeResourcesFit") or {}).get("scoringStrategy") or {}
+        strategies.append(strategy.get("type") or "LeastAllocated")
+    return list(dict.fromkeys(strategies))
+
+
+def set_strategy(configuration: Manifest, strategy: str, behavior: Behavior) -> Manifest:
+    """Return the configuration with this scoring strategy in every profile. Raise InvalidConfiguration."""
+    profiles = configuration.get("profiles") or [{}]
+    if behavior.is_classic:
+        pairs = zip(profiles, _read_weights(configuration, behavior), strict=True)
+        profiles = [_set_priority(profile, weights, _PRIORITIES.get(strategy, strategy)) for profile, weights in pairs]
+    else:
+        profiles = [_set_fit_strategy(profile, strategy) for profile in profiles]
+    return {**DEFAULT_DOCUMENT, **configuration, "profiles": profiles}
+
+
+def _read_weights(configuration: Manifest, behavior: Behavior) -> list[dict[str, int]]:
+    profiles = read(configuration or DEFAULT_DOCUMENT, behavior).expanded
+    return [{name: profile.weights[name] for name in profile.plugins.get("score", ())} for profile in profiles]
+
+
+def _set_priority(profile: Manifest, weights: dict[str, int], priority: str) -> Manifest:
+    swapped = {priority if name in _PRIORITIES.values() else name: weight for name, weight in weights.items()}
+    swapped.setdefault(priority, 1)
+    score = {"disabled": [{"name": "*"}], "enabled": [{"name": name, "weight": swapped[name]} for name in swapped]}
+    return profile | {"plugins": (profile.get("plugins") or {}) | {"score": score}}
+
+
+def _set_fit_strategy(profile: Manifest, strategy: str) -> Manifest:
+    entries = {entry.get("name"): entry for entry in profile.get("pluginConfig") or ()}
+    args = entries.get("NodeResourcesFit", {}).get("args") or {}
+    resources = {name: value for name, value in (args.get("scoringStrategy") or {}).items() if name == "resources"}
+    entries["NodeResourcesFit"] = {
+        "name": "NodeResourcesFit",
+        "args": args | {"scoringStrategy": resources | {"type": strategy}},
+    }
+    return profile | {"pluginConfig": list(entries.values())}
