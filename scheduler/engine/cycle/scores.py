@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
@@ -54,6 +54,17 @@ class Scores:
 
     def weighted(self, algorithm: str) -> Int64Array:
         return self.normalized[algorithm] * self.weights[algorithm]
+
+
+class Draw(NamedTuple):
+    """A random number of reservoir sampling, `value` in `range(ties)`.
+
+    The node at index `place` is number `ties` with the leading total so far, and takes the lead if `value` is 0.
+    """
+
+    place: int
+    ties: int
+    value: int
 
 
 def sum_scores(cycle: Cycle, raw: Mapping[str, Int64Array], normalized: Mapping[str, Int64Array]) -> Scores:
@@ -123,8 +134,15 @@ def _check_range(name: str, row: Int64Array) -> None:
         )
 
 
-def sample_reservoir(scores: Sequence[int], intn: Intn) -> int:
-    """Return the index of the highest score, breaking ties by reservoir sampling.
+def list_draws(cycle: Cycle, totals: Int64Array) -> list[Draw]:
+    """Return the draws of reservoir sampling in this cycle, including those for a lead that a higher total ends."""
+    draws: list[Draw] = []
+    sample_reservoir(totals.tolist(), build_intn(cycle.seed, cycle.number), draws)
+    return draws
+
+
+def sample_reservoir(scores: Sequence[int], intn: Intn, draws: list[Draw] | None = None) -> int:
+    """Return the index of the highest score, breaking ties by reservoir sampling, and append each draw to `draws`.
 
     Raise ValueError for an empty list.
     """
@@ -136,8 +154,11 @@ def sample_reservoir(scores: Sequence[int], intn: Intn) -> int:
             winner, ties = place, 1
         elif scores[place] == scores[winner]:
             ties += 1
-            if intn(ties) == 0:
+            value = intn(ties)
+            if value == 0:
                 winner = place
+            if draws is not None:
+                draws.append(Draw(place, ties, value))
     return winner
 
 
