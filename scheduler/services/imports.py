@@ -20,7 +20,7 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.profile import Profiles
 from scheduler.engine.queue.entry import ACTIVE
-from scheduler.engine.settings import Settings
+from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.policies import find_forbidden
 from scheduler.engine.values.requests import PODS, node_allocatable
@@ -30,9 +30,12 @@ from scheduler.manifests.collector import pause_collector
 from scheduler.manifests.configuration import select_configuration
 from scheduler.manifests.demo import (
     AUTOSCALED_NAME,
+    CLASSIC_NAME,
+    CLASSIC_VERSION,
     DEMO_NAME,
     ROLLOUT_NAME,
     autoscaled_manifests,
+    build_classic_manifests,
     demo_manifests,
     rollout_manifests,
 )
@@ -290,6 +293,12 @@ def autoscaled_create(name: str = AUTOSCALED_NAME, **options: Unpack[DemoOptions
     return _create_demo(name, autoscaled_manifests(), options, ONE_CYCLE_A_SECOND, description, controllers=True)
 
 
+def _create_classic(name: str = CLASSIC_NAME, **options: Unpack[DemoOptions]) -> Cluster:
+    description = "Step this cluster in the Map and reduce view to see the scheduler of Kubernetes 1.16 break a tie."
+    manifests = build_classic_manifests()
+    return _create_demo(name, manifests, options, ONE_CYCLE_A_SECOND, description, version=CLASSIC_VERSION)
+
+
 def _create_demo(
     name: str,
     manifests: list[Manifest],
@@ -297,18 +306,24 @@ def _create_demo(
     speed: float = 1.0,
     description: str = "",
     controllers: bool = False,
+    version: str = "",
 ) -> Cluster:
     return cluster_create(
         name,
         manifests,
         start_us=newest_us(manifests),
         speed=speed,
-        settings=Settings(controllers=controllers),
+        settings=set_version(Settings(controllers=controllers), version),
         description=description,
         is_demo=True,
         **options,
     )
 
 
-DEMOS = {DEMO_NAME: demo_create, ROLLOUT_NAME: rollout_create, AUTOSCALED_NAME: autoscaled_create}
+DEMOS = {
+    DEMO_NAME: demo_create,
+    ROLLOUT_NAME: rollout_create,
+    AUTOSCALED_NAME: autoscaled_create,
+    CLASSIC_NAME: _create_classic,
+}
 """The functions that create the generated sample clusters, by slug, which is also their default name."""

@@ -7,7 +7,7 @@ from django.core.management.base import BaseCommand, CommandError
 
 from scheduler.engine.errors import PodiumError
 from scheduler.management.migration_state import initialize_empty_database
-from scheduler.manifests.demo import AUTOSCALED_NAME, DEMO_NAME, ROLLOUT_NAME
+from scheduler.manifests.demo import AUTOSCALED_NAME, CLASSIC_NAME, DEMO_NAME, ROLLOUT_NAME
 from scheduler.services.imports import DEMOS
 
 
@@ -17,9 +17,7 @@ class Command(BaseCommand):
     )
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument(
-            "name", nargs="?", help=f"cluster name (default: {DEMO_NAME}, {ROLLOUT_NAME} or {AUTOSCALED_NAME})"
-        )
+        parser.add_argument("name", nargs="?", help=f"cluster name (default: {DEMO_NAME}, or the option's name)")
         which = parser.add_mutually_exclusive_group()
         which.add_argument(
             "--rollout", action="store_true", help="create the small rollout demo, with controllers enabled"
@@ -27,12 +25,13 @@ class Command(BaseCommand):
         which.add_argument(
             "--autoscaled", action="store_true", help="create the small demo in which Karpenter adds nodes"
         )
+        which.add_argument("--classic", action="store_true", help="create the small demo of Kubernetes 1.16")
         parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
 
     def handle(self, *args: Any, **options: Any) -> None:
         initialize_empty_database()
         try:
-            demo = ROLLOUT_NAME if options["rollout"] else AUTOSCALED_NAME if options["autoscaled"] else DEMO_NAME
+            demo = next((name for name in (ROLLOUT_NAME, AUTOSCALED_NAME, CLASSIC_NAME) if options[name]), DEMO_NAME)
             cluster = DEMOS[demo](options["name"] or demo, replace=options["replace"])
         except PodiumError as error:
             raise CommandError(str(error)) from None

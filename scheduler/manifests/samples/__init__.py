@@ -43,6 +43,12 @@ SAMPLES = (
         "8 nodes · 28 pods",
     ),
     Sample(
+        "classic",
+        "Kubernetes 1.16",
+        "Each of the eight priorities tells the nodes apart, and three nodes tie for the first pod.",
+        "8 nodes · 16 pods",
+    ),
+    Sample(
         "gke-5-nodes",
         "Five small nodes, one pod pending",
         "A real cluster, including the message its scheduler reported for the pending pod.",
