@@ -17,7 +17,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.values.requests import PODS, host_ports, node_allocatable, pod_requests
 
 FEW_PODS = 20
-WELL_KNOWN = ("kubernetes.io/", "topology.kubernetes.io/", "node.kubernetes.io/")
+WELL_KNOWN = ("kubernetes.io/", "topology.kubernetes.io/", "node.kubernetes.io/", "failure-domain.beta.kubernetes.io/")
 ALWAYS = ("cpu", "memory")
 
 
