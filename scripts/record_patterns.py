@@ -74,7 +74,32 @@ def sample() -> dict[str, Any]:
     board = dict(board_state(cluster))
     board["cycle"] = timed(board["cycle"])
     cycles, numbers = cycles_of(cluster)
-    return {"board": board, **queue_of(cluster), "cycles": cycles, **details_of(cluster, numbers["placed"], cycles)}
+    details = details_of(cluster, numbers["placed"], cycles)
+    details["map_reduce"] = _fix_task_times(details["map_reduce"])
+    views = {"map_reduce_tied": _record_view(cluster, numbers["tied"]), "map_reduce_classic": _record_classic()}
+    return {"board": board, **queue_of(cluster), "cycles": cycles, **details, **views}
+
+
+def _record_classic() -> dict[str, Any]:
+    from scheduler import services
+    from scheduler.services.imports import DEMOS
+
+    cluster = DEMOS["classic"]()
+    services.cycle_step(cluster.pk)
+    cluster.refresh_from_db()
+    return _record_view(cluster, 1)
+
+
+def _record_view(cluster: Any, number: int) -> dict[str, Any]:
+    from dashboard.cycles.presenters.map_reduce import build_map_reduce
+    from dashboard.cycles.views.detail import attempted
+
+    with attempted(cluster, number) as attempt:
+        return _fix_task_times(build_map_reduce(attempt, every_column=True))
+
+
+def _fix_task_times(view: Any) -> dict[str, Any]:
+    return {**view, "tasks": [task | {"start_ms": 0.0, "ms": MAP_MS} for task in view["tasks"]]}
 
 
 def cycles_of(cluster: Any) -> tuple[dict[str, Any], dict[str, int]]:
@@ -126,7 +151,7 @@ def details_of(cluster: Any, number: int, cycles: dict[str, Any]) -> dict[str, A
     assert record is not None
     with attempt_of(cluster, record) as made:
         cell = explain_cell(made, cycles["placed"]["winner"], "NodeResourcesFit")
-        return {"cell": cell, "topology": topology(made), "map_reduce": build_map_reduce(made)}
+        return {"cell": cell, "topology": topology(made), "map_reduce": build_map_reduce(made, every_column=True)}
 
 
 def manifests() -> list[dict[str, Any]]:

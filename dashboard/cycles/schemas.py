@@ -156,6 +156,7 @@ class CycleView(TypedDict):
     phase: str  # last phase shown
     phases: list[Phase]
     algorithms: list[PluginColumn]
+    max_score: int  # of one plugin, after Reduce
     rows: ScoreRows
     node_count: int
     evaluated: int
@@ -228,6 +229,8 @@ class ExplainedCell(TypedDict):
     weighted: int | None
     raw_min: int
     raw_max: int
+    max_score: int
+    is_function: bool  # a priority of 1.16 that scores the whole list, without Map and Reduce
     steps: list[StepLine]
     reduce: list[StepLine]
     weigh: list[StepLine]
@@ -236,6 +239,7 @@ class ExplainedCell(TypedDict):
 
 class ScoreColumn(PluginColumn):
     raw_range: list[int] | None  # lowest and highest raw score of all feasible nodes; None before Map
+    normalizes: bool
 
 
 class MapRange(TypedDict):
@@ -252,20 +256,53 @@ class ConstantScore(TypedDict):
     points: int | None  # weighted; None before Reduce
 
 
+class TiedNode(TypedDict):
+    """A node with the highest total, and its draw if there is one at each tie."""
+
+    node: str
+    ordinal: int  # among the tied nodes in the order found, from 1
+    value: int | None  # of `rand.Intn(ordinal)`; None for the first node, and with a single draw
+    leader: str  # the node that led before this draw, or ""
+
+
+class TieBreak(TypedDict):
+    draws_at_each_tie: bool
+    nodes: list[TiedNode]  # all, or of many the first two, the winner and the last
+    ordinals: list[int]  # by row of the view; 0 for a lower total
+    earlier_draws: int  # between nodes that led until a higher total came
+    has_equal_chances: bool  # in the real scheduler of this version
+
+
+class Comparison(TypedDict):
+    """What the default version's scheduler would do in a cycle of 1.16 or 1.17."""
+
+    version: str  # "1.34"
+    sentence: str  # names marked by backticks
+    has_scores: bool
+
+
 class MapReduceView(TypedDict):
-    """The plugins that tell a cycle's nodes apart, and their scores for a sample of each Map task's nodes."""
+    """A cycle's plugins, and their scores for a sample of its nodes."""
 
     number: int
+    phase: str  # the last one that the cycle has reached
+    version: str  # "1.16"
+    is_classic: bool
+    has_functions: bool  # whole-list priorities run as a `Function`, beside Map
+    max_score: int
     algorithms: list[ScoreColumn]
     rows: ScoreRows  # in the order found
     feasible: int
     ranges: list[MapRange]
     execution: str  # sentences on where Map ran
     skipped: list[str]
-    constant: list[ConstantScore]  # plugins that give every node the same score
-    examples: list[ExplainedCell | FailedCell]  # by column, for the best node; [] before Map
+    constant: list[ConstantScore]  # plugins without a column, because they give every node the same score
+    examples: list[ExplainedCell | FailedCell]  # by column, for the best node; [] before Map, and with every column
+    tasks: list[Task]  # of Map and Reduce
     winner: str
     tie: Tie | None
+    tie_break: TieBreak | None
+    today: Comparison | None
 
 
 class SpreadDomain(TypedDict):

@@ -144,8 +144,8 @@ def _against(one: dict[str, Any]) -> list[str]:
 
 
 def _cell(made: Attempt, name: str, place: int) -> Cell:
-    normalized = int(made.normalized[name][place])
-    return Cell(name, normalized * made.weight(name), round(min(100, max(0, normalized)) * SHADES / 100))
+    normalized, most = int(made.normalized[name][place]), made.cycle.profile.behavior.max_node_score
+    return Cell(name, normalized * made.weight(name), round(min(most, max(0, normalized)) * SHADES / most))
 
 
 def explain_score(stages: Stages, node: str, algorithm: str) -> dict[str, Any]:

@@ -1,80 +1,96 @@
 // @ts-check
-// The data of the map and reduce view (`MapReduceView` in dashboard/cycles/schemas.py), and the words for it.
+// The data of the map and reduce view (`MapReduceView` in dashboard/cycles/schemas.py), the order in which its parts
+// appear, and the words for it.
 import { count, plural } from './format.js';
 
 /**
- * @typedef {'raw' | 'normalized' | 'weighted'} Layer
- * @typedef {{name: string, short: string, weight: number, state: string, worker: string, lower_is_better: boolean,
- *   raw_range: number[] | null}} Column
- * @typedef {Record<Layer, (number[] | null)[]> & {names: string[], zones: string[], totals: number[] | null}} Rows
- * @typedef {{first: number, last: number, worker: string, shown: number}} MapRange
- * @typedef {{name: string, text: string, answer: string}} Step
- * @typedef {{node: string, algorithm: string, steps: Step[], reduce: Step[], weigh: Step[]}} Example
- * @typedef {{number: number, algorithms: Column[], rows: Rows, feasible: number, ranges: MapRange[], execution: string,
- *   skipped: string[], constant: {name: string, points: number | null}[], examples: Example[], winner: string,
- *   tie: {count: number, seed: number} | null}} View
+ * @typedef {{name: string, weight: number, state: string, normalizes: boolean, whole_list: boolean}} Column
+ * @typedef {{names: string[], zones: string[], raw: (number[] | null)[], normalized: (number[] | null)[],
+ *   totals: number[] | null}} Rows
+ * @typedef {{first: number, last: number, shown: number}} MapRange
+ * @typedef {{kind: string, label: string, worker: string, start_ms: number, ms: number}} Task
+ * @typedef {{node: string, ordinal: number, value: number | null, leader: string}} TiedNode
+ * @typedef {{draws_at_each_tie: boolean, nodes: TiedNode[], ordinals: number[], earlier_draws: number,
+ *   has_equal_chances: boolean}} TieBreak
+ * @typedef {{number: number, phase: string, version: string, is_classic: boolean, has_functions: boolean,
+ *   max_score: number, algorithms: Column[], rows: Rows, feasible: number, ranges: MapRange[], execution: string, skipped: string[],
+ *   tasks: Task[], winner: string, tie: {count: number, seed: number, nodes: string[]} | null,
+ *   tie_break: TieBreak | null, today: {version: string, sentence: string, has_scores: boolean} | null}} View
  */
 
-/** @type {{layer: Layer, title: string, phase: string, about: string}[]} */
-export const LAYERS = [
-  { layer: 'raw', title: 'Raw', phase: 'Map', about: 'Each task scores a range of nodes' },
-  { layer: 'normalized', title: 'Normalized', phase: 'Reduce', about: 'Each column is scaled to 0–100' },
-  { layer: 'weighted', title: 'Weighted', phase: 'Sum', about: 'Each column times its weight' },
-];
+const PHASES = ['Map', 'Reduce', 'Sum', 'Select', 'Reserve', 'Bind'];
 
-/** @param {{rows: Rows}} view @param {Layer} layer */
-export const hasLayer = ({ rows }, layer) => rows[layer].some(Boolean);
+// A part is something that appears at once: a task's scores, the totals, a draw or the winner. These are their keys.
+export const [TOTALS, WINNER] = ['totals', 'winner'];
+/** @param {{kind: string, label: string}} task */
+export const getTaskKey = ({ kind, label }) => `${kind} ${label}`;
+/** As `format_range` in scheduler/execution/ranges.py. @param {MapRange} range */
+export const getRangeKey = ({ first, last }) => (last - first > 1 ? `map nodes ${first + 1}–${last}` : `map node ${last}`);
+/** @param {Column} column */
+export const getListKey = ({ name }) => `map ${name}: whole list`;
+/** @param {Column} column */
+export const getReduceKey = ({ name }) => `reduce ${name}`;
+/** @param {TiedNode} tied */
+export const getDrawKey = ({ ordinal }) => `draw ${ordinal}`;
 
 /**
- * Remove what the cycle does not show yet, because it is turned back to an earlier phase.
- * @param {View} view @param {{rows: Rows, winner: string}} cycle
- * @returns {View}
+ * The parts that exist after a phase, in the order in which they came about.
+ * @param {View} view @param {string} [phase] an earlier one than the view's own
  */
-export function limitToPhase(view, cycle) {
-  const rows = { ...view.rows, totals: cycle.rows.totals && view.rows.totals };
-  for (const { layer } of LAYERS) if (!hasLayer(cycle, layer)) rows[layer] = rows[layer].map(() => null);
-  return { ...view, rows, winner: cycle.winner && view.winner, tie: cycle.winner ? view.tie : null };
+export function listParts(view, phase = view.phase) {
+  const reached = Math.min(PHASES.indexOf(phase), PHASES.indexOf(view.phase));
+  const ends = new Map(view.tasks.map((task) => [getTaskKey(task), task.start_ms + task.ms]));
+  const sortByEnd = (/** @type {string[]} */ keys) => keys.sort((a, b) => (ends.get(a) ?? 0) - (ends.get(b) ?? 0));
+  const draws = view.tie_break?.draws_at_each_tie ? view.tie_break.nodes.map(getDrawKey) : [];
+  return [
+    sortByEnd([...view.ranges.filter(({ shown }) => shown).map(getRangeKey), ...view.algorithms.filter((column) => column.whole_list).map(getListKey)]),
+    sortByEnd(view.algorithms.filter((column) => column.normalizes).map(getReduceKey)),
+    [TOTALS],
+    [...draws, WINNER],
+  ].slice(0, reached + 1).flat();
 }
 
-/**
- * The view as a cycle for the heatmap of one layer. A layer that is not computed yet has empty cells.
- * @param {View} view @param {Layer} layer
- */
-export function selectLayer(view, layer) {
-  const empty = view.algorithms.map(() => null);
-  return hasLayer(view, layer) ? view : { ...view, rows: { ...view.rows, raw: empty, normalized: empty } };
+/** The columns with a Reduce, those without, and those that score the whole list. `at` indexes the rows' layers. @param {View} view */
+export function groupColumns({ algorithms }) {
+  const columns = algorithms.map((column, at) => ({ ...column, at }));
+  return {
+    reduced: columns.filter((column) => !column.whole_list && column.normalizes),
+    plain: columns.filter((column) => !column.whole_list && !column.normalizes),
+    whole: columns.filter((column) => column.whole_list),
+  };
 }
 
-/** The column with the most to show: of those that Reduce scales, the longest calculation. @param {View} view */
-export function findExampleColumn({ algorithms, examples }) {
-  const columns = algorithms.map(({ name, state }, at) => ({ name, isScaled: state === 'set', steps: examples[at]?.steps.length ?? 0 }));
-  return columns.sort((a, b) => Number(b.isScaled) - Number(a.isScaled) || b.steps - a.steps)[0].name;
+/** `Celery task` if workers ran all tasks of this kind, and how to say if none did. @param {Task[]} tasks @param {string} kind */
+function describeTasks(tasks, kind) {
+  const workers = tasks.filter((task) => task.kind === kind).map(({ worker }) => worker);
+  if (workers.length && !workers.includes('core')) return ['Celery task', ''];
+  return ['task', workers.length && workers.every((worker) => worker === 'core') ? ', in process' : ''];
 }
 
-/** What stands under a column's name. @param {View} view @param {Column} column @param {Layer} layer */
-export function describeColumn(view, column, layer) {
-  if (layer === 'weighted') return `×${column.weight}`;
-  if (!hasLayer(view, layer)) return '…';
-  if (layer === 'raw') return [...new Set(column.raw_range)].join(column.raw_range?.some((end) => end < 0) ? '…' : '–');
-  if (column.state !== 'set') return 'same';
-  return column.lower_is_better ? 'reversed' : 'scaled';
+/** @param {View} view */
+export function describeMap({ ranges, feasible, tasks }) {
+  const [noun, where] = describeTasks(tasks, 'map');
+  return `${ranges.length === feasible ? `one ${noun} per node` : `${plural(ranges.length, noun)} for ${count(feasible)} nodes`}${where}`;
 }
 
-/** A bracket's title and node count. @param {MapRange} range @param {number} index */
-export function describeRange({ first, last, worker, shown }, index) {
-  const title = { '': `range ${index + 1}`, core: 'in process' }[worker] ?? `worker ${worker}`;
-  return [title, shown < last - first ? `${shown} of ${count(last - first)}` : plural(shown, 'node')];
+/** @param {View} view */
+export function describeReduce({ tasks, is_classic: isClassic }) {
+  const [noun, where] = describeTasks(tasks, 'reduce');
+  return `one ${noun} per ${isClassic ? 'priority' : 'plugin'}${where}`;
 }
 
-/** The heading and sentence on how the node was selected. @param {View} view */
-export function describeSelection({ rows: { names, totals }, winner, tie }) {
-  if (!totals) return ['Select', 'It waits for the totals.'];
+/** How the node was selected, if no tie-break is shown. Names are in backticks. @param {View} view */
+export function describeSelection({ rows: { names, totals }, winner }) {
+  if (!totals) return '';
   const [best, next] = totals.toSorted((a, b) => b - a);
-  if (tie) return ['Random tie-break', `${plural(tie.count, 'node has', 'nodes have')} ${best}. Seed ${tie.seed} picked ${winner}.`];
-  if (winner && totals[names.indexOf(winner)] < best) return ['Another choice', `The real scheduler chose ${winner}.`];
-  if (best === next) return ['A tie', `Several nodes have ${best}.`];
-  return ['No tie', `${names[totals.indexOf(best)]} leads by ${plural(best - next, 'point')}.`];
+  if (winner && totals[names.indexOf(winner)] < best) return `The real scheduler chose \`${winner}\`, which does not have the highest total.`;
+  if (best === next) return `Several nodes tie at ${count(best)}.`;
+  return `No tie: \`${names[totals.indexOf(best)]}\` leads by ${plural(best - next, 'point')}.`;
 }
 
-/** The points that every node has from the plugins that are left out. @param {View} view */
-export const sumConstant = ({ constant }) => constant.reduce((sum, { points }) => sum + (points ?? 0), 0);
+/** The rule of the tie-break, with what its cards leave out. @param {TieBreak} tieBreak @param {number} tied */
+export function describeTieBreak(tieBreak, tied) {
+  const rule = tieBreak.draws_at_each_tie ? 'The k-th tied node takes the lead with chance 1/k.' : `Podium draws once among the ${count(tied)} tied nodes.`;
+  const earlier = tieBreak.earlier_draws ? ` Not shown: ${plural(tieBreak.earlier_draws, 'earlier draw')} at lower totals.` : '';
+  return `${rule}${earlier}${tieBreak.has_equal_chances ? '' : ' The real chances are unequal in this version.'}`;
+}

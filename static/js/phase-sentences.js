@@ -10,7 +10,7 @@ export const PHASE_SENTENCES = {
   PostFilter: 'looks for lower-priority pods to preempt, because no node is feasible.',
   PreScore: 'prepares the score plugins, and skips those that do not apply to this pod.',
   Map: 'scores the feasible nodes with each plugin.',
-  Reduce: 'normalizes each plugin’s scores to 0–100.',
+  Reduce: 'brings each plugin’s scores to a common scale.',
   Sum: 'adds the weighted scores for each node.',
   Select: 'picks the highest total, breaking ties at random.',
   Reserve: 'sets the node’s resources aside, so that the next cycle need not wait.',

@@ -1,5 +1,6 @@
 // The arithmetic of the score matrix, without a screen: columns of a layer, sums so far, orders, weights tried out.
 import { failureOf, sound } from './failures.js';
+import { findDominantWeight, findUsualWeight, getMaxScore } from './score-scale.js';
 
 // What a column shows of `layer` (raw, normalized, weighted, total): {kind, values} with kind
 // skip (not run for this pod), wait (nothing returned yet), raw (mapped, not reduced yet), fail (its reduce failed) or value.
@@ -79,15 +80,11 @@ function weightedSum(cycle, settled, row) {
   return settled.reduce((sum, at) => sum + normalizedOf(cycle, at)[row] * cycle.algorithms[at].weight, 0);
 }
 
-export const scaleOf = (cycle) =>
-  Math.max(
-    1,
-    cycle.algorithms.reduce(
-      (sum, algorithm) =>
-        sum + (algorithm.state === 'skip' || algorithm.state === 'not_scored' ? 0 : algorithm.weight * 100),
-      0,
-    ),
-  );
+export function scaleOf(cycle) {
+  const dominant = findDominantWeight(cycle);
+  const counted = cycle.algorithms.filter(({ state, weight }) => state !== 'skip' && state !== 'not_scored' && weight < dominant);
+  return Math.max(1, counted.reduce((sum, { weight }) => sum + weight * getMaxScore(cycle), 0));
+}
 
 // Row indices in the order to show. `sort`: total, name, zone, or the name of a plugin. Binned rows stay last.
 export function order(cycle, totals, sort, layer) {
@@ -132,15 +129,14 @@ export const flat = (values) => values.every((value) => value === values[0]);
 
 // Colour positions 0..100 of a column: raw has its own scale a column, the other layers share one.
 export function shades(cycle, at, layer, values) {
-  if (layer === 'normalized') return values;
   if (layer === 'raw') {
     const known = values.filter((value) => value !== null);
     const low = Math.min(0, ...known);
     const high = Math.max(...known);
     return values.map((value) => (value === null ? null : high > low ? ((value - low) * 100) / (high - low) : 0));
   }
-  const most = Math.max(...cycle.algorithms.map((algorithm) => (algorithm.state === 'skip' ? 0 : algorithm.weight)), 1);
-  return values.map((value) => (value === null ? null : value / most));
+  const most = layer === 'normalized' ? 1 : Math.max(findUsualWeight(cycle), cycle.algorithms[at].weight);
+  return values.map((value) => (value === null ? null : (value * 100) / (most * getMaxScore(cycle))));
 }
 
 // The same scores under other weights: {totals, leaders}: what would be placed where, by the same arithmetic.

@@ -39,7 +39,7 @@ export const STEPS = [
   },
   {
     title: 'Inspect a score',
-    text: `Rows are nodes and columns are plugins. ${byKeys('Click a score, or press M and Enter,', 'Tap a score')} to see how it was calculated. Map and reduce shows each step of the scoring side by side.`,
+    text: `Rows are nodes and columns are plugins. ${byKeys('Click a score, or press M and Enter,', 'Tap a score')} to see how it was calculated. Map and reduce shows the tasks that compute the scores.`,
     without: {
       at: '.cyc-say, #cycle',
       title: 'Cycle results',

@@ -60,12 +60,11 @@ def test_the_tour(demo, visit):
     expect(page.locator("explain-card .explain-part").first).to_contain_text("cpu")
     page.keyboard.press("Escape")
 
-    # The same cycle as Map and Reduce: each bracket is a task of a real worker, and the queues return afterwards.
+    # The same cycle as Map and Reduce: each row is a task of a real worker, and the queues return afterwards.
     page.keyboard.press("r")
-    expect(page.locator("map-reduce .heatmaplayer")).to_have_count(3)
-    expect(page.locator(".map-reduce-task")).to_have_text([re.compile(r"worker w\d+")] * 51)
-    expect(page.locator(".map-reduce-total[data-state=win]")).to_have_text("448chosen")
-    expect(page.locator(".map-reduce-foot")).to_be_in_viewport()
+    expect(page.locator(".mr-map [title^='Worker w']")).to_have_count(12)
+    expect(page.locator(".mr-table [data-state=win] .mr-total")).to_have_text("448 chosen")
+    expect(page.locator(".mr-foot")).to_be_in_viewport()
     expect(active).to_be_hidden()
     assert violations(page) == []
     page.keyboard.press("r")

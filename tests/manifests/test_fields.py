@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from scheduler.engine.objects.kinds import STORED_KINDS
-from scheduler.manifests.demo import autoscaled_manifests, demo_manifests, rollout_manifests
+from scheduler.manifests.demo import autoscaled_manifests, build_classic_manifests, demo_manifests, rollout_manifests
 from scheduler.manifests.fields import kinds, refused_fields, type_of, unknown_fields
 from scheduler.manifests.kinds import API_VERSIONS, STORED
 from scheduler.manifests.reading import Reader
@@ -106,7 +106,7 @@ def test_values_of_a_wrong_type_are_left_to_others(spec: Any) -> None:
 
 
 def test_demos_and_samples_have_no_unknown_field() -> None:
-    demos = [*demo_manifests(), *rollout_manifests()]
+    demos = [*demo_manifests(), *rollout_manifests(), *build_classic_manifests()]
     assert all(type_of(one) is not None for one in demos)
     assert [str(one) for manifest in (*demos, *autoscaled_manifests()) for one in unknown_fields(manifest)] == []
     for path in SAMPLES.glob("*.yaml*"):

@@ -44,6 +44,7 @@ def _view(made: Attempt) -> CycleView:
         "phase": PHASES[made.reached],
         "phases": phases(made),
         "algorithms": list_plugin_columns(made),
+        "max_score": cycle.profile.behavior.max_node_score,
         "rows": score_rows(scores_of(made)),
         "node_count": len(cycle.snapshot),
         "evaluated": made.trace.diagnosis.evaluated if knows_filter else 0,

@@ -11,6 +11,7 @@ from scheduler.engine.explain.filters import FilterCell, explain_filters
 from scheduler.engine.explain.steps import explain_normalize
 from scheduler.engine.explain.wording import format_steps
 from scheduler.engine.framework import Step
+from scheduler.engine.plugins.classic.priority import Priority
 from scheduler.engine.runtime.overrides import explain_raw_score
 from scheduler.selectors.attempts import Attempt
 
@@ -27,19 +28,22 @@ def explain_cell(made: Attempt, node: str, algorithm: str, *, with_filters: bool
         raise NoSuchCell(f"{algorithm} did not score in this cycle.")
     if error := made.errors.cells.get(algorithm, {}).get(place):
         return {"node": node, "algorithm": algorithm, "error": f"{algorithm} failed in Map on {node}: {error}"}
-    raw, weight = made.raw[algorithm], made.weight(algorithm)
+    raw, weight, behavior = made.raw[algorithm], made.weight(algorithm), made.cycle.profile.behavior
+    plugin = next((one for one in made.scorers if one.name == algorithm), None)
     reduced = made.shows("Reduce") and algorithm in made.normalized
     normalized = int(made.normalized[algorithm][place]) if reduced else None
     return {
         "node": node,
         "algorithm": algorithm,
-        "about": describe_plugin(algorithm),
+        "about": plugin.__doc__ or "" if isinstance(plugin, Priority) else describe_plugin(algorithm),
         "weight": weight,
         "raw": int(raw[place]),
         "normalized": normalized,
         "weighted": normalized * weight if normalized is not None else None,
         "raw_min": int(raw.min()),
         "raw_max": int(raw.max()),
+        "max_score": behavior.max_node_score,
+        "is_function": behavior.has_priority_functions and plugin is not None and plugin.whole_list,
         "steps": _raw(made, algorithm, place),
         "reduce": step_lines(explain_normalize(made.cycle, algorithm, raw, place)) if reduced else [],
         "weigh": _weigh(normalized, weight) if normalized is not None else [],

@@ -1,12 +1,16 @@
-"""One cycle's raw, normalized and weighted scores side by side, in the order in which the Map tasks scored them."""
+"""One cycle's Map and Reduce tasks, their scores in the order in which the nodes were found, and the tie-break."""
 
 import numpy as np
 
 from dashboard.cycles.presenters.cycle import scores_of, tie
 from dashboard.cycles.presenters.explain import explain_cell
 from dashboard.cycles.presenters.phases import list_plugin_columns
+from dashboard.cycles.presenters.phases import tasks as list_tasks
 from dashboard.cycles.presenters.scores import ScoreMatrix, pick_rows, row_order
-from dashboard.cycles.schemas import MapRange, MapReduceView, ScoreColumn, Task
+from dashboard.cycles.presenters.today import compare_with_today, format_version, recompute_today
+from dashboard.cycles.schemas import MapRange, MapReduceView, ScoreColumn, Task, TieBreak, TiedNode
+from scheduler.engine.cycle.phases import PHASES
+from scheduler.engine.cycle.scores import list_draws
 from scheduler.engine.formatting import count
 from scheduler.execution.ranges import parse_range, split_ranges
 from scheduler.execution.report import CORE
@@ -14,51 +18,104 @@ from scheduler.selectors.attempts import Attempt
 
 SAMPLED_ROWS = 16
 NOT_RECORDED = "No tasks were recorded: fast runs score in process, and records are kept for an hour at most."
+_LISTED_TIES = 4
 
 
-def build_map_reduce(made: Attempt, limit: int = SAMPLED_ROWS, unrecorded: str = NOT_RECORDED) -> MapReduceView | None:
+def build_map_reduce(
+    made: Attempt, limit: int = SAMPLED_ROWS, unrecorded: str = NOT_RECORDED, *, every_column: bool = False
+) -> MapReduceView | None:
     """Return the view with about `limit` rows, or None if the cycle has no complete scores to show.
 
-    `unrecorded` says why the cycle has no tasks, in case it has none.
+    `unrecorded` says why the cycle has no tasks, in case it has none. Without `every_column`, plugins that give every
+    node the same score have no column, and each column has a worked example.
     """
     scores = scores_of(made)  # first, because a plugin may fail while it scores
     if not made.shows("PreScore") or not made.scored or made.cycle.error or made.errors:
         return None
     columns = _list_columns(made)
     scored = [at for at, column in enumerate(columns) if column["state"] != "skip"]
-    shown = [at for at in scored if not _is_constant(scores, at)] or scored
-    tasks = [task for task in made.report.get("tasks", []) if task["kind"] == "map" and made.shows("Map")]
-    ranges = _list_ranges(tasks, len(scores.names))
+    shown = [at for at in scored if every_column or not _is_constant(scores, at)] or scored
+    tasks = [task for task in list_tasks(made) if task["kind"] != "phase"]
+    maps = [task for task in tasks if task["kind"] == "map"]
+    ranges = _list_ranges(maps, len(scores.names))
     picked = _sample_rows(scores, shown, ranges, limit)
     for span in ranges:
         span["shown"] = sum(span["first"] <= row < span["last"] for row in picked)
     rows = pick_rows(scores.select_columns(shown), picked)
     example = scores.names[row_order(scores)[0]]
+    explained = shown if made.shows("Map") and not every_column else []
+    behavior = made.cycle.profile.behavior
     return {
         "number": made.record.number,
+        "phase": PHASES[made.reached],
+        "version": format_version(behavior),
+        "is_classic": behavior.is_classic,
+        "has_functions": behavior.has_priority_functions,
+        "max_score": behavior.max_node_score,
         "algorithms": [columns[at] for at in shown],
         "rows": rows,
         "feasible": len(scores.names),
         "ranges": ranges,
-        "execution": _describe_execution(made, tasks, unrecorded),
+        "execution": _describe_execution(made, maps, unrecorded),
         "skipped": [column["name"] for column in columns if column["state"] == "skip"],
         "constant": [
             {"name": columns[at]["name"], "points": None if (row := scores.weighted[at]) is None else int(row[0])}
             for at in scored
             if at not in shown
         ],
-        "examples": [
-            explain_cell(made, example, columns[at]["name"], with_filters=False) for at in shown if made.shows("Map")
-        ],
-        "winner": "" if scores.winner is None else scores.names[scores.winner],
+        "examples": [explain_cell(made, example, columns[at]["name"], with_filters=False) for at in explained],
+        "tasks": tasks,
+        "winner": _get_winner(made, scores),
         "tie": tie(made),
+        "tie_break": _build_tie_break(made, picked),
+        "today": compare_with_today(made),
+    }
+
+
+def build_today(attempt: Attempt, limit: int = SAMPLED_ROWS) -> MapReduceView | None:
+    """Return the view of this cycle as the default version's scheduler would score it, with every column."""
+    return build_map_reduce(recompute_today(attempt), limit, "Computed in process.", every_column=True)
+
+
+def _get_winner(attempt: Attempt, scores: ScoreMatrix) -> str:
+    """Return the selected node, or "" if a mirrored scheduler chose none of the scored nodes."""
+    name, record = "" if scores.winner is None else scores.names[scores.winner], attempt.record
+    return "" if record.observation and record.decision and record.decision.node != name else name
+
+
+def _build_tie_break(attempt: Attempt, picked: list[int]) -> TieBreak | None:
+    cycle, scores, names = attempt.cycle, attempt.scores, attempt.feasible_names
+    if scores is None or tie(attempt) is None:
+        return None
+    ordinals = {place: at for at, place in enumerate(scores.tied.tolist(), 1)}
+    draws = list_draws(cycle, scores.totals) if cycle.draws_at_each_tie else []
+    values = {draw.place: draw.value for draw in draws if draw.place in ordinals}
+    listed = range(1, _LISTED_TIES + 1) if len(ordinals) <= _LISTED_TIES else (1, 2, scores.drawn + 1, len(ordinals))
+    nodes: list[TiedNode] = []
+    leader = ""
+    for place, ordinal in ordinals.items():
+        if ordinal in listed:
+            nodes.append({"node": names[place], "ordinal": ordinal, "value": values.get(place), "leader": leader})
+        if draws and not values.get(place):
+            leader = names[place]
+    return {
+        "draws_at_each_tie": cycle.draws_at_each_tie,
+        "nodes": nodes,
+        "ordinals": [ordinals.get(place, 0) for place in picked],
+        "earlier_draws": len(draws) - len(values),
+        "has_equal_chances": cycle.profile.behavior.equal_tie_chances,
     }
 
 
 def _list_columns(made: Attempt) -> list[ScoreColumn]:
     raw = made.raw if made.shows("Map") else {}
+    normalizing = {plugin.name for plugin in made.scorers if plugin.implements("normalize")}
     return [
-        {**column, "raw_range": None if (row := raw.get(column["name"])) is None else [int(row.min()), int(row.max())]}
+        {
+            **column,
+            "raw_range": None if (row := raw.get(column["name"])) is None else [int(row.min()), int(row.max())],
+            "normalizes": column["name"] in normalizing,
+        }
         for column in list_plugin_columns(made)
     ]
 
@@ -79,7 +136,10 @@ def _list_ranges(tasks: list[Task], feasible: int) -> list[MapRange]:
 
 
 def _sample_rows(scores: ScoreMatrix, columns: list[int], ranges: list[MapRange], limit: int) -> list[int]:
-    """Pick the two best nodes, each column's extremes, on which Reduce depends, and the best nodes of each range."""
+    """Pick the two best nodes, each column's extremes, on which Reduce depends, and the best nodes of each range.
+
+    With too many ranges for that, pick the best nodes overall.
+    """
     order = row_order(scores)
     if len(order) <= limit:
         return list(range(len(order)))
@@ -88,6 +148,9 @@ def _sample_rows(scores: ScoreMatrix, columns: list[int], ranges: list[MapRange]
         for extreme in (row.min(), row.max()):
             if extreme not in row[list(picked)]:
                 picked.add(int(order[np.argmax(row[order] == extreme)]))
+    if len(ranges) > limit // 2:
+        rest = [row for row in order.tolist() if row not in picked]
+        return sorted([*picked, *rest[: max(0, limit * 3 // 4 - len(picked))]])
     for span in ranges:
         own = order[(order >= span["first"]) & (order < span["last"])].tolist()
         own.sort(key=lambda row: row not in picked)
@@ -100,9 +163,9 @@ def _describe_execution(made: Attempt, tasks: list[Task], unrecorded: str) -> st
         return "Map has not run yet."
     if not tasks:
         reason = "Podium recomputed the real scheduler's cycle in process." if made.record.observation else unrecorded
-        return f"{reason} The brackets show how a step divides the nodes."
+        return f"{reason} Dashed tasks are those that a step would send."
     workers = {task["worker"] for task in tasks} - {CORE}
     where = f"on {count(len(workers), 'Celery worker')}" if workers else "in process"
     lists = sum(parse_range(task["label"]) is None for task in tasks)
-    whole = f", {lists} of them for a plugin that scores all nodes at once" if lists else ""
+    whole = f", including {count(lists, 'task')} for the whole list" if lists else ""
     return f"Map ran as {count(len(tasks), 'task')} {where}{whole}. {made.report.get('note', '')}".strip()

@@ -4,6 +4,7 @@ from dashboard.cycles.schemas import Phase, PhaseState, PluginColumn, PluginStat
 from scheduler.engine import plugins as known
 from scheduler.engine.cycle.phases import PHASES, UNSCHEDULABLE_PHASES
 from scheduler.engine.formatting import count
+from scheduler.engine.versions import CLASSIC_VERSIONS, get_behavior
 from scheduler.selectors.attempts import Attempt
 
 SCORING = ("PreScore", "Map", "Reduce", "Sum")
@@ -23,7 +24,7 @@ ONLY_ONE = "scoring skipped: only one feasible node"
 
 def short_name(algorithm: str) -> str:
     """Return a plugin's abbreviated name for narrow columns, or its full name if it has no abbreviation."""
-    plugin = known.registry().get(algorithm)
+    plugin = known.registry().get(algorithm) or known.get_registry(get_behavior(CLASSIC_VERSIONS[0])).get(algorithm)
     return SHORT.get(algorithm) or (plugin.short if plugin else "") or algorithm
 
 

@@ -3,6 +3,7 @@
 import io
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 
 from django.http import Http404, HttpRequest, HttpResponse
 from django.urls import reverse
@@ -14,10 +15,12 @@ from dashboard.common.views import PageNotFound, asked_number, json_response, pa
 from dashboard.cycles.presenters.cycle import rows_found, tie_draws
 from dashboard.cycles.presenters.explain import NoSuchCell, explain_cell, explain_node
 from dashboard.cycles.presenters.loading import attempt_of, load_cycle_view
-from dashboard.cycles.presenters.map_reduce import SAMPLED_ROWS, build_map_reduce
+from dashboard.cycles.presenters.map_reduce import SAMPLED_ROWS, build_map_reduce, build_today
 from dashboard.cycles.presenters.node_results import list_node_results, list_rejected_nodes
 from dashboard.cycles.presenters.scores import score_table
+from dashboard.cycles.presenters.today import recompute_today
 from dashboard.cycles.presenters.topology import topology
+from scheduler.engine.cycle.phases import PHASES
 from scheduler.models import Cluster, Event
 from scheduler.selectors.attempts import Attempt
 from scheduler.selectors.cycles import CycleRecord, cycle_record
@@ -73,10 +76,11 @@ def cycle_csv(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespon
 @past_view
 def explain_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
     """Explain the score that the plugin `?algorithm=` gave to `?node=`, or the node's
-    filter results without a plugin.
+    filter results without a plugin. `?version=` and `?ahead=` are as in `map_reduce_json`.
     """
     node, plugin = request.GET.get("node", ""), request.GET.get("algorithm")
-    with attempted(cluster, number) as made:
+    with attempt_of(cluster, _look_ahead(request, get_cycle_or_404(cluster, number))) as attempt:
+        made = recompute_today(attempt) if request.GET.get("version") == "today" else attempt
         try:
             if plugin is None:
                 return json_response(explain_node(made, node))
@@ -111,10 +115,27 @@ def rows_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespon
 
 @past_view
 def map_reduce_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
-    """Return the map and reduce view with about `?limit=` nodes, up to 500, as JSON. `view` is null without scores."""
+    """Return the map and reduce view with about `?limit=` nodes, up to 500, as JSON. `view` is null without scores.
+
+    `?columns=all` includes plugins that give every node the same score. `?version=today` scores the cycle with the
+    default version. `?ahead=1` includes the scores that the workers of an open cycle have yet to return.
+    """
     limit = min(MAX_NODES, asked_number(request, "limit", SAMPLED_ROWS))
-    with attempted(cluster, number) as made:
-        return json_response({"view": build_map_reduce(made, limit)})
+    record = get_cycle_or_404(cluster, number)
+    ahead = _look_ahead(request, record)
+    with attempt_of(cluster, ahead) as made:
+        if request.GET.get("version") == "today":
+            return json_response({"view": build_today(made, limit)})
+        view = build_map_reduce(made, limit, every_column=request.GET.get("columns") == "all")
+    if view is not None and ahead is not record:
+        view["phase"], view["execution"] = record.phase or "Pop", ""
+    return json_response({"view": view})
+
+
+def _look_ahead(request: HttpRequest, record: CycleRecord) -> CycleRecord:
+    """With `?ahead=1`, return an open cycle's record as it will be after Reduce."""
+    is_early = record.decision is None and record.phase not in PHASES[PHASES.index("Reduce") :]
+    return replace(record, phase="Reduce") if is_early and request.GET.get("ahead") == "1" else record
 
 
 @past_view

@@ -15,8 +15,10 @@ from django.urls import reverse
 from django.views.decorators.http import require_POST, require_safe
 
 from dashboard.common.views import PageNotFound, json_response, show
-from dashboard.cycles.presenters.explain import NoSuchCell
-from dashboard.cycles.presenters.map_reduce import build_map_reduce
+from dashboard.cycles.presenters.explain import NoSuchCell, explain_cell
+from dashboard.cycles.presenters.map_reduce import build_map_reduce, build_today
+from dashboard.cycles.presenters.today import recompute_today
+from dashboard.learn.bounds import SIZE_LIMITS
 from dashboard.learn.journey import load_journey
 from dashboard.learn.lesson import THEMES, Lesson, library
 from dashboard.learn.lookup import CaseError, Found, find, find_neighbours
@@ -27,6 +29,7 @@ from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
 from scheduler.manifests.sensitive import mask_values
 from scheduler.models import Cluster
+from scheduler.selectors.attempts import Attempt
 from scheduler.services.access import may_create
 from scheduler.services.cases import may_change_case
 from scheduler.services.clusters import cluster_create
@@ -34,6 +37,8 @@ from scheduler.services.restrictions import Reader, get_visible_cases, inherit_r
 from scheduler.services.scenarios import scenario_load
 
 STAGES = ("filter", "score", "pick", "answer")
+_IN_PROCESS = "Lessons are scored in process."
+_MAX_ROWS = SIZE_LIMITS["nodes"]
 
 
 @require_safe
@@ -87,7 +92,7 @@ def _build_picture(lesson: Lesson, *, is_revealed: bool) -> dict[str, Any]:
         return {"journey": frames[: None if is_revealed else 1], "last": None}
     if lesson.head.picture == "map-reduce" and (last := outcome(lesson).decisive):
         made = last.made if is_revealed else replace(last.made, reached=PHASES.index("Map"))
-        if view := build_map_reduce(made, unrecorded="Lessons are scored in process."):
+        if view := build_map_reduce(made, _MAX_ROWS, _IN_PROCESS, every_column=True):
             return {"map_reduce": view, "last": None}
     return {}
 
@@ -96,6 +101,34 @@ def _build_picture(lesson: Lesson, *, is_revealed: bool) -> dict[str, Any]:
 def journey_json(request: HttpRequest, slug: str) -> HttpResponse:
     """Return the way of a lesson's pod through the queues as JSON. The tour plays that of the first lesson."""
     return json_response({"frames": load_journey(get_lesson_or_404(slug, request.user).lesson)})
+
+
+@require_safe
+def map_reduce_json(request: HttpRequest, slug: str) -> HttpResponse:
+    """Return a lesson's map and reduce view as JSON, or with `?version=today` that of the default version."""
+    attempt = _get_attempt_or_404(request, slug)
+    if request.GET.get("version") == "today":
+        return json_response({"view": build_today(attempt, _MAX_ROWS)})
+    return json_response({"view": build_map_reduce(attempt, _MAX_ROWS, _IN_PROCESS, every_column=True)})
+
+
+@require_safe
+def explain_json(request: HttpRequest, slug: str) -> HttpResponse:
+    """Explain the score that `?algorithm=` gave to `?node=` in a lesson. `?version=` is as in `map_reduce_json`."""
+    attempt = _get_attempt_or_404(request, slug)
+    if request.GET.get("version") == "today":
+        attempt = recompute_today(attempt)
+    try:
+        return json_response(explain_cell(attempt, request.GET.get("node", ""), request.GET.get("algorithm", "")))
+    except NoSuchCell as error:
+        raise Http404(str(error)) from None
+
+
+def _get_attempt_or_404(request: HttpRequest, slug: str) -> Attempt:
+    last = outcome(get_lesson_or_404(slug, request.user).lesson).decisive
+    if last is None:
+        raise Http404("This lesson has no scheduling attempt to show.")
+    return last.made
 
 
 def _played(request: HttpRequest, lesson: Lesson, guess: str) -> dict[str, Any]:

@@ -9,6 +9,7 @@ from typing import Any, Literal
 import numpy as np
 from numpy.typing import NDArray
 
+from dashboard.common.score_scale import find_dominant
 from dashboard.cycles.presenters.loading import attempt_of
 from scheduler.engine.framework import Int64Array
 from scheduler.models import Cluster, Event
@@ -35,7 +36,8 @@ class CycleColumns:
     """The per-node results of a finished cycle, as arrays.
 
     `place` gives each node's index among the feasible nodes, and `why` its index into `reasons`. Both are -1 where they
-    do not apply. `totals` and `weighted` cover the feasible nodes, and are None or empty without scoring.
+    do not apply. `totals` and `weighted` cover the feasible nodes, and are None or empty without scoring. `base` is
+    the most points that a node has from plugins with a dominant weight; bars start there.
     """
 
     record: CycleRecord
@@ -45,6 +47,7 @@ class CycleColumns:
     reasons: list[str]
     totals: Int64Array | None
     weighted: dict[str, Int64Array]
+    base: int = 0
 
 
 _cache: LRUCache[tuple[Any, ...], list[CycleColumns]] = LRUCache(CACHE_SIZE)
@@ -84,7 +87,9 @@ def _build_columns(made: Attempt, record: CycleRecord) -> CycleColumns:
     if scores is not None:
         layer = made.layer(made.normalized, weighted=True)
         weighted = {name: row for name, row in zip(made.names, layer, strict=True) if row is not None}
-    return CycleColumns(record, cycle.snapshot.row_of, place, why, reasons, scores.totals if scores else None, weighted)
+    dominant = [weighted[name] for name in find_dominant({name: made.weight(name) for name in weighted})]
+    totals, base = scores.totals if scores else None, int(np.sum(dominant, axis=0).max())
+    return CycleColumns(record, cycle.snapshot.row_of, place, why, reasons, totals, weighted, base)
 
 
 @dataclass(frozen=True)
@@ -98,6 +103,7 @@ class NodeResult:
     best: int | None = None
     reason: str = ""
     chosen: bool = False
+    base: int = 0
 
     @property
     def word(self) -> str:
@@ -185,9 +191,8 @@ def _build_node_result(seen: CycleColumns, node: str) -> NodeResult:
     if seen.place[row] >= 0:
         if seen.totals is None:
             return NodeResult(number, pod, "alone", chosen=chosen)
-        return NodeResult(
-            number, pod, "scored", int(seen.totals[seen.place[row]]), int(seen.totals.max()), chosen=chosen
-        )
+        total, best = int(seen.totals[seen.place[row]]), int(seen.totals.max())
+        return NodeResult(number, pod, "scored", total, best, chosen=chosen, base=seen.base if seen.base < best else 0)
     if seen.why[row] >= 0:
         return NodeResult(number, pod, "refused", reason=seen.reasons[seen.why[row]])
     return NodeResult(number, pod, "not_reached")
@@ -217,7 +222,10 @@ def _summarize_plugins(cycles: Sequence[CycleColumns], node: str) -> list[Plugin
 
 
 def _bar(at: int, one: NodeResult) -> dict[str, object]:
-    share = one.total / one.best if one.total is not None and one.best else 1.0 if one.verdict == "alone" else 0.25
+    if one.total is not None and one.best:
+        share = (one.total - one.base) / (one.best - one.base)
+    else:
+        share = 1.0 if one.verdict == "alone" else 0.25
     height = max(2, round(max(0.0, share) * (BAR_HEIGHT - 2)))
     kind = {"refused": "mb-no", "not_reached": "mb-off", "absent": "mb-off"}.get(one.verdict, "mb")
     word = one.reason or one.word

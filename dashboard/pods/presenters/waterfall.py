@@ -3,6 +3,7 @@
 import math
 from typing import NamedTuple
 
+from dashboard.common.score_scale import find_dominant
 from dashboard.pods.schemas import Versus
 from scheduler.engine.explain.placement import format_signed
 
@@ -32,10 +33,14 @@ class Bar(NamedTuple):
 
 
 class Waterfall(NamedTuple):
-    """The bars of a waterfall chart. `least` is the score at which its axis starts."""
+    """The bars of a waterfall chart. `least` is the score at which its axis starts.
+
+    `shortened` names the plugins whose bars are not to scale, because they would flatten the others.
+    """
 
     bars: list[Bar]
     least: int
+    shortened: tuple[str, ...] = ()
 
 
 class Step(NamedTuple):
@@ -50,26 +55,36 @@ def waterfall(found: Versus | None) -> Waterfall | None:
     """Build the chart for a node comparison, omitting plugins with equal scores. Return None if no plugin differs."""
     if found is None or not any(one["points"] for one in found["parts"]):
         return None
-    steps = _steps(found)
+    lengths = _shorten_dominant(found)
+    steps = _steps(found, lengths)
     ends = [end for step in steps for end in (step.start, step.end) if step.kind != "total"]
     span = max(max(ends) - min(ends), 1)
     least = max(0, min(ends) - math.ceil(span * MARGIN))
     scale = FULL / (max(ends) - least)
-    return Waterfall([_bar(step, least, scale) for step in steps], least)
+    return Waterfall([_bar(step, least, scale) for step in steps], least, tuple(lengths))
 
 
-def _steps(found: Versus) -> list[Step]:
+def _shorten_dominant(found: Versus) -> dict[str, int]:
+    """Return the points to draw for each plugin whose weight dwarfs the other differences: twice their sum."""
+    dominant = find_dominant({one["algorithm"]: one["weight"] for one in found["parts"]})
+    points = {one["algorithm"]: one["points"] for one in found["parts"] if one["points"]}
+    length = 2 * sum(abs(value) for name, value in points.items() if name not in dominant)
+    return {name: length if points[name] > 0 else -length for name in dominant if 0 < length < abs(points.get(name, 0))}
+
+
+def _steps(found: Versus, lengths: dict[str, int]) -> list[Step]:
     """Return the chart's steps: the other node's total, plugin differences in descending
     order, then the chosen total.
     """
     total = sum(one["there"] * one["weight"] for one in found["parts"])
-    steps = [Step(found["there"], str(total), 0, total, "total")]
+    steps, end = [Step(found["there"], str(total), 0, total, "total")], total
     for one in sorted(found["parts"], key=lambda one: -one["points"]):
         if points := one["points"]:
             kind = "more" if points > 0 else "less"
-            steps.append(Step(one["algorithm"], format_signed(points), total, total + points, kind))
+            start, end = end, end + lengths.get(one["algorithm"], points)
+            steps.append(Step(one["algorithm"], format_signed(points), start, end, kind))
             total += points
-    return [*steps, Step(found["here"], str(total), 0, total, "total")]
+    return [*steps, Step(found["here"], str(total), 0, end, "total")]
 
 
 def _bar(step: Step, least: int, scale: float) -> Bar:

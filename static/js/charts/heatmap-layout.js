@@ -1,4 +1,5 @@
 // Size, axes, fonts, rings and the open cell of the score matrix.
+import { findBarStart } from '../score-scale.js';
 import { best, scaleOf } from '../scores.js';
 
 export const NUMBERS_UP_TO = 160; // rows; beyond, rows are too low for figures
@@ -23,7 +24,7 @@ export function layout(cycle, columns, view, look) {
     plot_bgcolor: 'rgba(0,0,0,0)',
     font: { family: look.mono, size: 11, color: look.token('--ink-2') },
     uniformtext: { mode: 'hide', minsize: 10 },
-    xaxis: axis(total ? [0, scaleOf(cycle)] : [-0.5, columns.length - 0.5]),
+    xaxis: axis(total ? [findBarStart(cycle), findBarStart(cycle) + scaleOf(cycle)] : [-0.5, columns.length - 0.5]),
     yaxis: axis([rows - 0.5, -0.5]),
     shapes: total ? [] : rings(cycle, columns, view, look),
   };

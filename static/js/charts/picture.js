@@ -1,4 +1,5 @@
 // A cycle's scores as a picture to keep: whose and of which layer, ranks, nodes and zones, totals, what the cells mean.
+import { getMaxScore } from '../score-scale.js';
 import { ranks, totalsOf } from '../scores.js';
 import { count, plural } from '../format.js';
 import { downloadImage, lookOfFile } from './plot.js';
@@ -7,7 +8,7 @@ import { heatmap } from './heatmap.js';
 const [WIDTH, ROW, HEAD, FOOT, NAMES, TOTALS] = [1100, 24, 132, 48, 250, 64]; // px
 const SAYS = {
   raw: 'raw scores (Map): each column has its own scale',
-  normalized: 'normalized scores (reduce), 0 to 100',
+  normalized: 'normalized scores (reduce)',
   weighted: 'normalized scores times weights',
   total: 'totals and their weighted parts',
 };
@@ -21,7 +22,7 @@ export function savePicture(cluster, cycle, { layer, order }, form) {
   const axis = { visible: true, showgrid: false, zeroline: false, ticks: '', tickfont: { color: ink } };
   // No <b> or <span>: what Plotly makes of them the content security policy refuses.
   const at = { x: 0, xref: 'container', xanchor: 'left', y: 1, yref: 'container', yanchor: 'top', pad: { l: 16, t: 16 } };
-  const subtitle = { text: `${cluster}, ${seen(cycle)}; ${SAYS[layer]}`, font: { size: 12, color: dim } };
+  const subtitle = { text: `${cluster}, ${seen(cycle)}; ${SAYS[layer]}${layer === 'normalized' ? `, 0 to ${getMaxScore(cycle)}` : ''}`, font: { size: 12, color: dim } };
   layout.title = { text: cycle.winner ? `${cycle.pod} → ${cycle.winner}` : cycle.pod, font: { size: 16, color: ink, weight: 'bold' }, subtitle, ...at };
   layout.margin = { l: NAMES, r: TOTALS, t: HEAD, b: FOOT };
   layout.yaxis = { ...layout.yaxis, ...axis, tickvals: order.map((_, at) => at), ticktext: names(cycle, order, totals) };

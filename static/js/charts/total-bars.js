@@ -1,10 +1,12 @@
 // The layer of totals: each row a bar made of its weighted parts.
+import { listStacked } from '../score-scale.js';
 import { column } from '../scores.js';
 import { NUMBERS_UP_TO } from './heatmap-layout.js';
 
 export function totalBars(cycle, view, look) {
   let part = 0;
-  return cycle.algorithms.flatMap((algorithm, at) => {
+  return listStacked(cycle).flatMap((at) => {
+    const algorithm = cycle.algorithms[at];
     const { kind, values } = column(cycle, at, 'weighted');
     if (kind === 'skip') return [];
     part += 1;
@@ -35,9 +37,9 @@ export function totalBars(cycle, view, look) {
 // The algorithm whose part of a row's bar lies at so many `points`; -1 beyond its end.
 export function partAt(cycle, row, points) {
   let end = 0;
-  return cycle.algorithms.findIndex((_, at) => {
+  return listStacked(cycle).find((at) => {
     const { kind, values } = column(cycle, at, 'weighted');
     if (kind === 'value') end += values[row];
     return points < end;
-  });
+  }) ?? -1;
 }

@@ -82,7 +82,7 @@ class CycleHead extends HTMLElement {
           type: 'button',
           'aria-pressed': String(ui.scores === MAP_REDUCE),
           'aria-keyshortcuts': shortcut('R'),
-          title: withKey('Raw, normalized and weighted scores side by side', 'R'),
+          title: withKey('The tasks, their scores and the tie-break', 'R'),
           onclick: () => toggleView(this.store),
         },
         icon('compare'),

@@ -1,6 +1,7 @@
-// A score, opened: raw, brought to 0 … 100, times its weight, each with the sum that led there; then what let the node pass.
+// A score, opened: raw, normalized, times its weight, each with the sum that led there; then what let the node pass.
 import { h, icon, redraw, sentence } from '../dom.js';
 import { byKeys } from '../keyboard.js';
+import { getMaxScore } from '../score-scale.js';
 import { totalCard } from './total-card.js';
 import { filterSteps } from './filter-steps.js';
 import { ledger } from './step-ledger.js';
@@ -57,15 +58,15 @@ const layer = (text, value) =>
 function parts(key) {
   const { raw_min: low, raw_max: high } = key;
   const range = low === high ? 'the same on every node' : `${figure(low)} to ${figure(high)} across nodes`;
-  const found = [part('Map', range, key.raw, key.steps)];
-  if (key.normalized !== null) found.push(part('Reduce', reduced(key), key.normalized, key.reduce));
+  const found = [part(key.is_function ? 'Function' : 'Map', range, key.raw, key.steps)];
+  if (key.normalized !== null && !key.is_function) found.push(part('Reduce', reduced(key), key.normalized, key.reduce));
   if (key.weighted !== null) found.push(part('Weight', '', key.weighted, key.weigh));
   found.push(h('section', { class: 'explain-part' }, h('header', {}, h('h4', {}, 'Filter')), filterSteps(key.filters)));
   return found;
 }
 
 // An algorithm without reduce has one line, which says so.
-const reduced = ({ reduce }) => (reduce.length > 1 ? 'normalized to 0–100' : '');
+const reduced = (cell) => (cell.reduce.length > 1 ? `normalized to 0–${getMaxScore(cell)}` : '');
 
 const part = (name, how, result, steps) =>
   h(

@@ -1,199 +1,247 @@
 // @ts-check
-// One cycle as three heatmaps side by side: raw, normalized and weighted scores, with the Map tasks and the totals.
-import { heatmap } from '../charts/heatmap.js';
-import { draw, look } from '../charts/plot.js';
-import { h, icon, redraw } from '../dom.js';
+// One cycle as Map and Reduce: its tasks, the matrix that they fill, the totals and the tie-break.
+import { h, icon, reducedMotion, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
-import { LAYERS, describeColumn, findExampleColumn, hasLayer, limitToPhase, selectLayer, sumConstant } from '../map-reduce-view.js';
+import { TOTALS, WINNER, getReduceKey, getTaskKey, listParts } from '../map-reduce-view.js';
 import { morph } from '../morph.js';
-import { buildExample, buildRanges, buildTable, buildTotals, listOmissions } from './map-reduce-parts.js';
+import { ScoreDrawer } from './map-reduce-drawer.js';
+import { buildSelection } from './map-reduce-draws.js';
+import { buildTable } from './map-reduce-table.js';
 import { noteOf } from './matrix-note.js';
 
 /** @typedef {import('../map-reduce-view.js').View} View */
-/** @typedef {import('../map-reduce-view.js').Layer} Layer */
+/** @typedef {{cycle: number, tasks: import('../map-reduce-view.js').Task[]}} Progress */
 
-const ROW_PX = 24;
-const [SIDES_PX, LETTER_PX, COLUMN_PX] = [380, 7.3, 48]; // for all but names and columns; of a name; of the narrowest column
-const LONGEST_NAME = 28;
 const MOST_ROWS = 500; // as MAX_NODES in dashboard/cycles/views/detail.py
+const [PART_MS, ALL_PARTS_MS] = [110, 1800]; // most cycles end too fast to watch, so their parts are replayed
+/** @type {Record<string, number[]>} */
+const MOVES = { ArrowLeft: [0, -1], ArrowRight: [0, 1], ArrowUp: [-1, 0], ArrowDown: [1, 0] };
 
 export class MapReduce extends HTMLElement {
   /** @type {View | null} */ view = null;
-  /** @type {View | null} */ fetched = null;
+  /** @type {View | null} the same cycle in the default version, while that is shown instead */ today = null;
+  /** @type {Set<string>} the parts that have appeared */ appeared = new Set();
+  /** @type {string[]} those that are still to appear */ due = [];
   /** @type {any} the cycle on the page, if there is one */ cycle = null;
-  /** @type {((cycle: unknown, node: string, plugin?: string) => void) | undefined} */ explain;
-  /** @type {Layer} the one that a narrow element shows */ layer = 'raw';
+  /** @type {Progress | null} of a step that is under way */ progress = null;
+  /** @type {{key: string, view: View | null}} */ fetched = { key: '', view: null };
+  /** @type {ScoreDrawer | undefined} */ drawer;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */ timer;
+  /** The address under which the view's `map-reduce.json` and `explain.json` are. */ source = '';
   base = '';
-  plugin = '';
+  cursor = [0, 0];
+  isWatched = false;
+  isStepped = false;
   showsAll = false;
-  requested = '';
   isLoading = false;
-  width = 0;
 
-  plots = LAYERS.map(({ layer }) => h('div', { class: 'map-reduce-plot', 'aria-hidden': 'true', onclick: (/** @type {MouseEvent} */ event) => this.openCell(event, layer) }));
-  heads = h('div', { class: 'map-reduce-heads' });
-  ranges = h('div', { class: 'map-reduce-ranges' });
-  totals = h('div', { class: 'map-reduce-totals' });
-  frame = h('div', { class: 'map-reduce-chosen' });
-  example = h('div', { class: 'map-reduce-example' });
-  switcher = h('div', { class: 'segmented', role: 'group', 'aria-label': 'Phase shown' });
-  status = h('div', { class: 'map-reduce-status' });
-  foot = h('div', { class: 'map-reduce-foot' });
-  table = h('div', { class: 'vh' });
-  content = h(
-    'div',
-    { hidden: true },
-    this.switcher,
-    this.heads,
-    h('div', { class: 'map-reduce-body' }, this.ranges, this.plots.map((plot, at) => h('div', { 'data-part': LAYERS[at].layer }, plot)), this.totals, this.frame),
-    this.example,
-    this.foot,
-    this.table,
-  );
+  status = h('div', { class: 'mr-status' });
+  notice = h('p', { class: 'mr-notice', role: 'status' });
+  matrix = h('div', { class: 'mr-matrix' });
+  selection = h('div', { class: 'mr-selection' });
+  comparison = h('p', { class: 'mr-today' });
+  foot = h('p', { class: 'mr-foot' });
+  content = h('div', { class: 'map-reduce', hidden: true }, this.notice, this.matrix, this.selection, this.comparison, this.foot);
 
   connectedCallback() {
     this.replaceChildren(this.status, this.content);
-    this.style.setProperty('--row-h', `${ROW_PX}px`);
-    new ResizeObserver(([{ contentRect }]) => {
-      if (contentRect.width === this.width) return;
-      this.width = contentRect.width;
-      setTimeout(() => this.render()); // not while the browser reports sizes
-    }).observe(this);
-    document.addEventListener('themechange', () => this.render());
+    this.matrix.onclick = (/** @type {MouseEvent} */ event) => this.openCell(event);
+    this.matrix.onkeydown = (/** @type {KeyboardEvent} */ event) => this.moveCursor(event);
   }
 
-  /** @param {unknown} _ @param {{base: string, explain?: MapReduce['explain']}} page */
-  start(_, { base, explain }) {
-    Object.assign(this, { base, explain });
+  /** @param {unknown} _ @param {{base: string}} page */
+  start(_, { base }) {
+    this.base = base;
   }
 
-  /** @param {{shown: any, cycle: any, ui: {scores?: string}}} state */
-  update({ shown, cycle: newest, ui }) {
-    const cycle = ui.scores === 'heatmap' ? null : (shown ?? newest);
-    this.hidden = !cycle;
-    if (cycle === this.cycle) return;
-    this.cycle = cycle;
-    if (cycle) this.load();
+  /** @param {{shown: any, cycle: any, progress: Progress | null, cluster: {wanted: string}, ui: {scores?: string}}} state */
+  update({ shown, cycle: newest, progress: latest, cluster, ui }) {
+    const isActive = ui.scores !== 'heatmap';
+    const follows = isActive && !shown && cluster.wanted !== 'running';
+    const isUnderWay = latest && (!newest || latest.cycle > newest.number || (latest.cycle === newest.number && newest.outcome === 'open'));
+    const [cycle, progress] = [isActive ? (shown ?? newest) : null, follows && isUnderWay ? latest : null];
+    const hasChanged = cycle !== this.cycle || progress !== this.progress;
+    if (hasChanged) this.isStepped = follows && this.isWatched;
+    Object.assign(this, { cycle, progress, isWatched: follows, hidden: !cycle && !progress });
+    if (this.hidden) this.drawer?.dialog.close();
+    else if (hasChanged) this.load();
   }
 
   // One request at a time: during a run, the cycles that passed meanwhile are skipped.
   async load() {
-    const { cycle } = this;
-    if (!cycle || this.isLoading) return;
-    if (!cycle.rows.names.length || cycle.scoring_skipped || cycle.score_failures) return this.showMessage(noteOf(cycle, this.base));
-    const url = `${this.base}cycles/${cycle.number}/map-reduce.json${this.showsAll ? `?limit=${MOST_ROWS}` : ''}`;
-    const key = `${url} ${(cycle.whole ?? cycle).phase} ${(cycle.whole ?? cycle).finished_seq}`;
-    if (key === this.requested) return this.fetched ? this.show(limitToPhase(this.fetched, cycle)) : this.showMessage(cycle.outcome === 'open' ? 'Scores appear after PreScore.' : 'No scores in this cycle.');
+    const { cycle, progress } = this;
+    if ((!cycle && !progress) || this.isLoading) return;
+    if (!progress && (!cycle.rows.names.length || cycle.scoring_skipped || cycle.score_failures)) return this.showMessage(noteOf(cycle, this.base));
+    const source = `${this.base}cycles/${progress?.cycle ?? cycle.number}/`;
+    const url = `${source}map-reduce.json?${this.buildQuery()}`;
+    const key = progress ? url : `${url} ${(cycle.whole ?? cycle).phase} ${(cycle.whole ?? cycle).finished_seq}`;
+    if (key === this.fetched.key) {
+      const { view } = this.fetched;
+      if (!view) return this.showMessage(progress ? 'Scoring is in progress.' : cycle.outcome === 'open' ? 'Scores appear after PreScore.' : 'No scores in this cycle.');
+      if (!progress) return this.show(view, source, listParts(view, cycle.phase));
+      const tasks = progress.tasks.filter(({ kind }) => kind !== 'phase');
+      const kept = view.tasks.filter((task) => !tasks.some((one) => getTaskKey(one) === getTaskKey(task)));
+      return this.show({ ...view, tasks: [...kept, ...tasks] }, source, [...listParts(view), ...tasks.map(getTaskKey)]);
+    }
     this.isLoading = true;
     this.ariaBusy = 'true';
     if (!this.view) this.status.replaceChildren(h('div', { class: 'skeleton' }));
-    const body = await fetch(url).then((response) => (response.ok ? response.json() : null)).catch(() => null);
+    const body = await fetchJson(url);
     this.isLoading = false;
     this.ariaBusy = null;
     if (!body) return this.showMessage(['The scores could not be loaded. ', h('button', { class: 'button', type: 'button', onclick: () => this.load() }, 'Retry')]);
-    [this.requested, this.fetched] = [key, body.view];
-    if (body.view && this.cycle !== cycle) this.show(limitToPhase(body.view, cycle));
+    this.fetched = { key, view: body.view };
+    if (body.view && !progress && this.cycle !== cycle) this.show(body.view, source, listParts(body.view, cycle.phase));
     this.load();
+  }
+
+  /** @param {boolean} [isToday] */
+  buildQuery(isToday = false) {
+    return ['columns=all', this.showsAll && `limit=${MOST_ROWS}`, this.progress && 'ahead=1', isToday && 'version=today'].filter(Boolean).join('&');
   }
 
   /** @param {unknown} message */
   showMessage(message) {
+    clearTimeout(this.timer);
+    this.drawer?.dialog.close();
     this.view = null;
     this.content.hidden = true;
     this.status.replaceChildren(h('div', { class: 'banner' }, icon('info'), h('p', {}, message)));
   }
 
-  /** @param {View} view */
-  show(view) {
-    this.view = view;
+  /** @param {View} view @param {string} [source] @param {string[]} [parts] those to show, in order */
+  show(view, source = '', parts = listParts(view)) {
+    const isSame = view.number === this.view?.number;
+    if (!isSame) this.drawer?.dialog.close();
+    if (!isSame || !parts.includes(WINNER)) this.today = null;
+    const isReplayed = this.isStepped && !this.showsAll && !reducedMotion();
+    this.appeared = new Set(isReplayed ? parts.filter((part) => isSame && this.appeared.has(part)) : parts);
+    this.due = [...new Set(parts)].filter((part) => !this.appeared.has(part));
+    Object.assign(this, { view, source });
     this.content.hidden = false;
     this.status.replaceChildren();
-    this.render();
+    this.replay(Math.min(PART_MS, ALL_PARTS_MS / this.due.length));
   }
 
-  /** @param {Partial<Pick<MapReduce, 'plugin' | 'layer'>>} choice */
-  choose(choice) {
-    Object.assign(this, choice);
+  /** @param {number} pauseMs */
+  replay(pauseMs) {
+    clearTimeout(this.timer);
     this.render();
+    if (!this.due.length) return;
+    this.timer = setTimeout(() => {
+      for (const part of this.due.splice(0, 1)) this.appeared.add(part);
+      this.replay(pauseMs);
+    }, pauseMs);
   }
 
-  /** @param {MouseEvent} event @param {Layer} layer */
-  openCell({ clientX, clientY, currentTarget }, layer) {
-    if (!this.view || !(currentTarget instanceof Element)) return;
-    const { left, top, width } = currentTarget.getBoundingClientRect();
-    const column = this.view.algorithms[Math.floor(((clientX - left) / width) * this.view.algorithms.length)];
-    const node = this.view.rows.names[Math.floor((clientY - top) / ROW_PX)];
-    if (!column || !node) return;
-    this.choose({ plugin: column.name });
-    if (hasLayer(this.view, layer)) this.explain?.(this.cycle, node, column.name);
+  /** Show the cycle in the default version, or in its own. @param {boolean} isToday */
+  async showVersion(isToday) {
+    const { view } = this;
+    const body = isToday ? await fetchJson(`${this.source}map-reduce.json?${this.buildQuery(true)}`) : null;
+    if (view?.number !== this.view?.number) return;
+    this.today = body?.view ?? null;
+    this.drawer?.dialog.close();
+    this.render();
+    if (isToday && !this.today) this.notice.replaceChildren('The scores could not be loaded.');
+  }
+
+  toggleRows() {
+    Object.assign(this, { showsAll: !this.showsAll, isStepped: false });
+    this.load();
+    if (this.today) this.showVersion(true);
+  }
+
+  /** The view on the screen, and its parts that have appeared. @param {View} own */
+  getShown(own) {
+    return this.today ? { view: this.today, parts: new Set(listParts(this.today)) } : { view: own, parts: this.appeared };
   }
 
   render() {
-    const { view } = this;
-    if (!view || !this.width) return;
-    const names = view.algorithms.map(({ name }) => name);
-    const selected = names.indexOf(names.includes(this.plugin) ? this.plugin : findExampleColumn(view));
-    const namePx = Math.ceil(LETTER_PX * Math.min(LONGEST_NAME, Math.max(...view.rows.names.map((name) => name.length))));
-    const isNarrow = this.width < SIDES_PX + Math.min(namePx, 80) + LAYERS.length * Math.max(3, names.length) * COLUMN_PX;
-    const chosen = view.rows.names.indexOf(view.winner);
-    this.content.className = 'map-reduce';
-    this.content.dataset.only = isNarrow ? this.layer : '';
-    for (const [name, value] of Object.entries({ n: names.length, column: selected, chosen, name: `${namePx}px` })) this.style.setProperty(`--${name}`, String(value));
-    this.switcher.hidden = !isNarrow;
-    this.frame.hidden = chosen < 0;
-    morph(this.switcher, ...LAYERS.map(({ layer, title }) => h('button', { type: 'button', 'aria-pressed': String(layer === this.layer), onclick: () => this.choose({ layer }) }, title)));
-    morph(this.heads, ...this.buildHeads(view, selected));
-    morph(this.ranges, ...buildRanges(view));
-    redraw(this.totals, ...buildTotals(view, this.explain ? (node) => this.explain?.(this.cycle, node) : null));
-    morph(this.example, ...buildExample(view, selected));
-    morph(this.foot, ...this.buildFoot(view));
-    morph(this.table, buildTable(view));
-    LAYERS.forEach(({ layer }, at) => this.drawLayer(view, layer, this.plots[at]));
-  }
-
-  /** @param {View} view @param {number} selected */
-  buildHeads(view, selected) {
-    /** @param {string} title @param {string} phase @param {string} about */
-    const buildTitle = (title, phase, about) => h('p', {}, h('b', {}, title), ' ', h('span', { class: 'dim' }, phase), h('small', {}, about));
-    const layers = LAYERS.map(({ layer, title, phase, about }) => {
-      const columns = view.algorithms.map((column, at) =>
-        h(
-          'button',
-          { type: 'button', 'aria-pressed': String(at === selected), title: `${column.name}: show its worked example`, onclick: () => this.choose({ plugin: column.name }) },
-          h('span', {}, column.short),
-          ' ',
-          h('small', {}, describeColumn(view, column, layer)),
-        ),
-      );
-      return h('div', { 'data-part': layer }, buildTitle(title, phase, about), h('div', { class: 'map-reduce-columns', role: 'group', 'aria-label': `${title} columns` }, columns));
-    });
-    const constant = view.rows.totals && sumConstant(view) ? `row sum + ${sumConstant(view)}` : 'row sum';
-    return [h('div'), ...layers, h('div', { 'data-part': 'total' }, buildTitle('Total', 'Select', 'The highest wins'), h('small', {}, constant))];
+    if (!this.view) return;
+    const { view, parts } = this.getShown(this.view);
+    const isSelecting = parts.has(WINNER) || this.due.includes(WINNER);
+    const isAhead = this.progress && this.cycle && view.number > this.cycle.number; // the page still describes the last cycle
+    const notice = this.today ? `This is what Kubernetes ${view.version} would do. The cycle ran on ${this.view.version}.` : isAhead && `Cycle ${view.number} is being scored.`;
+    morph(this.notice, ...(notice ? [notice] : []));
+    morph(this.matrix, buildTable(isSelecting ? view : { ...view, tie_break: null }, parts));
+    morph(this.selection, ...buildSelection(view, parts, isSelecting));
+    morph(this.comparison, ...this.buildComparison(this.view));
+    morph(this.foot, ...this.buildFoot(view, parts));
+    this.placeCursor();
   }
 
   /** @param {View} view */
-  buildFoot(view) {
-    const shown = view.rows.names.length;
-    const toggle = () => {
-      this.showsAll = !this.showsAll;
-      this.load();
-    };
-    const more = view.feasible > MOST_ROWS ? 'Show more' : `Show all ${count(view.feasible)}`;
-    const sample = shown < view.feasible ? ` Showing ${count(shown)} of ${plural(view.feasible, 'feasible node')}, with each column’s extremes. ` : ' ';
-    const canToggle = this.cycle && (this.showsAll || shown < view.feasible);
-    const button = canToggle && h('button', { class: 'cell-open', type: 'button', onclick: toggle }, this.showsAll ? 'Show fewer' : more);
-    return [h('p', {}, view.execution, sample, button), h('p', {}, listOmissions(view))];
+  buildComparison({ today, version }) {
+    if (!today || !this.appeared.has(WINNER)) return [];
+    const text = this.today ? `Back to ${version}` : `See this cycle in ${today.version}`;
+    const button = today.has_scores && this.source && h('button', { class: 'mr-link', type: 'button', onclick: () => this.showVersion(!this.today) }, text);
+    return [icon('compare'), h('span', {}, sentence(today.sentence), ' ', button)];
   }
 
-  /** @param {View} view @param {Layer} layer @param {HTMLElement} plot */
-  drawLayer(view, layer, plot) {
-    const order = view.rows.names.map((_, row) => row);
-    plot.style.height = `${order.length * ROW_PX}px`;
-    if (!plot.clientWidth) return;
-    const { data, layout } = heatmap(selectLayer(view, layer), { layer, order, rowHeight: ROW_PX, width: plot.clientWidth, open: null }, look());
-    // The rings of the best scores would count only the sample. Without Plotly, the canvas sketch stays.
-    draw(plot, { data, layout: { ...layout, shapes: [] } }).catch(() => {});
+  /** @param {View} view @param {Set<string>} parts */
+  buildFoot(view, parts) {
+    const shown = view.rows.names.length;
+    const more = view.feasible > MOST_ROWS ? 'Show more' : `Show all ${count(view.feasible)}`;
+    const canToggle = this.cycle && (this.showsAll || shown < view.feasible);
+    const texts = [
+      (parts.size > 0 || this.due.length > 0) && view.execution,
+      view.skipped.length > 0 && `Skipped: ${view.skipped.join(', ')}.`,
+      shown < view.feasible && `Showing ${count(shown)} of ${plural(view.feasible, 'feasible node')}.`,
+    ];
+    const button = canToggle ? h('button', { class: 'mr-link', type: 'button', onclick: () => this.toggleRows() }, this.showsAll ? 'Show fewer' : more) : '';
+    return [`${texts.filter(Boolean).join(' ')} `, button];
+  }
+
+  /** @returns {HTMLButtonElement[][]} */
+  listCells() {
+    return [...this.matrix.querySelectorAll('tbody tr')].map((row) => [...row.querySelectorAll('button')]);
+  }
+
+  /** The matrix is one stop of Tab: the cell that was visited last. */
+  placeCursor() {
+    const cells = this.listCells();
+    const row = Math.max(0, Math.min(this.cursor[0], cells.length - 1));
+    const column = Math.max(0, Math.min(this.cursor[1], cells[row].length - 1));
+    this.cursor = [row, column];
+    for (const held of this.matrix.querySelectorAll('[tabindex="0"]')) held.tabIndex = -1;
+    cells[row][column].tabIndex = 0;
+    return cells[row][column];
+  }
+
+  /** Put the cursor on the cell of an event, and return that cell. @param {Event} event */
+  findCell({ target }) {
+    const [cell, cells] = [target instanceof Element ? target.closest('button') : null, this.listCells()];
+    if (!cell) return null;
+    const row = cells.findIndex((line) => line.includes(cell));
+    this.cursor = [row, cells[row].indexOf(cell)];
+    return this.placeCursor();
+  }
+
+  /** @param {KeyboardEvent} event */
+  moveCursor(event) {
+    const move = MOVES[event.key];
+    if (!move || event.ctrlKey || event.metaKey || event.altKey || !this.findCell(event)) return;
+    event.preventDefault();
+    event.stopPropagation();
+    this.cursor = this.cursor.map((place, at) => place + move[at]);
+    this.placeCursor().focus();
+  }
+
+  /** @param {MouseEvent} event */
+  openCell(event) {
+    const cell = this.findCell(event);
+    if (!cell || cell.ariaDisabled || !this.view || !this.source) return;
+    const { view, parts } = this.getShown(this.view);
+    const isReduced = view.algorithms.every((column) => !column.normalizes || parts.has(getReduceKey(column)));
+    const rows = { ...view.rows, normalized: view.rows.normalized.map((scores) => (isReduced ? scores : null)), totals: parts.has(TOTALS) ? view.rows.totals : null };
+    const algorithms = isReduced ? view.algorithms : view.algorithms.map((column) => ({ ...column, state: 'raw' }));
+    const url = `${this.source}explain.json?${this.buildQuery(Boolean(this.today))}`;
+    this.drawer ??= new ScoreDrawer(this);
+    this.drawer.open({ view: { ...view, rows, algorithms }, url, isReduced }, cell.dataset.node ?? '', cell.dataset.plugin);
   }
 }
+
+/** @param {string} url */
+const fetchJson = (url) => fetch(url).then((response) => (response.ok ? response.json() : null)).catch(() => null);
 
 customElements.define('map-reduce', MapReduce);

@@ -2,6 +2,7 @@
 import { h, icon } from '../dom.js';
 import { failureOf } from '../failures.js';
 import { plural } from '../format.js';
+import { findDominantWeight, listStacked } from '../score-scale.js';
 import { column, flat } from '../scores.js';
 
 const WHOLE_LIST = 'whole list'; // scores all nodes at once
@@ -64,9 +65,11 @@ export function totalHead({ settled, of, final, failed }) {
 
 function key(cycle) {
   let part = 0;
-  return cycle.algorithms.flatMap((algorithm, at) => {
+  return listStacked(cycle).flatMap((at) => {
+    const algorithm = cycle.algorithms[at];
     if (column(cycle, at, 'weighted').kind === 'skip') return [];
     part += 1;
+    if (algorithm.weight >= findDominantWeight(cycle)) return [];
     return [
       h('span', {}, h('i', { class: `swatch pt${((part - 1) % 7) + 1}` }), `${algorithm.short} ×${algorithm.weight}`),
     ];

@@ -3,6 +3,7 @@ import { draw, loadPlotly, look, sketch } from '../charts/plot.js';
 import { heatmap } from '../charts/heatmap.js';
 import { partAt } from '../charts/total-bars.js';
 import { morph } from '../morph.js';
+import { findBarStart } from '../score-scale.js';
 import { column, scaleOf, totalsOf } from '../scores.js';
 import { h, icon } from '../dom.js';
 import { plural } from '../format.js';
@@ -79,7 +80,7 @@ export class MatrixPlot {
     const row = view.order[y];
     if (row === undefined) return null;
     const total = view.layer === 'total';
-    const at = total ? partAt(cycle, row, share * scaleOf(cycle)) : Math.floor(share * cycle.algorithms.length);
+    const at = total ? partAt(cycle, row, findBarStart(cycle) + share * scaleOf(cycle)) : Math.floor(share * cycle.algorithms.length);
     if (!cycle.algorithms[at] || isSkipped(cycle, at)) return null;
     const wide = total ? width : width / cycle.algorithms.length;
     return { row, at, box: new DOMRect(total ? left : left + at * wide, top + y * view.rowHeight, wide, view.rowHeight) };

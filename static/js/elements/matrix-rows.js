@@ -1,5 +1,6 @@
 // What stands left and right of a row of cells: rank, node and zone; total and its bar.
 import { h, setProp, setProps, setText } from '../dom.js';
+import { findBarStart } from '../score-scale.js';
 import { ranks, scaleOf } from '../scores.js';
 
 const memo = new WeakMap();
@@ -42,7 +43,7 @@ export function totalRow(node, cycle, row, sums) {
   const state = stateOf(cycle, row, sums.totals);
   setText(figure, total === undefined ? '' : String(total));
   setProp(figure, 'aria-label', total === undefined ? null : `${cycle.rows.names[row]}, total: ${total}`);
-  bar.style.flexGrow = ((total ?? 0) / scaleOf(cycle)).toFixed(3); // less than one: so much of the room
+  bar.style.flexGrow = (Math.max(0, (total ?? 0) - findBarStart(cycle)) / scaleOf(cycle)).toFixed(3); // less than one: so much of the room
   setProps(node, { 'data-state': state, 'data-node': cycle.rows.bins[row] > 1 ? null : cycle.rows.names[row] });
   return node;
 }

@@ -1,6 +1,7 @@
 // The best three nodes as stacked weighted parts on one scale, and the draw among ties.
 import { h, s } from '../dom.js';
-import { signed } from '../format.js';
+import { count, signed } from '../format.js';
+import { findBarStart, findDominantWeight, listStacked } from '../score-scale.js';
 import { column } from '../scores.js';
 import { nextOf } from './matrix-note.js';
 import { tieDraw } from './tie-draw.js';
@@ -18,7 +19,8 @@ class PodiumBars extends HTMLElement {
     this.drawn = cycle;
     if (!cycle.podium.length) return this.replaceChildren(h('p', { class: 'soft' }, nextOf(cycle)));
     const parts = partsOf(cycle);
-    const scale = Math.max(...cycle.podium.map((place) => place.total), 1);
+    const start = findBarStart(cycle);
+    const scale = Math.max(...cycle.podium.map((place) => place.total - start), 1);
     this.replaceChildren(
       h(
         'div',
@@ -27,15 +29,16 @@ class PodiumBars extends HTMLElement {
         h(
           'div',
           { class: 'podium-key' },
-          parts.map(({ at, shade }) =>
+          parts.filter(({ at }) => cycle.algorithms[at].weight < findDominantWeight(cycle)).map(({ at, shade }) =>
             h(
               'span',
               { title: cycle.algorithms[at].name },
               h('i', { class: `pt${shade}` }),
-              `${cycle.algorithms[at].name.replace(/^NodeResources(?=B)/, '')} ×${cycle.algorithms[at].weight}`,
+              `${cycle.algorithms[at].name.replace(/^NodeResources(?=B)|(?<=^Balanced)Resource|Priority$/, '')} ×${cycle.algorithms[at].weight}`,
             ),
           ),
         ),
+        start > 0 && h('p', { class: 'label' }, `Bars start at ${count(start)}.`),
       ),
       cycle.tie ? tieDraw(cycle, this.base, this.open) : '',
     );
@@ -64,21 +67,20 @@ class PodiumBars extends HTMLElement {
 
 // Algorithms that scored, each with a shade of its own.
 function partsOf(cycle) {
-  return cycle.algorithms
-    .map((_, at) => at)
+  return listStacked(cycle)
     .filter((at) => column(cycle, at, 'raw').kind !== 'skip')
     .map((at, order) => ({ at, shade: (order % 7) + 1 }));
 }
 
 // Parts open by mouse; by keys the total opens, and its parts there.
 function bar(cycle, place, parts, scale, open) {
-  let x = 0;
+  let end = -findBarStart(cycle);
   const marks = parts.flatMap(({ at, shade }) => {
     const value = place.parts[at] ?? 0;
-    const width = (value * 100) / scale;
-    const start = x;
-    x += width;
-    if (!value) return [];
+    const start = (Math.max(0, end) * 100) / scale;
+    end += value;
+    const width = (end * 100) / scale - start;
+    if (!value || end <= 0) return [];
     const label = width > 4 ? s('text', { x: `${(start + width / 2).toFixed(2)}%`, y: 16 }, value) : null;
     return [
       s(

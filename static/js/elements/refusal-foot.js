@@ -2,6 +2,7 @@
 import { h, icon } from '../dom.js';
 import { morph } from '../morph.js';
 import { count, plural } from '../format.js';
+import { findBarStart, findDominantWeight, findUsualWeight, getMaxScore } from '../score-scale.js';
 import { best, column, flat } from '../scores.js';
 import { refusedBy } from './filter-funnel.js';
 
@@ -80,12 +81,13 @@ function unrefused(cycle) {
 
 function legend(cycle, layer) {
   if (layer === 'total')
-    return h('span', {}, 'Each bar shows the weighted scores that make up a total.');
-  const most = Math.max(1, ...cycle.algorithms.map((one) => (one.state === 'skip' ? 0 : one.weight)));
+    return h('span', {}, 'Each bar shows the weighted scores that make up a total.', findBarStart(cycle) > 0 && ` Bars start at ${count(findBarStart(cycle))}.`);
+  const heavy = cycle.algorithms.filter((one) => one.state !== 'skip' && one.weight >= findDominantWeight(cycle));
+  const own = heavy.map((one) => `; ${one.short} to ${count(one.weight * getMaxScore(cycle))}`).join('');
   const ends = {
     raw: ['least', 'column maximum'],
-    normalized: ['0', '100'],
-    weighted: ['0', plural(most * 100, 'point')],
+    normalized: ['0', String(getMaxScore(cycle))],
+    weighted: ['0', plural(findUsualWeight(cycle) * getMaxScore(cycle), 'point') + own],
   }[layer];
   const stops = Array.from({ length: 21 }, (_, at) => h('i', { class: `h${String(at).padStart(2, '0')}` }));
   const sample = (looks, text, ring = null) => h('span', {}, h('i', { class: looks, 'data-ring': ring }), text);

@@ -2,6 +2,7 @@
 import { h, icon, redraw, setText, announce } from '../dom.js';
 import { morph } from '../morph.js';
 import { plural } from '../format.js';
+import { findBarStart } from '../score-scale.js';
 import { leaderOf, order, totalsOf, withoutSkipped } from '../scores.js';
 import { heads, totalHead } from './matrix-heads.js';
 import { MatrixWindow } from './matrix-window.js';
@@ -138,6 +139,7 @@ class ScoreMatrix extends HTMLElement {
     this.style.setProperty('--row-h', `${height}px`);
     const longest = rows.reduce((most, row) => Math.max(most, cycle.rows.names[row].length), 0);
     this.style.setProperty('--name', `${Math.min(22, longest) / 2}rem`); // not ch: heads and rows differ in type
+    this.heat.toggleAttribute('data-long-totals', findBarStart(cycle) > 0);
     this.style.setProperty('--n', cycle.algorithms.length);
     morph(this.heads, h('div', { class: 'head-node' }, 'node'), heads(cycle, ui, this.store), totalHead(sums));
     const at = rows.indexOf(leaderOf(cycle, rows, sums.totals));

@@ -18,9 +18,9 @@ class WeightSliders extends HTMLElement {
     if (cycle !== this.drawn) this.build(cycle);
     if (!this.live?.length) return;
     const now = weights ?? cycle.algorithms.map((algorithm) => algorithm.weight);
-    this.range = rangeOf(this.range, now);
+    this.range = rangeOf(this.range, now.filter((_, at) => this.getLimit(at) === MOST));
     for (const [at, input, figure] of this.live) {
-      input.max = this.range;
+      input.max = this.getReach(at);
       input.value = now[at];
       if (figure.value !== String(now[at]) && (figure !== document.activeElement || figure.value)) figure.value = now[at];
       input.setAttribute('aria-valuetext', `weight ${now[at]}, profile has ${cycle.algorithms[at].weight}`);
@@ -86,17 +86,25 @@ class WeightSliders extends HTMLElement {
   // A slider that was let go at its end leads further: not before, or the thumb would run away under the mouse.
   grow() {
     this.range = Math.min(MOST, this.range * 2);
-    for (const [, input] of this.live) input.max = this.range;
+    for (const [at, input] of this.live) input.max = this.getReach(at);
+  }
+
+  getLimit(at) {
+    return Math.max(MOST, this.drawn.algorithms[at].weight);
+  }
+
+  getReach(at) {
+    return this.getLimit(at) > MOST ? this.getLimit(at) : this.range;
   }
 
   figure(at, name) {
-    const typed = (field) => Math.min(MOST, Math.max(0, Math.round(Number(field.value))));
+    const typed = (field) => Math.min(this.getLimit(at), Math.max(0, Math.round(Number(field.value))));
     const label = `Weight of ${name}`;
     return h('input', {
       class: 'input rep num',
       type: 'number',
       min: 0,
-      max: MOST,
+      max: this.getLimit(at),
       step: 1,
       'aria-label': label,
       oninput: (event) => event.target.value && this.change(at, typed(event.target)),

@@ -7,7 +7,7 @@ import { Store, initial } from '../store.js';
 
 const data = JSON.parse(document.getElementById('picture')?.textContent ?? 'null');
 const picture = document.querySelector('map-reduce, queue-journey');
-if (picture instanceof MapReduce) picture.show(data);
+if (picture instanceof MapReduce) picture.show(data, location.pathname);
 if (picture instanceof QueueJourney) startJourney(picture);
 
 /** @param {QueueJourney} journey */

@@ -22,6 +22,7 @@ export function cycleSections(sample) {
     Object.entries(states).map(([text, name]) => ({ text, tag, state: { cycle: cycles[name] }, ...more }));
   const matrix = (text, name, ui) => ({ text, tag: 'score-matrix', state: { cycle: cycles[name] }, ui });
   const tried = (text, weight) => ({ text, tag: 'weight-sliders', state: { cycle: cycles.placed, weights: cycles.placed.algorithms.map((_, at) => weight(at)) } });
+  const mapReduce = (text, view, parts) => ({ text, tag: 'map-reduce', draw: (element) => element.show(view, '', parts) });
   const cell = { node: sample.cell.node, algorithm: sample.cell.algorithm };
   const explained = (text, value) => ({ text, tag: 'explain-card', state: { explained: value } });
   return [
@@ -45,7 +46,17 @@ export function cycleSections(sample) {
         matrix('table view', 'placed', { view: 'table', layer: 'weighted' }),
       ],
     },
-    { title: 'map-reduce', note: 'raw, normalized and weighted scores', wide: true, specimens: [{ text: 'placed', tag: 'map-reduce', draw: (element) => element.show(sample.map_reduce) }] },
+    {
+      title: 'map-reduce',
+      note: 'tasks, scores and tie-break',
+      wide: true,
+      specimens: [
+        mapReduce('1.16, a draw at each tie', sample.map_reduce_classic),
+        mapReduce('Map in progress', sample.map_reduce_classic, ['map node 1', 'map node 2', 'map node 4']),
+        mapReduce('a single draw', sample.map_reduce_tied),
+        mapReduce('no tie', sample.map_reduce),
+      ],
+    },
     { title: 'refusal-foot', note: 'under the matrix', specimens: every('refusal-foot', { 'with its legend': 'placed', refused: 'refused' }) },
     { title: 'cycle-says', note: 'in the board layout', specimens: every('cycle-says', { placed: 'placed', 'tie-break': 'tied', refused: 'refused' }) },
     { title: 'filter-funnel', note: 'nodes left, filter by filter', specimens: every('filter-funnel', { 'some pass': 'placed', 'none passes': 'refused', lost: 'lost' }) },

@@ -4,9 +4,13 @@ import pytest
 from django.test import Client
 
 from dashboard.cycles.schemas import MapReduceView
+from dashboard.nodes.presenters.recent_cycles import last_cycles, summarize_recent_cycles
 from scheduler import execution, services
+from scheduler.engine.settings import Settings, set_version
+from scheduler.engine.values.draw import draw
+from scheduler.services.imports import DEMOS
 from tests.dashboard.shapes import faults
-from tests.scheduler.builders import a_cluster, a_node
+from tests.scheduler.builders import a_cluster, a_node, a_pod
 
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 
@@ -66,3 +70,105 @@ def test_a_single_feasible_node_has_no_view():
     cluster = create_cluster(1)
     services.cycle_step(cluster.pk)
     assert get(cluster) == {"view": None}
+
+
+def test_a_task_for_each_of_many_nodes_still_gives_a_sample():
+    cluster = create_cluster(60)
+    services.cycle_step(cluster.pk)
+    view = get(cluster, columns="all")["view"]
+    assert (len(view["ranges"]), len(view["rows"]["names"]), view["constant"], view["today"]) == (60, 12, [], None)
+    assert [sum(row) for row in zip(*view["rows"]["weighted"], strict=True)] == view["rows"]["totals"]
+
+
+def test_looking_ahead_gives_the_scores_of_an_open_cycle_but_no_result():
+    cluster = create_cluster(3)
+    services.cycle_step_phase(cluster.pk)
+    view = get(cluster, ahead=1)["view"]
+    assert (view["phase"], any(view["rows"]["normalized"]), view["rows"]["totals"]) == ("Pop", True, None)
+    assert get(cluster, "/explain.json", ahead=1, node="n0", algorithm="NodeResourcesFit")["steps"]
+
+
+def step_cluster(manifests, version="1.16", **options):
+    cluster = services.cluster_create("old", manifests, settings=set_version(Settings(), version), **options)
+    services.cycle_step(cluster.pk)
+    return get(cluster, columns="all")["view"]
+
+
+@pytest.mark.parametrize("seed", [1, 2, 3])
+def test_the_draws_lead_to_the_winner_and_those_at_lower_totals_are_only_counted(seed):
+    nodes = [a_node(f"n{at}", cpu="1" if at < 3 else "8") for at in range(12)]
+    view = step_cluster([*nodes, a_pod("web")], seed=seed)
+    tie_break, values = view["tie_break"], {k: draw(seed, 1, k, k) for k in range(2, 10)}  # two draws came before
+    won = max([1, *(k for k, value in values.items() if value == 0)])
+    assert (tie_break["earlier_draws"], tie_break["ordinals"]) == (2, [0, 0, 0, *range(1, 10)])
+    assert [(one["ordinal"], one["value"]) for one in tie_break["nodes"]] == [
+        (k, values.get(k)) for k in sorted({1, 2, won, 9})
+    ]
+    assert view["winner"] == f"n{won + 2}"
+    assert won == 9 or tie_break["nodes"][-1]["leader"] == view["winner"]
+
+
+def test_a_newer_version_has_a_single_draw():
+    tie_break = step_cluster([a_node("a"), a_node("b"), a_pod("web")], "1.36")["tie_break"]
+    assert [one["value"] for one in tie_break["nodes"]] == [None, None]
+    assert (tie_break["draws_at_each_tie"], tie_break["has_equal_chances"]) == (False, False)
+
+
+SPREAD = [{"maxSkew": 1, "topologyKey": "rack", "whenUnsatisfiable": "DoNotSchedule"}]
+NO_RACK = "node(s) didn't match pod topology spread constraints (missing required label)"
+LARGE, SMALL = a_node("large", cpu="16"), a_node("small", cpu="1", rack="r1")
+
+
+@pytest.mark.parametrize(
+    ("nodes", "spread", "words"),
+    [
+        ([LARGE, SMALL], [], "also choose `large`."),
+        ([LARGE, SMALL], SPREAD, f"choose `small`. It rejects `large`: {NO_RACK}."),
+        ([LARGE, a_node("b", cpu="1")], SPREAD, f"find no feasible node. It rejects `large`: {NO_RACK}."),
+        ([a_node("a"), a_node("b")], [], "pick `a` or `b` at random."),
+        ([a_node(name) for name in "abcd"], [], "pick at random from 4 tied nodes, including `{winner}`."),
+    ],
+)
+def test_it_says_what_todays_scheduler_would_do(nodes, spread, words):
+    view = step_cluster([*nodes, a_pod("web", topologySpreadConstraints=spread)])
+    assert view["today"]["sentence"] == f"Kubernetes 1.34 would {words.format(**view)}"
+    assert view["today"]["has_scores"] == (not spread)
+
+
+@pytest.fixture
+def classic():
+    cluster = DEMOS["classic"]()
+    services.cycle_step(cluster.pk)
+    return cluster
+
+
+def test_the_classic_demo_uses_every_priority_and_ends_in_a_tie(classic):
+    view = get(classic)["view"]
+    assert faults(view, MapReduceView) == []
+    assert [len(set(scores)) > 1 for scores in view["rows"]["normalized"]] == [True] * 8
+    assert (view["max_score"], view["tie"]["nodes"]) == (10, ["node-a1", "node-b1", "node-c1"])
+    assert view["today"]["sentence"].endswith("choose `node-b3`. It ignores that node's `preferAvoidPods` annotation.")
+    cell = get(classic, "/explain.json", node="node-a1", algorithm="InterPodAffinityPriority")
+    assert (cell["max_score"], cell["is_function"], cell["about"].split()[0]) == (10, True, "Prefers")
+    today = get(classic, version="today")["view"]
+    assert (today["version"], today["max_score"], today["winner"], today["today"]) == ("1.34", 100, "node-b3", None)
+
+
+def test_the_lesson_has_the_scores_and_draws_of_the_classic_demo(classic):
+    view = get(classic, columns="all")["view"]
+    lesson = Client(SERVER_NAME="localhost").get("/learn/prioritize-nodes/map-reduce.json").json()["view"]
+    assert [lesson[key] for key in ("rows", "tie_break", "today")] == [
+        view[key] for key in ("rows", "tie_break", "today")
+    ]
+    assert [one["value"] for one in lesson["tie_break"]["nodes"]] == [None, 0, 2]
+
+
+def test_a_weight_of_ten_thousand_flattens_neither_a_comparison_nor_a_nodes_history(classic):
+    page = Client(SERVER_NAME="localhost").get("/c/classic/pods/shop/web-6/", {"vs": "node-b3"})
+    bars = page.context["bars"]
+    assert bars.shortened == ("NodePreferAvoidPodsPriority",)
+    assert min(bar.width for bar in bars.bars) > 2
+    assert [bar.text for bar in bars.bars if bar.kind != "less"] == ["52", "+100000", "100043"]
+    classic.refresh_from_db()
+    best, worse = (summarize_recent_cycles(last_cycles(classic), node).bars[0] for node in ("node-a1", "node-a2"))
+    assert worse["height"] < 0.7 * best["height"]
