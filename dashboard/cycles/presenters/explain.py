@@ -5,13 +5,12 @@ from typing import Any, Literal
 
 import msgspec
 
-from dashboard.common.plugins import describe_plugin
+from dashboard.common.plugins import describe_plugin, scores_whole_lists
 from dashboard.cycles.schemas import ExplainedCell, ExplainedFilter, ExplainedNode, FailedCell, StepLine
 from scheduler.engine.explain.filters import FilterCell, explain_filters
 from scheduler.engine.explain.steps import explain_normalize
 from scheduler.engine.explain.wording import format_steps
 from scheduler.engine.framework import Step
-from scheduler.engine.plugins.classic.priority import Priority
 from scheduler.engine.runtime.overrides import explain_raw_score
 from scheduler.selectors.attempts import Attempt
 
@@ -29,13 +28,12 @@ def explain_cell(made: Attempt, node: str, algorithm: str, *, with_filters: bool
     if error := made.errors.cells.get(algorithm, {}).get(place):
         return {"node": node, "algorithm": algorithm, "error": f"{algorithm} failed in Map on {node}: {error}"}
     raw, weight, behavior = made.raw[algorithm], made.weight(algorithm), made.cycle.profile.behavior
-    plugin = next((one for one in made.scorers if one.name == algorithm), None)
     reduced = made.shows("Reduce") and algorithm in made.normalized
     normalized = int(made.normalized[algorithm][place]) if reduced else None
     return {
         "node": node,
         "algorithm": algorithm,
-        "about": plugin.__doc__ or "" if isinstance(plugin, Priority) else describe_plugin(algorithm),
+        "about": describe_plugin(algorithm, behavior=behavior),
         "weight": weight,
         "raw": int(raw[place]),
         "normalized": normalized,
@@ -43,7 +41,7 @@ def explain_cell(made: Attempt, node: str, algorithm: str, *, with_filters: bool
         "raw_min": int(raw.min()),
         "raw_max": int(raw.max()),
         "max_score": behavior.max_node_score,
-        "is_function": behavior.has_priority_functions and plugin is not None and plugin.whole_list,
+        "is_function": behavior.has_priority_functions and scores_whole_lists(algorithm, behavior),
         "steps": _raw(made, algorithm, place),
         "reduce": step_lines(explain_normalize(made.cycle, algorithm, raw, place)) if reduced else [],
         "weigh": _weigh(normalized, weight) if normalized is not None else [],
