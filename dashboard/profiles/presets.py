@@ -57,7 +57,9 @@ _CLASSIC_CHANGES = (
             "score-LeastRequestedPriority-on": "",
             "score-LeastRequestedPriority-weight": "",
             "score-MostRequestedPriority-on": "on",
-            "score-MostRequestedPriority-weight": "1",
+            "score-MostRequestedPriority-weight": "5",
+            "score-BalancedResourceAllocation-on": "",
+            "score-BalancedResourceAllocation-weight": "",
         }
     ),
 )

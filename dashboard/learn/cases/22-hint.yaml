@@ -14,7 +14,7 @@ explanation: |
   Adding a node can help a pod that `NodeResourcesFit` rejected, so the plugin's queueing hint checks whether the pod
   fits on that node. 4 CPU is not enough: the hint returns QueueSkip, and the pod is not retried.
 
-  Before v1.32, and in the classic preset, this event retried every pod that `NodeResourcesFit` had rejected.
+  Before v1.32, this event retried every pod that `NodeResourcesFit` had rejected.
 scenario:
 - {at: "30s", action: add, object: {apiVersion: v1, kind: Node, metadata: {name: node-b, labels: {kubernetes.io/hostname: node-b}}, status: {allocatable: {cpu: "4", memory: "8Gi", pods: "110"}}}}
 ---

@@ -60,7 +60,7 @@ class IgnoredFields:
             yield kind
         elif isinstance(found, Node):
             if not self._behavior.reads_topology_labels and _ZONE in found.labels and OLD_ZONE not in found.labels:
-                yield f"{_ZONE} in the default spreading of 1.16"
+                yield f"{_ZONE} (in 1.16's SelectorSpreadPriority)"
         elif isinstance(found, PersistentVolumeClaim):
             yield from {"ReadWriteOncePod"}.intersection(found.spec.access_modes or ())
         elif isinstance(found, PodDisruptionBudget):

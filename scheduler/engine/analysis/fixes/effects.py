@@ -209,7 +209,8 @@ def _find_missing_kinds(run: TrialRun, plan: Plan) -> Iterator[str]:
         return not coverage.is_complete(get_kind(kind)) and not any(before.objects(kind))
 
     replaced = {key.partition("/")[0] for key in run.deleted} & {key.partition("/")[0] for key in run.created}
-    namespaces = (before.cluster.get("Namespace", "", name) for name in replaced)
+    has_pod_security = not before.settings.behavior.is_classic
+    namespaces = (before.cluster.get("Namespace", "", name) for name in replaced if has_pod_security)
     if any(not found or (not found.uid and len(found.labels) < 2) for found in namespaces):  # a stand-in has one label
         yield "Namespace"
     if run.lowest_ready and is_missing("PodDisruptionBudget"):

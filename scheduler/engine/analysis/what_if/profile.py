@@ -72,7 +72,10 @@ def compare_profiles(baseline: Baseline, question: Question, seed: int) -> Outco
     current = _start_side(baseline, pods, state.configuration, state.settings, seed, "Scheduling as now")
     current.settle()
     configuration = state.configuration if question.configuration is None else question.configuration
-    settings = set_version(state.settings, question.to_version)
+    # Both ways to break a tie give equal chances, so differences between them would only be noise.
+    settings = msgspec.structs.replace(
+        set_version(state.settings, question.to_version), draw_at_each_tie=state.settings.draw_at_each_tie
+    )
     proposed = _start_side(baseline, pods, configuration, settings, seed, "Scheduling as proposed")
     causes: dict[str, Cause] = {}
 
