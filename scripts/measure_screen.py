@@ -2,7 +2,7 @@
 """Measure the time from Step to a painted heatmap, and the board's first paint: `scripts/measure_screen.py [NODES…]`.
 
 Uses Chromium and `manage.py up` in a temporary directory (SQLite, embedded broker, workers, uvicorn). Every node is
-scored (percentageOfNodesToScore 100), with the configured number of map ranges and one reduce task per plugin.
+scored (percentageOfNodesToScore 100), with the map tasks of a step and one reduce task per plugin.
 
 Three times are reported for each step. Painted: the heatmap is in the document, and two animation frames have begun
 since. Shown: the browser reports that it reached the screen (Element Timing). Whole board: the queues, nodes and

@@ -11,14 +11,14 @@ ROOT = Path(__file__).resolve().parents[1]
 
 
 @contextmanager
-def temporary_site() -> Iterator[None]:
+def temporary_site(checkout: Path = ROOT) -> Iterator[None]:
     """Set Django up with a migrated database in a temporary directory, which is deleted after the block."""
     with tempfile.TemporaryDirectory(prefix="podium-measure-") as home:
         os.environ |= {"PODIUM_HOME": home, "DJANGO_SETTINGS_MODULE": "config.settings", "SECRET_KEY": "measure"}
         for name in ("REDIS_URL", "DATABASE_URL"):
             os.environ.pop(name, None)
             os.environ.pop(f"PODIUM_{name}", None)
-        sys.path.insert(0, str(ROOT))
+        sys.path.insert(0, str(checkout))
         import django
         from django.core.management import call_command
 
