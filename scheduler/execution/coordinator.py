@@ -97,7 +97,7 @@ def _score(
     """Return the raw and the normalized scores by plugin. Without `reduces`, the normalized scores are empty."""
     reporter.prepared(cycle.score_plugin_names)
     with recorder.phase("Prepare"):
-        executor = _choose_executor(cycle, cluster_id)
+        executor = _choose_executor(cycle, cluster_id, reporter)
     with executor:
         with recorder.phase("Map"):
             raw = _map(cycle, executor, recorder, reporter, range_size)
@@ -186,7 +186,7 @@ def _normalizes(cycle: Cycle, name: str) -> bool:
     return cycle.scoring is not None and cycle.scoring.plugins[name].implements("normalize")
 
 
-def _choose_executor(cycle: Cycle, cluster_id: int) -> Executor:
+def _choose_executor(cycle: Cycle, cluster_id: int, reporter: ProgressReporter) -> Executor:
     """Return a Celery executor if workers can be used, or else an in-process executor with a note that says why."""
     has_workers = presence.alive("worker")
     if has_workers is None:
@@ -194,7 +194,7 @@ def _choose_executor(cycle: Cycle, cluster_id: int) -> Executor:
     if not has_workers:
         return InProcess("Computed in process: no worker is available.")
     try:
-        return Workers(Exchange.open(cluster_id, cycle.number, cycle.prepared()))
+        return Workers(Exchange.open(cluster_id, cycle.number, cycle.prepared()), reporter.flush)
     except PluginError:
         if cycle.score_errors is None:
             raise

@@ -7,7 +7,7 @@ from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field
 from typing import Any, Final, Literal, Protocol, Self
 
-from celery import Task, current_app
+from celery import Task
 from django.conf import settings
 from kombu.exceptions import OperationalError
 
@@ -17,10 +17,13 @@ from scheduler.engine.framework import Int64Array
 from scheduler.execution.exchange import Exchange, Result
 from scheduler.execution.redis import Unavailable
 from scheduler.execution.report import CORE
-from scheduler.execution.tasks import EXPIRES_SECONDS
+from scheduler.execution.transport import publish_tasks
 
 log = logging.getLogger(__name__)
 Unsendable = (*Unavailable, OperationalError)
+_MANY_PENDING = 8
+_GATHER_SECONDS = 0.005
+_TICK_SECONDS = 0.05
 
 
 @dataclass(frozen=True)
@@ -88,14 +91,17 @@ class InProcess(AbstractContextManager["InProcess"]):
 
 
 class Workers(AbstractContextManager["Workers"]):
-    """Runs jobs on Celery workers. A job that misses the deadline is resent once, then computed in process."""
+    """Runs jobs on Celery workers. A job that misses the deadline is resent once, then computed in process.
+
+    `on_wait` is called several times a second while results are awaited.
+    """
 
     name: Final = "celery"
 
-    def __init__(self, exchange: Exchange) -> None:
+    def __init__(self, exchange: Exchange, on_wait: Callable[[], None] = lambda: None) -> None:
         self.note = ""
         self._broker_failed = self._given_up = False
-        self._exchange = exchange
+        self._exchange, self._on_wait = exchange, on_wait
 
     def __exit__(self, *_: object) -> None:
         if not self._broker_failed:
@@ -123,7 +129,7 @@ class Workers(AbstractContextManager["Workers"]):
             if pending:
                 log.warning("%d of %d tasks missed the deadline; sent again.", len(pending), sent)
                 yield from self._send_and_wait(pending, resent=True)
-        except Unsendable as error:
+        except Unavailable as error:
             self._broker_failed = True
             log.warning("The broker failed during a cycle: %s", error)
 
@@ -136,23 +142,19 @@ class Workers(AbstractContextManager["Workers"]):
         self._send(list(pending.values()))
         heard = time.monotonic()
         while pending and (left := heard + patience - time.monotonic()) > 0:
-            if results := self._exchange.take(left):
+            self._on_wait()
+            if results := self._exchange.take(min(left, _TICK_SECONDS)):
                 yield from self._accept(results, pending, resent)
                 heard = time.monotonic()
+                if len(pending) > _MANY_PENDING:
+                    time.sleep(_GATHER_SECONDS)  # waking for every result would take a core from the workers
         # A dropped connection can lose a completion notice, while the result is still stored.
         yield from self._accept(self._exchange.peek(pending), pending, resent)
 
     def _send(self, jobs: Sequence[Job]) -> None:
         if needs := {name: row for job in jobs for name, row in job.needs.items()}:
             self._exchange.put_rows(needs)
-        with current_app.producer_or_acquire() as producer:
-            for job in jobs:
-                job.task.apply_async(
-                    (self._exchange.reference, job.name, *job.args),
-                    producer=producer,
-                    retry=False,
-                    expires=EXPIRES_SECONDS,
-                )
+        publish_tasks([(job.task.name, (self._exchange.reference, job.name, *job.args)) for job in jobs])
 
     def _accept(
         self, results: list[tuple[str, Result]], pending: dict[str, Job], resent: bool

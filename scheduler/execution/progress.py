@@ -79,6 +79,11 @@ class ProgressReporter:
             index = list(self._states).index(algorithm)
             self._notify("Reduce", {"algorithm": index, "normalized": done.arrays[algorithm]})
 
+    def flush(self) -> None:
+        """Send the scores that were held back, if they are due, so that they do not wait for a slow task."""
+        if self._cells:
+            self._notify("Reduce" if "Reduce" in self._notes else "Map", more=True)
+
     def _notify(self, phase: str, cell: Cell | None = None, more: bool = False) -> None:
         """Send a progress message to the observer, unless it is held back to be batched with the next.
 

@@ -16,7 +16,6 @@ from scheduler.engine.framework import Int64Array
 from scheduler.execution.exchange import Exchange, Result, pack
 
 CACHED = 2
-EXPIRES_SECONDS = 60
 _prepared: OrderedDict[str, Any] = OrderedDict()
 
 
@@ -48,6 +47,9 @@ def reduce_row(self: Task, reference: str, job: str, algorithm: str) -> None:
         return {algorithm: prepared.reduce(algorithm, row)}
 
     _work(self, reference, job, reduce)
+
+
+SCORING_TASKS = frozenset(task.name for task in (map_range, map_whole, reduce_row))
 
 
 def _work(

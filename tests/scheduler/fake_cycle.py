@@ -29,6 +29,21 @@ class Prepared:
         return row * 100 // row.max()
 
 
+class HeldScoring:
+    """A real cycle's scoring state, whose maps of the rows from `hang_from` on wait while the file `hang` exists."""
+
+    def __init__(self, scoring, hang: Path, hang_from: int) -> None:
+        self.scoring, self.hang, self.hang_from = scoring, hang, hang_from
+
+    def map(self, first: int, last: int, errors: object = None) -> dict[str, np.ndarray]:
+        while first >= self.hang_from and self.hang.exists():
+            time.sleep(0.01)
+        return self.scoring.map(first, last, errors)
+
+    def reduce(self, algorithm: str, row: np.ndarray) -> np.ndarray:
+        return self.scoring.reduce(algorithm, row)
+
+
 class Odd(Plugin):
     name = "Odd"
 

@@ -29,23 +29,24 @@ def hang(tmp_path):
 
 
 class Step(threading.Thread):
-    """A cycle under way in another thread, in four ranges."""
+    """A cycle under way in another thread, in four ranges or with a task for each node."""
 
-    def __init__(self, hang):
+    def __init__(self, hang, per_node=False):
         super().__init__()
         self.cycle = FakeCycle(ROWS, hang=hang, hang_from=ROWS // 2)
         self.hang, self.mapped = hang, 0
+        self.size, self.sent = (None, ROWS) if per_node else (ROWS // 4, 4)
         self.start()
 
     def run(self):
-        self.decision, self.tasks = decide(self.cycle, cluster_id=1, observe=self.observe, range_size=ROWS // 4)
+        self.decision, self.tasks = decide(self.cycle, cluster_id=1, observe=self.observe, range_size=self.size)
 
     def observe(self, progress):
-        self.mapped += any("rows" in cell for cell in progress["cells"])
+        self.mapped += sum("rows" in cell for cell in progress["cells"])
 
     def hangs(self):
-        """The lower half has returned, and workers are busy with both ranges of the upper one."""
-        return self.mapped == 2 and len(list(self.hang.parent.glob("hangs-*"))) == 2
+        """The lower half has returned, and both worker processes are busy with the upper one."""
+        return self.mapped == self.sent // 2 and len(list(self.hang.parent.glob("hangs-*"))) == 2
 
     def check(self):
         self.join(20)
@@ -54,7 +55,7 @@ class Step(threading.Thread):
         for name in self.cycle.score_plugin_names:
             assert np.array_equal(self.cycle.raw[name], EXPECTED.raw[name])
             assert np.array_equal(self.cycle.normalized[name], EXPECTED.normalized[name])
-        assert sum(task["kind"] == "map" for task in self.tasks) == 4
+        assert sum(task["kind"] == "map" for task in self.tasks) == self.sent
         assert client().keys("podium:{cycle*") == []
 
     def maps(self, **where):
@@ -68,26 +69,26 @@ class Step(threading.Thread):
 def test_a_worker_killed_for_good_is_replaced_by_this_process(start_worker, hang, settings):
     settings.PODIUM_STEP_DEADLINE_MS = 500
     worker = start_worker()
-    step = Step(hang)
+    step = Step(hang, per_node=True)
     wait_until(step.hangs)
     worker.send(signal.SIGKILL)
     step.check()
-    assert len(step.maps(worker="core", resent=True)) == 2
+    assert len(step.maps(worker="core", resent=True)) == 10
     assert load_report(1, 7)["note"] == (
-        "2 of 4 map tasks were lost and computed in process. 1 of 1 reduce task was lost and computed in process."
+        "10 of 20 map tasks were lost and computed in process. 1 of 1 reduce task was lost and computed in process."
     )
 
 
 def test_what_a_killed_worker_held_is_sent_again_to_another(start_worker, hang, settings):
     settings.PODIUM_STEP_DEADLINE_MS = 6000
     worker = start_worker()
-    step = Step(hang)
-    wait_until(step.hangs)
+    step = Step(hang, per_node=True)
+    wait_until(lambda: step.hangs() and client().llen("podium") == 2)  # it runs two tasks and has prefetched six
     worker.send(signal.SIGKILL)
     hang.unlink()
     start_worker()
     step.check()
-    assert len(step.maps(resent=True)) == 2
+    assert len(step.maps(resent=True)) >= 8  # also the other two, if the new worker starts late
     assert step.maps(worker="core") == []
     assert load_report(1, 7)["note"] == ""
 
