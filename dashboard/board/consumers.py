@@ -15,6 +15,7 @@ from django.db import OperationalError
 from dashboard import access
 from dashboard.board.feed import Feed, Stalled
 from dashboard.board.poller import Status, Viewer, get_poller
+from dashboard.board.presenters.delta import load_unscored_view
 from scheduler.models import Cluster
 from scheduler.services.restrictions import DemoVisitor
 
@@ -34,6 +35,7 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
     feed: Feed | None = None
     viewer: Viewer | None = None
     group = ""
+    _introduced = 0  # the cycle whose view has gone out with a progress message since the last news
 
     def __init__(self) -> None:
         super().__init__()
@@ -135,6 +137,8 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
         while True:
             await asyncio.sleep(POLL_SECONDS)
             status = await self._read_status(max(self.joined_at, monotonic() - POLL_SECONDS / 2))
+            if feed.progress:  # notifications arrive, and news of the step's Pop would discard these scores
+                continue
             seen = status.heads[self.cluster_id]
             if self.seen[0] > feed.newest or seen[1:] != self.seen[1:]:
                 feed.news(seen[0])
@@ -142,8 +146,13 @@ class BoardConsumer(AsyncWebsocketConsumer):  # type: ignore[misc]
 
     async def _send_turn(self, feed: Feed, status: Status) -> None:
         if span := feed.take_news():
+            self._introduced = 0
             await self.send(await status.build_news(self.cluster_id, *span))
         elif progress := feed.take_progress():
+            if progress["cycle"] != self._introduced:
+                self._introduced = progress["cycle"]
+                if view := await database_sync_to_async(load_unscored_view)(self.cluster_id, self._introduced):
+                    progress = {**progress, "view": view}
             await self._send_json(progress)
         else:
             feed.skip()

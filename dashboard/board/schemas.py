@@ -204,3 +204,4 @@ class Progress(TypedDict):
     # list above, rows count the feasible nodes in the order found (as CycleView.rows before totals exist)
     cells: list[dict[str, Any]]
     tasks: list[Task]
+    view: NotRequired[CycleView]  # the cycle before its scores, for a browser that has not been told of it yet

@@ -22,15 +22,24 @@ export function news(state, message) {
       Object.entries(state.extra).filter(([name]) => !part.lanes.some((lane) => lane.name === name)),
     );
   }
-  if (part.cycle !== undefined && follows(state, part.cycle)) next.cycle = part.cycle;
+  const behind = isBehindProgress(state, part.cycle);
+  if (part.cycle !== undefined && follows(state, part.cycle) && !behind) next.cycle = part.cycle;
   if (part.map && state.map) next.map = changedMap(state.map, part.map);
   if (part.marks && state.marks) next.marks = joinedMarks(state.marks, part.marks);
-  if (state.progress && part.cycle && part.cycle.number >= state.progress.cycle) next.progress = null;
+  if (state.progress && part.cycle && part.cycle.number >= state.progress.cycle && !behind) next.progress = null;
   return next;
 }
 
 // The board follows whatever cycle is newest, the page of a cycle only its own.
 const follows = (state, cycle) => 'lanes' in state || cycle?.number === state.cycle?.number;
+
+// The log has no scores of a cycle whose tasks are still running: the rows that have arrived stay.
+const isBehindProgress = ({ cycle: held, progress }, cycle) =>
+  cycle?.outcome === 'open' &&
+  cycle.number === progress?.cycle &&
+  cycle.number === held?.number &&
+  cycle.phases.some(({ name, state }) => name === 'Map' && state === 'idle') &&
+  held.rows.raw.some((column) => column !== null);
 
 function replacedLanes(lanes, changed) {
   const fresh = new Map(changed.map((lane) => [lane.name, lane]));

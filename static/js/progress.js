@@ -2,9 +2,9 @@
 
 // Cells as the workers return them. Only the open cycle has a matrix to fill; binned rows wait for the whole.
 export function progress(state, message) {
-  const { cycle } = state;
-  if (cycle && message.cycle < cycle.number) return state;
-  if (!('lanes' in state) && message.cycle !== cycle?.number) return state;
+  if (state.cycle && message.cycle < state.cycle.number) return state;
+  if (!('lanes' in state) && message.cycle !== state.cycle?.number) return state;
+  const cycle = cycleToFill(state.cycle, message);
   if (!cycle || cycle.number !== message.cycle || cycle.outcome !== 'open') return { ...state, progress: message };
   const places = message.algorithms.map((one) => cycle.algorithms.findIndex((held) => held.name === one.name));
   const algorithms = [...cycle.algorithms];
@@ -15,6 +15,12 @@ export function progress(state, message) {
   const { phase, tasks } = message;
   const phases = joinedPhases(cycle.phases, message.phases);
   return { ...state, progress: message, cycle: { ...cycle, phase, phases, algorithms, rows, tasks } };
+}
+
+// A whole step sends no news until it ends, so its progress brings the rows to fill.
+function cycleToFill(held, { view }) {
+  const known = held?.number === view?.number && (held?.outcome !== 'open' || held.rows.names.length);
+  return view && !known ? view : held;
 }
 
 function joinedPhases(held, fresh) {

@@ -7,9 +7,11 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from scheduler import services
+from scheduler.engine.cycle.schedule_one import Cycle
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import PHONE, WIDE
 from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.fake_cycle import HeldScoring
 
 PAINTED = "score-matrix .heatmaplayer image"
 
@@ -46,10 +48,23 @@ def test_step_and_see(visit, cluster, writer):
     expect(page.locator("cluster-clock")).to_contain_text(f"event {cluster.seq}")
 
 
-def test_a_step_through_workers_says_who_worked(visit, cluster, writer, start_worker):
+def test_a_step_through_workers_shows_rows_as_their_tasks_end_and_says_who_worked(
+    visit, cluster, writer, start_worker, tmp_path, monkeypatch, settings
+):
+    settings.PODIUM_STEP_DEADLINE_MS = 30_000
+    hang, prepared = tmp_path / "hang", Cycle.prepared
+    hang.touch()
+    monkeypatch.setattr(Cycle, "prepared", lambda cycle: HeldScoring(prepared(cycle), hang, 4))
     start_worker()
     page = board(visit().log_in())
     page.keyboard.press("s")
+    expect(page.locator("cycle-says")).to_contain_text("Map: 6 nodes, 4 tasks finished")
+    page.locator("score-matrix").get_by_role("button", name="Table").click()
+    rows = page.locator("score-matrix tbody tr")
+    expect(rows).to_have_count(6)
+    expect(rows.filter(has=page.locator("[title='in progress']"))).to_have_count(2)
+    page.locator("score-matrix").get_by_role("button", name="Heatmap").click()
+    hang.unlink()
     expect(page.locator("cycle-says")).to_contain_text(re.compile(r"Map: 6 nodes in 6 tasks on \d Celery workers?"))
     expect(page.locator(PAINTED).first).to_be_visible()
 

@@ -146,6 +146,17 @@ test('a map range fills its rows, matched by the name of the algorithm', () => {
   );
 });
 
+test('the progress of a whole step brings its rows, which neither a second view nor news of its Pop empties', () => {
+  const told = (state, cells) => reduce(state, { type: 'progress', progress: progress({ view: openCycle(), cells }) });
+  const before = start({ cycle: { ...openCycle(), number: 8, outcome: 'bound' } });
+  const filled = told(told(before, [{ rows: [0, 1], raw: [[5], [6]] }]), [{ rows: [2, 3], raw: [[7], [8]] }]);
+  assert.deepEqual(filled.cycle.rows.raw[2], [5, null, 7]);
+  const popped = tell(filled, { cycle: openCycle() });
+  assert.equal(popped.cycle, filled.cycle);
+  const finished = { ...openCycle(), outcome: 'bound' };
+  assert.equal(tell(popped, { cycle: finished }).cycle, finished);
+});
+
 test('a reduce fills its column', () => {
   const state = start({ cycle: openCycle() });
   const next = reduce(state, {

@@ -1,6 +1,7 @@
 """Changes to the board between two events, computed once and shared by all WebSockets of the process."""
 
 from collections import OrderedDict
+from dataclasses import replace
 from threading import Lock
 from typing import Any
 
@@ -9,8 +10,11 @@ import msgspec
 from dashboard.board.presenters.state import build_snapshot, cluster_state, get_cached_snapshot
 from dashboard.board.schemas import GroupUpdate, MapUpdate, StateUpdate
 from dashboard.clusters.presenters.timeline import marks
+from dashboard.cycles.presenters.loading import load_cycle_view
+from dashboard.cycles.schemas import CycleView
 from dashboard.nodes.schemas import ClusterView, Tile
 from scheduler.models import Cluster
+from scheduler.selectors.cycles import cycle_record
 from scheduler.services.write_failures import correct_run_state
 
 CACHE_SIZE = 16
@@ -40,6 +44,15 @@ def encode_update(cluster_id: int, from_seq: int, seq: int) -> str:
             while len(_sent) > CACHE_SIZE:
                 _sent.popitem(last=False)
         return _sent[key]
+
+
+def load_unscored_view(cluster_id: int, number: int) -> CycleView | None:
+    """Return an open cycle as it stands before Map, for progress messages to fill in, or None if it is not open."""
+    cluster = Cluster.objects.get(pk=cluster_id)
+    record = cycle_record(cluster_id, number, cluster.seq)
+    if record is None or record.decision is not None:
+        return None
+    return load_cycle_view(cluster, replace(record, phase="PreScore")).view
 
 
 def diff_state(cluster: Cluster, from_seq: int, seq: int) -> StateUpdate:

@@ -4,7 +4,7 @@ import { morph } from '../morph.js';
 import { plural } from '../format.js';
 import { lostTasks } from '../lost-tasks.js';
 
-const SHOWN = 6; // maps told one by one
+const SHOWN = 6; // workers told one by one
 
 class CycleSays extends HTMLElement {
   start(store, { base }) {
@@ -51,6 +51,8 @@ function tasks(cycle, timings) {
   if (!maps.length && !reduces.length) return '';
   const workers = new Set(maps.map((task) => task.worker));
   const where = workers.has('core') && workers.size === 1 ? 'in process' : `on ${plural(workers.size, 'Celery worker')}`;
+  const sent = plural(maps.length, 'task');
+  const mapping = cycle.algorithms.some((algorithm) => algorithm.state === 'mapping');
   const reducing = cycle.algorithms.filter((algorithm) => algorithm.state === 'reducing');
   const reduce = reducing.length
     ? reducing.map((one) => `${one.worker} ${one.name}`).join(', ')
@@ -58,13 +60,18 @@ function tasks(cycle, timings) {
   return h(
     'p',
     { class: 'cyc-tasks label' },
-    h('span', {}, `Map: ${plural(cycle.feasible, 'node')} in ${plural(maps.length, 'task')} ${where}`),
-    maps
-      .slice(0, SHOWN)
-      .flatMap((task) => [' ', h('span', { class: 'mono', title: `${task.worker} computed ${task.label} (measured in Podium, not kube-scheduler)` }, `${task.worker} ${task.ms.toFixed(2)} ms`)]),
+    h('span', {}, `Map: ${plural(cycle.feasible, 'node')}${mapping ? `, ${sent} finished` : ` in ${sent}`} ${where}`),
+    [...workers].sort().slice(0, SHOWN).flatMap((worker) => [' ', share(worker, maps)]),
     ' ',
     h('span', {}, `Reduce: ${reduce}, `, h('a', { href: timings, title: 'Timeline of phases and tasks' }, 'timings')),
   );
+}
+
+function share(worker, maps) {
+  const own = maps.filter((task) => task.worker === worker);
+  const ms = own.reduce((sum, task) => sum + task.ms, 0).toFixed(2);
+  const title = `The map tasks of ${worker} and their total time (measured in Podium, not kube-scheduler)`;
+  return h('span', { class: 'mono', title }, `${worker}: ${plural(own.length, 'task')}, ${ms} ms`);
 }
 
 customElements.define('cycle-says', CycleSays);

@@ -4,6 +4,7 @@ import { arrivals, without } from '../reveal.js';
 
 const WHOLE_MS = 900;
 const EACH_MS = 180;
+const MOST_PICTURES = 8; // each takes time to draw, so many arrivals come in groups
 
 export class Arrivals {
   // `redraw()`: asks for another picture.
@@ -17,7 +18,8 @@ export class Arrivals {
       this.missing = reducedMotion() ? [] : arrivals(this.last, cycle);
       this.last = cycle;
       clearTimeout(this.timer);
-      this.pause = Math.min(EACH_MS, WHOLE_MS / (this.missing.length || 1));
+      this.group = Math.ceil(this.missing.length / MOST_PICTURES);
+      this.pause = Math.min(EACH_MS, WHOLE_MS / Math.min(MOST_PICTURES, this.missing.length || 1));
       this.wait();
     }
     return without(cycle, this.missing);
@@ -26,7 +28,7 @@ export class Arrivals {
   wait() {
     if (!this.missing.length) return;
     this.timer = setTimeout(() => {
-      this.missing = this.missing.slice(1);
+      this.missing = this.missing.slice(this.group);
       this.redraw();
       this.wait();
     }, this.pause);
