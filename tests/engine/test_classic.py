@@ -23,6 +23,7 @@ from scheduler.engine.settings import CLASSIC, Settings, apply_preset, find_pres
 from scheduler.engine.simulation.batch import load_simulation
 from scheduler.engine.simulation.codec.codec import decode_checkpoint, encode_checkpoint
 from scheduler.engine.state.evictions import EvictionApi
+from scheduler.engine.validation.api_versions import is_served
 from scheduler.engine.versions import get_behavior
 from tests.engine.builders import a_node, a_pod
 
@@ -159,6 +160,12 @@ def test_a_budget_also_protects_a_pod_that_has_not_started(version, is_refused):
 def test_a_policy_is_refused_for_what_is_not_simulated(fields, message):
     with pytest.raises(InvalidConfiguration, match=message):
         convert_policy({"kind": "Policy", "apiVersion": "v1", **fields})
+
+
+def test_newer_api_versions_are_not_served():
+    kinds = [("policy/v1", "PodDisruptionBudget"), ("batch/v1", "CronJob"), ("batch/v1", "Job")]
+    assert [is_served(*kind, "1.17") for kind in kinds] == [False, False, True]
+    assert is_served("policy/v1beta1", "PodDisruptionBudget", "1.17")
 
 
 def test_each_family_ignores_the_configuration_of_the_other():

@@ -175,6 +175,14 @@ def test_a_forbidden_list_is_missed_unless_discovery_shows_that_it_is_not_served
     assert [warning.objects for warning in read(api).warnings] == [("devicetaintrules.resource.k8s.io",)] * is_missed
 
 
+def test_an_old_server_is_asked_for_the_beta_version_of_budgets(api):
+    budget = {"apiVersion": "policy/v1beta1", "kind": "PodDisruptionBudget", "metadata": {"name": "b"}, "spec": {}}
+    api.statuses["/apis/policy/v1/poddisruptionbudgets", 0] = 404
+    api.lists["/apis/policy/v1beta1/poddisruptionbudgets"] = [budget]
+    report = read(api)
+    assert (report.of("PodDisruptionBudget").taken, report.warnings) == (1, [])
+
+
 @pytest.mark.parametrize(
     ("emulated", "version"),
     [("34", "1.34.3"), ("34+", "1.34.3"), ("35", "1.35.1"), ("", "1.35.1"), (None, "1.35.1"), ("new", "1.35.1")],

@@ -123,6 +123,7 @@ def _build_node_class(name: str, group: str, *versions: str, sensitive: tuple[st
 _STORAGE, _DEVICES, _KRUISE = "storage.k8s.io", "resource.k8s.io", "apps.kruise.io"
 _OLD: dict[str, Any] = {"old_groups": ("extensions",)}
 _DRA: dict[str, Any] = {"versions": ("v1", "v1beta2", "v1beta1", "v1alpha3"), "is_optional": True}
+_ONCE_BETA: dict[str, Any] = {"versions": ("v1", "v1beta1")}  # 1.16 serves only the second
 _CRD: dict[str, Any] = {"versions": ("v1beta1", "v1alpha1"), "is_optional": True}
 _SIMULATED: dict[str, Any] = {"is_workload": True, "is_simulated": True}
 _POD_OWNER: dict[str, Any] = {**_SIMULATED, "owns_pods": True, "has_template": True}
@@ -179,16 +180,16 @@ TABLE = (
     _build_kind(
         Job, "batch", "jobs", **_POD_OWNER, immutable=("completions", "selector", "template", "completionMode"),
     ),
-    _build_kind(CronJob, "batch", "cronjobs", "cj", is_workload=True),
+    _build_kind(CronJob, "batch", "cronjobs", "cj", **_ONCE_BETA, is_workload=True),
     _build_kind(ControllerRevision, "apps", "controllerrevisions", **_OLD),
-    _build_kind(PodDisruptionBudget, "policy", "poddisruptionbudgets", "pdb"),
+    _build_kind(PodDisruptionBudget, "policy", "poddisruptionbudgets", "pdb", **_ONCE_BETA),
     _build_kind(PriorityClass, "scheduling.k8s.io", "priorityclasses", "pc", is_namespaced=False),
     _build_kind(SchedulingPodGroup, plural="podgroups", api_name="PodGroup", **_GROUPS),
     _build_kind(SchedulingWorkload, plural="workloads", api_name="Workload", **_GROUPS),
-    _build_kind(RuntimeClass, "node.k8s.io", "runtimeclasses", is_namespaced=False),
+    _build_kind(RuntimeClass, "node.k8s.io", "runtimeclasses", **_ONCE_BETA, is_namespaced=False),
     _build_kind(StorageClass, _STORAGE, "storageclasses", "sc", is_namespaced=False),
-    _build_kind(CSINode, _STORAGE, "csinodes", is_namespaced=False),
-    _build_kind(CSIDriver, _STORAGE, "csidrivers", is_namespaced=False),
+    _build_kind(CSINode, _STORAGE, "csinodes", **_ONCE_BETA, is_namespaced=False),
+    _build_kind(CSIDriver, _STORAGE, "csidrivers", **_ONCE_BETA, is_namespaced=False),
     _build_kind(CSIStorageCapacity, _STORAGE, "csistoragecapacities"),
     _build_kind(VolumeAttachment, _STORAGE, "volumeattachments", is_namespaced=False),
     _build_kind(DeviceClass, _DEVICES, "deviceclasses", **_DRA, is_namespaced=False),

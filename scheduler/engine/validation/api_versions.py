@@ -56,10 +56,11 @@ def is_cluster_scoped(kind: str) -> bool:
 
 def is_served(api_version: str, kind: str, kube_version: str) -> bool | None:
     """Return whether that release serves a built-in kind in this API version, or None if that depends on its flags."""
-    if kind not in _CURRENT:
-        if "alpha" in api_version or "beta" in api_version:
-            return None
+    if kind not in _CURRENT and ("alpha" in api_version or "beta" in api_version):
+        return None
+    if api_version == _CURRENT.get(kind, api_version) or (api_version, kind) == (
+        "autoscaling/v1",
+        "HorizontalPodAutoscaler",
+    ):
         return is_api_served(api_version, kube_version) and is_api_served(f"{api_version} {kind}", kube_version)
-    if api_version == _CURRENT[kind] or (api_version, kind) == ("autoscaling/v1", "HorizontalPodAutoscaler"):
-        return is_api_served(api_version, kube_version)
     return "beta" in api_version and api_version in LIMITED_APIS and is_api_served(api_version, kube_version)

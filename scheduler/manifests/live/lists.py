@@ -194,11 +194,10 @@ def _fetch_first_version(api: "Api", resource: Resource, waiting: "Waiting") -> 
 def _find_paths(api: "Api", resource: Resource, waiting: "Waiting") -> list[str]:
     """Return the paths at which the server may have a resource, the preferred version first."""
     group, plural = resource.group, resource.plural
-    if not resource.kind.is_optional:
-        return [f"/apis/{resource.kind.api_version}/{plural}" if group else f"/api/v1/{plural}"]
-    status, _ = api.get(f"/apis/{group}", {}, waiting)
-    versions = () if status == HTTPStatus.NOT_FOUND else resource.kind.versions
-    return [f"/apis/{group}/{version}/{plural}" for version in versions]
+    if resource.kind.is_optional and api.get(f"/apis/{group}", {}, waiting)[0] == HTTPStatus.NOT_FOUND:
+        return []
+    root = f"/apis/{group}" if group else "/api"
+    return [f"{root}/{version}/{plural}" for version in resource.kind.versions]
 
 
 def _is_absent(api: "Api", path: str, waiting: "Waiting") -> bool:

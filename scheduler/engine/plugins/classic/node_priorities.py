@@ -197,7 +197,7 @@ def _count_at_last_update(states: ImageStates, name: str, nodes: Nodes) -> Int64
 
 
 class EqualPriority(Priority):
-    """Gives every node 1. It is what a Policy without priorities gets."""
+    """Gives every node 1. A Policy with an empty list of priorities gets this one."""
 
     name = "EqualPriority"
     short = "Equal"
