@@ -18,10 +18,13 @@ from dashboard.accounts import oidc
 from dashboard.accounts.forms import LoginForm, TokenForm
 from dashboard.common.views import paged, show
 from scheduler.engine.errors import PodiumError, Refused
+from scheduler.manifests.demo import DEMO_NAME
 from scheduler.models.access import ApiToken
 from scheduler.services.addresses import sanitize_redirect
 from scheduler.services.identities import sync_oidc_user
+from scheduler.services.imports import DEMOS
 from scheduler.services.login_links import redeem_token
+from scheduler.services.restrictions import get_visible_clusters
 from scheduler.services.tokens import create_api_token, revoke_tokens
 
 INVALID_LINK = "This login link has expired or was already used. Enter your password, or restart Podium for a new link."
@@ -54,7 +57,8 @@ def login_link(request: HttpRequest) -> HttpResponse:
     elif not request.user.is_authenticated:
         messages.error(request, INVALID_LINK)
         return redirect("login")
-    return redirect("home")
+    names = set(get_visible_clusters(request.user).values_list("name", flat=True)[: len(DEMOS) + 1])
+    return redirect("board", DEMO_NAME) if DEMO_NAME in names and names <= DEMOS.keys() else redirect("home")
 
 
 @login_not_required

@@ -46,6 +46,7 @@ class ClusterState(TypedDict):
     next_timer_us: int | None  # when the virtual clock's next job would change anything
     wanted: Literal["paused", "running"]
     wanted_reason: str  # why a run stopped by itself, "" otherwise
+    is_settled: bool  # it stopped with pods that cannot be scheduled
     until: list[Until]  # stop conditions of the current run; any of them stops it
     speed: float
     rate: float  # virtual seconds a real second now: the speed, or more while a run below 1 waits

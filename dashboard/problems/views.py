@@ -12,7 +12,7 @@ from django.views.decorators.http import require_POST
 from dashboard.common.downloads import download, file_stem
 from dashboard.common.findings import present_finding
 from dashboard.common.results import may_branch, play_branch
-from dashboard.common.views import asked_seq, cluster_or_404, paged, past_view, show
+from dashboard.common.views import asked_seq, cluster_or_404, json_response, paged, past_view, show
 from scheduler import store
 from scheduler.engine.analysis.diagnosis.findings import Extent, Finding
 from scheduler.engine.analysis.diagnosis.pods import Outcome
@@ -30,6 +30,11 @@ from scheduler.services.fixes import branch_with_remedy
 from scheduler.services.mirrors import get_context
 
 SIMULATED_IN_REPORT = 20
+
+
+@past_view
+def count_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    return json_response({"problems": get_audit(cluster).problem_count})
 
 
 @past_view

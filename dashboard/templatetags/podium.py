@@ -96,8 +96,18 @@ def chart(drawing: Chart, cluster: Cluster | None = None) -> dict[str, object]:
 @register.filter
 def linked(text: str, cluster: Cluster | None) -> SafeString:
     """Render text, as a link if it is a `Name` whose object has a page."""
-    url = get_object_url(cluster, text.key) if cluster and isinstance(text, Name) and text.key else ""
+    url = _get_name_url(text, cluster)
     return format_html('<a href="{}">{}</a>', url, text) if url else conditional_escape(text)
+
+
+@register.filter
+def linked_without_tab_stop(text: str, cluster: Cluster | None) -> SafeString:
+    url = _get_name_url(text, cluster)
+    return format_html('<a href="{}" tabindex="-1">{}</a>', url, text) if url else conditional_escape(text)
+
+
+def _get_name_url(text: str, cluster: Cluster | None) -> str:
+    return get_object_url(cluster, text.key) if cluster and isinstance(text, Name) and text.key else ""
 
 
 @register.simple_tag

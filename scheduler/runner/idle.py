@@ -1,8 +1,9 @@
 """Detect that a run has nothing left to do, and describe its final state."""
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable
 
+from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.events import (
     CycleFinished,
     Event,
@@ -13,13 +14,16 @@ from scheduler.engine.events import (
     ProfileChanged,
     ResetDone,
 )
-from scheduler.engine.formatting import age
+from scheduler.engine.formatting import age, count
+from scheduler.engine.objects import Pod
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.owners import controller_of
 
 MAX_FAILED_ATTEMPTS = 3
 CONTROLLER_WAIT_US = 60_000_000
 """How long a full-speed run keeps waiting for controllers after the last pod was bound, in virtual µs."""
+_SETTLING_US = 1_200_000_000  # the same for a run until `settled`
 CHANGES = (CycleFinished, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated, ProfileChanged, ResetDone)
 
 
@@ -39,6 +43,9 @@ class Failures:
                 self._count.clear()
                 if isinstance(payload, CycleFinished):
                     self._bound_us = event.at_us
+
+    def has_failed(self, pod: str) -> bool:
+        return pod in self._count
 
     def is_exhausted(self, pod: str) -> bool:
         return self._count[pod] >= MAX_FAILED_ATTEMPTS
@@ -76,13 +83,52 @@ def is_idle(simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
     return bool(waiting) and all(failures.is_exhausted(queued.key) for queued in waiting)
 
 
+def is_settled(simulation: Simulation, failures: Failures) -> bool:
+    """Return whether the simulation is idle, no controller has work due, and no unschedulable pod would fit by now.
+
+    A controller that keeps failing, or that replaces Pending pods for ever, is not awaited.
+    """
+    if not is_idle(simulation, failures, flat_out=True):
+        return False
+    work, due_us = simulation.work, simulation.work.next_us()
+    is_due = work.readying.next_us() is not None or any(key not in work.failures for key in work.reconciles)
+    if is_due and (due_us or 0) - failures.get_last_bound_us(simulation.now_us) <= _SETTLING_US:
+        return False
+    stale = (
+        queued.pod
+        for queued in simulation.queue
+        if queued.place == UNSCHEDULABLE and not failures.has_failed(queued.key)
+    )
+    decisions = (simulation.new_cycle(pod).run() for pod in {_identify_alike(pod): pod for pod in stale}.values())
+    return not any(decision.node or decision.victims for decision in decisions)
+
+
+def _identify_alike(pod: Pod) -> Hashable:
+    info, owner = PodInfo(pod), controller_of(pod)
+    return (owner, info.shape) if owner and not (info.has_volumes or pod.spec.resource_claims) else pod.key
+
+
 def format_idle_reason(simulation: Simulation) -> str:
     """Summarize the queues at the end of a run. A later reconcile may still change them."""
+    summary, reconcile = _summarize_queues(simulation) or "no Pending pods", _describe_next_reconcile(simulation)
+    return f"Simulation {'idle' if reconcile else 'finished'}: {summary}.{reconcile}"
+
+
+def format_settled_reason(simulation: Simulation) -> str:
+    scheduled = f"{count(sum(simulation.tally.tries.values()), 'pod')} scheduled so far"
+    summary, reconcile = _summarize_queues(simulation), _describe_next_reconcile(simulation)
+    if not summary:
+        return f"The queues are empty: {scheduled}.{reconcile}"
+    return f"Nothing more can be scheduled now: {scheduled}, {summary}.{reconcile}"
+
+
+def _describe_next_reconcile(simulation: Simulation) -> str:
+    due_us = simulation.work.next_us()
+    return "" if due_us is None else f" Next reconcile in {age(due_us - simulation.now_us)}."
+
+
+def _summarize_queues(simulation: Simulation) -> str:
     counts = simulation.queue.counts()
     failing = len(simulation.queue) - counts[UNSCHEDULABLE] - counts[GATED]
     states = {"Unschedulable": counts[UNSCHEDULABLE], "SchedulingGated": counts[GATED], "failing repeatedly": failing}
-    summary = ", ".join(f"{pods:,} {state}" for state, pods in states.items() if pods) or "no Pending pods"
-    due_us = simulation.work.next_us()
-    if due_us is not None:
-        return f"Simulation idle: {summary}. Next reconcile in {age(due_us - simulation.now_us)}."
-    return f"Simulation finished: {summary}."
+    return ", ".join(f"{pods:,} {state}" for state, pods in states.items() if pods)

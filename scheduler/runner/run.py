@@ -13,7 +13,7 @@ from scheduler.execution import live_clock, precedence
 from scheduler.execution.ranges import choose_range_size
 from scheduler.models import Cluster
 from scheduler.runner import lease
-from scheduler.runner.idle import Failures, format_idle_reason, is_idle
+from scheduler.runner.idle import Failures, format_idle_reason, format_settled_reason
 from scheduler.runner.pace import Pace, is_stepwise, is_watchable
 from scheduler.runner.slices import SLICE_SECONDS, StopConditions, next_due_us, run_slice
 from scheduler.services import run_pause, write
@@ -35,7 +35,7 @@ class Run:
         self._tries, self._seconds = 0, SLICE_SECONDS
         self._seq = 0
         self._began = self._sleep_until = 0.0
-        self._over, self._reason = False, ""
+        self._over, self._is_settled, self._reason = False, False, ""
         self._looked_seq: int | None = None
         self._waits_since: float | None = None
 
@@ -75,7 +75,7 @@ class Run:
         committed = write(self.cluster_id, lambda simulation: self._slice(simulation, cluster), by_run=True)
         self._seq = self._looked_seq = committed.last_seq
         if self._over:
-            run_pause(self.cluster_id, self._reason)
+            run_pause(self.cluster_id, self._reason, is_settled=self._is_settled)
         return not self._over
 
     def _should_yield_to_writer(self) -> bool:
@@ -113,10 +113,12 @@ class Run:
         stop = self._load_stop_conditions(simulation, cluster)
         decide = self._choose_decide(pace.speed, simulation.settings.cycle_us)
         events = run_slice(simulation, pace, self._failures, self._seconds, stop, decide)
-        done = is_idle(simulation, self._failures, pace.flat_out or stop.on_idle)
+        done = stop.is_done(simulation, self._failures, pace.flat_out)
         idle = done and not events
         self._over = idle or stop.met is not None
-        self._reason = stop.reason() or (format_idle_reason(simulation) if idle else "")
+        self._is_settled = idle and stop.met is None and stop.on_settled and len(simulation.queue) > 0
+        describe = format_settled_reason if stop.on_settled else format_idle_reason
+        self._reason = stop.reason() or (describe(simulation) if idle else "")
         if done:  # the next slice ends the run; start it now, or the clock would advance and then jump back
             self._sleep_until = time.monotonic()
         else:

@@ -11,7 +11,7 @@ from scheduler.engine.simulation import until
 from scheduler.engine.simulation.driver import Decide, Driver
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.until import Condition
-from scheduler.runner.idle import Failures, is_idle
+from scheduler.runner.idle import Failures, is_idle, is_settled
 from scheduler.runner.pace import Pace
 
 SLICE_SECONDS = 0.2
@@ -38,7 +38,7 @@ def run_slice(
         return not pace.flat_out and (next_due_us(simulation, stop.at_us) or 0) > pace.target_us()
 
     def wait(simulation: Simulation) -> int | None:
-        if pace.flat_out and stop.at_us is None and is_idle(simulation, failures, flat_out=True):
+        if pace.flat_out and stop.at_us is None and stop.is_done(simulation, failures, flat_out=True):
             return None
         return next_due_us(simulation, stop.at_us)
 
@@ -71,6 +71,7 @@ class StopConditions:
         self.conditions = conditions
         self.at_us = until.stop_us(conditions)
         self.on_idle = any(condition.what == "idle" for condition in conditions)
+        self.on_settled = not self.on_idle and any(condition.what == until.SETTLED for condition in conditions)
         self.reads_log = any(condition.is_momentary for condition in conditions)
         self.met: Condition | None = None
 
@@ -78,6 +79,12 @@ class StopConditions:
         """Evaluate the stop conditions after the new `events`, update `met`, and return whether the run should stop."""
         self.met = until.find_met_condition(self.conditions, simulation, events)
         return self.met is not None
+
+    def is_done(self, simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
+        """Return whether the run has nothing left to do."""
+        if self.on_settled:
+            return is_settled(simulation, failures)
+        return is_idle(simulation, failures, flat_out or self.on_idle)
 
     def reason(self) -> str:
         return f"Stopped: {self.met.describe_result()}." if self.met else ""

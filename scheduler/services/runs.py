@@ -34,9 +34,13 @@ def run_speed(cluster_id: int, speed: float) -> None:
     _update_run_request(cluster_id, speed=_validate_speed(speed))
 
 
-def run_pause(cluster_id: int, reason: str = "") -> None:
-    """Ask the runner to pause. `reason` says why the run ended by itself, and is empty if a user paused it."""
-    _update_run_request(cluster_id, wanted=Cluster.Wanted.PAUSED, wanted_reason=reason[:200], until="")
+def run_pause(cluster_id: int, reason: str = "", *, is_settled: bool = False) -> None:
+    """Ask the runner to pause. `reason` says why the run ended by itself, and is empty if a user paused it.
+
+    `is_settled` says that it left pods that cannot be scheduled. That condition is kept, so that pages offer retries.
+    """
+    until = stopping.SETTLED if is_settled else ""
+    _update_run_request(cluster_id, wanted=Cluster.Wanted.PAUSED, wanted_reason=reason[:200], until=until)
     store.checkpoint(cluster_id, every=PAUSE_CHECKPOINT)
 
 

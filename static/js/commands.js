@@ -79,7 +79,7 @@ async function give(store, base, body) {
     const response = await fetch(`${base}commands/`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', 'x-csrftoken': csrf() },
-      body: JSON.stringify(body),
+      body: JSON.stringify(body.command === 'run' ? { until: 'settled', ...body } : body),
     });
     const json = response.headers.get('content-type')?.startsWith('application/json');
     answer = json

@@ -12,6 +12,7 @@ import { startTour } from './tour.js';
 import { startFaults } from './faults.js';
 import { startFocus } from './refocus.js';
 import { startMessages } from './messages.js';
+import { startClusterMaps } from './cluster-map.js';
 import { startOrigin } from './origin.js';
 
 const base = document.documentElement.dataset.base;
@@ -90,6 +91,7 @@ if (base) {
   if (!document.getElementById('state')) startTransport();
 }
 startRows();
+startClusterMaps();
 startPalette();
 bind('Ctrl K', 'search or command', () => document.querySelector('[data-palette-open]').click());
 startKeys();

@@ -70,7 +70,7 @@ function describeTasks(tasks, kind) {
 /** @param {View} view */
 export function describeMap({ ranges, feasible, tasks }) {
   const [noun, where] = describeTasks(tasks, 'map');
-  return `${ranges.length === feasible ? `one ${noun} per node` : `${plural(ranges.length, noun)} for ${count(feasible)} nodes`}${where}`;
+  return `${ranges.length === feasible ? `one ${noun} per node` : `${plural(ranges.length, noun)} for ${plural(feasible, 'node')}`}${where}`;
 }
 
 /** @param {View} view */

@@ -63,7 +63,7 @@ def test_the_tour(demo, visit):
     # The same cycle as Map and Reduce: each row is a task of a real worker, and the queues return afterwards.
     page.keyboard.press("r")
     expect(page.locator(".mr-map [title^='Worker w']")).to_have_count(12)
-    expect(page.locator(".mr-table [data-state=win] .mr-total")).to_have_text("448 chosen")
+    expect(page.locator(".mr-table [data-state=win] .mr-total")).to_have_text("935 chosen")
     expect(page.locator(".mr-foot")).to_be_in_viewport()
     expect(active).to_be_hidden()
     assert violations(page) == []

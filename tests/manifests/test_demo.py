@@ -104,6 +104,13 @@ def test_first_is_the_pod_of_the_highest_priority(outcomes):
     assert next(iter(outcomes)) == "payments-hotfix"
 
 
+@pytest.mark.parametrize("plugin", ["NodeAffinity", "InterPodAffinity", "PodTopologySpread"])
+def test_the_first_pod_would_go_elsewhere_without_spread_or_either_affinity(outcomes, plugin):
+    scores = outcomes["payments-hotfix"][1].scores
+    without = scores.totals - scores.weighted(plugin)
+    assert without[scores.winner] < without.max()
+
+
 def test_tie_is_of_the_three_fresh_nodes(outcomes):
     assert set(outcomes["spot-canary"][0].tied) == {"spot-a-04", "spot-b-08", "spot-c-12"}
 

@@ -2,10 +2,14 @@
 
 import pytest
 
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.config import DEFAULT_DOCUMENT
 from scheduler.engine.errors import Invalid
+from scheduler.engine.settings import Settings
 from scheduler.models import Cluster, Event
 from scheduler.runner import Runner
-from scheduler.services import object_create, object_delete, run_pause, run_start
+from scheduler.services import object_create, object_delete, profile_change, run_pause, run_start
+from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.builders import START_US, a_cluster, a_pod
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -49,6 +53,7 @@ def last(cluster: Cluster, kind: str) -> Event:
         ("active<=2", "Stopped: ActiveQ has at most 2 pods."),
         ("idle", "Simulation finished: 1 Unschedulable."),
         ("idle, cycle=+1", "Stopped: cycle 1 is complete."),
+        ("settled", "Nothing more can be scheduled now: 6 pods scheduled so far, 1 Unschedulable."),
         ("scenario", "Stopped: the scenario finished."),
     ],
 )
@@ -115,3 +120,29 @@ def test_a_condition_that_cannot_be_read_starts_nothing(text):
         run_start(cluster.pk, 0, text)
     cluster.refresh_from_db()
     assert cluster.wanted == Cluster.Wanted.PAUSED
+
+
+def test_a_settled_run_waits_for_the_flush_if_a_pod_would_fit_by_now():
+    cluster = ran("idle")
+    without_fit = {"profiles": [{"plugins": {"filter": {"disabled": [{"name": "NodeResourcesFit"}]}}}]}
+    profile_change(cluster.pk, DEFAULT_DOCUMENT | without_fit)  # which retries no pod
+    assert ran("idle", cluster).wanted_reason == "Simulation finished: 1 Unschedulable."
+    assert (ran("settled", cluster).wanted_reason, cluster.until) == (
+        "The queues are empty: 7 pods scheduled so far.",
+        "",
+    )
+
+
+def test_a_settled_run_waits_for_a_controller_that_is_due_in_minutes():
+    strategy = {"scheduleStrategy": {"type": "Adaptive", "adaptive": {"rescheduleCriticalSeconds": 240}}}
+    cluster = a_cluster(nodes=1, pods=0, bound=0, settings=Settings(controllers=True))
+    object_create(cluster.pk, a_united_deployment(3, cpu="3", topology=strategy))
+    assert ran("settled", cluster).wanted_reason.startswith("Nothing more can be scheduled now: 1 pod scheduled")
+    assert 240 * SECOND_US < cluster.now_us - cluster.start_us < 1500 * SECOND_US
+
+
+def test_a_settled_run_does_not_wait_for_a_controller_that_fails_for_ever():
+    cluster = a_cluster(nodes=1, pods=0, bound=0, settings=Settings(controllers=True))
+    object_create(cluster.pk, a_united_deployment(3, annotations={"podium.dev/fail-create": "a"}))
+    assert "Next reconcile in " in ran("settled", cluster).wanted_reason
+    assert cluster.now_us - cluster.start_us < 62 * SECOND_US

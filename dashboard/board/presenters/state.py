@@ -16,6 +16,7 @@ from scheduler import execution, store
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation import until
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.simulation.until import SETTLED
 from scheduler.models import Cluster
 from scheduler.runner.pace import is_watchable, waiting_rate
 from scheduler.selectors.cache import LRUCache
@@ -109,6 +110,7 @@ def cluster_state(cluster: Cluster, seen: BoardSnapshot, *, can_write: bool = Fa
         "next_timer_us": seen.next_timer_us,
         "wanted": "running" if cluster.wanted == Cluster.Wanted.RUNNING else "paused",
         "wanted_reason": cluster.wanted_reason,
+        "is_settled": cluster.wanted != Cluster.Wanted.RUNNING and cluster.until == SETTLED,
         "until": until,
         "speed": cluster.speed,
         "rate": _rate(cluster.speed, seen, until),
@@ -146,8 +148,8 @@ def _executor(cluster: Cluster, seen: BoardSnapshot) -> Literal["celery", "in_pr
 
 
 def describe_run_target(cluster: Cluster) -> list[Until]:
-    """Return the stop conditions of the current run, or [] if there are none or the cluster is not running."""
-    if cluster.wanted != Cluster.Wanted.RUNNING or not cluster.until or hasattr(cluster, "at"):
+    """Return the stop conditions of the current run, or [] if it has only the default or is not running."""
+    if cluster.wanted != Cluster.Wanted.RUNNING or cluster.until in ("", SETTLED) or hasattr(cluster, "at"):
         return []
     with store.reading(cluster.pk, cluster.seq) as simulation:
         return [

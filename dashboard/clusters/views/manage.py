@@ -31,8 +31,7 @@ from scheduler.services.write_failures import correct_run_state
 
 EACH = 6
 TEXT_LIMIT = 300
-
-
+_MAX_PODS_TO_DIAGNOSE = 5_000  # unasked, for the problem count on a card
 FEW = 12  # up to this many clusters are shown as cards, and more as a table
 
 
@@ -48,6 +47,7 @@ def home(request: HttpRequest) -> HttpResponse:
             "waiting": counts[QueueEntry].get(cluster.pk, 0),
             "cycles": tally_of(cluster).cycles,
             "problems": peek_problem_count(cluster),
+            "is_small": counts[Pod].get(cluster.pk, 0) <= _MAX_PODS_TO_DIAGNOSE,
         }
         for cluster in map(correct_run_state, get_visible_clusters(request.user))
     ]

@@ -1,6 +1,7 @@
 """The demo cluster's pending pods. Each has an annotation that explains what it demonstrates."""
 
 from collections.abc import Iterator
+from copy import deepcopy
 from typing import Any
 
 from scheduler.manifests.demo.deterministic_random import timestamp
@@ -11,6 +12,8 @@ from scheduler.manifests.demo.workloads import GPU_TOLERATION, INFRA_TOLERATION,
 LESSON = "podium.dev/lesson"
 POOL = "example.com/pool"
 ZONE = "topology.kubernetes.io/zone"
+_NAME, _HOSTNAME = "app.kubernetes.io/name", "kubernetes.io/hostname"
+_PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"
 
 
 def _preferred(weight: int, key: str, value: str) -> dict[str, Any]:
@@ -25,6 +28,20 @@ PREFERENCES = {
             _preferred(20, POOL, "memory"),
         ]
     }
+}
+
+_PAYMENTS = {"matchExpressions": [{"key": _NAME, "operator": "In", "values": ["payments", "payments-hotfix"]}]}
+_NEAR_STOREFRONT = {"topologyKey": _HOSTNAME, "labelSelector": {"matchLabels": {_NAME: "storefront"}}}
+_HOTFIX = {
+    "priorityClassName": "business-critical",
+    "affinity": {
+        "nodeAffinity": {_PREFERRED: [_preferred(70, POOL, "general"), _preferred(30, ZONE, "north-1c")]},
+        "podAffinity": {_PREFERRED: [{"weight": 50, "podAffinityTerm": _NEAR_STOREFRONT}]},
+    },
+    "topologySpreadConstraints": [
+        {"maxSkew": 1, "topologyKey": key, "whenUnsatisfiable": "ScheduleAnyway", "labelSelector": _PAYMENTS}
+        for key in (ZONE, _HOSTNAME)
+    ],
 }
 
 # namespace, name, image, requests, rest of the spec, lesson: in the order in which they were created
@@ -66,9 +83,8 @@ ROWS: tuple[tuple[str, str, str, dict[str, str], dict[str, Any], str], ...] = (
      "One node only passes the filters, so the scheduler binds it without scoring anything."),
     ("batch", "simulation-7", "batch/worker:6.2.0", {"cpu": "1", "memory": "1Gi"}, {"schedulerName": "batch-scheduler"},
      "It asks for another scheduler by schedulerName; this one never looks at it."),
-    ("shop", "payments-hotfix", "shop/payments:2.1.9", {"cpu": "750m", "memory": "1Gi"},
-     {"priorityClassName": "business-critical"},
-     "Created last but first in activeQ: its priority class ranks above every other waiting pod."),
+    ("shop", "payments-hotfix", "shop/payments:2.1.9", {"cpu": "750m", "memory": "1Gi"}, _HOTFIX,
+     "First in activeQ by its priority. Node affinity, pod affinity and spread each change which node wins."),
     ("data", "schema-migration", "data/postgres:17.2", {"cpu": "100m", "memory": "128Mi"},
      {"initContainers": [{"name": "dump", "image": image_name("data/postgres:17.2"),
                           "resources": {"requests": {"cpu": "2", "memory": "4Gi"}}}]},
@@ -90,7 +106,7 @@ def lesson_pods() -> Iterator[dict[str, Any]]:
                 "labels": {"app.kubernetes.io/name": name},
                 "annotations": {LESSON: lesson},
             },
-            "spec": {**rest, "containers": [_container(name, image, requests)]},
+            "spec": {**deepcopy(rest), "containers": [_container(name, image, requests)]},
             "status": {"phase": "Pending"},
         }
 

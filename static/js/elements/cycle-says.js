@@ -26,7 +26,7 @@ class CycleSays extends HTMLElement {
     this.linkPod(say, cycle.pod);
     const lost = lostTasks(cycle);
     const note = lost ? h('p', { class: 'cyc-lost' }, icon('warn'), h('span', {}, lost)) : '';
-    morph(this, h('div', { class: 'cyc-top' }, say, ' ', tasks(cycle, `${this.base}cycles/${cycle.number}/#h-timings`), note));
+    morph(this, h('div', { class: 'cyc-top' }, say, ' ', tasks(cycle, `${this.base}cycles/${cycle.number}/#h-timings`, Boolean(this.querySelector('details')?.open)), note));
   }
 
   // What a step came to is told once. A run would never stop talking, and what stands there at first was not asked for.
@@ -45,7 +45,7 @@ class CycleSays extends HTMLElement {
 const notYet = () => h('div', { class: 'empty' }, h('h3', {}, 'No cycles before this event'), h('p', {}, 'Move forward on the timeline to see the first cycle.'));
 
 // Who mapped and reduced. Words are parted by spaces, so that the text reads the same when it is copied.
-function tasks(cycle, timings) {
+function tasks(cycle, timings, open) {
   const maps = cycle.tasks.filter((task) => task.kind === 'map');
   const reduces = cycle.tasks.filter((task) => task.kind === 'reduce');
   if (!maps.length && !reduces.length) return '';
@@ -58,12 +58,21 @@ function tasks(cycle, timings) {
     ? reducing.map((one) => `${one.worker} ${one.name}`).join(', ')
     : plural(reduces.length, 'task');
   return h(
-    'p',
-    { class: 'cyc-tasks label' },
-    h('span', {}, `Map: ${plural(cycle.feasible, 'node')}${mapping ? `, ${sent} finished` : ` in ${sent}`} ${where}`),
-    [...workers].sort().slice(0, SHOWN).flatMap((worker) => [' ', share(worker, maps)]),
-    ' ',
-    h('span', {}, `Reduce: ${reduce}, `, h('a', { href: timings, title: 'Timeline of phases and tasks' }, 'timings')),
+    'details',
+    { class: 'cyc-tasks fold label', 'data-timings': true, open },
+    h(
+      'summary',
+      { title: 'Timings' },
+      icon('right', 's turn'),
+      `Map: ${plural(cycle.feasible, 'node')}${mapping ? `, ${sent} finished` : ` in ${sent}`} ${where}. Reduce: ${reduce}.`,
+    ),
+    h(
+      'p',
+      {},
+      [...workers].sort().slice(0, SHOWN).flatMap((worker) => [' ', share(worker, maps)]),
+      ' ',
+      h('a', { href: timings }, 'Chart of timings'),
+    ),
   );
 }
 

@@ -75,7 +75,7 @@ function item(phase, current, running) {
       h('span', {}, phase.name),
       h('span', { class: 'vh' }, ` ${phase.state}`),
     ),
-    h('span', { class: 'phase-time' }, figure || '\u00a0'),
+    h('span', { class: 'phase-time', 'data-ms': figure !== note }, figure || '\u00a0'),
   );
 }
 

@@ -8,7 +8,7 @@ class ProfileName extends HTMLElement {
     if (key === this.drawn || !profiles.length) return;
     this.drawn = key;
     const more = profiles.length > 1 ? ` +${profiles.length - 1}` : '';
-    this.replaceChildren(`${profiles[0]}${more} `, h('span', { class: 'dim' }, `v${cluster.kube_version}`));
+    this.replaceChildren(h('span', { class: 'profile-first' }, `${profiles[0]}${more} `), h('span', { class: 'dim' }, `v${cluster.kube_version}`));
     this.title = `${profiles.join(', ')}. ${cluster.version_note}`;
   }
 }

@@ -17,7 +17,11 @@ class RunNote extends HTMLElement {
     this.sign = h('span');
     this.text = h('p');
     const look = { class: 'button button-quiet button-icon', type: 'button', 'aria-label': 'Close this note', title: 'Close', onclick: () => this.close() };
-    this.redo = h('button', { class: 'button', type: 'button', title: withKey('Redo', 'Ctrl ⇧Z'), onclick: () => this.again() }, 'Redo');
+    this.redo = h('button', { class: 'button', type: 'button', title: withKey('Redo', 'Ctrl ⇧Z'), onclick: () => this.again({ command: 'redo' }) }, 'Redo');
+    this.next = [
+      h('a', { href: `${base}problems/` }, 'See problems'),
+      h('button', { class: 'button', type: 'button', onclick: () => this.again({ command: 'run', until: '' }) }, 'Keep retrying'),
+    ];
     this.line = h('div', { class: 'run-note', role: 'note' }, this.sign, this.text, h('button', look, icon('cross')));
     this.replaceChildren(this.line);
     this.hidden = true;
@@ -32,6 +36,8 @@ class RunNote extends HTMLElement {
     if (command.note && command.undone) this.text.after(this.redo);
     else this.redo.remove();
     const kind = command.error ? 'no' : command.note ? 'note' : 'stop';
+    for (const one of this.next) one.remove();
+    if (kind === 'stop' && cluster.is_settled) this.text.after(...this.next.slice(0, cluster.can_write ? 2 : 1));
     this.say(command.error || command.note || this.stopped(state), kind);
   }
 
@@ -56,9 +62,9 @@ class RunNote extends HTMLElement {
     if (this.checkVisibility()) announce(text);
   }
 
-  again() {
+  again(command) {
     document.getElementById('page').focus({ preventScroll: true }); // the note goes while it is done
-    send(this.store, this.base, { command: 'redo' });
+    send(this.store, this.base, command);
   }
 
   close() {

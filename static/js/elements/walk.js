@@ -1,5 +1,5 @@
 // Arrow keys among cards in a column and among tiles in a grid.
-const KEYS = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
+export const KEYS = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
 
 // Up and down from card to card, over the lanes.
 export function walkCards(root, event) {
@@ -31,7 +31,7 @@ export function visit(root, tile) {
 }
 
 // The tile of the next row above or below that stands nearest.
-function beyond(tiles, tile, way) {
+export function beyond(tiles, tile, way) {
   const own = tile.getBoundingClientRect();
   const off = (one) => {
     const box = one.getBoundingClientRect();

@@ -10,6 +10,8 @@ from django.test import Client
 from django.utils import timezone
 
 from scheduler.management.bootstrap import create_admin_token
+from scheduler.services.login_links import create_token
+from tests.scheduler.builders import a_cluster
 
 
 @pytest.fixture
@@ -66,3 +68,9 @@ def test_wrong_tokens_and_head_requests_do_not_use_up_the_link(token):
         assert not logs_in(wrong)
     assert Client().head("/login/link/", {"token": token}).status_code == 405
     assert logs_in(token)
+
+
+def test_the_link_leads_to_the_demo_until_there_is_another_cluster(client, admin_user):
+    for name, target in (("rollout", "/"), ("demo", "/c/demo/"), ("mine", "/")):
+        a_cluster(name=name)
+        assert client.get("/login/link/", {"token": create_token(admin_user)}).url == target

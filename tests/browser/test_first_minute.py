@@ -1,0 +1,98 @@
+"""What a new user sees first: the demo's board, a run that ends, and one frame on every page."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from scheduler import services
+from scheduler.execution import alive
+from scheduler.services.imports import DEMOS
+from scheduler.services.login_links import create_token
+from tests.browser.conftest import elsewhere
+from tests.browser.looks import DESK, keep, violations
+from tests.scheduler.builders import a_cluster, a_pod
+from tests.scheduler.running import Started
+from tests.services import wait_until
+
+OUTSIDE_THE_BAR = """() => {
+  const bar = document.querySelector('.topbar');
+  const boxes = [...bar.children].filter((part) => part.checkVisibility()).map((part) => part.getBoundingClientRect());
+  return boxes.filter((box, at) => box.right > innerWidth || (at && box.left < boxes[at - 1].right - 1)).length;
+}"""
+
+
+@pytest.fixture
+def runner(site):
+    started = Started()
+    wait_until(lambda: alive("runner"))
+    yield
+    started.end()
+
+
+def test_the_login_link_and_one_key_lead_to_a_heatmap_with_folded_timings(visit, writer):
+    elsewhere(DEMOS["demo"])
+    visitor = visit()
+    visitor.page.set_viewport_size(DESK)
+    page = visitor.open(f"/login/link/?token={elsewhere(create_token, writer)}")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
+    page.keyboard.press("s")
+    for name in ("NodeAff", "Spread", "PodAff"):
+        expect(page.locator(".matrix-head-name", has_text=name)).to_be_in_viewport(ratio=1)
+    timings = page.locator(".phase-time[data-ms]").first, page.get_by_role("link", name="Chart of timings")
+    expect(timings[0]).to_be_attached()
+    for timing in timings:
+        expect(timing).to_be_hidden()
+    keep(page, "first-minute")
+    page.locator(".cyc-tasks summary").press("Enter")
+    for timing in timings:
+        expect(timing).to_be_visible()
+    timings[1].click()
+    expect(page.locator("task-gantt")).to_be_visible()
+
+
+def test_a_run_ends_with_a_summary_and_can_keep_retrying(visit, writer, runner):
+    cluster = elsewhere(lambda: a_cluster(pods=2, name="demo", more=[a_pod("huge", cpu="64")]))
+    elsewhere(services.run_speed, cluster.pk, 1)
+    page = visit().log_in().open("/c/demo/")
+    expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
+    page.keyboard.press("Space")
+    note = page.locator(".run-note:visible")
+    expect(note).to_contain_text("Nothing more can be scheduled now: 2 pods scheduled so far, 1 Unschedulable.")
+    expect(note.get_by_role("link", name="See problems")).to_have_attribute("href", "/c/demo/problems/")
+    assert violations(page) == []
+    keep(page, "settled")
+    note.get_by_role("button", name="Keep retrying").click()
+    expect(page.locator("connection-chip")).to_contain_text("Simulating")
+    expect(page.locator("run-wait")).to_contain_text("the flush of unschedulable pods")
+
+
+def test_every_page_has_the_same_frame_and_it_fits(visit, writer):
+    cluster, name = elsewhere(lambda: a_cluster(name="a-parent-with-a-long-name")), "a-branch-with-a-very-long-name"
+    branch = elsewhere(services.cluster_branch, cluster.pk, None, name)
+    elsewhere(services.run_start, branch.pk, 1, "time=+10m")
+    visitor = visit().log_in()
+    for path in ("", "queue/", "problems/"):
+        page = visitor.open(f"/c/{name}/{path}")
+        expect(page.locator("connection-chip")).to_contain_text("Simulating")
+        for width in (1280, 1440, 1700, 1900):
+            page.set_viewport_size({"width": width, "height": 900})
+            assert (page.locator(".rail").bounding_box()["width"], page.evaluate(OUTSIDE_THE_BAR)) == (184, 0), (
+                path,
+                width,
+            )
+            keep(page, f"frame-{path.strip('/')}-{width}")
+
+
+def test_cards_count_problems_and_the_map_is_one_tab_stop(visit):
+    elsewhere(lambda: a_cluster(pods=0, name="demo", more=[a_pod("huge", cpu="64")]))
+    visitor = visit()
+    expect(visitor.open("/").locator(".stat", has_text="problems")).to_have_text(re.compile(r"problems\s*1$"))
+    page = visitor.open("/c/demo/problems/")
+    cluster_map = page.locator(".cluster-map")
+    cluster_map.focus()
+    for key in ("ArrowRight", "ArrowRight"):
+        page.keyboard.press(key)
+    expect(cluster_map.locator("a").nth(1)).to_be_focused()
+    page.keyboard.press("Tab")
+    expect(cluster_map.locator(":focus")).to_have_count(0)
