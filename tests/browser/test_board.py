@@ -113,7 +113,7 @@ def test_two_browsers_stay_in_step(visit, cluster, writer):
         first.get_by_role("button", name="Step one cycle").click()
         for page in (first, second):
             expect(lane(page, "active")).to_have_text(pods)
-    expect(second.locator("cycle-says")).to_have_text(first.locator("cycle-says").inner_text())
+    expect(second.locator("cycle-says")).to_have_text(first.locator("cycle-says").text_content())
 
 
 def test_a_cut_connection_is_told_and_made_good(visit, cluster):

@@ -62,6 +62,7 @@ def test_the_heatmap_can_be_downloaded_as_svg_and_png(visit, cluster, site):
 def test_the_table_of_timings_has_every_task_and_says_whose_time_it_is(visit, cluster, site):
     page = opened(visit())
     tasks = data(page, site)["tasks"]
+    page.get_by_role("heading", name="Timings").click()
     page.locator("task-gantt summary").click()
     table = page.locator("task-gantt table")
     assert tasks

@@ -106,8 +106,7 @@ def test_the_tour(demo, visit):
     page.locator(".topbar .run-speed").select_option("1")  # only to save the test's time
     expect(active).to_have_text("0")
     expect(find_card("backoff")).to_have_count(0)
-    page.get_by_role("button", name="Pause").click()
-    expect(page.get_by_role("button", name="Pause")).to_be_hidden()
+    expect(page.locator(".run-note:visible")).to_contain_text("Nothing more can be scheduled")
 
     # 6. The queue's graph and the pod's history name the event.
     open_section(page, "Queue")
