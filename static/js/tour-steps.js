@@ -54,7 +54,7 @@ export const STEPS = [
   },
   {
     title: 'Queues and UnitedDeployments',
-    text: 'The Queue page shows each queue and the events that triggered retries. The UDs page shows how OpenKruise UnitedDeployments allocate replicas to subsets, and previews the next reconcile.',
+    text: 'The Queue page shows each queue and the events that triggered retries. The UnitedDeployments page shows how OpenKruise allocates replicas to subsets, and previews the next reconcile.',
     at: ['.rail a[href*="/queue/"]', '.topbar summary[aria-label="Pages"]'],
   },
   {
