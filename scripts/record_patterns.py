@@ -133,11 +133,12 @@ def timed(view: dict[str, Any]) -> dict[str, Any]:
 
 
 def queue_of(cluster: Any) -> dict[str, Any]:
+    from dashboard.queue.presenters.diagram import load_diagram
     from dashboard.queue.presenters.flow import flow, rules
     from scheduler import store
 
     with store.reading(cluster.pk) as simulation:
-        return {"flow": flow(simulation), "rules": rules(simulation)}
+        return {"flow": flow(simulation), "rules": rules(simulation), "diagram": load_diagram(simulation, cluster.pk)}
 
 
 def details_of(cluster: Any, number: int, cycles: dict[str, Any]) -> dict[str, Any]:

@@ -55,8 +55,8 @@ class OwnerStyles:
         if name not in self._given and len(self._given) < STYLE_COUNT:
             with self._mutex:
                 if name not in self._given and len(self._given) < STYLE_COUNT:
-                    self._given[name] = _free(_home(name), self._given.values())
-        return self._given.get(name) or _home(name)
+                    self._given[name] = _free(get_default_style(name), self._given.values())
+        return self._given.get(name) or get_default_style(name)
 
 
 def owner(pod: Pod) -> str:
@@ -71,7 +71,8 @@ def owner(pod: Pod) -> str:
 
 
 @lru_cache(maxsize=65_536)
-def _home(name: str) -> int:
+def get_default_style(name: str) -> int:
+    """Return the solid style that an owner gets unless another owner has it."""
     return crc32(name.encode()) % COLOURS + 1
 
 

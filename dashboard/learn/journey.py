@@ -1,22 +1,28 @@
 """Follows a lesson's pod through the scheduling queues, as frames for the lesson's page and the tour."""
 
+from collections.abc import Sequence
 from typing import TypedDict
+
+import msgspec
 
 from dashboard.clusters.presenters.timeline import QUEUES
 from dashboard.learn.lesson import Lesson
 from dashboard.learn.play import MAX_TIMERS, create_simulation, wait_for_changes
+from dashboard.queue.presenters.batches import EFFECT_KINDS, LoggedChange, LoggedMove, build_batches
 from dashboard.queue.presenters.cards import card
+from dashboard.queue.presenters.diagram import build_diagram
 from dashboard.queue.presenters.flow import flow
-from dashboard.queue.schemas import Card, Flow
-from scheduler.engine.events import CycleFinished, PodMoved
+from dashboard.queue.schemas import Card, Diagram, Flow
+from scheduler.engine.events import CycleFinished, Event, PodMoved, get_subject_key
 from scheduler.engine.explain.causes import describe_cause
 from scheduler.engine.queue.entry import BACKOFF, UNSCHEDULABLE
 from scheduler.engine.simulation.driver import Budget, Driver
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.moves import BOUND, GONE
+from scheduler.engine.state.moves import BOUND, GONE, move_of
 from scheduler.selectors.cache import LRUCache
 
 CACHE_SIZE, MAX_FRAMES = 16, 30
+_MAX_CAUSES = 8  # of the moves between two frames
 
 
 class Frame(TypedDict):
@@ -26,6 +32,7 @@ class Frame(TypedDict):
     place: str
     card: Card | None
     flow: Flow
+    diagram: Diagram
     sentence: str
 
 
@@ -46,23 +53,25 @@ def _trace_journey(lesson: Lesson) -> list[Frame]:
     def wait(simulation: Simulation) -> int | None:
         return simulation.next_timer_us if frames[-1]["place"] == BACKOFF else wait_for_changes(simulation)
 
-    frames = [_build_frame(simulation, key, "")]
+    log: list[Event] = []
+    frames = [_build_frame(simulation, key, "", log, 0)]
     for events in Driver(simulation, wait=wait).iterate_steps(lambda: len(frames) >= MAX_FRAMES, Budget(MAX_TIMERS)):
+        log += events
         own = [
             event.happening
             for event in events
             if isinstance(event.happening, PodMoved | CycleFinished) and event.happening.pod == key
         ]
         if own:
-            frames.append(_build_frame(simulation, key, own[-1].cause if isinstance(own[-1], PodMoved) else ""))
+            cause = own[-1].cause if isinstance(own[-1], PodMoved) else ""
+            frames.append(_build_frame(simulation, key, cause, log, frames[-1]["diagram"]["seq"]))
     if frames[-1]["place"] == UNSCHEDULABLE and simulation.now_us > frames[-1]["now_us"]:
-        frames.append(
-            _build_frame(simulation, key, "") | {"sentence": f"No event helps `{key}`, so it stays in Unschedulable."}
-        )
+        last = _build_frame(simulation, key, "", log, frames[-1]["diagram"]["seq"])
+        frames.append(last | {"sentence": f"No event helps `{key}`, so it stays in Unschedulable."})
     return frames
 
 
-def _build_frame(simulation: Simulation, key: str, cause: str) -> Frame:
+def _build_frame(simulation: Simulation, key: str, cause: str, log: Sequence[Event], after: int) -> Frame:
     queued, pod = simulation.queued(key), simulation.pod(key)
     if queued:
         place, queue = queued.place, QUEUES[queued.place]
@@ -74,4 +83,30 @@ def _build_frame(simulation: Simulation, key: str, cause: str) -> Frame:
     else:
         place, sentence = GONE, f"`{key}` is in no queue."
     shown = card(simulation, queued, None) if queued else None
-    return {"now_us": simulation.now_us, "place": place, "card": shown, "flow": flow(simulation), "sentence": sentence}
+    return {
+        "now_us": simulation.now_us,
+        "place": place,
+        "card": shown,
+        "flow": flow(simulation),
+        "diagram": _build_diagram(simulation, log[::-1], after),
+        "sentence": sentence,
+    }
+
+
+def _build_diagram(simulation: Simulation, log: Sequence[Event], after: int) -> Diagram:
+    """Return the queue diagram with the moves since event `after`. `log` is ordered newest first."""
+
+    def look_back(before: int) -> list[LoggedChange]:
+        earlier = [event for event in log if event.seq < before and event.kind not in EFFECT_KINDS]
+        return [LoggedChange(event.kind, get_subject_key(event.happening)) for event in earlier[:2]]
+
+    moves = [
+        LoggedMove(event.seq, get_subject_key(event.happening), move)
+        for event in log
+        if event.seq > after and (move := move_of(event.happening))
+    ]
+    batches, is_complete = build_batches(simulation, moves, look_back, _MAX_CAUSES)
+    cycles = [event.happening for event in log if isinstance(event.happening, CycleFinished)]
+    bound = [cycle.pod for cycle in cycles if cycle.decision["outcome"] == "bound"]
+    last = msgspec.to_builtins(cycles[0]) if cycles else None
+    return build_diagram(simulation, batches, last, bound, "all" if is_complete else "some")

@@ -86,3 +86,114 @@ class QueueRules(TypedDict):
     max_unschedulable_us: int
     listens: dict[str, list[str]]  # the events that each plugin is registered for
     words: dict[str, str]  # what these events mean
+
+
+Box = Literal["new", "active", "backoff", "unschedulable", "in_flight", "bound", "gone"]
+"""A place on the diagram. Both backoff heaps share one, and gated pods are in `unschedulable`."""
+
+
+class DiagramPod(TypedDict):
+    key: str
+    colour: int  # 1 to 8, by owner
+    priority: int
+    node: NotRequired[str]  # bound
+    since_us: NotRequired[int]  # in BackoffQ: when its attempt failed
+    release_us: NotRequired[int]  # in BackoffQ: the flush that moves it to ActiveQ, if there will be one
+    is_error: NotRequired[bool]  # in BackoffQ: in the heap for errors
+
+
+class Share(TypedDict):
+    """The number of pods with one priority or one owner. `colour` is 0 unless it is a single owner."""
+
+    label: str
+    count: int
+    colour: int
+
+
+class ActiveBox(TypedDict):
+    count: int
+    heap: list[DiagramPod]  # the start of the heap's array: the children of i are 2i + 1 and 2i + 2
+    priorities: list[Share]  # of the pods that are not in `heap`
+
+
+class BackoffBox(TypedDict):
+    count: int
+    structure: str
+    note: str
+    pods: list[DiagramPod]  # all of them, earliest expiry first, or none if there are too many
+    releases: list[list[int]]  # [time, pods] for each flush that will release some
+
+
+class WaitingGroup(TypedDict):
+    """Unschedulable pods with the same decisive reason, or the gated pods. The title is `lead` and `subject`."""
+
+    lead: str
+    subject: str
+    plugins: str
+    count: int
+    pods: list[DiagramPod]  # the first to arrive
+    owners: list[Share]  # the largest
+
+
+class UnschedulableBox(TypedDict):
+    count: int  # without the gated pods
+    gated: int
+    groups: list[WaitingGroup]
+
+
+class CycleBox(TypedDict):
+    """The open cycle with its pod, or else the last finished one. `number` is 0 if there is neither."""
+
+    number: int
+    pod: DiagramPod | None
+    status: str
+    progress: float  # the share of its phases that an open cycle has reached
+    filtered: str  # a finished cycle's Filter result
+
+
+class BoundBox(TypedDict):
+    count: int
+    pods: list[DiagramPod]  # the latest to be scheduled
+
+
+class Arrow(TypedDict):
+    """A kind of move, with its total so far. The arrow `other` stands for all moves that have no line."""
+
+    name: str
+    source: Box
+    target: Box
+    label: str
+    note: str
+    count: int
+
+
+class Batch(TypedDict):
+    """Pods that moved along one arrow for the same reason. `pods` has the first few."""
+
+    arrow: str
+    source: Box
+    target: Box
+    count: int
+    pods: list[str]
+    sentence: str
+    event: str  # the change in the cluster that moved them, or ""
+    subject: str  # the name of the changed object, or ""
+
+
+class Diagram(TypedDict):
+    """The queues at event `seq`, and the latest moves, oldest first.
+
+    `coverage` is "all" if `batches` has every move since the event that the client gave, "some" if it has only the
+    latest of them, and "last" if it has the last move regardless of that event, as on a first load or after an undo.
+    """
+
+    seq: int
+    now_us: int
+    active: ActiveBox
+    backoff: BackoffBox
+    unschedulable: UnschedulableBox
+    cycle: CycleBox
+    bound: BoundBox
+    arrows: list[Arrow]
+    batches: list[Batch]
+    coverage: Literal["all", "some", "last"]

@@ -1,5 +1,7 @@
 """The queue page and the list of queue moves."""
 
+from typing import Any
+
 from django.http import Http404, HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import render
 from django.urls import reverse
@@ -10,12 +12,15 @@ from dashboard.common.formatting import clock, count
 from dashboard.common.tables import MoveRow, move_rows
 from dashboard.common.views import asked_number, asked_seq, cluster_view, json_response, past_view, show
 from dashboard.queue.presenters.chart import lane_chart
-from dashboard.queue.presenters.flow import flow, rules
+from dashboard.queue.presenters.diagram import load_diagram
+from dashboard.queue.presenters.flow import flow, list_rules, rules
 from dashboard.queue.presenters.summary import list_pending_workloads, next_pod, summarize_queue
 from scheduler import store
 from scheduler.engine.explain.causes import describe_cause, describe_cause_for_plugin
+from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.moves import BOUND, GONE
 from scheduler.models import Cluster
+from scheduler.models.mirror import Mirror
 from scheduler.selectors.moves import (
     QUEUE_LABELS,
     SOURCES,
@@ -38,8 +43,8 @@ PLACE_LABELS = {**QUEUE_LABELS, BOUND: "scheduled", GONE: "removed"}
 LANES = (
     ("in_flight", "In flight", "being scheduled now"),
     ("active", "ActiveQ", "sorted by priority (highest first), then queue timestamp"),
-    ("backoff", "BackoffQ", "sorted by backoff expiry; pods with errors have a separate queue"),
-    ("unschedulable", "Unschedulable", "rejected by all nodes; retried on a relevant event or the periodic flush"),
+    ("backoff", "BackoffQ", "sorted by backoff expiry within each heap"),
+    ("unschedulable", "Unschedulable", "failed their last attempt; retried on an event or by the periodic flush"),
     ("gated", "Gated", "blocked until their scheduling gates are removed"),
 )
 VIEWS = {"time": "By time", "moves": "By move", "table": "Table"}
@@ -50,24 +55,16 @@ def queue_page(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     at = asked_seq(request, cluster)
     seen = build_snapshot(cluster, cluster.seq if at is None else at, is_past=at is not None)
     with store.reading(cluster.pk, seen.seq) as simulation:
-        graph, how, who = flow(simulation), rules(simulation), next_pod(simulation)
-        title = summarize_queue(simulation)
+        queues = _build_queues(simulation, cluster)
     frame = cluster_state(cluster, seen, can_write=may_write(request.user) and at is None)
-    state = {
-        "cluster": frame,
-        "lanes": seen.lanes,
-        "flow": graph,
-        "rules": how,
-    }
+    batches = queues["diagram"]["batches"]
     return show(
         request,
         "queue/queue.html",
         "queue",
         cluster,
-        state=state,
-        title=title,
-        who=who,
-        how=how,
+        state={"cluster": frame, "lanes": seen.lanes, **queues},
+        heading=batches[-1]["sentence"] if batches else "",
         lanes=LANES,
         views=VIEWS,
         view=_view(request),
@@ -75,6 +72,26 @@ def queue_page(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         at=at,
         clock=clock(frame["now_us"], cluster.start_us),
     )
+
+
+@cluster_view
+def diagram_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """Return what the queue page shows as of event `?at=`, with the moves since event `?after=`."""
+    after = asked_number(request, "after", 0)
+    with store.reading(cluster.pk, asked_seq(request, cluster)) as simulation:
+        return json_response(_build_queues(simulation, cluster, after))
+
+
+def _build_queues(simulation: Simulation, cluster: Cluster, after: int = 0) -> dict[str, Any]:
+    is_mirror = Mirror.objects.filter(pk=cluster.pk).exists()
+    return {
+        "diagram": load_diagram(simulation, cluster.pk, after, is_mirror=is_mirror),
+        "flow": flow(simulation),
+        "rules": rules(simulation),
+        "facts": list_rules(simulation),
+        "next": "" if is_mirror else next_pod(simulation),
+        "title": summarize_queue(simulation),
+    }
 
 
 @past_view
@@ -207,5 +224,5 @@ def move_table(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
 def moves_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Return a page of queue moves as JSON: `{"moves": […], "older": seq, "newer": seq}`."""
     page = load_move_page(request, cluster, parse_move_filters(request), asked_seq(request, cluster))
-    lines = [line._asdict() for line in page.lines]
+    lines = [line._asdict() | {"means": describe_cause_for_plugin(line.cause, line.hint)} for line in page.lines]
     return json_response({"moves": lines, "older": page.older, "newer": page.newer})

@@ -7,9 +7,11 @@ export function startLaneChart(store, base) {
   const chart = document.getElementById('q-counts');
   const buttons = document.querySelectorAll('[data-over]');
   const rows = () => chart.querySelector('.data-table-wrap');
+  const fold = chart.closest('details');
   let asked = 0;
 
   async function look() {
+    if (!fold.open) return;
     const turn = ++asked;
     const part = await fetched(alike(`${base}queue/counts/`, ['at', 'over']));
     if (turn !== asked) return;
@@ -25,6 +27,7 @@ export function startLaneChart(store, base) {
       setQuery({ over: button.dataset.over });
       look();
     });
+  fold.addEventListener('toggle', look);
   follow(store, look);
   look();
 }

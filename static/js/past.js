@@ -28,3 +28,10 @@ export function startPast() {
     target.append(field);
   });
 }
+
+// The address of an earlier event: on the queue page if that is open, else on the board.
+export function locateEvent(seq) {
+  const url = new URL(document.documentElement.dataset.page === 'queue' ? location.href : base ?? '', location.href);
+  url.searchParams.set('at', seq);
+  return url.pathname + url.search;
+}

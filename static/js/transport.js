@@ -9,7 +9,7 @@ import { startAges } from './ages.js';
 import { startWaysBack } from './way-back.js';
 import { startTicking } from './ticking.js';
 import { IDLE } from './until.js';
-import { past as inPast } from './past.js';
+import { locateEvent, past as inPast } from './past.js';
 import './elements/cluster-clock.js';
 import './elements/connection-chip.js';
 import './elements/run-controls.js';
@@ -58,7 +58,7 @@ export function startTransport(
   const give = (command) => () => send(store, base, { command });
   if (document.documentElement.dataset.stepping) {
     bind('B', 'back one event', () => {
-      if (store.state.cluster.seq > 1) location.href = `${base}?at=${store.state.cluster.seq - 1}`;
+      if (store.state.cluster.seq > 1) location.href = locateEvent(store.state.cluster.seq - 1);
     });
     bind('E', 'step one event', give('event'));
     bind('I', 'run at max speed until idle (up to 1,000 cycles)', () => runFlatOut(store, base, IDLE));

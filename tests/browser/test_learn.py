@@ -70,7 +70,7 @@ def test_the_first_two_lessons_use_the_queue_diagram_and_the_heatmap(visit: Any)
     visitor = visit(color_scheme="light", reduced_motion="reduce")
     page = visitor.open("/learn/three-queues/?guess=BackoffQ")
     for place in ("active", "unschedulable", "backoff"):
-        expect(page.locator("queue-graph [data-current]")).to_have_attribute("data-place", place)
+        expect(page.locator(f"[data-box={place}] [data-pod]")).to_contain_text("shop/web")
         page.get_by_role("button", name="Next move").click()
     found = violations(page)
     visitor.open("/learn/map-reduce-select/?guess=a-1")

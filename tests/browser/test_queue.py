@@ -1,4 +1,4 @@
-"""The queues as people see them: graph, lanes, moves, and why a pod was not retried. The admin on a phone."""
+"""The queues as people see them: tables, lanes, moves, and why a pod was not retried. The admin on a phone."""
 
 import re
 from typing import Any
@@ -24,47 +24,18 @@ def cluster(site: Any) -> Any:
     return cluster
 
 
-def test_the_graph_counts_and_follows_the_log(visit, cluster):
+def test_the_chart_follows_the_log_once_it_is_unfolded(visit, cluster):
     page = visit().open("/c/demo/queue/")
-    popped = page.get_by_role("link", name="ActiveQ to In flight, 1 move: Pop (next in queue) 1")
-    expect(popped).to_be_visible()
-    expect(page.get_by_role("link", name="Unschedulable: 1 pod")).to_be_visible()
-    elsewhere(services.cycle_step, cluster.pk)
-    expect(page.get_by_role("link", name="ActiveQ to In flight, 2 moves: Pop (next in queue) 2")).to_be_visible()
-    expect(page.get_by_role("link", name="Scheduled: 2 pods")).to_be_visible()
     counts = page.locator("#q-over")
+    counts.locator("summary").click()
+    expect(counts).to_contain_text("ActiveQ 2 peak 3")
+    elsewhere(services.cycle_step, cluster.pk)
     expect(counts).to_contain_text("ActiveQ 1 peak 3")
     counts.get_by_role("button", name="Table").click()
     elsewhere(services.undo, cluster.pk)
     expect(counts.locator("tbody td").nth(3)).to_have_text("2")
 
 
-COVERED = """() => {
-  const all = (selector) => [...document.querySelectorAll(`.queue-graph ${selector}`)];
-  const boxes = all('[data-place] rect').map((one) => one.getBoundingClientRect());
-  const labels = all('a:not([data-place])').flatMap((link) =>
-    [...link.querySelectorAll('rect, .why')].map((one) => [link, one, one.getBoundingClientRect()])
-  ).filter(([, , box]) => box.width);
-  const lines = all('> g path').map((path) => {
-    const [length, at] = [path.getTotalLength(), path.getScreenCTM()];
-    const points = Array.from({ length: Math.ceil(length / 2) }, (_, step) => path.getPointAtLength(step * 2));
-    return [path.parentElement, points.map((point) => point.matrixTransform(at))];
-  });
-  const meet = (a, b) => a.left < b.right - 1 && b.left < a.right - 1 && a.top < b.bottom - 1 && b.top < a.bottom - 1;
-  const holds = (box, { x, y }) => x > box.left && x < box.right && y > box.top && y < box.bottom;
-  const found = [];
-  labels.forEach(([link, one, box], at) => {
-    const name = `${link.getAttribute('aria-label')} ${one.textContent}`;
-    if (boxes.some((other) => meet(box, other))) found.push(`${name} over a box`);
-    for (const [other, next, more] of labels.slice(at + 1))
-      if (meet(box, more)) found.push(`${name} over ${other.getAttribute('aria-label')} ${next.textContent}`);
-    for (const [of, points] of lines) {
-      const own = of === link && one.matches('rect');
-      if (!own && points.some((point) => holds(box, point))) found.push(`${name} over a line`);
-    }
-  });
-  return [labels.length, found];
-}"""
 # Tables of which a part can only be seen by scrolling sideways.
 ASIDE = """() => [...document.querySelectorAll('main :is(#story, .sheet) .data-table-wrap')]
   .filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.getAttribute('aria-label'))"""
@@ -82,14 +53,9 @@ def crowded(cluster, monkeypatch):
     return cluster
 
 
-def test_no_label_of_the_graph_covers_anything(visit, crowded):
-    page = visit().open("/c/demo/queue/")
-    for width in (1000, 1440, 2560):
-        page.set_viewport_size({"width": width, "height": 900})
-        expect(page.locator(".queue-graph")).to_be_visible()
-        assert page.evaluate(COVERED) == [33, []]
+def test_the_tables_fit_a_phone(visit, crowded):
+    page = visit().open("/c/demo/queue/?view=table")
     page.set_viewport_size(PHONE)
-    expect(page.locator(".queue-graph")).to_be_hidden()
     counts = page.get_by_role("table", name="Moves between the queues").locator("td.n").all()
     assert len(counts) == 44
     assert max(one.bounding_box()["x"] + one.bounding_box()["width"] for one in counts) <= 390
@@ -102,26 +68,18 @@ def test_no_label_of_the_graph_covers_anything(visit, crowded):
     assert page.evaluate(ASIDE) == []
 
 
-def test_a_line_of_the_graph_opens_its_moves(visit, cluster):
+def test_a_count_in_the_table_opens_its_moves(visit, cluster):
     page = visit().open("/c/demo/queue/")
-    page.get_by_role("link", name="In flight to Unschedulable, 1 move").click()
-    expect(page.get_by_role("heading", level=1)).to_have_text("1 move from In flight to Unschedulable.")
+    page.keyboard.press("t")
+    expect(page.locator("queue-diagram")).to_be_hidden()
+    page.get_by_role("row", name="In flight Unschedulable ScheduleAttemptFailure").get_by_role("link").click()
+    expect(page.get_by_role("heading", level=1)).to_contain_text("1 move from In flight to Unschedulable by")
     expect(page.locator("tbody tr")).to_have_count(1)
     expect(page.locator("tbody")).to_contain_text("ScheduleAttemptFailure")
 
 
-def test_the_table_says_what_the_graph_says(visit, cluster):
-    page = visit().open("/c/demo/queue/")
-    page.get_by_role("button", name="Table").first.click()
-    table = page.get_by_role("table", name="Moves between the queues, by event and hint")
-    expect(table.get_by_role("row", name="ActiveQ In flight Pop next in queue <none> 1")).to_be_visible()
-    expect(page.locator(".queue-graph")).to_be_hidden()
-    page.keyboard.press("t")
-    expect(page.locator(".queue-graph")).to_be_visible()
-
-
 def test_a_row_opens_to_everything_that_decides_about_the_pod(visit, cluster):
-    page = visit().open("/c/demo/queue/")
+    page = visit().open("/c/demo/queue/#lane-unschedulable")
     lane = page.get_by_role("table", name="Unschedulable")
     expect(lane).to_contain_text("Pod/Delete, Pod/UpdatePodScaleDown, Node/Add")
     lane.get_by_role("button", name="More about default/big").click()
@@ -133,7 +91,7 @@ def test_a_row_opens_to_everything_that_decides_about_the_pod(visit, cluster):
 
 
 def test_lanes_follow_the_news_and_can_be_filtered(visit, cluster):
-    page = visit().open("/c/demo/queue/")
+    page = visit().open("/c/demo/queue/?view=table")
     active = page.get_by_role("table", name="ActiveQ")
     expect(active.get_by_role("link")).to_have_text(["default/web-0", "default/web-1"])
     elsewhere(services.cycle_step, cluster.pk)

@@ -1,7 +1,8 @@
-"""The data for the queue diagram: the pods in each queue, and the number of moves between queues by event."""
+"""The number of pods in each queue, the number of moves between queues by event, and the queue's settings."""
 
 from collections import defaultdict
 
+from dashboard.common.formatting import age
 from dashboard.queue.presenters.cards import describe_retry_events
 from dashboard.queue.schemas import Flow, FlowCause, FlowEdge, QueueRules
 from scheduler.engine.clock import SECOND_US
@@ -63,6 +64,21 @@ def rules(simulation: Simulation) -> QueueRules:
         "listens": heard,
         "words": {event: describe_cause(event) for events in heard.values() for event in events},
     }
+
+
+def list_rules(simulation: Simulation) -> list[tuple[str, str]]:
+    """Return the rules that move pods under the cluster's settings, as (name, description)."""
+    settings, backoff = simulation.settings, simulation.queue.backoff
+    flush = f"every {age(settings.leftover_flush_us)}, for pods that waited over {age(settings.max_unschedulable_us)}"
+    hints = "Retried when the queueing hint of a plugin that rejected the pod accepts an event."
+    return [
+        ("Preset", preset_of(simulation) or "custom"),
+        ("Order", "priority, then queue timestamp"),
+        ("Backoff", f"{age(backoff.initial_us)}, doubling up to {age(backoff.max_us)}"),
+        ("Early pop", "from BackoffQ, when ActiveQ is empty" if settings.pop_from_backoff else "off"),
+        ("Cluster events", describe_retry_events(settings, (), 0).whole or hints),
+        ("Flush", flush if settings.leftover_flush_us else "off"),
+    ]
 
 
 def preset_of(simulation: Simulation) -> str:

@@ -31,6 +31,7 @@ class LaneTable extends HTMLElement {
   }
 
   update(state) {
+    if (state.ui.view === 'diagram') return; // hidden
     const lane = state.lanes.find(({ name }) => name === this.lane);
     const key = [lane, state.extra[this.lane], state.ui.filter, state.cluster.now_us, this.open.size];
     if (this.drawn?.every((value, at) => value === key[at])) return;

@@ -16,9 +16,8 @@ const STOPS = [
   ['backoff', 'the backoff expires: back to ActiveQ'],
 ];
 
-export class QueueJourney extends HTMLElement {
+class QueueJourney extends HTMLElement {
   /** @type {Frame[]} */ frames = [];
-  index = 0;
   timer = 0;
   caption = h('p', { class: 'journey-caption', 'aria-live': 'polite' });
   countdown = h('b', { class: 'journey-countdown', role: 'timer' });
@@ -36,10 +35,9 @@ export class QueueJourney extends HTMLElement {
     clearInterval(this.timer);
   }
 
-  /** Show a frame, and announce it with a `frame` event. @param {number} index */
+  /** @param {number} index */
   show(index) {
     clearInterval(this.timer);
-    this.index = index;
     const [frame, next] = this.frames.slice(index);
     const card = podCard('');
     const paint = (/** @type {number} */ nowUs) => {
@@ -61,7 +59,6 @@ export class QueueJourney extends HTMLElement {
         else this.show(index + 1);
       }, TICK_MS);
     }
-    this.dispatchEvent(new Event('frame'));
   }
 }
 

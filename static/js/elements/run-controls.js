@@ -3,6 +3,7 @@ import { h, icon, setProps } from '../dom.js';
 import { morph } from '../morph.js';
 import { blocked, runs, send } from '../commands.js';
 import { shortcut, withKey } from '../keyboard.js';
+import { locateEvent } from '../past.js';
 import { SPEED_TITLE, offerSpeeds } from '../speeds.js';
 
 const AT_ONCE_MS = 100; // what is done so soon needs no sign that it is being done: it would only flicker
@@ -72,7 +73,7 @@ class RunControls extends HTMLElement {
     const { cluster, command } = state;
     this.state = state;
     const first = cluster.seq <= 1;
-    setProps(this.back, { href: first ? null : `${this.base}?at=${cluster.seq - 1}`, role: first ? 'link' : null, 'aria-disabled': first ? 'true' : null });
+    setProps(this.back, { href: first ? null : locateEvent(cluster.seq - 1), role: first ? 'link' : null, 'aria-disabled': first ? 'true' : null });
     const key = [cluster.wanted, cluster.speed, cluster.can_write, command.pending, command.next, state.past].join('|');
     if (key === this.drawn) return;
     this.drawn = key;

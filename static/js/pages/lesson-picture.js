@@ -1,32 +1,45 @@
 // @ts-check
 // A lesson's picture: its pod on the queue diagram, or its scores in the map and reduce view.
+import { sentence } from '../dom.js';
 import { MapReduce } from '../elements/map-reduce.js';
-import '../elements/queue-graph.js';
-import { QueueJourney } from '../elements/queue-journey.js';
-import { Store, initial } from '../store.js';
+import { QueueDiagram } from '../elements/queue-diagram.js';
+import { SECOND } from '../format.js';
 
+/** @typedef {{now_us: number, place: string, card: {key: string} | null, sentence: string, diagram: import('../queue/types.js').Diagram}} Frame */
+
+const TICK_MS = 100;
 const data = JSON.parse(document.getElementById('picture')?.textContent ?? 'null');
-const picture = document.querySelector('map-reduce, queue-journey');
+const picture = document.querySelector('map-reduce, queue-diagram');
 if (picture instanceof MapReduce) picture.show(data, location.pathname);
-if (picture instanceof QueueJourney) startJourney(picture);
+if (picture instanceof QueueDiagram) playJourney(picture, data);
 
-/** @param {QueueJourney} journey */
-function startJourney(journey) {
-  const graph = /** @type {any} */ (document.querySelector('queue-graph'));
-  const store = new Store(initial({ flow: data[0].flow }, { view: 'graph' }));
-  const [back, next] = document.querySelectorAll('[data-journey-step]');
-  journey.frames = data;
-  graph.start(store, { base: '' });
-  journey.addEventListener('frame', () => {
-    const { flow, place } = journey.frames[journey.index];
-    store.dispatch({ type: 'part', part: { flow } });
-    graph.update(store.state);
-    for (const box of graph.querySelectorAll('[data-place]')) box.toggleAttribute('data-current', box.dataset.place === place);
-    if (!next) return;
-    back.ariaDisabled = String(journey.index === 0);
-    next.textContent = journey.index === data.length - 1 ? 'Replay' : 'Next move';
-  });
-  back?.addEventListener('click', () => journey.show(Math.max(0, journey.index - 1)));
-  next?.addEventListener('click', () => journey.show((journey.index + 1) % data.length));
-  journey.show(0);
+/** Show one frame at a time. A backoff counts down in real time, and the pod then moves on by itself.
+ * @param {QueueDiagram} diagram @param {Frame[]} frames */
+function playJourney(diagram, frames) {
+  const [backButton, nextButton] = document.querySelectorAll('[data-journey-step]');
+  const pod = frames.find(({ card }) => card)?.card?.key;
+  let [shown, timer] = [0, 0];
+
+  function show(/** @type {number} */ index) {
+    clearInterval(timer);
+    shown = index;
+    const [frame, next] = frames.slice(index);
+    diagram.show(frame.diagram, frame.now_us, pod);
+    document.getElementById('journey-caption')?.replaceChildren(...sentence(frame.sentence));
+    if (!nextButton) return;
+    backButton.ariaDisabled = String(index === 0);
+    nextButton.textContent = next ? 'Next move' : 'Replay';
+    if (frame.place !== 'backoff' || !next || next.now_us - frame.now_us < SECOND) return;
+    const started = performance.now();
+    timer = setInterval(() => {
+      const nowUs = frame.now_us + (performance.now() - started) * 1000;
+      if (nowUs < next.now_us) diagram.show(frame.diagram, nowUs, pod);
+      else show(index + 1);
+    }, TICK_MS);
+  }
+
+  backButton?.addEventListener('click', () => show(Math.max(0, shown - 1)));
+  nextButton?.addEventListener('click', () => show((shown + 1) % frames.length));
+  diagram.start(null, { base: '' });
+  show(0);
 }

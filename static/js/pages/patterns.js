@@ -8,7 +8,7 @@ import { nodeSections } from '../patterns/nodes.js';
 import { queueSections } from '../patterns/queues.js';
 
 const sample = JSON.parse(document.getElementById('sample').textContent);
-const server = { ...sample.board, flow: sample.flow, rules: sample.rules };
+const server = { ...sample.board, flow: sample.flow, diagram: sample.diagram, rules: sample.rules };
 const ROOM = { base: '#', live: null }; // links of specimens lead nowhere
 
 const begun = []; // what elements do once they stand in the page

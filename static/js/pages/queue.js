@@ -1,50 +1,101 @@
-// The page of the queues: lanes follow the news, the graph's figures are fetched when the log has grown.
-import { sentence } from '../dom.js';
+// @ts-check
+// The queue page: the diagram or the tables, a heading that tells the last move, and the selected pod's history.
+import { announce, h, sentence, setText } from '../dom.js';
+import { plural } from '../format.js';
+import { bind, tell } from '../keys.js';
 import { startLaneChart } from '../lane-chart.js';
+import { past } from '../past.js';
+import { asked, setQuery } from '../query.js';
+import { followQueues } from '../queue/follow.js';
 import { startTransport } from '../transport.js';
-import '../elements/queue-graph.js';
-import '../elements/lane-table.js';
 import '../elements/foreign-pods.js';
+import '../elements/lane-table.js';
+import '../elements/move-table.js';
+import '../elements/pod-moves.js';
+import '../elements/queue-diagram.js';
 
-const EVERY_MS = 500;
-const server = JSON.parse(document.getElementById('state').textContent);
-const past = server.cluster.seq < server.cluster.head_seq;
+const find = (/** @type {string} */ selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
 
-const { store, base } = startTransport(server, {
-  ui: { view: 'graph', filter: '' },
-  panels: 'queue-graph, lane-table, foreign-pods',
+const server = JSON.parse(find('#state').textContent ?? '');
+const { store, base = '' } = startTransport(server, {
+  ui: { view: asked().get('view') === 'table' ? 'table' : 'diagram', filter: '', pod: asked().get('pod') ?? '' },
+  panels: 'queue-diagram, pod-moves, lane-table, move-table, foreign-pods',
   past,
 });
-startLaneChart(store, base);
+const [stage, history, heading] = ['.qd-stage', 'pod-moves', '#q-heading'].map(find);
+const buttons = [...document.querySelectorAll('[data-queue-view]')];
+let described = store.state;
 
-document.querySelector('[data-lane-filter]').addEventListener('input', ({ target }) => {
-  store.dispatch({ type: 'ui', ui: { filter: target.value.trim() } });
+/** @param {string | null} view */
+function showView(view) {
+  store.dispatch({ type: 'ui', ui: { view } });
+  setQuery({ view: view === 'table' ? view : '' });
+  find('#q-diagram').hidden = view === 'table';
+  find('#q-tables').hidden = view !== 'table';
+  for (const button of buttons) button.ariaPressed = String(button.getAttribute('data-queue-view') === view);
+}
+
+/** Show the table that a link such as `#lane-gated` names. @param {string} hash */
+function showTable(hash) {
+  const table = hash.startsWith('#lane-') && document.getElementById(hash.slice(1));
+  if (!table) return;
+  showView('table');
+  table.tabIndex = -1;
+  store.addEventListener('painted', () => table.focus(), { once: true });
+}
+
+/** @param {string} pod `namespace/name`, or "" for none */
+function selectPod(pod) {
+  store.dispatch({ type: 'ui', ui: { pod } });
+  setQuery({ pod });
+  history.hidden = !pod;
+  (pod ? history : stage).focus();
+}
+
+function describeQueues() {
+  const { diagram, title, next, facts, cluster } = store.state;
+  find('#q-none').hidden = cluster.pod_count > 0;
+  find('#q-foreign').hidden = !cluster.pods_foreign;
+  setText(find('#q-foreign'), `${plural(cluster.pods_foreign, 'pod')} of other schedulers`);
+  if (diagram === described.diagram) return;
+  const text = diagram.batches.at(-1)?.sentence ?? (diagram.coverage === 'last' ? 'The scheduling queue' : '');
+  if (text) heading.replaceChildren(...sentence(text));
+  if (text && cluster.wanted !== 'running' && !document.documentElement.dataset.mirror) announce(heading.textContent);
+  setText(find('#q-title'), title);
+  document.getElementById('q-next')?.replaceChildren(...sentence(next));
+  if (String(facts) !== String(described.facts)) {
+    find('#q-rules').replaceChildren(...facts.flatMap((/** @type {string[]} */ [name, rule]) => [h('dt', {}, name), h('dd', {}, rule)]));
+  }
+  described = store.state;
+}
+
+for (const button of buttons) button.addEventListener('click', () => showView(button.getAttribute('data-queue-view')));
+bind('T', 'diagram or table', () => showView(store.state.ui.view === 'table' ? 'diagram' : 'table'));
+tell('↑ ↓ ← →', 'move between pods and boxes');
+tell('Enter', 'show the history of a pod');
+tell('Esc', 'close the history');
+
+stage.addEventListener('click', (event) => {
+  const link = /** @type {Element} */ (event.target).closest('a');
+  if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return;
+  if (link.dataset.pod) selectPod(link.dataset.pod);
+  else if (link.hash) showTable(link.hash);
+  else return;
+  event.preventDefault();
+});
+find('#q-foreign').addEventListener('click', (event) => {
+  event.preventDefault();
+  showTable('#lane-foreign');
+});
+history.addEventListener('close', () => selectPod(''));
+find('#q-diagram').addEventListener('keydown', ({ key }) => key === 'Escape' && store.state.ui.pod && selectPod(''));
+find('[data-lane-filter]').addEventListener('input', ({ target }) => {
+  store.dispatch({ type: 'ui', ui: { filter: /** @type {HTMLInputElement} */ (target).value.trim() } });
 });
 
-const who = document.getElementById('q-next');
-const none = document.getElementById('q-none');
-let busy = false;
-
-async function catchUp() {
-  if (busy || store.state.flow.seq >= store.state.cluster.seq) return;
-  busy = true;
-  const answer = await fetch(`${base}flow.json`).catch(() => null);
-  if (answer?.ok) {
-    const { next, title, ...part } = await answer.json();
-    store.dispatch({ type: 'part', part });
-    document.getElementById('q-title').textContent = title;
-    who.replaceChildren(...sentence(next));
-  }
-  await new Promise((done) => setTimeout(done, EVERY_MS));
-  busy = false;
-  catchUp();
-}
-
-if (!past) {
-  store.addEventListener('change', () => {
-    none.hidden = store.state.cluster.pod_count > 0;
-    document.getElementById('q-over').hidden = store.state.flow.edges.length === 0;
-    catchUp();
-  });
-  catchUp();
-}
+showView(store.state.ui.view);
+showTable(location.hash);
+startLaneChart(store, base);
+store.addEventListener('painted', describeQueues);
+describeQueues();
+if (!past) followQueues(store, base);

@@ -1,9 +1,10 @@
-// Specimens of the queues: cards, lanes, the lanes in full, the graph of moves.
+// Specimens of the queues: cards, lanes, the lanes in full, the diagram.
 import { h } from '../dom.js';
 import { patchCard, podCard } from '../elements/pod-card.js';
 import '../elements/queue-lanes.js';
 import '../elements/lane-table.js';
-import '../elements/queue-graph.js';
+import '../elements/queue-diagram.js';
+import '../elements/move-table.js';
 import '../elements/queue-journey.js';
 import '../elements/incoming-nodes.js';
 
@@ -58,14 +59,15 @@ export function queueSections(sample) {
       })),
     },
     {
-      title: 'queue-graph',
-      note: 'queues and the moves between them',
+      title: 'queue-diagram',
+      note: 'pods in their queues, and the moves between them',
       wide: true,
-      specimens: [{ text: 'with moves', tag: 'queue-graph', ui: { view: 'graph' } }],
+      specimens: [{ text: 'with pods', tag: 'queue-diagram' }],
     },
+    { title: 'move-table', note: 'moves by event and hint', wide: true, specimens: [{ text: 'with moves', tag: 'move-table' }] },
     {
       title: 'queue-journey',
-      note: 'in the tour and in lessons',
+      note: 'in the tour',
       specimens: [{ text: 'in backoff', tag: 'queue-journey', draw: (element) => Object.assign(element, { frames: [frame] }).show(0) }],
     },
     { title: 'incoming-nodes', note: 'from an autoscaler', specimens: [{ text: 'one node', tag: 'incoming-nodes', state: { cluster: { ...board.cluster, incoming } } }] },

@@ -5,7 +5,7 @@ import pytest
 from dashboard.board.schemas import BoardState
 from dashboard.cycles.schemas import CycleView, MapReduceView
 from dashboard.patterns.views import parts
-from dashboard.queue.schemas import Flow, QueueRules
+from dashboard.queue.schemas import Diagram, Flow, QueueRules
 from tests.dashboard.shapes import faults
 
 ANEW = "run scripts/record_patterns.py: a payload has changed"
@@ -14,7 +14,14 @@ CYCLES = [(f"cycles.{name}", CycleView) for name in ("placed", "tied", "refused"
 
 @pytest.mark.parametrize(
     ("path", "shape"),
-    [("board", BoardState), ("flow", Flow), ("rules", QueueRules), ("map_reduce", MapReduceView), *CYCLES],
+    [
+        ("board", BoardState),
+        ("flow", Flow),
+        ("diagram", Diagram),
+        ("rules", QueueRules),
+        ("map_reduce", MapReduceView),
+        *CYCLES,
+    ],
 )
 def test_the_sample_has_what_elements_are_given(path, shape):
     value = parts()["sample"]

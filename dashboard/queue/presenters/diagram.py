@@ -1,0 +1,140 @@
+"""The queue diagram at one event. Its size does not depend on the number of pods."""
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from itertools import islice
+from typing import Any, Literal
+
+from dashboard.common.formatting import age
+from dashboard.queue.presenters.arrows import list_arrows
+from dashboard.queue.presenters.batches import EFFECT_KINDS, LoggedChange, LoggedMove, build_batches
+from dashboard.queue.presenters.groups import build_unschedulable_box, present_pod
+from dashboard.queue.schemas import ActiveBox, BackoffBox, Batch, BoundBox, CycleBox, Diagram, DiagramPod, Share
+from scheduler import store
+from scheduler.engine.cycle.phases import PHASES
+from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.simulation.time import get_backoff_release_us
+from scheduler.engine.state.moves import Move
+from scheduler.models import Event
+from scheduler.selectors.cycles import build_lineage_filter
+
+_FULL_HEAP, _HEAP_TOP = 7, 3  # pods: three levels, or two above the counts by priority
+_MAX_PRIORITIES, _MAX_BACKING_OFF, _MAX_BOUND = 4, 10, 3
+_MAX_CAUSES = 8  # more than these in one update are too many to follow
+
+
+def load_diagram(simulation: Simulation, cluster_id: int, after: int = 0, *, is_mirror: bool = False) -> Diagram:
+    """Return the diagram of a stored cluster, with the moves since event `after`, or else with the last move."""
+    seq, oldest = simulation.seq, store.pruned_seq(cluster_id)
+    is_continuous = max(1, oldest) <= after <= seq and not store.last_reset(cluster_id, after, seq)
+    log = Event.objects.filter(build_lineage_filter(cluster_id, seq), cluster_id=cluster_id).order_by("-seq")
+
+    def look_back(before: int) -> list[LoggedChange]:
+        rows = log.filter(seq__lt=before).exclude(kind__in=EFFECT_KINDS).values_list("kind", "object_key")
+        return [LoggedChange(*row) for row in rows[:2]]
+
+    first = after if is_continuous else oldest  # a pruned log starts with moves that never were
+    rows = log.filter(seq__gt=first, target__gt="").values_list("seq", "object_key", *Move._fields)
+    moves = (LoggedMove(number, key, Move(*move)) for number, key, *move in rows.iterator(200))
+    limit = _MAX_CAUSES if is_continuous else 1
+    batches, is_complete = build_batches(simulation, moves, look_back, limit, is_mirror=is_mirror)
+    finished = log.filter(kind="CycleFinished")
+    bound = finished.filter(outcome="bound").values_list("object_key", flat=True)[:_MAX_BOUND]
+    return build_diagram(
+        simulation,
+        batches,
+        finished.values_list("payload", flat=True).first(),
+        [key.removeprefix("Pod/") for key in bound],
+        ("all" if is_complete else "some") if is_continuous else "last",
+        is_mirror=is_mirror,
+    )
+
+
+def build_diagram(
+    simulation: Simulation,
+    batches: list[Batch],
+    last_cycle: Mapping[str, Any] | None,
+    last_bound: Sequence[str],
+    coverage: Literal["all", "some", "last"] = "all",
+    *,
+    is_mirror: bool = False,
+) -> Diagram:
+    """Return the diagram of a state. `last_cycle` is its last CycleFinished payload; `last_bound` is newest first."""
+    return {
+        "seq": simulation.seq,
+        "now_us": simulation.now_us,
+        "active": _build_active_box(simulation),
+        "backoff": _build_backoff_box(simulation, is_mirror),
+        "unschedulable": build_unschedulable_box(simulation),
+        "cycle": _build_cycle_box(simulation, last_cycle, is_mirror),
+        "bound": _build_bound_box(simulation, last_bound),
+        "arrows": list_arrows(simulation, is_mirror=is_mirror),
+        "batches": batches,
+        "coverage": coverage,
+    }
+
+
+def _build_active_box(simulation: Simulation) -> ActiveBox:
+    heap = simulation.queue.active
+    shown = _FULL_HEAP if len(heap) <= _FULL_HEAP else _HEAP_TOP
+    counts = sorted(Counter(-queued.order[0] for queued in islice(heap, shown, None)).items(), reverse=True)
+    priorities: list[Share] = [{"label": f"{priority:,}", "count": count, "colour": 0} for priority, count in counts]
+    if len(counts) > _MAX_PRIORITIES:
+        lower = sum(count for _, count in counts[_MAX_PRIORITIES - 1 :])
+        priorities[_MAX_PRIORITIES - 1 :] = [{"label": "lower", "count": lower, "colour": 0}]
+    top = [present_pod(queued.pod) for queued in islice(heap, shown)]
+    return {"count": len(heap), "heap": top, "priorities": priorities}
+
+
+def _build_backoff_box(simulation: Simulation, is_mirror: bool) -> BackoffBox:
+    queue = simulation.queue
+    waiting = [*queue.backing_off, *queue.error_backing_off]
+    releases = {} if is_mirror else {queued.key: get_backoff_release_us(simulation, queued) for queued in waiting}
+    pods: list[DiagramPod] = []
+    if len(waiting) <= _MAX_BACKING_OFF:
+        in_order = [*queue.list_queue(BACKOFF), *queue.list_queue(ERROR_BACKOFF)]
+        for queued in sorted(in_order, key=lambda queued: queued.entry.backoff_expiry_us):
+            pod = present_pod(queued.pod)
+            pod["since_us"], pod["is_error"] = queued.entry.timestamp_us, queued.place == ERROR_BACKOFF
+            if release_us := releases.get(queued.key):
+                pod["release_us"] = release_us
+            pods.append(pod)
+    heaps = "heap" if simulation.settings.single_backoff_queue else "two heaps"
+    return {
+        "count": len(waiting),
+        "structure": f"{heaps}, earliest expiry first",
+        "note": "The real scheduler does not report backoffs." if is_mirror else _describe_backoff(simulation),
+        "pods": pods,
+        "releases": sorted(map(list, Counter(filter(None, releases.values())).items())),
+    }
+
+
+def _describe_backoff(simulation: Simulation) -> str:
+    backoff, settings = simulation.queue.backoff, simulation.settings
+    growth = f"Backoff doubles from {age(backoff.initial_us)} to {age(backoff.max_us)}"
+    ending = "and ends at a flush." if settings.backoff_flush_us else "but its flush is off."
+    return f"{growth}, {ending}" + (" Pop may take a pod early." if settings.pop_from_backoff else "")
+
+
+def _build_cycle_box(simulation: Simulation, last: Mapping[str, Any] | None, is_mirror: bool) -> CycleBox:
+    box: CycleBox = {"number": 0, "pod": None, "status": "", "progress": 0, "filtered": ""}
+    if (opened := simulation.open_cycle) is not None:
+        phase = opened.phase or "Pop"
+        box["number"], box["pod"], box["status"] = opened.number, present_pod(opened.pod), f"at {phase}"
+        box["progress"] = (PHASES.index(phase) + 1 if phase in PHASES else len(PHASES) - 1) / len(PHASES)
+    elif last is not None:
+        decision = last["decision"]
+        box["number"], box["status"] = last["number"], f"finished: {decision['outcome']}"
+        if decision.get("evaluated") and decision["outcome"] != "error" and not is_mirror:
+            box["filtered"] = f"{decision.get('feasible', 0):,} of {decision['evaluated']:,} checked nodes passed"
+    return box
+
+
+def _build_bound_box(simulation: Simulation, keys: Sequence[str]) -> BoundBox:
+    pods: list[DiagramPod] = []
+    for key in dict.fromkeys(keys[:_MAX_BOUND]):
+        if (pod := simulation.pod(key)) and pod.node_name and not pod.is_finished:
+            pods.append(present_pod(pod))
+            pods[-1]["node"] = pod.node_name
+    return {"count": len(simulation.cluster.pods), "pods": pods}

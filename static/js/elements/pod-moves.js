@@ -1,0 +1,67 @@
+// @ts-check
+// The history of the pod that is selected on the queue diagram: its moves, newest first.
+import { h, icon, parted, setProps } from '../dom.js';
+import { clock } from '../format.js';
+import { WORDS } from './queue-words.js';
+
+/** @typedef {{seq: number, at_us: number, source: string, target: string, cause: string, hint: string, means: string}} Move */
+
+/** @type {Record<string, string>} */
+const PLACES = { ...WORDS, new: 'New', bound: 'Bound' };
+
+export class PodMoves extends HTMLElement {
+  base = '';
+  pod = '';
+  query = '';
+  heading = h('h2', { class: 'mono' });
+  list = h('ol', { tabindex: 0, 'aria-label': 'Moves, newest first' });
+  links = h('footer', { class: 'sheet-foot' });
+
+  /** @param {unknown} _store @param {{base: string}} room */
+  start(_store, { base }) {
+    this.base = base;
+    const close = () => this.dispatchEvent(new Event('close'));
+    const button = h('button', { class: 'button button-quiet button-icon', type: 'button', 'aria-label': 'Close the history', title: 'Close  Esc', onclick: close }, icon('cross'));
+    setProps(this, { role: 'region', 'aria-label': 'History of the selected pod', tabindex: -1 });
+    this.replaceChildren(h('header', { class: 'sheet-head' }, this.heading, button), this.list, this.links);
+  }
+
+  /** @param {{diagram: {seq: number}, cluster: {start_us: number}, ui: {pod: string}}} state */
+  update({ diagram, cluster, ui: { pod } }) {
+    this.hidden = !pod;
+    if (pod !== this.pod) {
+      this.pod = pod;
+      this.heading.replaceChildren(...parted(pod));
+      this.list.replaceChildren();
+      const page = `${this.base}pods/${pod.split('/').map(encodeURIComponent).join('/')}/`;
+      this.links.replaceChildren(
+        h('a', { href: page }, 'Open the pod'),
+        h('a', { href: `${page}?tab=history#story` }, 'Retry history'),
+        h('a', { href: `${this.base}moves/?${new URLSearchParams({ pod })}` }, 'All its moves'),
+      );
+    }
+    const query = pod && String(new URLSearchParams({ pod, at: String(diagram.seq) }));
+    if (query === this.query) return;
+    this.query = query;
+    if (query) this.load(query, cluster.start_us);
+  }
+
+  /** @param {string} query @param {number} startUs */
+  async load(query, startUs) {
+    const response = await fetch(`${this.base}moves.json?${query}`).catch(() => null);
+    /** @type {{moves: Move[]} | null} */
+    const page = response?.ok ? await response.json().catch(() => null) : null;
+    if (query !== this.query) return;
+    const items = (page?.moves ?? []).map(({ at_us: atUs, source, target, cause, hint, means }) =>
+      h(
+        'li',
+        {},
+        h('b', {}, `${PLACES[source]} → ${PLACES[target]}`),
+        h('span', { class: 'mono dim' }, clock(atUs, startUs)),
+        h('p', {}, means && `${means} `, h('span', { class: 'mono dim' }, [cause, hint].filter(Boolean).join(' · '))),
+      ));
+    this.list.replaceChildren(...(items.length ? items : [h('li', { class: 'dim' }, page ? 'No moves.' : 'The history could not be loaded.')]));
+  }
+}
+
+customElements.define('pod-moves', PodMoves);

@@ -1,0 +1,31 @@
+// @ts-check
+// Keeps the queue page's data current. The WebSocket says that the log has grown; each request then asks for the
+// moves since the diagram on the screen, so none is skipped however many messages were merged or lost.
+
+/** @import {Store} from '../store.js' */
+
+const [PAUSE_MS, BUSY_PAUSE_MS] = [100, 1000];
+
+/** @param {Store} store @param {string} base */
+export function followQueues(store, base) {
+  let isBusy = false;
+
+  async function catchUp() {
+    if (isBusy || store.state.diagram.seq >= store.state.cluster.seq) return;
+    isBusy = true;
+    const response = await fetch(`${base}queue/diagram.json?after=${store.state.diagram.seq}`).catch(() => null);
+    const part = response?.ok ? await response.json().catch(() => null) : null;
+    if (part) {
+      store.dispatch({ type: 'part', part });
+      await new Promise((resolve) => store.addEventListener('painted', resolve, { once: true })); // a hidden page waits here
+    }
+    const pause = !part || part.diagram.coverage === 'some' ? BUSY_PAUSE_MS : PAUSE_MS;
+    setTimeout(() => {
+      isBusy = false;
+      catchUp();
+    }, pause);
+  }
+
+  store.addEventListener('change', catchUp);
+  catchUp();
+}
