@@ -15,7 +15,10 @@ ROOT = Path(__file__).resolve().parent.parent
 OUT = ROOT / "dashboard" / "samples"
 START_US = 1_767_225_600_000_000
 CLUSTER = "patterns"
-UNITED = ("plan_title", "plan_note", "bars", "split_rows", "derivation", "groups", "flow", "curve", "charts")
+UNITED = (
+    *("kind", "selected", "curve", "flow", "strip", "generated"),
+    *("plan_title", "plan_note", "bars", "split_rows", "derivation", "groups", "charts"),
+)
 MAP_MS, REDUCE_MS, PHASE_MS = 2.4, 0.6, 0.12
 
 
@@ -43,6 +46,7 @@ def united() -> dict[str, Any]:
     from dashboard.uniteddeployments import forms as wish
     from dashboard.uniteddeployments.presenters import page
     from dashboard.uniteddeployments.presenters import preview as seen
+    from dashboard.uniteddeployments.presenters.generated import compare_with_template
     from scheduler import services, store
     from scheduler.engine.commands import AdvanceToNextTimer, Schedule
     from scheduler.selectors import reconciles as passes
@@ -58,6 +62,7 @@ def united() -> dict[str, Any]:
     wished = {"max.default-pool": "3", "strategy": "Fixed"}
     view = seen.build_preview(cluster, state, key, seen.manifest_of(state, key) or {}, wished)
     shown = page.context(cluster, state, key, view, passes.locate_reconcile(cluster, key, cluster.seq), {})
+    shown["generated"] = compare_with_template(shown["workload"], dict)
     return {"rows": True} | {name: msgspec.to_builtins(shown[name], enc_hook=str) for name in UNITED}
 
 

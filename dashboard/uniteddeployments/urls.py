@@ -20,4 +20,9 @@ cluster_patterns = [
         name="uniteddeployment-json",
     ),
     path("uniteddeployments/<str:namespace>/<str:name>/manifest.yaml", views.united_yaml, name="uniteddeployment-yaml"),
+    path(
+        "uniteddeployments/<str:namespace>/<str:name>/workload.yaml",
+        views.show_workload_yaml,
+        name="uniteddeployment-workload",
+    ),
 ]

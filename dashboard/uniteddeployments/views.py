@@ -1,6 +1,7 @@
 """Views for the UnitedDeployment list, detail page and downloads. GET previews edits, and POST applies them."""
 
 import io
+from functools import partial
 from typing import Any
 
 import yaml
@@ -24,6 +25,8 @@ from dashboard.common.views import (
 from dashboard.uniteddeployments.forms import attach_errors, parse_desired_spec
 from dashboard.uniteddeployments.presenters import export, listing, page
 from dashboard.uniteddeployments.presenters import pagination as part
+from dashboard.uniteddeployments.presenters.generated import compare_with_template
+from dashboard.uniteddeployments.presenters.last_change import load_last_change
 from dashboard.uniteddeployments.presenters.preview import build_preview, key_of, manifest_of
 from scheduler import services, store
 from scheduler.engine.errors import Invalid, Refused
@@ -150,6 +153,20 @@ def united_data(request: HttpRequest, cluster: str, namespace: str, name: str, f
     return HttpResponse(text.getvalue(), content_type="text/csv; charset=utf-8", headers=headers)
 
 
+@require_http_methods(["GET", "HEAD"])
+def show_workload_yaml(request: HttpRequest, cluster: str, namespace: str, name: str) -> HttpResponse:
+    """Return the whole manifest of the workload that the page shows for the same query, as plain text."""
+    row = cluster_or_404(cluster)
+    at = asked_seq(request, row)
+    shown = sync_clock(row) if at is None else as_of(row, at)
+    _, context = _context(shown, namespace, name, request.GET.dict(), head=row.seq)
+    workload = context.get("workload")
+    if workload is None or not workload.manifest or workload.subset != request.GET.get("subset", workload.subset):
+        raise PageNotFound(f"UnitedDeployment `{namespace}/{name}` has no workload for this subset.")
+    text = yaml.safe_dump(mask_for_user(request.user, workload.manifest), sort_keys=False, allow_unicode=True)
+    return HttpResponse(text, content_type="text/plain; charset=utf-8")
+
+
 class _SameError(Exception):
     """The submitted form changes nothing."""
 
@@ -199,6 +216,10 @@ def _show(
 ) -> HttpResponse:
     """Render a UnitedDeployment's page. `head` is the newest event number, needed when the page shows the past."""
     stored, context = _context(cluster, namespace, name, given, head=head, faults=faults)
+    if workload := context.get("workload"):
+        context["generated"] = compare_with_template(workload, partial(mask_for_user, request.user))
+    if workloads := context.get("settled_workloads"):
+        context["strip"] = load_last_change(cluster, key_of(namespace, name), workloads) or context["strip"]
     row = UnitedDeployment.objects.filter(cluster_id=cluster.pk, namespace=namespace, name=name).only("pk").first()
     response = show(
         request,
@@ -215,7 +236,7 @@ def _show(
         ),
         row=row,
         query=request.GET.urlencode(),
-        kept=[(name, value) for name, value in request.GET.items() if name not in ("find", "page")],
+        kept=[(name, value) for name, value in request.GET.items() if name not in ("find", "page", "scale")],
         **(part.of_part(context["part"], context) if "part" in context else context),
     )
     response.status_code = status

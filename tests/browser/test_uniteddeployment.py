@@ -9,7 +9,7 @@ from playwright.sync_api import Page, expect
 from scheduler import services
 from scheduler.services.imports import rollout_create
 from tests.browser.conftest import click_and_load, elsewhere
-from tests.browser.looks import TALL, too_wide, violations_in_both
+from tests.browser.looks import DESK, MOVING, TALL, too_wide, violations_in_both
 from tests.scheduler.test_controllers_tables import run
 
 ADDRESS = "/c/rollout/uniteddeployments/shop/storefront/"
@@ -40,7 +40,21 @@ def planned(page: Page, subset: str) -> Any:
     return page.locator(f"#u-planned-{subset}")
 
 
-@pytest.mark.parametrize("query", ["", "?replicas=12", "?replicas=-1&min.spot-pool=9", "?fail-create=spot-pool"])
+def unfold(page: Page, *titles: str) -> None:
+    page.wait_for_load_state()
+    for title in titles:
+        page.get_by_role("group", name="Details").get_by_role("button", name=title, exact=True).click()
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
+        "?open=why,subsets,strategy,reconcile,pods,history,events,revisions,manifest,errors",
+        "?replicas=13&image=web:2&partition.spot-pool=1",
+        "?replicas=-1&min.spot-pool=9",
+        "?fail-update=elastic-pool&replicas=2&view=table&open=subsets",
+    ],
+)
 def test_the_page_is_quiet_accessible_and_fits_a_phone(visit, running, query):
     page = visit(color_scheme="light").open(ADDRESS + query)
     page.wait_for_load_state("networkidle")
@@ -53,14 +67,14 @@ def test_the_page_is_quiet_accessible_and_fits_a_phone(visit, running, query):
 
 
 def test_what_is_typed_is_planned_at_once_and_nothing_is_written(visit, running):
-    page = visit().open(ADDRESS)
-    expect(page.get_by_role("heading", level=1)).to_have_text("shop/storefront has 8 pods over 3 subsets.")
+    page = visit().open(f"{ADDRESS}?open=why,subsets")
+    expect(page.get_by_role("heading", level=1)).to_have_text("shop/storefront has 8 pods over 3 subsets: 4, 3 and 1.")
     seq = elsewhere(services.execute, running.pk).last_seq
     replicas(page).fill("13")
     expect(planned(page, "elastic-pool")).to_have_text("6")
     expect(page.locator("#u-wait-elastic-pool")).to_have_text("2")
-    expect(page.locator("#u-evidence")).to_contain_text("Pending: Insufficient cpu")
-    expect(page).to_have_url(f"{page.url.partition('?')[0]}?replicas=13")
+    expect(page.locator("#u-plan")).to_contain_text("Pending: Insufficient cpu")
+    expect(page).to_have_url(re.compile(r"\?replicas=13&open=why%2Csubsets$"))
     planned(page, "elastic-pool").click()
     expect(page.get_by_role("group", name="elastic-pool: planned replicas")).to_contain_text("1 + 5")
     page.locator("[data-sums=default-pool]").click()
@@ -73,17 +87,48 @@ def test_what_is_typed_is_planned_at_once_and_nothing_is_written(visit, running)
     assert elsewhere(services.execute, running.pk).last_seq == seq
 
 
+def test_the_demo_fits_the_screen_and_works_by_keyboard_without_motion(visit, running, writer):
+    page = visit(reduced_motion="reduce").log_in().open(ADDRESS)
+    page.set_viewport_size(DESK)
+    height = "document.documentElement.scrollHeight"
+    assert page.evaluate(height) == DESK["height"]
+    slider = page.get_by_role("slider", name="Replicas")
+    slider.press("ArrowRight")
+    expect(page.locator("[data-step=update]")).to_contain_text("elastic-pool 1 → 2")
+    expect(slider).to_have_attribute("aria-valuetext", "9 replicas: default-pool 4, spot-pool 3, elastic-pool 2")
+    expect(page.locator("#live")).to_contain_text("A plan for 9 splits them 4, 3, 2")
+    assert (page.evaluate(height), page.evaluate(MOVING)) == (DESK["height"], [])
+    for control in ("[data-apply]", "[data-discard]", "[data-flow-view]", "#u-lane-default-pool"):
+        page.keyboard.press("Tab")
+        expect(page.locator(control)).to_be_focused()
+    for key in ("ArrowDown", "ArrowDown", "ArrowRight"):
+        page.keyboard.press(key)
+    expect(page.locator(":focus")).to_contain_text("c-1")
+    page.keyboard.press("ArrowLeft")
+    page.keyboard.press("Enter")
+    workload = page.get_by_role("region", name="Template and generated workload")
+    expect(workload).to_be_focused()
+    expect(workload).to_contain_text(re.compile("replicas: 2.*eu-west-1c", re.DOTALL))
+    page.keyboard.press("Escape")
+    expect(page.locator("#u-lane-elastic-pool")).to_be_focused()
+    page.keyboard.press("Tab")
+    expect(page.locator("#u-step-read")).to_be_focused()
+    click_and_load(page.locator("#u-workload"))
+    expect(page.locator("body")).to_contain_text("kind: CloneSet")
+
+
 def test_a_column_of_the_curve_is_planned(visit, running):
     page = visit().open(ADDRESS)
-    page.get_by_role("link", name="5 replicas: default-pool 4, spot-pool 1, elastic-pool 0").click()
+    page.locator("[data-replicas='5']").click()
     expect(replicas(page)).to_have_value("5")
     expect(page.locator("#u-total")).to_contain_text("-3")
-    expect(page.locator("#u-evidence")).to_contain_text("would be deleted")
+    expect(page.locator("#u-plan")).to_contain_text("would be deleted")
 
 
 def test_a_fault_is_told_at_its_field_in_the_webhooks_words(visit, running, writer):
     page = visit().log_in().open(ADDRESS)
     apply = page.get_by_role("button", name="Apply plan")
+    unfold(page, "Subsets")
     field = page.get_by_label("Minimum of spot-pool")
     field.fill("9")
     expect(page.locator("[id='e-min.spot-pool']")).to_contain_text("must be less than or equal to maxReplicas")
@@ -100,14 +145,16 @@ def test_a_plan_is_applied_and_reconciled_step_by_step(visit, cluster, writer):
     page = visit().log_in().open(f"/c/{cluster.name}/")
     expect(page.locator("first-cycle")).to_contain_text("shop/storefront will create 8 pods")
     page.locator("first-cycle").get_by_role("link", name="shop/storefront").click()
-    expect(page.get_by_role("button", name="Apply plan")).to_be_disabled()
+    page.wait_for_url(f"**{ADDRESS}")
+    expect(page.get_by_role("button", name="Apply plan")).to_be_hidden()
     replicas(page).fill("3")
     expect(planned(page, "default-pool")).to_have_text("3")
     click_and_load(page.get_by_role("button", name="Apply plan"))
     expect(page.locator(".banner-ok")).to_contain_text("Applied")
-    page.get_by_role("button", name="Step to next reconcile").click()
-    expect(page.locator("#u-records")).to_contain_text("Create 3 Subset (CloneSet)")
-    page.get_by_role("button", name="Step to next reconcile").click()
+    click_and_load(page.get_by_role("button", name="Step to next reconcile"))
+    expect(page.locator("#u-events")).to_contain_text("Create 3 Subset (CloneSet)")
+    click_and_load(page.get_by_role("button", name="Step to next reconcile"))
+    unfold(page, "Pods")
     pods = page.get_by_role("region", name="Table of pods")
     expect(pods.get_by_text("Pending · active")).to_have_count(3)
     for _ in range(3):
@@ -119,26 +166,32 @@ def test_a_plan_is_applied_and_reconciled_step_by_step(visit, cluster, writer):
 
 def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, running, writer):
     page = visit().log_in().open(ADDRESS)
-    page.get_by_label("Image").fill("shop/storefront:2.0")
+    unfold(page, "Strategy and image", "Subsets")
+    page.get_by_label("Image", exact=True).fill("shop/storefront:2.0")
     page.get_by_label("Partition of default-pool", exact=True).fill("3")
-    expect(page.locator("#u-evidence")).to_contain_text("its revision differs, partition 0 → 3")
+    expect(page.locator("#u-plan")).to_contain_text("its revision differs, partition 0 → 3")
     click_and_load(page.get_by_role("button", name="Apply plan"))
     expect(page.locator(".banner-ok")).to_be_visible()
     elsewhere(run, running.pk, 20)
     expect(page.locator("#u-facts")).to_contain_text("8 of 8 ready")
     expect(page.locator("#u-updated-default-pool")).to_have_text("1")
     expect(page.locator("#u-updated-spot-pool")).to_have_text("3")
-    old = page.get_by_role("region", name="Table of pods").locator("td.mono.no")
+    old = page.locator(".ud-lanes [data-state=old]")
     expect(old).to_have_count(3)
+    expect(page.locator("#u-pods td.mono.no")).to_have_count(3)
+    unfold(page, "Subsets")
     page.get_by_label("Partition of default-pool", exact=True).fill("")
     click_and_load(page.get_by_role("button", name="Apply plan"))
     expect(page.get_by_label("Partition of default-pool", exact=True)).to_have_value("")
     elsewhere(run, running.pk, 20)
     expect(old).to_have_count(0)
+    unfold(page, "History")
     history = page.get_by_role("region", name="Table of history")
     expect(history).to_contain_text("image shop/storefront:1.0 → shop/storefront:2.0; partition of default-pool")
     history.get_by_role("row").filter(has_text="rollout of revision").first.get_by_role("link").first.click()
     expect(page.locator("#u-due")).to_contain_text("at event")
+    page.wait_for_load_state()
+    page.locator(".ud-strip").get_by_role("link", name="Update").click()
     expect(page.get_by_role("region", name="Phase update")).to_contain_text("its revision differs")
     press_when_loaded(page, "]")
     expect(page.get_by_role("region", name="Phase status")).to_contain_text("updatedRevision")
@@ -171,7 +224,6 @@ def test_the_list_leads_to_the_page(visit, cluster):
 
 def test_who_discards_a_wrong_wish_by_keys_goes_on_in_the_first_field(visit, cluster):
     page = visit().open(f"{ADDRESS}?critical=soon&find=nothing")
-    expect(page.locator("[data-flow]")).to_have_count(0)
     expect(page.locator("#critical")).to_have_attribute("aria-invalid", "true")
     page.get_by_role("link", name="Discard").press("Enter")
     expect(page.locator("#critical")).to_have_value("30")

@@ -160,6 +160,7 @@ def test_the_permission_reveals_values_except_in_what_is_made_for_sharing(histor
         "pod",
         "node",
         "uniteddeployment",
+        "uniteddeployment-workload",
         "uniteddeployment-yaml",
         "what-if-job",
     }

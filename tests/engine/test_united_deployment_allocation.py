@@ -135,7 +135,7 @@ def test_a_settled_adaptive_split_says_how_it_would_come_about_without_its_pods(
         "to `b` (its maximum is 3), 1 to `c` (it has no maximum)."
     )
     same = {"a": ExistingSubset("a", ready_replicas=4)}
-    assert describe_fresh_allocation(ud, same, allocate(ud, same, {})) == "Existing pods do not affect the allocation."
+    assert describe_fresh_allocation(ud, same, allocate(ud, same, {})).endswith("the result would be the same.")
     assert describe_fresh_allocation(ud, {}, now) == ""
 
 

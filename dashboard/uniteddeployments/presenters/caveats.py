@@ -27,10 +27,6 @@ def list_caveats(ud: UnitedDeployment, done: ReconcileResult) -> list[str]:
         found.append(
             "Deployments do not support partitions: all pods are updated, and every reconcile rewrites the workload."
         )
-    if kind is WorkloadKind.CLONE_SET and done.revisions is not None and len(done.revisions.stored) > 1:
-        found.append(
-            "Revisions of a CloneSet template have no labels, so older ones are never found and each is numbered 1."
-        )
     made = [one.manifest["metadata"].get("labels") or {} for one in done.creates if one.manifest]
     if not all(map(selector_of(ud).matches, made)):
         found.append(ENDLESS)

@@ -1,30 +1,40 @@
-"""Lay out the Sankey diagram of pods from subset to zone to node. A band's height is proportional to its pods."""
+"""Lay out the flow of a UnitedDeployment's replicas to its subsets, and group each subset's pods by node."""
 
 import sys
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
-from dashboard.uniteddeployments.presenters.labels import shorten_name, shorten_names, subset_colour
+from dashboard.uniteddeployments.presenters.labels import shorten_names, subset_colour
+from scheduler.engine.analysis.rollout import RolloutPreview
 from scheduler.engine.cluster.node_tree import zone_of
 from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.uniteddeployment.reconcile import ReconcileResult
+from scheduler.engine.workloads.owned import OwnedPod
 
-NODES, SUBSETS = 14, 10
+NODES, SUBSETS = 4, 10  # the most nodes in a lane, and the most subsets with a lane of their own
 OTHER_SUBSETS = sys.maxsize  # in place of a subset's number: it is sorted last
-WIDTH, LEFT, MIDDLE, RIGHT, THICK, GAP, PER_POD, LEAST = 900, 170, 445, 720, 10, 8, 24, 14
-ALL_PODS = 200  # maximum total height of all pods
+WIDTH, LEFT, MIDDLE, RIGHT, THICK = 128, 0, 64, 128, 8  # the fan from the total to the lanes, in SVG units
+GAP, PER_POD, LEAST = 12, 8, 2  # between the thickest bands, per replica at most, and the thinnest band
+ALL_PODS = 96  # maximum total height of all bands
 NO_ZONE, PENDING, OTHERS = "no zone", "Pending", "other nodes"
+_LANE = 44
+_DOTS = 6  # a node with more pods shows counts
+_ROOM, _PADDING, _LETTER, _DOT = 380, 28, 7, 17  # pixels: a lane's nodes at 1,440 px, and the parts of one
+_STATES = {"": "", "unready": "not ready", "old": "old revision", "new": "to be created", "gone": "to be deleted"}
+_LEGEND = {"unready": "not ready", "old": "old", "new": "new", "gone": "to delete"}
 
 
 @dataclass(frozen=True)
 class PodPlacement:
-    """A pod's position in the diagram: its subset's index, its zone and its node (both "Pending" if unscheduled)."""
+    """A pod's subset index, zone and node (both "Pending" if unscheduled), and a key of `_STATES`."""
 
     subset: int
     zone: str
     node: str
+    state: str = ""
 
 
 def places(simulation: Simulation, subsets: Sequence[Iterable[str]]) -> list[PodPlacement]:
@@ -38,89 +48,152 @@ def places(simulation: Simulation, subsets: Sequence[Iterable[str]]) -> list[Pod
     return found
 
 
-def flow(names: Sequence[str], pods: Sequence[PodPlacement]) -> dict[str, Any]:
-    """Return the diagram's blocks, bands and labels in SVG units, and the same data as table rows."""
-    moved = _merge_small_groups(pods)
-    unit = min(PER_POD, ALL_PODS / max(1, len(pods)))
-    placed = [pod for pod in moved if pod.node != PENDING]
-    left = _blocks(Counter(pod.subset for pod in moved), unit, LEFT)
-    middle = _blocks(Counter(pod.zone for pod in moved), unit, MIDDLE)
-    right = _blocks(Counter((pod.zone, pod.node) for pod in placed), unit, RIGHT)
-    first = Counter((pod.subset, pod.zone) for pod in moved)
-    second = Counter((pod.zone, (pod.zone, pod.node), pod.subset) for pod in placed)
-    out = [(subset, zone, subset, number) for (subset, zone), number in first.items()]
-    on = [(zone, node, subset, number) for (zone, node, subset), number in second.items()]
-    height = max([one["bottom"] for column in (left, middle, right) for one in column.values()], default=0) + 10
+def place_pods(
+    simulation: Simulation, names: Sequence[str], result: ReconcileResult, rollout: RolloutPreview | None
+) -> list[PodPlacement]:
+    """Return the pods of the named subsets as they are, or as they would be after the dry run `rollout`."""
+    subsets = [_list_pods(name, result, rollout) for name in names]
+    placed = places(simulation, [[node for node, _ in pods] for pods in subsets])
+    states = (state for pods in subsets for _, state in pods)
+    return [replace(pod, state=state) for pod, state in zip(placed, states, strict=True)]
+
+
+def _list_pods(name: str, result: ReconcileResult, rollout: RolloutPreview | None) -> list[tuple[str, str]]:
+    """Return the node and state of each of a subset's pods."""
+    workload = result.existing.get(name)
+    pods = workload.pods if workload else ()
+    if rollout is None:
+        return [(pod.node_name, _get_state(pod, workload.revision if workload else "")) for pod in pods]
+    target = result.revisions.updated.name if result.revisions else ""
+    listed = []
+    for pod in pods:
+        if (kept := rollout.kept.get(pod.name)) is None:
+            listed.append((pod.node_name, "gone"))
+        else:
+            listed.append((kept.node, "" if kept.revision == target else "old"))
+    return [*listed, *((pod.node, "new") for pod in rollout.of(name))]
+
+
+def _get_state(pod: OwnedPod, revision: str) -> str:
+    if pod.deleting:
+        return "gone"
+    if pod.revision != revision:
+        return "old"
+    return "" if pod.ready else "unready"
+
+
+def flow(
+    names: Sequence[str], pods: Sequence[PodPlacement], replicas: Sequence[int] | None = None, selected: str = ""
+) -> dict[str, Any]:
+    """Return a lane for each of the largest subsets and `selected`, one for all others, and the pods as table rows.
+
+    A band's thickness is proportional to the subset's `replicas`, which default to its pods.
+    """
+    pod_counts = Counter(pod.subset for pod in pods)
+    sizes = dict(enumerate(replicas)) if replicas is not None else {at: pod_counts[at] for at in range(len(names))}
+    largest = sorted(sizes, key=lambda at: (names[at] != selected, -sizes[at]))
+    own = set(largest[:SUBSETS] if len(names) > SUBSETS + 1 else largest)
+    lane_of = {at: at if at in own else OTHER_SUBSETS for at in sizes}
+    totals, lane_pods = Counter[int](), dict[int, list[PodPlacement]]()
+    for at, size in sizes.items():
+        totals[lane_of[at]] += size
+    for pod in pods:
+        lane_pods.setdefault(lane_of[pod.subset], []).append(pod)
+    labels = dict(enumerate(shorten_names(names))) | {OTHER_SUBSETS: count(len(names) - len(own), "other")}
+    lanes = [
+        {
+            "name": "" if at == OTHER_SUBSETS else names[at],
+            "text": labels[at],
+            "colour": "all" if at == OTHER_SUBSETS else subset_colour(at),
+            "count": totals[at],
+            "nodes": _group_by_node(lane_pods.get(at, [])),
+        }
+        for at in sorted(totals)
+    ]
+    states = {pod.state for pod in pods}
     return {
-        "width": WIDTH,
-        "height": round(height, 1),
-        "bands": [*_bands(out, left, middle, unit), *_bands(on, middle, right, unit)],
-        "subsets": _named(left, names, len({pod.subset for pod in pods})),
-        "zones": [{**one, "text": key, "waits": key == PENDING} for key, one in middle.items()],
-        "nodes": [{**one, "name": key[1], "text": shorten_name(key[1])} for key, one in right.items()],
-        "rows": _rows(names, pods),
+        **_draw_bands(lanes),
+        "total": sum(sizes.values()),
+        "legend": [{"state": state, "text": text} for state, text in _LEGEND.items() if state in states],
+        "rows": _list_rows(names, pods),
     }
 
 
-def _merge_small_groups(pods: Sequence[PodPlacement]) -> list[PodPlacement]:
-    """Return the pods with all but the largest subsets and nodes merged into "other" groups."""
-    often = Counter(pod.node for pod in pods if pod.node != PENDING)
-    nodes = {PENDING, *(node for node, _ in often.most_common(NODES))}
-    subsets = dict(Counter(pod.subset for pod in pods).most_common(SUBSETS))
-    return [
-        PodPlacement(
-            pod.subset if pod.subset in subsets else OTHER_SUBSETS, pod.zone, pod.node if pod.node in nodes else OTHERS
-        )
-        for pod in pods
-    ]
-
-
-def _named(blocks: Mapping[int, dict[str, Any]], names: Sequence[str], with_pods: int) -> list[dict[str, Any]]:
-    others = {OTHER_SUBSETS: count(with_pods - SUBSETS, "other")}
-    whole, short = dict(enumerate(names)) | others, dict(enumerate(shorten_names(names))) | others
-    return [{**one, "colour": _colour(key), "name": whole[key], "text": short[key]} for key, one in blocks.items()]
-
-
-def _colour(subset: int) -> int | str:
-    return "all" if subset == OTHER_SUBSETS else subset_colour(subset)
-
-
-def _rows(names: Sequence[str], pods: Sequence[PodPlacement]) -> list[dict[str, Any]]:
-    """Return a table row with the pod count of each subset, zone and node, in subset order."""
-    counts = Counter((pod.subset, pod.zone, pod.node) for pod in pods)
-    return [
-        {"subset": names[subset], "colour": subset_colour(subset), "zone": zone, "node": node, "count": number}
-        for (subset, zone, node), number in sorted(counts.items())
-    ]
-
-
-def _blocks(counts: Counter[Any], unit: float, x: int) -> dict[Any, dict[str, Any]]:
-    """Stack a block for each key of `counts` in the column at `x`, from the top down, with Pending last."""
-    found, y = {}, 10.0
-    for key in sorted(counts, key=lambda key: (key == PENDING, key)):
-        high = max(counts[key] * unit, 2)
-        middle = round(y + high / 2 + 4, 1)
-        found[key] = {
-            "count": counts[key], "x": x, "y": round(y, 1), "height": round(high, 1), "middle": middle,
-            "bottom": y + high, "used": {"in": y, "out": y},
-        }  # fmt: skip
-        y += max(high, LEAST) + GAP
-    return found
-
-
-def _bands(links: list[tuple[Any, Any, int, int]], sources: Any, targets: Any, unit: float) -> list[dict[str, Any]]:
-    """Return an SVG band for each (source, target, subset, pod count) link, and update the blocks' used heights."""
-    found = []
-    order = {key: place for place, key in enumerate(targets)}
-    for source, target, subset, number in sorted(links, key=lambda one: (order[one[1]], one[2])):
-        high, start, end = number * unit, sources[source], targets[target]
-        top, to = start["used"]["out"], end["used"]["in"]
-        start["used"]["out"], end["used"]["in"] = top + high, to + high
-        left, right = start["x"] + THICK, end["x"]
-        middle = (left + right) / 2
+def _draw_bands(lanes: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
+    """Return the fan's size, the bar at its root, and the lanes with their bands."""
+    sizes = [max(lane["count"], 0) for lane in lanes]
+    unit = min(PER_POD, ALL_PODS / max(1, sum(sizes)), (_LANE - GAP) / max([1, *sizes]))
+    thicknesses = [max(size * unit, LEAST) if size else 0 for size in sizes]
+    height = _LANE * len(lanes)
+    top = (height - sum(thicknesses)) / 2
+    root = {"x": LEFT, "y": f"{top:.1f}", "width": THICK, "height": f"{sum(thicknesses):.1f}"}
+    drawn = []
+    for place, (lane, thickness) in enumerate(zip(lanes, thicknesses, strict=True)):
+        inset = (_LANE - thickness) / 2
+        end = place * _LANE + inset
         path = (
-            f"M{left} {top:.1f}C{middle} {top:.1f} {middle} {to:.1f} {right} {to:.1f}V{to + high:.1f}"
-            f"C{middle} {to + high:.1f} {middle} {top + high:.1f} {left} {top + high:.1f}Z"
+            f"M{LEFT + THICK} {top:.1f}C{MIDDLE} {top:.1f} {MIDDLE} {end:.1f} {RIGHT} {end:.1f}v{thickness:.1f}"
+            f"C{MIDDLE} {end + thickness:.1f} {MIDDLE} {top + thickness:.1f} {LEFT + THICK} {top + thickness:.1f}Z"
         )
-        found.append({"path": path, "colour": _colour(subset), "waits": target == PENDING})
-    return found
+        drawn.append({**lane, "path": path, "y": f"{inset / _LANE:.1%}", "height": f"{thickness / _LANE:.1%}"})
+        top += thickness
+    return {"width": WIDTH, "height": height, "root": root, "subsets": drawn}
+
+
+def _group_by_node(pods: Sequence[PodPlacement]) -> list[dict[str, Any]]:
+    """Return the pods in groups, naming as many of the fullest nodes as fit on one line."""
+    counts = Counter(pod.node for pod in pods if pod.node != PENDING)
+    for number in range(min(len(counts), NODES), 0, -1):
+        groups = _build_groups(pods, sorted(dict(counts.most_common(number))), len(counts) - number)
+        if len(counts) == 1 or sum(map(_estimate_width, groups)) <= _ROOM:
+            return groups
+    return _build_groups(pods, [], len(counts))
+
+
+def _estimate_width(group: Mapping[str, Any]) -> int:
+    letters = len(group["text"]) + sum(len(str(dot.get("count", ""))) for dot in group["dots"])
+    return _PADDING + _LETTER * letters + _DOT * len(group["dots"])
+
+
+def _build_groups(pods: Sequence[PodPlacement], named: Sequence[str], others: int) -> list[dict[str, Any]]:
+    """Return a group for each named node, one for the `others` nodes, and one for Pending pods."""
+    groups: dict[str, Counter[str]] = {node: Counter() for node in (*named, OTHERS, PENDING)}
+    for pod in pods:
+        groups[pod.node if pod.node in groups else OTHERS][pod.state] += 1
+    labels = dict(zip(named, shorten_names(named), strict=True))
+    labels |= {OTHERS: count(others, "other node" if named else "node"), PENDING: PENDING}
+    return [
+        {
+            "name": node if node in named else "",
+            "text": labels[node],
+            "is_pending": node == PENDING,
+            "dots": _list_dots(states),
+            "description": _describe_pods(states),
+        }
+        for node, states in groups.items()
+        if states
+    ]
+
+
+def _list_dots(states: Counter[str]) -> list[dict[str, Any]]:
+    """Return a dot per pod or, for many pods, a dot with a count per state."""
+    if states.total() > _DOTS:
+        return [{"state": state, "count": states[state]} for state in _STATES if states[state]]
+    return [{"state": state} for state in _STATES for _ in range(states[state])]
+
+
+def _describe_pods(states: Counter[str]) -> str:
+    parts = (f"{count(states[state], 'pod')} {text}".strip() for state, text in _STATES.items() if states[state])
+    return ", ".join(parts).replace(" old revision", " at an old revision")
+
+
+def _list_rows(names: Sequence[str], pods: Sequence[PodPlacement]) -> list[dict[str, Any]]:
+    """Return a table row with the pods of each subset, zone and node, in subset order."""
+    groups: dict[tuple[int, str, str], Counter[str]] = {}
+    for pod in pods:
+        groups.setdefault((pod.subset, pod.zone, pod.node), Counter())[pod.state] += 1
+    return [
+        {"subset": names[subset], "colour": subset_colour(subset), "zone": zone, "node": node}
+        | {"count": states.total(), "description": _describe_pods(states)}
+        for (subset, zone, node), states in sorted(groups.items())
+    ]

@@ -12,8 +12,10 @@ from dashboard.uniteddeployments.presenters import pagination as part
 from dashboard.uniteddeployments.presenters import timers as coming
 from dashboard.uniteddeployments.presenters.allocation import PageData, split
 from dashboard.uniteddeployments.presenters.chart import charts
-from dashboard.uniteddeployments.presenters.preview import Preview
-from scheduler.engine.analysis.rollout import RolloutPreview
+from dashboard.uniteddeployments.presenters.folds import list_folds
+from dashboard.uniteddeployments.presenters.generated import select_workload
+from dashboard.uniteddeployments.presenters.preview import MAX_OBJECTS, Preview
+from dashboard.uniteddeployments.presenters.strip import build_strip
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects import uniteddeployment as united
@@ -39,10 +41,12 @@ def context(
 ) -> dict[str, Any]:
     """Return the page's template context for all subsets, before pagination.
 
-    `given` holds the query parameters: `phase` is the expanded reconcile phase, and `sums` lists the expanded rows.
+    `given` holds the query parameters: `phase` is the expanded reconcile phase, `sums` lists the expanded rows,
+    `subset` selects the generated workload, and `scale` is the least maximum of the slider.
     """
     found, status = _known(cluster, simulation, key, view), view.ud.status
-    found |= {"passes": passes}
+    found |= {"passes": passes, "folds": list_folds(given, view.wish.fields.values())}
+    found["slider"] = _choose_slider_limit(view, given)
     if view.planned is None:
         ready = facts.readiness(status.ready_replicas, status.replicas, status.replicas, 0)
         return {**found, "rows": [], "readiness": ready, "sentence": f"`{key[1]}/{key[2]}` cannot be planned."}
@@ -60,9 +64,15 @@ def context(
     lines = sum(len(one.lines) for one in groups)
     steps = len(done.allocation.steps) if done.allocation is not None else 0
     shown = part.part(subsets.names(planned, done), given)
+    allocation = split(read, part.opened(shown, given))
+    selected = given["subset"] if given.get("subset") in shown.names else next(iter(shown.names), "")
+    is_planned = read.has_valid_edits or bool(passes.number)
     return {
         **found,
-        **split(read, part.opened(shown, given)),
+        **allocation,
+        "selected": selected,
+        "workload": select_workload(planned, done, selected, is_planned=is_planned) if selected else None,
+        **_build_strip(read, found["due"]),
         "part": shown,
         "error": done.error,
         "notes": notes.list_caveats(planned, done),
@@ -71,8 +81,8 @@ def context(
         "groups": groups,
         "is_plan_long": lines > LINES,
         "is_how_long": steps > LINES,
-        "curve": curve.curve(planned, done),
-        "flow": _flow(simulation, done, shown, view.rehearsed),
+        "curve": curve.curve(planned, done, found["slider"]),
+        "flow": _build_flow(read, allocation["rows"], shown, selected),
         "pods": facts.pods(simulation, key[1], _held(done, shown), cluster.now_us),
         "phases": made,
         "phase": phases.chosen(made, given.get("phase", "")),
@@ -127,18 +137,20 @@ def _later(
 
 def _controls(view: Preview) -> dict[str, Any]:
     fields, subsets = view.wish.fields, view.ud.subsets
-    stored = view.ud.spec.replicas or 0
-    desired = parse_whole_number(fields["replicas"].value) or 0
     given = any(one.min_replicas is not None or one.max_replicas is not None for one in subsets)
     injections = [fields[f"fail-{what}"] for what in FAILURE_OPERATIONS]
     return {
-        "slider": max(12, 2 * stored, 2 * min(desired, 1_000_000)),
         "strategies": STRATEGY_WORDS,
         "injections": [(f"Failing {what}s", one) for what, one in zip(FAILURE_OPERATIONS, injections, strict=True)],
-        "is_injected": any(one.value for one in injections),
         "is_bounded": given or view.ud.adaptive or fields["strategy"].value != "Fixed",
         "changed": [one for one in fields.values() if one.is_changed],
     }
+
+
+def _choose_slider_limit(view: Preview, given: Mapping[str, str]) -> int:
+    """Return the slider's maximum. `scale` keeps it from shrinking while the slider is dragged."""
+    asked = (parse_whole_number(text) or 0 for text in (view.wish.fields["replicas"].value, given.get("scale", "")))
+    return max(curve.LEAST, 2 * (view.ud.spec.replicas or 0), *asked)
 
 
 def _due(simulation: Simulation, key: ObjectKey, now_us: int) -> Any:
@@ -154,10 +166,41 @@ def _held(done: ReconcileResult, shown: part.Part) -> list[ExistingSubset]:
     return [one for one in done.existing.values() if one.name in shown.shown]
 
 
-def _flow(simulation: Simulation, done: ReconcileResult, shown: part.Part, rehearsed: RolloutPreview) -> dict[str, Any]:
-    """Return the placement diagram of the existing pods or, if there are none, of the pods from the dry run."""
-    nodes = {one.name: [pod.node_name for pod in one.pods] for one in _held(done, shown)}
-    if is_forecast := not any(nodes.values()):
-        nodes = {name: [pod.node for pod in rehearsed.of(name)] for name in shown.shown}
-    places = flow.places(simulation, [nodes.get(name, []) for name in shown.names])
-    return {**flow.flow(shown.names, places), "is_forecast": is_forecast}
+def _build_flow(read: PageData, rows: list[dict[str, Any]], shown: part.Part, selected: str) -> dict[str, Any]:
+    """Return the flow to the existing pods or, with edits or without pods, to the pods after the dry run."""
+    rollout, is_allocated = read.view.rehearsed, read.done.allocation is not None
+    is_forecast = rollout.waiting is not None and (read.has_valid_edits or not any(row["pods"] for row in rows))
+    pods = flow.place_pods(read.simulation, shown.names, read.done, rollout if is_forecast else None)
+    drawn = flow.flow(shown.names, pods, [row["planned" if is_allocated else "asked"] for row in rows], selected)
+    by_name, listed = {row["name"]: row for row in rows}, shown.shown
+    return {
+        **drawn,
+        "subsets": [{**lane, "row": by_name.get(lane["name"])} for lane in drawn["subsets"]],
+        "rows": [row for row in drawn["rows"] if row["subset"] in listed],
+        "is_forecast": is_forecast,
+        "is_allocated": is_allocated,
+    }
+
+
+def _build_strip(read: PageData, due: str | None) -> dict[str, Any]:
+    """Return the strip of the displayed reconcile.
+
+    If it changes nothing, `settled_workloads` lists the workloads whose last change can be shown instead. That needs
+    an earlier state of the cluster, so it is left out for large ones.
+    """
+    done, simulation = read.done, read.simulation
+    if read.has_valid_edits:
+        title, note = "Preview", "not applied"
+    elif read.number:
+        title, note = f"Reconcile {read.number}", f"at {read.moment.clock}"
+    elif not simulation.settings.controllers:
+        title, note = "Dry run", "controllers are off"
+    else:
+        title, note = "Next reconcile", "not scheduled" if due is None else "dry run"
+    is_settled = not (read.has_valid_edits or read.number or done.error or plan.acts(done))
+    is_small = len(simulation.pods) + len(simulation.cluster.infos) <= MAX_OBJECTS
+    workloads = [f"{one.kind.label}/{read.key[1]}/{one.workload}" for one in done.existing.values()]
+    return {
+        "strip": {"steps": build_strip(read.planned, done), "title": title, "note": note},
+        "settled_workloads": workloads if is_settled and is_small else [],
+    }

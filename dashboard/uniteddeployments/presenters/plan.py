@@ -213,8 +213,8 @@ def _rest(done: ReconcileResult) -> Group:
     found = []
     for name, replicas in planned.items():
         if name not in touched:
-            reached = name in done.existing
-            note = f"replicas {replicas}, up to date" if reached else "skipped: an earlier batch fails"
+            note = "not written: the reconcile fails" if done.error else f"replicas {replicas}, up to date"
+            note = note if name in done.existing else "skipped: an earlier batch fails"
             found.append(SubsetOperation("skip", name, note))
     return Group("unchanged", _build_lines(found))
 

@@ -47,6 +47,7 @@ def rows(
     old_pods, listed, fails = held_back(done), names(ud, done), _fails(done)
     steps = planned_steps([name for name in listed if name in opened], ud, done)
     planned_name = done.revisions.updated.name if done.revisions is not None else ""
+    is_bounded = ud.adaptive or any(one.min_replicas is not None or one.max_replicas is not None for one in ud.subsets)
     found = []
     for index, name in enumerate(listed):
         held = done.existing.get(name)
@@ -55,6 +56,8 @@ def rows(
             "colour": subset_colour(index),
             "fields": {one: wish.fields.get(f"{one}.{name}") for one in ("replicas", "min", "max", "partition")},
             **_topology(subsets.get(name)),
+            "rule": _describe_rule(subsets.get(name), is_bounded=is_bounded),
+            "workload": held.workload if held is not None else "",
             **counted(held, status.updated_revision or planned_name),
             **_revision(held, planned_name),
             "condition": known.get(name),
@@ -120,6 +123,20 @@ def _topology(subset: united.Subset | None) -> dict[str, Any]:
         "tolerations": len((subset and subset.tolerations) or ()),
         "has_patch": subset is not None and subset.patch is not None,
     }
+
+
+def _describe_rule(subset: united.Subset | None, *, is_bounded: bool) -> str:
+    """Return the subset's replica setting in a few words, such as `exactly 2` or `2 to 4`."""
+    if subset is None:
+        return "removed"
+    if is_bounded:
+        least, most = subset.min_replicas, subset.max_replicas
+        if most is None:
+            return f"at least {least}" if least else "no limit"
+        return f"{least} to {most}" if least else f"at most {most}"
+    if subset.replicas is None:
+        return "shares the rest"
+    return str(subset.replicas) if str(subset.replicas).endswith("%") else f"exactly {subset.replicas}"
 
 
 def _selector(subset: united.Subset | None) -> str:

@@ -165,7 +165,8 @@ def describe_state(moment: Moment, key: ObjectKey, rows: Rows, replicas: int, fa
     if not pods:
         asked = f"has no pods yet; {due:,} {'is' if due == 1 else 'are'} planned" if due else "has 0 desired replicas"
         return f"{moment.begun(key)} {asked} over {count(len(rows), 'subset')}{_tail(rows, pods, replicas - due)}."
-    return f"{held} over {count(len(rows), 'subset')}{_tail(rows, pods, replicas - due)}."
+    split = f": {join_words([str(row['pods']) for row in rows])}" if 1 < len(rows) <= SPLIT else ""
+    return f"{held} over {count(len(rows), 'subset')}{_tail(rows, pods, replicas - due) or split}."
 
 
 def _tail(rows: Rows, pods: int, dropped: int) -> str:

@@ -11,6 +11,7 @@ from scheduler.engine.commands import UpdateObject
 from scheduler.engine.controllers.united_deployments import existing_subsets
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects.uniteddeployment import REVISION_LABEL
 from scheduler.engine.simulation.driver import Budget
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import owners_of
@@ -41,11 +42,20 @@ class LostPod:
     node: str
 
 
+@dataclass(frozen=True)
+class _KeptPod:
+    """An existing pod's node ("" if it is pending) and revision after the rollout."""
+
+    node: str
+    revision: str
+
+
 @dataclass
 class RolloutPreview:
     """The result of a UnitedDeployment's dry run: the pods that would be created (`made`) and deleted (`gone`).
 
     `waiting` counts each subset's pending pods at the end. If there was no dry run, it is None and `why_not` says why.
+    `kept` holds the existing pods that remain, by name.
     """
 
     made: list[NewPod] = field(default_factory=list)
@@ -54,6 +64,7 @@ class RolloutPreview:
     seconds: float = 0.0
     is_over: bool = True
     why_not: str = ""
+    kept: dict[str, _KeptPod] = field(default_factory=dict)
 
     def of(self, subset: str) -> list[NewPod]:
         return [one for one in self.made if one.subset == subset]
@@ -90,8 +101,10 @@ def simulate_rollout(
     ]
     found.waiting = Counter(subset for name, subset in after.items() if not run.after.pods[name].node_name)
     for name, subset in after.items():
-        if name not in before:
-            pod = run.after.pods[name]
+        pod = run.after.pods[name]
+        if name in before:
+            found.kept[pod.name] = _KeptPod(pod.node_name, pod.labels.get(REVISION_LABEL, ""))
+        else:
             found.made.append(NewPod(subset, pod.node_name, describe_pending(run, pod)))
     return found
 

@@ -87,7 +87,7 @@ def describe_fresh_allocation(ud: UnitedDeployment, existing: Mapping[str, Exist
     except AllocationError:
         return ""
     if allocation.replicas == now.replicas:
-        return "Existing pods do not affect the allocation."
+        return "Without the ready pods, the result would be the same."
     parts = [f"{number} to `{name}` ({_reasons(name, allocation, ud)})" for name, number in allocation.replicas.items()]
     return f"Ignoring existing pods, the allocation would be {', '.join(parts)}."
 

@@ -15,14 +15,15 @@ def test_the_flow_foretells_until_there_are_pods(browser):
     before = browser.get(ADDRESS)
     run(cluster.pk, 12)
     after = browser.get(ADDRESS)
-    assert b"planned pod placement" in before.content
-    assert b"current pod placement" in after.content
-    assert before.context["flow"]["rows"] == after.context["flow"]["rows"] != []
+    assert b"Pods after a dry run" in before.content
+    assert b"Pods, by node" in after.content
+    planned, real = ([(row["subset"], row["node"]) for row in page.context["flow"]["rows"]] for page in (before, after))
+    assert planned == real != []
 
 
 def test_the_smallest_of_many_subsets_are_one_band_and_each_a_row():
     drawn = flow([f"s{at}" for at in range(30)], [PodPlacement(at, "z", "n") for at in (*range(25), 24)])
-    assert [(one["text"], one["count"]) for one in drawn["subsets"]][-2:] == [("s24", 2), ("15 others", 15)]
+    assert [(one["text"], one["count"]) for one in drawn["subsets"]][-2:] == [("s24", 2), ("20 others", 15)]
     assert len(drawn["rows"]) == 25
 
 
@@ -37,3 +38,18 @@ def test_pods_that_an_update_replaces_count_as_new(browser, monkeypatch):
     monkeypatch.setattr(rehearsal, "MAX_NEW_PODS", 3)
     assert "3 new pods" in browser.get(ADDRESS, {"image": "app:2"}).context["rehearsed"].why_not
     assert len(browser.get(ADDRESS, {"image": "app:2", "partition.a": "1"}).context["rehearsed"].made) == 3
+
+
+def test_the_flow_previews_new_deleted_and_old_pods(browser):
+    run(made().pk, 12)
+    lanes = browser.get(ADDRESS, {"image": "app:2", "partition.a": "1"}).context["flow"]["subsets"]
+    states = [sorted(dot["state"] for node in lane["nodes"] for dot in node["dots"]) for lane in lanes]
+    assert states == [["gone", "new", "old"], ["gone", "gone", "new", "new"]]
+
+
+def test_a_selected_subset_has_a_lane_and_many_nodes_and_pods_are_counted():
+    pods = [PodPlacement(29, "z", f"n{at % 6}") for at in range(60)]
+    lane = flow([f"s{at}" for at in range(30)], pods, [100] * 29 + [60], "s29")["subsets"][-2]
+    assert (lane["name"], lane["count"]) == ("s29", 60)
+    groups = [(node["text"], node["dots"][0]["count"]) for node in lane["nodes"]]
+    assert groups == [("n0", 10), ("n1", 10), ("n2", 10), ("3 other nodes", 30)]

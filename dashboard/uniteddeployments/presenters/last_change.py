@@ -1,0 +1,51 @@
+"""Find the last reconcile that changed a UnitedDeployment's workloads, and recompute it from its starting state."""
+
+from collections.abc import Iterable
+from typing import Any
+
+from django.db.models import Q
+
+from dashboard.common.formatting import clock
+from dashboard.uniteddeployments.presenters.plan import acts
+from dashboard.uniteddeployments.presenters.strip import build_strip
+from scheduler import store
+from scheduler.engine.controllers.united_deployments import preview_reconcile
+from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import ObjectKey, UnitedDeployment
+from scheduler.models import Cluster, Event
+from scheduler.selectors.cache import LRUCache
+from scheduler.selectors.reconciles import build_in_effect_filter, query_reconciles
+
+_strips: LRUCache[Any, list[Any]] = LRUCache(32)
+
+
+def load_last_change(cluster: Cluster, key: ObjectKey, workloads: Iterable[str]) -> dict[str, Any] | None:
+    """Return the strip of the reconcile that last wrote one of `workloads` (object keys) or recorded an event.
+
+    Return None if there is none, or if it failed or changed nothing.
+    """
+    in_effect = build_in_effect_filter(cluster.pk, cluster.seq)
+    writes = Q(object_key__in=workloads, kind__in=("ObjectAdded", "ObjectUpdated"))
+    changes = Event.objects.filter(in_effect, writes | Q(object_key="/".join(key), kind="EventRecorded"))
+    seq = changes.filter(cluster_id=cluster.pk).order_by("-seq").values_list("seq", flat=True).first()
+    earlier = query_reconciles(cluster.pk, key).filter(in_effect, seq__lt=seq or 0)
+    event = earlier.order_by("-seq").first()
+    if event is None:
+        return None
+    steps = _strips.get_or_create((cluster.pk, cluster.created, event.seq), lambda: _recompute(cluster, key, event.seq))
+    if not steps:
+        return None
+    title, time = f"Reconcile {earlier.count()}", clock(event.at_us, cluster.start_us)
+    return {"steps": steps, "title": title, "note": f"at {time}", "seq": event.seq}
+
+
+def _recompute(cluster: Cluster, key: ObjectKey, seq: int) -> list[Any]:
+    with store.reading(cluster.pk, seq) as simulation:
+        stored = simulation.cluster.get(*key)
+        if not isinstance(stored, UnitedDeployment):
+            return []
+        try:
+            ud, result = preview_reconcile(simulation, key, stored)
+        except Invalid:
+            return []
+        return build_strip(ud, result) if acts(result) and not result.error else []
