@@ -24,6 +24,7 @@ from dashboard.learn.lesson import THEMES, Lesson, library
 from dashboard.learn.lookup import CaseError, Found, find, find_neighbours
 from dashboard.learn.page import explain_score, outcome
 from dashboard.learn.picture import picture
+from dashboard.learn.reconcile import load_reconcile
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
@@ -94,6 +95,8 @@ def _build_picture(lesson: Lesson, *, is_revealed: bool) -> dict[str, Any]:
         made = last.made if is_revealed else replace(last.made, reached=PHASES.index("Map"))
         if view := build_map_reduce(made, _MAX_ROWS, _IN_PROCESS, every_column=True):
             return {"map_reduce": view, "last": None}
+    if lesson.head.picture == "reconcile" and is_revealed:
+        return {"reconcile": load_reconcile(lesson)}
     return {}
 
 
