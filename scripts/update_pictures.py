@@ -1,4 +1,4 @@
-"""Draws the pictures in docs/img again, by running the browser test that follows the tutorial.
+"""Draws the pictures in docs/img again, by running the browser tests of the tutorial and the README.
 
 Usage: python -m scripts.update_pictures
 """

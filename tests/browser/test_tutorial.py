@@ -7,7 +7,9 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import expect
 
+from scheduler import services
 from scheduler.services.imports import DEMOS
+from scripts.record_animation import MAX_BYTES, Animation
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.looks import DESK, settle, too_wide, violations_in_both
 
@@ -57,13 +59,28 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_what_if(visit, wri
     assert next(phrases, None) is None
 
 
-@pytest.mark.skipif(not PICTURES, reason="only draws the picture of the README")
-def test_the_board_shows_a_scored_cycle(visit, writer):
-    elsewhere(DEMOS["demo"], "demo")
+@pytest.mark.skipif(not PICTURES, reason="only draws the animation of the README")
+def test_the_animation_shows_a_heatmap_filling_and_pods_moving(visit, writer, start_worker):
+    cluster, animation = elsewhere(DEMOS["demo"], "demo"), Animation()
+    start_worker()
     visitor = visit().log_in()
     visitor.page.set_viewport_size(DESK)
     page = visitor.open("/c/demo/")
-    page.keyboard.press("s")
-    expect(page.locator(".matrix-plot").first).to_be_visible(timeout=20_000)
-    page.wait_for_timeout(3_000)  # the phases are played one after another
-    save_picture(page, "board")
+    expect(page.locator("connection-chip")).to_contain_text("Celery workers")
+    settle(page)
+    with animation.record(page):
+        page.wait_for_timeout(800)
+        page.keyboard.press("s")
+        expect(page.locator("cycle-says")).to_contain_text(re.compile(r"was scheduled.* on \d Celery workers?", re.S))
+        page.wait_for_timeout(2_000)
+    settle(visitor.open("/c/demo/queue/"))
+    with animation.record(page):
+        page.wait_for_timeout(800)
+        for _ in range(5):
+            page.keyboard.press("s")
+            page.wait_for_timeout(1_500)
+        elsewhere(services.objects_change, cluster.pk, [("Node", "", "gpu-a-01")], lambda node: node | {"spec": {}})
+        expect(page.locator("h1")).to_contain_text("BackoffQ")
+        page.wait_for_timeout(2_500)
+    animation.save(path := Path(PICTURES) / "podium.gif")
+    assert path.stat().st_size < MAX_BYTES
