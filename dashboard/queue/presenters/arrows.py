@@ -66,10 +66,7 @@ def list_arrows(simulation: Simulation, *, is_mirror: bool) -> list[Arrow]:
         "error": not settings.single_backoff_queue,
     }
     labels = {"event": "Retry"} if is_mirror else {}
-    notes = {
-        "flush": f"after {age(settings.max_unschedulable_us)}" if has_flush else "now off",
-        "failure": "with errors" if settings.behavior.is_classic and not is_mirror else "",
-    }
+    notes = {"flush": f"after {age(settings.max_unschedulable_us)}" if has_flush else "now off"}
     return [
         {
             "name": name,

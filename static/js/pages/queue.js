@@ -56,7 +56,7 @@ function describeQueues() {
   const { diagram, title, next, facts, cluster } = store.state;
   find('#q-none').hidden = cluster.pod_count > 0;
   find('#q-foreign').hidden = !cluster.pods_foreign;
-  setText(find('#q-foreign'), `${plural(cluster.pods_foreign, 'pod')} of other schedulers`);
+  setText(find('#q-foreign'), `Other schedulers: ${plural(cluster.pods_foreign, 'pod')}`);
   if (diagram === described.diagram) return;
   const text = diagram.batches.at(-1)?.sentence ?? (diagram.coverage === 'last' ? 'The scheduling queue' : '');
   if (text) heading.replaceChildren(...sentence(text));

@@ -33,7 +33,7 @@ export class ActiveBox {
       setProps(card, { 'data-level': getLevel(slot) });
       card.style.setProperty('--x', `${SLOTS[slot]}%`);
     });
-    setOptionalText(this.note, priorities.length ? `${count(size - heap.length)} more, by priority` : size ? '' : 'No pod is ready.');
+    setOptionalText(this.note, priorities.length ? `${count(size - heap.length)} more, by priority` : size ? '' : 'Empty.');
     drawBars(this.bars, priorities, Math.max(...priorities.map((share) => share.count)));
   }
 }

@@ -22,7 +22,7 @@ export class UnschedulableBox {
   draw({ count: size, gated, groups }) {
     setText(this.box.figure, count(size));
     setText(this.box.structure, gated ? `+ ${count(gated)} gated` : 'map, no order');
-    setOptionalText(this.note, groups.length ? '' : 'No pod is unschedulable.');
+    setOptionalText(this.note, groups.length ? '' : 'Empty.');
     const rows = shareRows(groups.map(countRows));
     const most = Math.max(...groups.map((group) => group.count));
     const identify = (/** @type {Group} */ { lead, subject, plugins }) => `${lead} ${subject} ${plugins}`;

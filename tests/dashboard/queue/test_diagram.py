@@ -103,6 +103,21 @@ def test_one_event_moves_many_pods_as_one_batch_and_they_leave_when_shown(load):
     assert released["batches"][0]["sentence"] == "11 pods return to ActiveQ: their backoff expired."
 
 
+def test_a_deleted_victim_and_an_ended_nomination_are_told_apart(load):
+    pods = [a_pod("low", cpu="3", nodeName="node-0"), a_pod("high", cpu="3", priority=9), a_pod("mid", cpu="2")]
+    cluster_id = create_cluster(pods, 1)
+    evicted = load()["batches"][-1]
+    assert (evicted["event"], evicted["subject"]) == ("A scheduled pod was deleted", "default/low")
+    for _ in range(2):
+        services.cycle_step(cluster_id)
+    freed = load()["batches"][-1]
+    assert (freed["pods"], freed["event"], freed["subject"]) == (
+        ["default/mid"],
+        "A pod's nomination ended",
+        "default/high",
+    )
+
+
 def test_coverage_tells_whether_the_batches_hold_every_move_since_an_event(load):
     cluster_id = create_cluster([a_pod(f"job-{n}") for n in range(5)])
     start = load()
