@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from scheduler import services
+from scheduler.engine.cycle.phases import PHASES
 from scheduler.services.imports import DEMOS
 from scripts.record_animation import MAX_BYTES, Animation
 from tests.browser.conftest import click_and_load, elsewhere
@@ -63,6 +64,7 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_what_if(visit, wri
 def test_the_animation_shows_a_heatmap_filling_and_pods_moving(visit, writer, start_worker):
     cluster, animation = elsewhere(DEMOS["demo"], "demo"), Animation()
     start_worker()
+    elsewhere(services.cycle_step, elsewhere(DEMOS["demo"], "warm-up").pk)  # a worker's first task is slow
     visitor = visit().log_in()
     visitor.page.set_viewport_size(DESK)
     page = visitor.open("/c/demo/")
@@ -70,9 +72,14 @@ def test_the_animation_shows_a_heatmap_filling_and_pods_moving(visit, writer, st
     settle(page)
     with animation.record(page):
         page.wait_for_timeout(800)
-        page.keyboard.press("s")
+        for _ in PHASES[1:]:
+            with page.expect_response("**/commands/"):
+                page.keyboard.press("Shift+S")
+            page.wait_for_timeout(900 if page.locator(".matrix-plot").is_visible() else 100)
+            if "was scheduled" in page.locator("cycle-says").inner_text():
+                break
         expect(page.locator("cycle-says")).to_contain_text(re.compile(r"was scheduled.* on \d Celery workers?", re.S))
-        page.wait_for_timeout(2_000)
+        page.wait_for_timeout(500)
     settle(visitor.open("/c/demo/queue/"))
     with animation.record(page):
         page.wait_for_timeout(800)

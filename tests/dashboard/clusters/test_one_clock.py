@@ -40,7 +40,8 @@ def test_every_page_shows_the_present_of_a_run_that_waits(admin_client, cluster,
     assert "00:02:10" in page or "<cluster-clock" not in page
 
 
-def test_the_list_of_clusters_shows_it_too(admin_client, cluster):
+def test_the_table_of_clusters_shows_it_too(admin_client, cluster, monkeypatch):
+    monkeypatch.setattr("dashboard.clusters.views.manage.FEW", 0)
     assert "00:02:10" in admin_client.get("/").content.decode()
 
 
