@@ -94,6 +94,8 @@ def is_settled(simulation: Simulation, failures: Failures) -> bool:
     is_due = work.readying.next_us() is not None or any(key not in work.failures for key in work.reconciles)
     if is_due and (due_us or 0) - failures.get_last_bound_us(simulation.now_us) <= _SETTLING_US:
         return False
+    if not simulation.settings.leftover_flush_us:  # nothing would retry the pods
+        return True
     stale = (
         queued.pod
         for queued in simulation.queue

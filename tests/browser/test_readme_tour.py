@@ -108,11 +108,10 @@ def test_the_tour(demo, visit):
     expect(find_card("backoff")).to_have_count(0)
     expect(page.locator(".run-note:visible")).to_contain_text("Nothing more can be scheduled")
 
-    # 6. The queue's graph and the pod's history name the event.
+    # 6. The queue's moves and the pod's history name the event.
     open_section(page, "Queue")
-    expect(
-        page.get_by_role("link", name=re.compile("Unschedulable to BackoffQ.*NodeUpdateNodeTaint")).first
-    ).to_be_visible()
+    page.get_by_role("button", name="Table").first.click()
+    expect(page.get_by_role("row", name=re.compile("Unschedulable BackoffQ NodeUpdateNodeTaint")).first).to_be_visible()
     visitor.open(f"/c/demo/pods/{WAITING}/?tab=history")
     expect(page.get_by_role("heading", name="Retry history")).to_be_visible()
     expect(page.locator("#story")).to_contain_text("TaintToleration")

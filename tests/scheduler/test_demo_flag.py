@@ -7,6 +7,7 @@ from django.apps import apps
 
 from scheduler import services
 from scheduler.engine.commands import ChangeProfile
+from scheduler.manifests.demo import lessons
 from scheduler.models import Cluster, Pod
 from scheduler.services.commit import execute
 from scheduler.services.imports import demo_create, rollout_create
@@ -43,7 +44,11 @@ def test_a_users_content_ends_a_demo(change):
     assert list_demos() == []
 
 
-def test_the_migration_recognises_demos_by_their_objects():
+def test_the_migration_recognises_demos_by_their_objects(monkeypatch):
+    lesson = "Created last but first in activeQ: its priority class ranks above every other waiting pod."
+    released = ({"priorityClassName": "business-critical"}, lesson)
+    rows = [(*row[:4], *released) if row[1] == "payments-hotfix" else row for row in lessons.ROWS]
+    monkeypatch.setattr(lessons, "ROWS", rows)  # the demo of the releases that had no flag
     demo_create("sample")
     rollout_create()
     a_cluster(0, 0, 0, "demo", more=[a_node(f"node-{number}") for number in range(8)])

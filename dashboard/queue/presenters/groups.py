@@ -8,6 +8,7 @@ from dashboard.common.colours import get_default_style, owner
 from dashboard.queue.schemas import DiagramPod, UnschedulableBox, WaitingGroup
 from scheduler.engine.analysis.diagnosis.reported import read_rejections
 from scheduler.engine.explain.pending.text import sort_rejections
+from scheduler.engine.formatting import count
 from scheduler.engine.framework.reasons import ReasonCode
 from scheduler.engine.objects import Pod
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE, QueuedPod
@@ -47,7 +48,7 @@ def build_unschedulable_box(simulation: Simulation) -> UnschedulableBox:
     room = _MAX_GROUPS - bool(gated)
     if len(ranked) > room:
         rest = ranked[room - 1 :]
-        ranked[room - 1 :] = [(("", f"{len(rest):,} other reasons", ""), [pod for _, pods in rest for pod in pods])]
+        ranked[room - 1 :] = [(("", count(len(rest), "other reason"), ""), [pod for _, pods in rest for pod in pods])]
     groups = []
     for (lead, subject, decisive), pods in ranked:
         others = sorted({plugin for queued in pods for plugin in queued.rejectors} - {decisive})
