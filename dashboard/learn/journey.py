@@ -8,7 +8,7 @@ import msgspec
 from dashboard.clusters.presenters.timeline import QUEUES
 from dashboard.learn.lesson import Lesson
 from dashboard.learn.play import MAX_TIMERS, create_simulation, wait_for_changes
-from dashboard.queue.presenters.batches import EFFECT_KINDS, LoggedChange, LoggedMove, build_batches
+from dashboard.queue.presenters.batches import EFFECT_KINDS, MAX_CAUSES, LoggedChange, LoggedMove, build_batches
 from dashboard.queue.presenters.cards import card
 from dashboard.queue.presenters.diagram import build_diagram
 from dashboard.queue.presenters.flow import flow
@@ -22,7 +22,6 @@ from scheduler.engine.state.moves import BOUND, GONE, move_of
 from scheduler.selectors.cache import LRUCache
 
 CACHE_SIZE, MAX_FRAMES = 16, 30
-_MAX_CAUSES = 8  # of the moves between two frames
 
 
 class Frame(TypedDict):
@@ -105,7 +104,7 @@ def _build_diagram(simulation: Simulation, log: Sequence[Event], after: int) -> 
         for event in log
         if event.seq > after and (move := move_of(event.happening))
     ]
-    batches, is_complete = build_batches(simulation, moves, look_back, _MAX_CAUSES)
+    batches, is_complete = build_batches(simulation, moves, look_back, MAX_CAUSES)
     cycles = [event.happening for event in log if isinstance(event.happening, CycleFinished)]
     bound = [cycle.pod for cycle in cycles if cycle.decision["outcome"] == "bound"]
     last = msgspec.to_builtins(cycles[0]) if cycles else None

@@ -173,7 +173,7 @@ def apply_preset(settings: Settings, name: str) -> Settings:
         kept = set_version(settings, DEFAULT_VERSION) if settings.behavior.is_classic else settings
         return keep_non_preset_settings(PRESETS[name][0], kept)
     behavior = get_behavior(name)
-    is_same = settings.behavior.version.startswith(f"{name}.")
+    is_same = settings.behavior.minor_version == name
     kept = settings if is_same else set_version(settings, name)
     return keep_non_preset_settings(Settings(**get_version_defaults(behavior)), kept)
 

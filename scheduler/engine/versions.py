@@ -97,6 +97,11 @@ class Behavior(msgspec.Struct, frozen=True):
     backoff_memory: int = 0
     """After how many times the maximum backoff a pod's failures are forgotten; 0 means never."""
 
+    @property
+    def minor_version(self) -> str:
+        """The version without its patch release, such as `1.16`."""
+        return self.version.rpartition(".")[0]
+
 
 _CLASSIC: dict[int, dict[str, Any]] = {
     16: {

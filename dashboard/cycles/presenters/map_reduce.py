@@ -7,7 +7,7 @@ from dashboard.cycles.presenters.explain import explain_cell
 from dashboard.cycles.presenters.phases import list_plugin_columns
 from dashboard.cycles.presenters.phases import tasks as list_tasks
 from dashboard.cycles.presenters.scores import ScoreMatrix, pick_rows, row_order
-from dashboard.cycles.presenters.today import compare_with_today, format_version, recompute_today
+from dashboard.cycles.presenters.today import compare_with_today, recompute_today
 from dashboard.cycles.schemas import MapRange, MapReduceView, ScoreColumn, Task, TieBreak, TiedNode
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.cycle.scores import list_draws
@@ -48,7 +48,7 @@ def build_map_reduce(
     return {
         "number": made.record.number,
         "phase": PHASES[made.reached],
-        "version": format_version(behavior),
+        "version": behavior.minor_version,
         "is_classic": behavior.is_classic,
         "has_functions": behavior.has_priority_functions,
         "max_score": behavior.max_node_score,

@@ -5,16 +5,11 @@ from dataclasses import replace
 from dashboard.cycles.schemas import Comparison
 from scheduler.engine.formatting import count, join_words
 from scheduler.engine.profile import Profiles
-from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
+from scheduler.engine.versions import DEFAULT_BEHAVIOR
 from scheduler.selectors.attempts import Attempt, recompute_attempt
 
 _AVOID = "NodePreferAvoidPodsPriority"
 _NAMED_TIES = 3
-
-
-def format_version(behavior: Behavior) -> str:
-    """Return the version without its patch release, such as `1.16`."""
-    return behavior.version.rpartition(".")[0]
 
 
 def recompute_today(attempt: Attempt) -> Attempt:
@@ -28,7 +23,7 @@ def compare_with_today(attempt: Attempt) -> Comparison | None:
     """Say where the default version would put the pod. Return None for newer versions, or if that is unknown."""
     if not attempt.cycle.profile.behavior.is_classic or attempt.scores is None or not attempt.shows("Select"):
         return None
-    today, version = recompute_today(attempt), format_version(DEFAULT_BEHAVIOR)
+    today, version = recompute_today(attempt), DEFAULT_BEHAVIOR.minor_version
     if today.cycle.unsupported_feature or today.cycle.error:
         return None
     is_default = attempt.cycle.profile == Profiles.default(attempt.cycle.profile.behavior).first
@@ -64,7 +59,7 @@ def _describe_obstacle(attempt: Attempt, node: str) -> str:
     """Say what alone kept the old version from choosing `node`: a filter or the annotation. Otherwise return ""."""
     scores = attempt.scores
     if node not in attempt.feasible_names:
-        return _describe_rejection(attempt, node, f"{format_version(attempt.cycle.profile.behavior)} rejects")
+        return _describe_rejection(attempt, node, f"{attempt.cycle.profile.behavior.minor_version} rejects")
     if scores is None or _AVOID not in scores.normalized:
         return ""
     place, points = attempt.feasible_names.index(node), scores.weighted(_AVOID)

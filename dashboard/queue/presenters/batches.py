@@ -17,6 +17,8 @@ from scheduler.engine.state.moves import BOUND, GONE, REMOVE, Move
 _MAX_NAMED = 8  # pods of a batch
 EFFECT_KINDS = ("PodMoved", "ClusterEventRecorded")
 """The kinds of events that can lie between a change in the cluster and a move that it causes."""
+MAX_CAUSES = 8
+"""More causes than these in one update are too many to follow."""
 
 
 class LoggedMove(NamedTuple):

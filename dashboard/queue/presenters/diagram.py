@@ -7,7 +7,7 @@ from typing import Any, Literal
 
 from dashboard.common.formatting import age
 from dashboard.queue.presenters.arrows import list_arrows
-from dashboard.queue.presenters.batches import EFFECT_KINDS, LoggedChange, LoggedMove, build_batches
+from dashboard.queue.presenters.batches import EFFECT_KINDS, MAX_CAUSES, LoggedChange, LoggedMove, build_batches
 from dashboard.queue.presenters.groups import build_unschedulable_box, present_pod
 from dashboard.queue.schemas import ActiveBox, BackoffBox, Batch, BoundBox, CycleBox, Diagram, DiagramPod, Share
 from scheduler import store
@@ -21,7 +21,6 @@ from scheduler.selectors.cycles import build_lineage_filter
 
 _FULL_HEAP, _HEAP_TOP = 7, 3  # pods: three levels, or two above the counts by priority
 _MAX_PRIORITIES, _MAX_BACKING_OFF, _MAX_BOUND = 4, 10, 3
-_MAX_CAUSES = 8  # more than these in one update are too many to follow
 
 
 def load_diagram(simulation: Simulation, cluster_id: int, after: int = 0, *, is_mirror: bool = False) -> Diagram:
@@ -37,7 +36,7 @@ def load_diagram(simulation: Simulation, cluster_id: int, after: int = 0, *, is_
     first = after if is_continuous else oldest  # a pruned log starts with moves that never were
     rows = log.filter(seq__gt=first, target__gt="").values_list("seq", "object_key", *Move._fields)
     moves = (LoggedMove(number, key, Move(*move)) for number, key, *move in rows.iterator(200))
-    limit = _MAX_CAUSES if is_continuous else 1
+    limit = MAX_CAUSES if is_continuous else 1
     batches, is_complete = build_batches(simulation, moves, look_back, limit, is_mirror=is_mirror)
     finished = log.filter(kind="CycleFinished")
     bound = finished.filter(outcome="bound").values_list("object_key", flat=True)[:_MAX_BOUND]

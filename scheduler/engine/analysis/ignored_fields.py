@@ -5,6 +5,7 @@ from contextlib import suppress
 
 import msgspec
 
+from scheduler.engine.admission.pod_security import ENFORCE
 from scheduler.engine.cluster.classic_pods import list_newer_fields
 from scheduler.engine.formatting import join_words
 from scheduler.engine.notices import Notice
@@ -15,11 +16,9 @@ from scheduler.engine.objects.workloads import Namespace, PodDisruptionBudget, f
 from scheduler.engine.profile import Profiles
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.versions import Behavior
-from scheduler.engine.volumes.zones import OLD_ZONE
+from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
 
 IGNORED_FIELDS = "ignored-fields"
-_ZONE = "topology.kubernetes.io/zone"
-_ENFORCE = "pod-security.kubernetes.io/enforce"
 _WORKLOADS = select_kinds(lambda kind: kind.is_workload)
 _KINDS = ("Pod", *_WORKLOADS, "Node", "PersistentVolumeClaim", "PodDisruptionBudget", "Namespace", "CSIStorageCapacity")
 
@@ -47,7 +46,7 @@ class IgnoredFields:
     def list_notices(self) -> list[Notice]:
         if not self._names:
             return []
-        version = self._behavior.version.rpartition(".")[0]
+        version = self._behavior.minor_version
         return [Notice(f"Ignored in Kubernetes {version}: {join_words(self.list_names())}.", code=IGNORED_FIELDS)]
 
     def _find_fields(self, kind: str, found: KubernetesObject) -> Iterator[str]:
@@ -59,14 +58,14 @@ class IgnoredFields:
         elif kind == "CSIStorageCapacity":
             yield kind
         elif isinstance(found, Node):
-            if not self._behavior.reads_topology_labels and _ZONE in found.labels and OLD_ZONE not in found.labels:
-                yield f"{_ZONE} (in 1.16's SelectorSpreadPriority)"
+            if not self._behavior.reads_topology_labels and ZONE in found.labels and OLD_ZONE not in found.labels:
+                yield f"{ZONE} (in 1.16's SelectorSpreadPriority)"
         elif isinstance(found, PersistentVolumeClaim):
             yield from {"ReadWriteOncePod"}.intersection(found.spec.access_modes or ())
         elif isinstance(found, PodDisruptionBudget):
             if found.spec.unhealthy_pod_eviction_policy == "AlwaysAllow":
                 yield "unhealthyPodEvictionPolicy"
-        elif isinstance(found, Namespace) and found.labels.get(_ENFORCE, "privileged") != "privileged":
+        elif isinstance(found, Namespace) and found.labels.get(ENFORCE, "privileged") != "privileged":
             yield "Pod Security labels"
 
 
