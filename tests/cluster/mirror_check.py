@@ -14,10 +14,11 @@ from contextlib import ExitStack, suppress
 from itertools import count
 
 from scheduler import store
+from scheduler.engine.clock import parse_time
 from scheduler.engine.objects import decode, key_of
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.live.lists import list_resources
-from scheduler.mirror.objects import EventIndex, clean_manifest, get_kind
+from scheduler.mirror.objects import REPEAT_US, EventIndex, clean_manifest, get_kind
 from scheduler.models import Cluster, Event, Pod
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.mirrors import get_agreement, list_bindings
@@ -267,11 +268,17 @@ def compare_with_list(plane, cluster):
     with store.reading(cluster.pk) as state:
         state.validate()
         for key in listed.keys() & stored.keys():
-            real, ours = ({**one[key], "status": None, "lastTimestamp": None} for one in (listed, stored))
-            if real != ours or not state.cluster.get(*key) == decode(key[0], listed[key]) == decode(
-                key[0], stored[key]
-            ):
-                yield f"{key} differs"
+            real, ours = listed[key], stored[key]
+            if key[0] == "Event" and abs(read_time(real) - read_time(ours)) < REPEAT_US:
+                real = {**real, "lastTimestamp": ours["lastTimestamp"]}  # the mirror skips so early a repetition
+            is_equal = state.cluster.get(*key) == decode(key[0], real) == decode(key[0], ours)
+            if not is_equal or {**real, "status": None} != {**ours, "status": None}:
+                fields = sorted(name for name in real | ours if real.get(name) != ours.get(name))
+                yield f"{key} differs in {fields}"
+
+
+def read_time(event):
+    return parse_time(event["lastTimestamp"])
 
 
 def check_log(cluster, required):
