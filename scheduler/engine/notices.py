@@ -15,14 +15,19 @@ CustomListStatus = ListStatus | Literal["incomplete"]
 MAX_NOTICES = 20
 NOT_CHECKED = "not-checked"
 REDACTED_CODE = "redacted"
+MISSPELT_KIND = "misspelt-kind"
 
 _COMPLETE = ("read", "not-served")
 _LIST_MESSAGES: dict[ListStatus, str] = {
     "not-served": "The API server does not serve these resources as v1 (404). Results may differ without them.",
     "pending": "These resources have not been listed yet.",
-    "failed": "The API server failed to list these resources. Results may differ without them.",
+    "failed": "The API server failed to list these resources, so they were not checked.",
     "forbidden": "The kubeconfig's user cannot list these resources (403 Forbidden). Results may differ without them.",
     "not-watched": "The kubeconfig's user cannot watch these resources (403 Forbidden). They may be out of date.",
+}
+_STORED_MESSAGES: dict[ListStatus, str] = {
+    **_LIST_MESSAGES,
+    "failed": "The API server failed to list these resources. Results may differ without them.",
 }
 
 
@@ -39,6 +44,11 @@ class Notice:
     objects: tuple[str, ...] = ()
     code: str = ""
     is_omission: bool = False
+
+    @property
+    def may_hide_pods(self) -> bool:
+        """Whether objects were lost by accident, so that nobody can say that no pod stays Pending."""
+        return self.code in (MISSPELT_KIND, "list-failed")
 
     def __str__(self) -> str:
         if not self.objects:
@@ -119,18 +129,26 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
 
     def list_notices(self) -> list[Notice]:
         """Return the recorded notices, plus a notice for each reason why resources could not be listed."""
+        return self._list_notices(_LIST_MESSAGES, ("pending", "failed"))
+
+    def format_stored_omissions(self) -> tuple[str, ...]:
+        """Return the sentences for `Settings.omissions`. Replaying derives them, so they can never change."""
+        return format_omissions(self._list_notices(_STORED_MESSAGES, ("pending",)))
+
+    def _list_notices(self, messages: dict[ListStatus, str], always_missed: tuple[ListStatus, ...]) -> list[Notice]:
+        """`always_missed` are the outcomes that are an omission even for a supplementary kind."""
         resources: dict[ListStatus, list[str]] = {}
         unchecked = []
         for kind in LISTED_KINDS:
             status = self.lists.get(kind.resource, "read")
             if status == "read" or kind.is_sample or (status == "not-served" and kind.is_optional):
                 continue
-            if kind.is_supplementary and status != "pending":
+            if kind.is_supplementary and status not in always_missed:
                 unchecked += [] if kind.is_for_admission else [kind]
             else:
                 resources.setdefault(status, []).append(kind.resource)
         missing = (
-            Notice(_LIST_MESSAGES[status], len(names), tuple(names), f"list-{status}", status not in _COMPLETE)
+            Notice(messages[status], len(names), tuple(names), f"list-{status}", status not in _COMPLETE)
             for status, names in resources.items()
         )
         return [*missing, *describe_unchecked(unchecked, "could not be read"), *self.notices]
@@ -156,7 +174,8 @@ class Coverage(msgspec.Struct, frozen=True, omit_defaults=True):
 
     def add_stored_omissions(self, sentences: Iterable[str]) -> Coverage:
         """Return a copy with added notices about missing data, which earlier releases stored as plain sentences."""
-        return self.add_omissions(build_omission("stored", text) for text in sentences)
+        known = self.format_stored_omissions()
+        return self.add_omissions(build_omission("stored", text) for text in sentences if text not in known)
 
     def merge(self, other: Coverage) -> Coverage:
         """Return the combined coverage of two inputs. A resource that is incomplete in either stays incomplete."""

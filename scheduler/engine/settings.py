@@ -9,7 +9,7 @@ from typing import Any, Literal
 import msgspec
 
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.notices import Coverage, format_omissions
+from scheduler.engine.notices import Coverage
 from scheduler.engine.versions import (
     CLASSIC_VERSIONS,
     DEFAULT_VERSION,
@@ -115,7 +115,7 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     def replace_coverage(self, coverage: Coverage) -> Settings:
         """Return a copy with a new `coverage`, and with `omissions` updated to match."""
-        omissions = format_omissions(coverage.list_notices())
+        omissions = coverage.format_stored_omissions()
         return msgspec.structs.replace(self, coverage=coverage or msgspec.UNSET, omissions=omissions or msgspec.UNSET)
 
     @property

@@ -82,6 +82,10 @@ class Input:
     live: Context | None = None  # the live cluster that was read
     observed_us: int = 0  # when a mirror last saw its cluster
 
+    @property
+    def may_hide_pods(self) -> bool:
+        return any(notice.may_hide_pods for notice in self.notices)
+
     def list_minor_notes(self) -> list[str]:
         """Return those of the `notes` that cannot make an answer wrong."""
         minor = {f"warning: {notice}" for notice in self.notices if isinstance(notice, MinorNotice)}

@@ -14,7 +14,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.notices import Coverage, ListStatus
 from scheduler.engine.objects import key_of
 from scheduler.engine.objects.base import Manifest
-from scheduler.manifests.live.lists import REQUIRED, Listed, Resource, describe_status, fetch_list
+from scheduler.manifests.live.lists import REQUIRED, Listed, Resource, describe_status, fetch_list, is_serving
 from scheduler.mirror.inbox import Change, Cursor, Inbox, Listing, Received
 from scheduler.mirror.objects import EventIndex, clean_manifest
 from scheduler.mirror.source import Source, StoppedError
@@ -109,10 +109,14 @@ class Stream(threading.Thread):
                 for item in manifests:
                     index.update(item)
                 manifests = iter(index.list_newest())
-            self._put(Listing(self.resource, self.cursor, manifests, self.get_contact(began)))
+            since = self._since if self.outcome == "failed" else self.get_contact(began)
+            self._put(Listing(self.resource, self.cursor, manifests, since))
             self.outcome, self._since, self.is_current = "read", began, False
             return
-        if listed.status == HTTPStatus.NOT_FOUND:
+        if listed.status == HTTPStatus.NOT_FOUND:  # its objects are deleted
+            # A proxy that has lost the API server may answer 404 to everything.
+            if self.outcome != "not-served" and not is_serving(self.source.api, self.source.check_stopping):
+                raise Refused(describe_status(self.resource.name, listed.status))
             self._put(Listing(self.resource, None, (), self.get_contact(began)))
         self.error, self.outcome, self.is_current = "", listed.outcome, True
 

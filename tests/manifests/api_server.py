@@ -1,6 +1,8 @@
 """A small API server on this machine, which lists page by page and serves watches, and a kubeconfig for it."""
 
 import json
+import socket
+import struct
 import threading
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -12,6 +14,7 @@ from tests.scheduler.builders import a_node, a_pod
 
 TOKEN = "never-to-be-seen"
 PODS = "/api/v1/pods"
+RESET, CUT_OFF = "reset", "cut off"  # in place of a status: the connection ends before the response, or in its body
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -24,6 +27,9 @@ class Handler(BaseHTTPRequestHandler):
             return
         query = dict(parse_qsl(address.query))
         status, body = self.answer(address.path, query)
+        if status in (RESET, CUT_OFF):
+            self.reset(status)
+            return
         self.send_response(status)
         if self.server.retry_after:
             self.send_header("Retry-After", self.server.retry_after)
@@ -34,6 +40,18 @@ class Handler(BaseHTTPRequestHandler):
                 self.stream(address.path, int(query["resourceVersion"]))
             else:
                 self.wfile.write(json.dumps(body).encode())
+
+    def do_POST(self):
+        self.server.asked.append(f"POST {urlsplit(self.path).path}")
+        self.reset(RESET)
+
+    def reset(self, when):
+        if when == CUT_OFF:
+            self.wfile.write(b'HTTP/1.1 200 OK\r\nContent-Length: 999\r\n\r\n{"metadata": {}, "items": []}')
+        else:
+            self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            self.rfile.close()
+            self.connection.close()
 
     def stream(self, path, version):
         server, generation = self.server, self.server.generation

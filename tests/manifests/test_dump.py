@@ -65,8 +65,8 @@ def test_a_dump_has_every_list_and_says_which_it_could_not_read(api, capsys, red
 
 
 def test_a_dump_that_fails_writes_nothing(api, capsys):
-    api.statuses["/apis/batch/v1/jobs", 0] = 400
-    with pytest.raises(CommandError, match="jobs"):
+    api.statuses[PODS, 2] = 400
+    with pytest.raises(CommandError, match="pods"):
         run(capsys, "dump", "--kubeconfig", api.kubeconfig)
     assert capsys.readouterr().out == ""
 

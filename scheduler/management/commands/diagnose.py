@@ -83,6 +83,7 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
         notes = list(dict.fromkeys((given.settings.describe_version(), *notes)))
         report = ProblemReport(audit.problems, notes, audit=audit, context=given.context)
         self.found_pending = audit.has_problems if options["fail_on"] == "problems" else audit.has_pending
+        self.found_pending |= given.may_hide_pods
         if options["fixes"]:
             report.fixes = _search_fixes(finder, audit, every_row=options["output"] == "json")
         if options["output"] == "html":

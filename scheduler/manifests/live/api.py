@@ -22,6 +22,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.manifests.limits import MIB, Limits
 from scheduler.manifests.live.connection import Connection, open_connection
+from scheduler.manifests.live.errors import ConnectionReset, RequestFailed
 from scheduler.manifests.live.exec_plugin import forget_credential
 from scheduler.manifests.live.kubeconfig import Context
 
@@ -37,6 +38,7 @@ ABANDON_SECONDS = 3.0  # for a login that is no longer needed to finish or be en
 CHUNK_BYTES = 1 << 16
 TRY_KUBECTL = "For details, run kubectl get nodes with the same kubeconfig and context."
 CONNECTION_LOST = "The connection to the API server was lost."
+_UNREACHABLE = "The API server cannot be reached. Check the kubeconfig's server and proxy, and the network or VPN."
 
 Waiting = Callable[[], None]
 """A callback that is called several times a second during a request. It can raise to abort the wait."""
@@ -55,7 +57,8 @@ class _Call(threading.Thread):
 
     def __init__(self, work: Callable[[], Any]) -> None:
         super().__init__(daemon=True)
-        self.work, self.failure = work, ""
+        self.work = work
+        self.failure: Refused | None = None
         self.result: Any = None
         self.ended = threading.Event()  # unlike join(), waiting for it still works after a KeyboardInterrupt
 
@@ -63,20 +66,20 @@ class _Call(threading.Thread):
         try:
             self.result = self.work()
         except Exception as error:
-            self.failure = _describe_failure(error)
+            self.failure = _translate_failure(error)
         finally:
             self.ended.set()
 
-    def outcome(self, who: str, seconds: float, waiting: Callable[[], None]) -> Any:
+    def outcome(self, who: str, seconds: float, waiting: Callable[[], None], timeout: type[Refused] = Refused) -> Any:
         deadline = time.monotonic() + seconds
         self.start()
         while not self.ended.is_set():
             waiting()
             if time.monotonic() > deadline:
-                raise Refused(f"{who} did not respond within {seconds:g} seconds.")
+                raise timeout(f"{who} did not respond within {seconds:g} seconds.")
             self.ended.wait(WAKE_SECONDS)
         if self.failure:
-            raise Refused(self.failure)
+            raise self.failure from None
         return self.result
 
 
@@ -92,8 +95,20 @@ def _get_login_seconds(context: Context, limits: Limits) -> float:
     return math.inf if os.isatty(0) or os.isatty(2) else UNATTENDED_LOGIN_FACTOR * limits.answer_seconds
 
 
-def _describe_failure(error: Exception) -> str:
+def _translate_failure(error: Exception) -> Refused:
+    """Return a new error, which holds nothing that a library has said."""
     cause = error.reason if isinstance(error, exceptions.MaxRetryError) else error
+    match cause:
+        case exceptions.ProtocolError() | exceptions.SSLError(args=[ssl.SSLEOFError()]):
+            return ConnectionReset(CONNECTION_LOST)
+        case exceptions.ProxyError(original_error=ConnectionResetError() | exceptions.ProtocolError()):
+            return ConnectionReset(_UNREACHABLE)
+        case exceptions.ReadTimeoutError():
+            return RequestFailed(CONNECTION_LOST)
+    return Refused(_describe_failure(cause))
+
+
+def _describe_failure(cause: Exception | None) -> str:
     match cause:
         case Refused():
             return str(cause)
@@ -105,9 +120,7 @@ def _describe_failure(error: Exception) -> str:
         case exceptions.NameResolutionError():
             return "The API server cannot be reached: unknown host name."
         case exceptions.ConnectTimeoutError() | exceptions.ProxyError():
-            return "The API server cannot be reached. Check the kubeconfig's server and proxy, and the network or VPN."
-        case exceptions.ProtocolError() | exceptions.ReadTimeoutError():
-            return CONNECTION_LOST
+            return _UNREACHABLE
     return f"The kubeconfig's cluster or user is incomplete, or names a file that cannot be read. {TRY_KUBECTL}"
 
 
@@ -212,7 +225,15 @@ class Api:
                 self._renew(connection, self._login_waiting, is_rejected=False)
                 connection = self._connection
             call = _Call(partial(self._send, connection, path, query, write))
-            response, body = call.outcome("The API server", seconds or self.limits.answer_seconds, waiting)
+            try:
+                response, body = call.outcome(
+                    "The API server", seconds or self.limits.answer_seconds, waiting, RequestFailed
+                )
+            except ConnectionReset:
+                if write or not retries_left:
+                    raise
+                _sleep(RETRY_SECONDS, waiting)
+                continue
             if response.status == HTTPStatus.UNAUTHORIZED and not has_reloaded:
                 self._renew(connection, self._login_waiting, is_rejected=True)
                 has_reloaded = True

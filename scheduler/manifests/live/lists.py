@@ -21,6 +21,7 @@ from scheduler.engine.versions import find_newest_version, parse_version
 from scheduler.manifests.admission_objects import reduce_admission_object
 from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.live.custom_lists import MAX_KIND_BYTES, MAX_KIND_OBJECTS, CustomLists
+from scheduler.manifests.live.errors import RequestFailed
 from scheduler.manifests.live.kubeconfig import Context
 from scheduler.manifests.reading import Reader
 from scheduler.manifests.spool import Place, Spool
@@ -167,13 +168,28 @@ def read_version(status: int, body: bytes) -> str:
 
 
 def fetch_list(api: "Api", resource: Resource, waiting: "Waiting") -> Listed:
-    """List a resource in the first version that the server has. Raises `Refused` unless it can be left out."""
+    """List a resource in the first version that the server has, completely or not at all.
+
+    Raises `Refused` if the list is required or too large, or if the server has stopped answering altogether.
+    """
     try:
         return _fetch_first_version(api, resource, waiting)
-    except Refused:
-        if resource.kind.is_sample:  # its aggregated API server may hang or answer anything
+    except Refused as error:
+        is_optional = isinstance(error, RequestFailed) and not resource.kind.is_required
+        # The aggregated API server of a sample may hang or answer anything.
+        if resource.kind.is_sample or (is_optional and is_serving(api, waiting)):
             return Listed(HTTPStatus.SERVICE_UNAVAILABLE)
         raise
+
+
+def is_serving(api: "Api", waiting: "Waiting") -> bool:
+    """Return whether the server can list nodes, so that another list's failure says something about that list only."""
+    try:
+        status, body = api.get("/api/v1/nodes", {"limit": "1"}, waiting)
+        _decode_page("nodes", body)
+    except RequestFailed:
+        return False
+    return status == HTTPStatus.OK
 
 
 def _fetch_first_version(api: "Api", resource: Resource, waiting: "Waiting") -> Listed:
@@ -183,7 +199,7 @@ def _fetch_first_version(api: "Api", resource: Resource, waiting: "Waiting") -> 
             if listed.status != HTTPStatus.GONE:
                 break
         else:
-            raise Refused(describe_status(resource.name, HTTPStatus.GONE))
+            raise RequestFailed(describe_status(resource.name, HTTPStatus.GONE))
         if listed.status == HTTPStatus.FORBIDDEN and resource.kind.is_optional and _is_absent(api, path, waiting):
             continue
         if listed.status != HTTPStatus.NOT_FOUND:
@@ -222,11 +238,10 @@ def _fetch_pages(api: "Api", resource: Resource, path: str, page_size: int, wait
         waiting()
         status, body = api.get(path, query, waiting)
         is_denied = status in (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND) and name not in REQUIRED and number == 0
-        is_broken = status >= HTTPStatus.INTERNAL_SERVER_ERROR and resource.kind.is_optional
-        if is_denied or is_broken or status == HTTPStatus.GONE:
+        if is_denied or status == HTTPStatus.GONE:
             return Listed(status)
         if status != HTTPStatus.OK:
-            raise Refused(describe_status(name, status))
+            raise RequestFailed(describe_status(name, status))
         if (size := size + len(body)) > api.limits.total_bytes:
             raise Refused(f"The list of {name} is too large, expected at most {api.limits.total_bytes:,} bytes.")
         if resource.custom_kind and (size > MAX_KIND_BYTES or number * PAGE_SIZE >= MAX_KIND_OBJECTS):
@@ -245,4 +260,5 @@ def _decode_page(name: str, body: bytes) -> _Page:
     try:
         return msgspec.json.decode(body, type=_Page)
     except (msgspec.DecodeError, RecursionError):
-        raise Refused(f"The response for {name} is not a Kubernetes list. Check for a proxy or a login page.") from None
+        message = f"The response for {name} is not a Kubernetes list. Check for a proxy or a login page."
+        raise RequestFailed(message) from None
