@@ -21,6 +21,8 @@ from django.db import DatabaseError
 from config import __version__
 from config.env import env_bool
 from config.usage_errors import add_suggestions, suggest
+from scheduler.engine.formatting import escape_controls
+from scheduler.management.output import clean_error
 
 VERSION = f"podium {__version__}"
 # These run without a database or a data directory.
@@ -112,7 +114,7 @@ def _execute_command(execute: Callable[..., str | None], name: str, /, *args: An
     except CommandError as error:
         if options.get("traceback") or isinstance(error, SystemCheckError):
             raise
-        print(f"error: {error}", file=sys.stderr)
+        print(clean_error(f"error: {error}"), file=sys.stderr)
         sys.exit(error.returncode)
 
 
@@ -122,7 +124,7 @@ def _check_database_owner(name: str) -> None:
     if name in COMMANDS or name in ACCOUNT_COMMANDS:
         refuse_foreign_database()
     elif name == "migrate" and (problem := describe_foreign_tables()):
-        print(f"warning: {problem} Podium's tables are added to it.", file=sys.stderr)
+        print(clean_error(f"warning: {problem} Podium's tables are added to it."), file=sys.stderr)
 
 
 def _run_file_command(argv: list[str]) -> None:
@@ -178,14 +180,14 @@ def run_command(argv: list[str]) -> None:
         with suppress(BrokenPipeError):
             sys.stdout.flush()
     except ImproperlyConfigured as error:
-        sys.exit(f"error: {error}")
+        sys.exit(escape_controls(f"error: {error}"))  # it may show the form of a URL with a password
     except (DatabaseError, OSError) as error:
         from scheduler.management.storage_errors import describe_storage_error
 
         if "--traceback" in options or not (message := describe_storage_error(error)):
             raise
         _discard_unwritable_output()
-        sys.exit(f"error: {message}")
+        sys.exit(clean_error(f"error: {message}"))
 
 
 def _discard_unwritable_output() -> None:

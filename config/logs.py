@@ -1,11 +1,20 @@
-"""Logging filters that drop or shorten records that need no attention from an operator."""
+"""The log's formatter, and filters that drop or shorten records that need no attention from an operator."""
 
 import logging
 
 from django.db import OperationalError
 
+from scheduler.management.output import clean_error
+
 CONFLICT = 409
 FORBIDDEN = 403
+
+
+class CleanFormatter(logging.Formatter):
+    """Passes each record, with its traceback, through the filter of standard error."""
+
+    def format(self, record: logging.LogRecord) -> str:
+        return clean_error(super().format(record))
 
 
 class NoConflicts(logging.Filter):

@@ -126,6 +126,7 @@ CELERY_TASK_IGNORE_RESULT = True
 CELERY_TASK_ACKS_LATE = True
 CELERY_TASK_REJECT_ON_WORKER_LOST = True
 CELERY_WORKER_PREFETCH_MULTIPLIER = 1
+CELERY_WORKER_HIJACK_ROOT_LOGGER = False  # workers log through LOGGING too
 CELERY_BROKER_CONNECTION_RETRY_ON_STARTUP = True
 CELERY_TASK_DEFAULT_QUEUE = "podium"
 CELERY_BROKER_TRANSPORT_OPTIONS = {
@@ -181,7 +182,9 @@ _LOG_LEVELS = ("warning", "debug", "info", "warn", "error", "critical", "fatal",
 LOGGING = {
     "version": 1,
     "disable_existing_loggers": False,
-    "formatters": {"line": {"format": "%(asctime)s %(levelname)s %(name)s: %(message)s"}},
+    "formatters": {
+        "line": {"class": "config.logs.CleanFormatter", "format": "%(asctime)s %(levelname)s %(name)s: %(message)s"}
+    },
     "filters": {
         "no_conflicts": {"()": "config.logs.NoConflicts"},
         "refusals": {"()": "config.logs.ShortForbiddenErrors"},

@@ -7,6 +7,8 @@ from difflib import get_close_matches
 from functools import partial
 from typing import NoReturn, TypeVar
 
+from scheduler.engine.formatting import escape_controls
+
 Parser = TypeVar("Parser", bound=ArgumentParser)
 _INVALID_CHOICE = re.compile(r"invalid choice: '(.*)' \(choose from (.*)\)$")
 _UNKNOWN_OPTION = re.compile(r"unrecognized arguments: (?:.* )??(--[\w-]+)")
@@ -40,4 +42,4 @@ def _report_error(parser: ArgumentParser, parsers: list[ArgumentParser], message
         actions = (action for each in parsers for action in each._actions if action.help != SUPPRESS)
         flags = {flag.lstrip("-") for action in actions for flag in action.option_strings if flag.startswith("--")}
         hint = suggest(found[1].lstrip("-"), flags).replace("mean ", "mean --")
-    type(parser).error(parser, f"{message}.{hint}" if hint else message)
+    type(parser).error(parser, escape_controls(f"{message}.{hint}" if hint else message))

@@ -9,7 +9,9 @@ from collections.abc import Iterable, Sequence
 _DIGITS, _LONG = 4, 10  # the longest amounts that are readable in a sentence: `6500Mi`, `≈1057.92Gi`
 _MILLI = 1000
 _GIBI, _FEW = 3, 8
-_CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]+")
+_BREAKS = re.compile(r"[\t-\r]+")
+_CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]")
+"""Terminal controls except tab and line feed, Unicode's line separators, and its text-direction controls."""
 BINARY_SHIFTS = {"Ki": 10, "Mi": 20, "Gi": 30, "Ti": 40, "Pi": 50, "Ei": 60}
 
 
@@ -188,9 +190,14 @@ def strip_markup(text: str) -> str:
     return text.replace("`", "").replace("**", "")
 
 
+def escape_controls(text: str) -> str:
+    """Spell out terminal and text-direction controls, as in `\\u001b`. JSON and quoted YAML keep their meaning."""
+    return _CONTROL.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
+
+
 def strip_controls(text: str) -> str:
-    """Replace line breaks and terminal escape characters, which text from a cluster may contain, with spaces."""
-    return _CONTROL.sub(" ", text)
+    """Return text from a cluster as one harmless line: breaks and tabs become spaces, and controls are spelt out."""
+    return escape_controls(_BREAKS.sub(" ", text))
 
 
 def format_name(key: tuple[str, str, str]) -> str:

@@ -7,19 +7,22 @@ import sys
 from argparse import ArgumentParser, RawDescriptionHelpFormatter
 from collections.abc import Iterable
 from dataclasses import replace
-from typing import IO, Any, cast
+from typing import Any
 
 import django
 from django.apps import apps
-from django.core.management.base import BaseCommand, CommandError, DjangoHelpFormatter, OutputWrapper
+from django.core.management.base import CommandError, DjangoHelpFormatter, OutputWrapper
 
 from scheduler.engine.errors import Invalid, PodiumError
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import count, strip_controls
+from scheduler.engine.values.urls import remove_credentials
 from scheduler.management import offline, plugin_files
 from scheduler.management.autoscaler_options import format_option_error, read_autoscaler_options
 from scheduler.management.offline import Input, Unreadable
 from scheduler.management.operator_files import use_operators
+from scheduler.management.output import PodiumCommand, get_raw_stream
 from scheduler.management.progress import clear_progress, show_progress
+from scheduler.management.text import Verbatim
 from scheduler.manifests.collector import pause_collector
 from scheduler.manifests.instance_types.catalog import SuppliedInputs
 from scheduler.manifests.live.kubeconfig import Context, NoKubeconfig, find_context
@@ -47,7 +50,7 @@ class HelpFormatter(DjangoHelpFormatter, RawDescriptionHelpFormatter):
     """A help formatter that lists Django's options last and preserves the line breaks of the epilog."""
 
 
-class OfflineCommand(BaseCommand):
+class OfflineCommand(PodiumCommand):
     """A command that analyses files or a cluster. Subclasses implement `answer` and set `lesson`, the help epilog."""
 
     lesson = ""
@@ -131,14 +134,16 @@ class OfflineCommand(BaseCommand):
             self.print_lines(note.split("\n"), self.stderr)
 
     def print_lines(self, lines: Iterable[str], stream: OutputWrapper | None = None) -> None:
-        """Print to `stream`, by default standard output. A terminal gets the lines fitted, and a pipe unchanged."""
+        """Print to `stream`, by default standard output. A terminal gets the lines fitted, and a pipe whole."""
         stream = stream or self.stdout
         clear_progress(self.stderr)
-        if stream.isatty():
-            from scheduler.management.terminal import Terminal
+        if not stream.isatty():
+            stream.write("\n".join(line if isinstance(line, Verbatim) else strip_controls(line) for line in lines), str)
+            return
+        from scheduler.management.terminal import Terminal
 
-            lines = Terminal(cast(IO[str], stream), no_color=self.no_color).format_lines(lines)
-        stream.write("\n".join(lines), str)
+        file, lines = get_raw_stream(stream), map(remove_credentials, lines) if stream is self.stderr else lines
+        OutputWrapper(file).write("\n".join(Terminal(file, no_color=self.no_color).format_lines(lines)))
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:
         raise NotImplementedError

@@ -36,7 +36,7 @@ _NARROWEST = 36  # a column of sentences that would be narrower goes below its r
 
 
 class Terminal:
-    """Formats lines for the terminal `file`. Text is never read as markup, and loses its control characters."""
+    """Formats lines for the terminal `file`. Text is never read as markup, and its controls are spelt out."""
 
     def __init__(self, file: IO[str], *, no_color: bool = False) -> None:
         console = Console(file=file)

@@ -9,6 +9,7 @@ from scheduler.engine.clock import parse_time
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.events import InvolvedObject
 from scheduler.engine.values.syntax import check_dns_label
+from scheduler.engine.values.urls import remove_credentials
 from scheduler.manifests.custom_resources import is_custom_resource
 
 API_VERSIONS = ("", "v1", "events.k8s.io/v1")
@@ -24,9 +25,7 @@ _PROBE_ERROR = re.compile(
     r"context deadline exceeded|timed out|connection reset by peer|HTTP response to HTTPS client|no route to host"
 )
 _SPEC_FIELD = re.compile(r'\b(?:Env|Command|Args):\s?\[|"(?:env|command|args)\\*":|\b(?:env|command|args):\[')
-_QUOTED_VALUES = (
-    (re.compile(r"(?<=://)[^\s/]{1,512}@"), ""),  # a URL's user and password
-    (re.compile(r"(://[^\s?\"']{1,1024})\?[^\s\"']+"), r"\1"),  # its query
+_QUOTED_ARGUMENTS = (
     (re.compile(r'(exec: \\*"[\w./-]*)[^\w./"\\-].*?(\\*": (?:executable|stat|permission|is a))'), r"\1 ...\2"),
     (re.compile(r'(": stat [\w./-]*)[^\w./:-].*(: no such file)'), r"\1 ...\2"),
 )
@@ -81,8 +80,8 @@ def remove_quoted_values(message: str) -> str:
         is_closed = message.count("{") + message.count("[") == message.count("}") + message.count("]")
         end = max(message.rfind("}"), message.rfind("]")) + 1 if is_closed else len(message)
         message = f"{message[:start]}{{...}}{message[end:]}"
-    message = message[: 2 * MAX_MESSAGE]
-    for pattern, replacement in _QUOTED_VALUES if "://" in message or "exec: " in message else ():
+    message = remove_credentials(message)[: 2 * MAX_MESSAGE]
+    for pattern, replacement in _QUOTED_ARGUMENTS if "exec: " in message else ():
         message = pattern.sub(replacement, message)
     return message
 

@@ -8,6 +8,7 @@ from typing import Any, TextIO
 import msgspec
 import yaml
 
+from scheduler.engine.formatting import escape_controls
 from scheduler.manifests.record import RECORD_FIELD, Record
 
 _NUMBER = re.compile(r"[-+]?(?:[0-9][0-9_]*(?:\.[0-9_]*)?|\.[0-9_]+)(?:[eE][-+]?[0-9]+)?|0[xob][0-9a-fA-F_]+")
@@ -21,6 +22,8 @@ class _Dumper(yaml.CSafeDumper):
 
 
 def _text(dumper: _Dumper, text: str) -> yaml.Node:
+    if escape_controls(text) != text:  # only double quotes allow escapes
+        return dumper.represent_scalar("tag:yaml.org,2002:str", text, style='"')
     if _NUMBER.fullmatch(text) or text in ("y", "Y", "n", "N"):
         return dumper.represent_scalar("tag:yaml.org,2002:str", text, style="'")
     return dumper.represent_scalar("tag:yaml.org,2002:str", text, style="|" if "\n" in text else None)
@@ -31,7 +34,7 @@ _Dumper.add_representer(str, _text)
 
 def yaml_text(value: Any) -> str:
     """Format a value as one YAML document, preserving key order and not wrapping long lines."""
-    return yaml.dump(value, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=2**20)
+    return escape_controls(yaml.dump(value, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=2**20))
 
 
 def write_json(
@@ -42,11 +45,11 @@ def write_json(
     out.write('{\n    "apiVersion": "v1",\n')
     if record is not None:
         text = json.dumps(msgspec.to_builtins(record), indent=4, ensure_ascii=False).replace("\n", "\n    ")
-        out.write(f'    "{RECORD_FIELD}": {text},\n')
+        out.write(f'    "{RECORD_FIELD}": {escape_controls(text)},\n')
     out.write('    "items": [')
     for manifest in objects:
         text = json.dumps(manifest, indent=indent, ensure_ascii=False).replace("\n", "\n        ")
-        out.write(f"{',' if count else ''}\n        {text}")
+        out.write(f"{',' if count else ''}\n        {escape_controls(text)}")
         count += 1
     out.write('\n    ],\n    "kind": "List",\n    "metadata": {\n        "resourceVersion": ""\n    }\n}\n')
     return count

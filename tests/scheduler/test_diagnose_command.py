@@ -201,7 +201,7 @@ def test_one_attempt_per_shape_and_fixes_on_demand(diagnose):
 
 @pytest.mark.parametrize(("output", "text"), [("html", "&lt;b&gt;|"), ("markdown", r"\<b\>\| x"), ("table", "<b>| x")])
 def test_messages_stay_text_and_anonymising_drops_them(call, output, text):
-    objects = [a_node("payroll"), report(a_pod("payroll", namespace="payroll"), "<b>|\n\x1bx payroll")]
+    objects = [a_node("payroll"), report(a_pod("payroll", namespace="payroll"), "<b>|\n x\x1b payroll")]
     assert text in call("diagnose", objects, "-o", output).out
     out = call("diagnose", objects, "-o", output, "--anonymise").out
     assert "reports Unschedulable" in out

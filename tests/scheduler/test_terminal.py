@@ -106,7 +106,7 @@ def test_a_clusters_text_is_neither_markup_nor_escape_codes(run, command):
     output = run(command, "--no-color", message="[red]x[/red]:smile:\x1b]0;title\x07\x9b2J").replace(CLEAR, "")
     assert "[red]x[/red]:smile:" in output
     assert not re.search("[\x1b\x07\x9b]", output)
-    assert fit("a\x1b[2Jb", Verbatim("a\x1b[2Jb"), *align_columns([["a\x1b[2Jb"]], indent="")) == ["a [2Jb"] * 3
+    assert fit("a\x1b[2Jb", Verbatim("a\x1b[2Jb"), *align_columns([["a\x1b[2Jb"]], indent="")) == [r"a\u001b[2Jb"] * 3
 
 
 def test_equal_replicas_are_explained_once_and_another_workload_by_itself(run):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass
 from functools import lru_cache
-from typing import Any
+from typing import Any, cast
 
 import msgspec
 
@@ -59,6 +59,7 @@ from scheduler.engine.objects.workloads import (
     StatefulSet,
     UnitedDeployment,
 )
+from scheduler.engine.values.urls import clean_urls, has_urls
 
 SPEC_DIGESTS_ANNOTATION = "podium.dev/spec-digests"
 """Has keyed digests of the spec that a reduced custom resource had, by which a release is known to change nothing."""
@@ -287,10 +288,17 @@ def decode(kind: str, manifest: dict[str, Any]) -> KubernetesObject:
     """Decode a manifest into its typed object. Raise `msgspec.ValidationError`, whose message has the path (`$.spec…`).
 
     The manifest may also be JSON in a `msgspec.Raw`, which spares large imports from building dicts.
+    What the cluster reports, in a status or an Event, loses the credentials in its URLs, because answers quote it.
     """
-    if isinstance(manifest, msgspec.Raw):
-        return _decoders.get(kind, _opaque).decode(manifest)
-    return msgspec.convert(manifest, KINDS.get(kind, Opaque))
+    schema, field = KINDS.get(kind, Opaque), "message" if kind == "Event" else "status"
+    is_raw = isinstance(manifest, msgspec.Raw)
+    value: KubernetesObject = (
+        _decoders.get(kind, _opaque).decode(cast(bytes, manifest)) if is_raw else msgspec.convert(manifest, schema)
+    )
+    if (reported := getattr(value, field, None)) is None or not has_urls(reported):
+        return value
+    cleaned = msgspec.convert({field: clean_urls(msgspec.to_builtins(reported))}, schema)
+    return msgspec.structs.replace(value, **{field: getattr(cleaned, field)})
 
 
 def key_of(kind: str, manifest: dict[str, Any]) -> ObjectKey:

@@ -10,6 +10,7 @@ import msgspec
 from scheduler.engine.objects.base import KubernetesObject
 from scheduler.engine.objects.kinds import decode
 from scheduler.engine.objects.workloads import Workload
+from scheduler.engine.values.urls import clean_urls, has_urls
 
 _IDENTITY_FIELDS = ("uid", "creationTimestamp", "resourceVersion", "deletionTimestamp", "generation", "managedFields")
 
@@ -20,7 +21,8 @@ def patch_object(kind: str, value: KubernetesObject, patch: dict[str, Any]) -> K
     It shares the top-level fields that the patch does not name, such as the spec of a replica whose status changes.
     """
     if isinstance(value, Workload) and len(patch) == 1 and isinstance(patch.get("status"), dict):
-        return msgspec.structs.replace(value, status=merge_patch(value.status or {}, patch["status"]))  # it is untyped
+        status = clean_urls(patch["status"]) if has_urls(patch) else patch["status"]  # as `decode` does
+        return msgspec.structs.replace(value, status=merge_patch(value.status or {}, status))  # it is untyped
     fields, old = _map_fields(type(value)), {}
     for name in patch.keys() & fields.keys():
         old[name] = getattr(value, fields[name])

@@ -5,13 +5,14 @@ from argparse import ArgumentParser
 from pathlib import Path
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.management.backups import STREAM, format_heads, get_database_file, save_backup, write_backup
+from scheduler.management.output import PodiumCommand
 from scheduler.management.progress import show_progress
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Save all clusters, lessons, users and tokens to a file. Podium can keep running."
     requires_system_checks: list[str] = []
 

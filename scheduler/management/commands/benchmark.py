@@ -5,15 +5,16 @@ from argparse import ArgumentParser
 from dataclasses import asdict
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.engine.versions import DEFAULT_VERSION
 from scheduler.management.benchmark import WORKLOADS, Size, StuckError, measure
 from scheduler.management.benchmark.calibration import REFERENCE_US
+from scheduler.management.output import PodiumCommand
 from scheduler.management.version_option import add_version_option, warn_if_unsupported
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Measure scheduling throughput with the default profile, in process and without a database."
     requires_system_checks: list[str] = []
 

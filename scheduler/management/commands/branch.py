@@ -3,14 +3,15 @@
 from argparse import ArgumentParser
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.engine.errors import PodiumError
+from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named
 from scheduler.services import cluster_branch
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Copy a cluster and its event log up to an event."
     requires_system_checks: list[str] = []
 

@@ -4,16 +4,17 @@ from argparse import ArgumentParser
 from typing import Any
 
 import shtab
-from django.core.management import BaseCommand, CommandParser, load_command_class
+from django.core.management import CommandParser, load_command_class
 
 from config.cli import GROUPS
 from config.usage_errors import list_parsers
 from scheduler.management.offline_command import HelpFormatter
+from scheduler.management.output import PodiumCommand
 
 _FILE_METAVARS = ("FILE", "PATH", "CONFIG")
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Print a script that completes commands, options and file names in a shell."
     requires_system_checks: list[str] = []
 

@@ -7,15 +7,16 @@ from argparse import ArgumentParser
 from pathlib import Path
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.conformance.run import Report, run
 from scheduler.engine.formatting import count
+from scheduler.management.output import PodiumCommand
 
 PROGRESS_EVERY = 100
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Run recordings of real Kubernetes code (vectors) through Podium and compare every value."
     requires_system_checks: list[str] = []
 

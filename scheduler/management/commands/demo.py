@@ -3,15 +3,16 @@
 from argparse import ArgumentParser
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.engine.errors import PodiumError
 from scheduler.management.migration_state import initialize_empty_database
+from scheduler.management.output import PodiumCommand
 from scheduler.manifests.demo import AUTOSCALED_NAME, CLASSIC_NAME, DEMO_NAME, ROLLOUT_NAME
 from scheduler.services.imports import DEMOS
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = (
         "Create the demo cluster: 60 nodes and about 400 pods, with pending pods that show common scheduling problems."
     )

@@ -2,15 +2,16 @@
 
 import sys
 from argparse import ArgumentParser
-from typing import Any, TextIO, cast
+from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.engine.analysis.coverage import describe_unread_custom
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import count
 from scheduler.management.offline import add_context_arguments
 from scheduler.management.offline_command import INTERRUPTED
+from scheduler.management.output import PodiumCommand, get_raw_stream
 from scheduler.management.progress import show_progress
 from scheduler.manifests.list_writer import write_json
 from scheduler.manifests.live.dump import fetch_dump
@@ -18,7 +19,7 @@ from scheduler.manifests.live.kubeconfig import find_context
 from scheduler.manifests.omissions import REDACTED
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Write everything that Podium reads from a live cluster, as JSON. Example: %(prog)s > cluster.json"
     requires_system_checks: list[str] = []
 
@@ -33,7 +34,7 @@ class Command(BaseCommand):
             context = find_context(options["kubeconfig"], options["context"])
             with show_progress(self.stderr) as progress:
                 record, objects = fetch_dump(context, progress, redact=options["redact"])
-            number = write_json(objects, cast("TextIO", self.stdout._out), record, indent=None)
+            number = write_json(objects, get_raw_stream(self.stdout), record, indent=None)
             self.stdout.flush()
         except PodiumError as error:
             raise CommandError(str(error)) from None

@@ -4,10 +4,11 @@ import os
 import sys
 from argparse import ArgumentParser
 from collections.abc import Iterator
-from typing import Any, TextIO, cast
+from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
+from scheduler.management.output import PodiumCommand, get_raw_stream
 from scheduler.management.running import cluster_named
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.list_writer import write_json, write_yaml
@@ -18,7 +19,7 @@ from scheduler.services.past import objects_at
 EXAMPLE = "Example: %(prog)s demo --at 120 > demo-event-120.yaml"
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = f"Print all objects of a cluster as a Kubernetes List in YAML or JSON. {EXAMPLE}"
 
     def add_arguments(self, parser: ArgumentParser) -> None:
@@ -31,7 +32,7 @@ class Command(BaseCommand):
         objects, record = _objects(cluster, options["at"]), load_record(cluster, options["at"] or cluster.seq)
         write = write_json if options["output"] == "json" else write_yaml
         try:
-            write(objects, cast("TextIO", self.stdout._out), record)
+            write(objects, get_raw_stream(self.stdout), record)
             self.stdout.flush()
         except BrokenPipeError:  # the reader has seen enough
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())

@@ -7,15 +7,14 @@ import sys
 from argparse import ArgumentParser
 from typing import Any
 
-from django.core.management.base import BaseCommand
-
+from scheduler.management.output import PodiumCommand
 from scheduler.services.import_jobs import job_run
 
 NICE = 5
 _PR_SET_PDEATHSIG = 1
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Process an import submitted on the import page. The worker runs this command automatically."
     requires_system_checks: list[str] = []
 

@@ -8,9 +8,10 @@ from string import Template
 from typing import Any
 
 from django.conf import settings
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from config.installation import INSTALLED
+from scheduler.management.output import PodiumCommand
 
 TEMPLATES = Path(__file__).resolve().parent.parent / "newplugin"
 FILES = {
@@ -31,7 +32,7 @@ Install the package into Podium's environment, then enable {name} in a profile:
 With uv, repeat your `uv tool install` command and add: --with-editable {folder}"""
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Create a scheduling plugin and its test: newplugin MyPlugin"
     requires_system_checks: list[str] = []
 

@@ -3,18 +3,19 @@
 from argparse import ArgumentParser
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from config.installation import PROGRAM
 from scheduler import store
 from scheduler.engine.formatting import count
+from scheduler.management.output import PodiumCommand
 from scheduler.models import Cluster
 from scheduler.services.projection import differences, rebuild
 
 SHOWN = 20
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     requires_system_checks = []
     help = "Rebuild a cluster's tables (nodes, pods, queue entries, …) and damaged checkpoints from its event log."
 

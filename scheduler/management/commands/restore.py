@@ -5,15 +5,16 @@ from argparse import ArgumentParser
 from typing import IO, Any
 
 from django.conf import settings
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.management.backups import STREAM, format_heads, get_database_file, restore_backup
 from scheduler.management.errors import StartError
+from scheduler.management.output import PodiumCommand
 from scheduler.management.preflight import lock_data_directory
 from scheduler.management.progress import show_progress
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Load a backup into an empty data directory (PODIUM_HOME). Existing data is never overwritten."
     requires_system_checks: list[str] = []
 

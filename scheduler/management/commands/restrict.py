@@ -3,14 +3,15 @@
 from argparse import ArgumentParser
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.engine.errors import Invalid
+from scheduler.management.output import PodiumCommand
 from scheduler.models import Cluster
 from scheduler.services.restrictions import list_restrictions, restrict_cluster
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Restrict a cluster and its branches to groups. Without options, show who can see it."
     requires_system_checks: list[str] = []
 

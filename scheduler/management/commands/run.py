@@ -4,11 +4,12 @@ import sys
 from argparse import ArgumentParser, RawDescriptionHelpFormatter
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.simulation import until
+from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named, wait_until_paused
 from scheduler.management.version_option import add_version_option, warn_if_unsupported
 from scheduler.services import run_pause, run_start
@@ -18,7 +19,7 @@ from scheduler.services.write_failures import STOP_REASON
 INTERRUPTED = 130
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Run a cluster until a condition is met. Runs in this process if no runner is available."
     requires_system_checks: list[str] = []
 

@@ -4,14 +4,13 @@ import signal
 import threading
 from typing import Any
 
-from django.core.management.base import BaseCommand
-
 from scheduler.management.managed_mirrors import supervise_mirrors
+from scheduler.management.output import PodiumCommand
 from scheduler.runner import Runner
 from scheduler.services.import_jobs import sweep_until
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Advance the clusters that are running, and run the watchers of mirrors that the Import page created."
     requires_system_checks: list[str] = []
 

@@ -5,16 +5,17 @@ from argparse import ArgumentParser
 from pathlib import Path
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import count
+from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named
 from scheduler.manifests.scenario import ScenarioError, ScenarioFile, read_scenario
 from scheduler.services import scenario_cancel, scenario_load
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Load a scenario file into a cluster. See docs/scenarios.md for the format."
     requires_system_checks: list[str] = []
 

@@ -3,16 +3,17 @@
 from argparse import ArgumentParser
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.engine.errors import PodiumError
+from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named
 from scheduler.management.version_option import add_version_option, warn_if_unsupported
 from scheduler.services import cycle_step, cycle_step_phase, event_step
 from scheduler.services.profiles import change_version
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Advance a cluster by one scheduling cycle, phase or event."
     requires_system_checks: list[str] = []
 

@@ -5,14 +5,15 @@ from datetime import datetime
 from typing import Any
 
 from django.contrib.auth.models import User
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.engine.errors import PodiumError
+from scheduler.management.output import PodiumCommand
 from scheduler.models.access import ApiToken
 from scheduler.services.tokens import DEFAULT_DAYS, create_api_token, revoke_tokens
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Create, list or revoke API tokens. Example: %(prog)s create admin --name ci"
     requires_system_checks: list[str] = []
 

@@ -3,10 +3,11 @@
 from argparse import ArgumentParser
 from typing import Any
 
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import count
+from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named
 from scheduler.models import Cluster
 from scheduler.services import cluster_reset, undo, undoable
@@ -14,7 +15,7 @@ from scheduler.services.clusters import check_reset_target
 from scheduler.services.commit import check_writable
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Undo the last action: a cycle, an object change or a queue flush. The event log is kept."
     requires_system_checks: list[str] = []
 

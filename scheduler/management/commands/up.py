@@ -13,7 +13,6 @@ from types import FrameType
 from typing import Any
 
 from django.conf import settings
-from django.core.management.base import BaseCommand
 from django.db import OperationalError
 from django.urls import reverse
 
@@ -23,6 +22,7 @@ from scheduler.management import bootstrap, plugin_files, preflight
 from scheduler.management.database import describe_database
 from scheduler.management.embedded import clear_stale_socket, embedded_socket, server_command, wait_for_redis
 from scheduler.management.errors import StartError
+from scheduler.management.output import PodiumCommand
 from scheduler.management.supervisor import Child, Supervisor
 from scheduler.management.web_client import displayed, status_of
 from scheduler.management.welcome import welcome
@@ -38,7 +38,7 @@ WEB_SECONDS = 60.0
 NICENESS = 5  # gives the user's browser priority: on few cores, a running simulation would make it stutter
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Start Podium: database, broker, worker, runner and web server."
     requires_system_checks: list[str] = []
 

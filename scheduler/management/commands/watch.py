@@ -11,13 +11,13 @@ from pathlib import Path
 from typing import Any
 
 from django.conf import settings
-from django.core.management.base import BaseCommand
 
 from scheduler.engine.clock import duration_us
 from scheduler.engine.errors import Invalid, PodiumError, Refused
 from scheduler.engine.notices import format_omissions
 from scheduler.management import offline, plugin_files
 from scheduler.management.migration_state import initialize_empty_database
+from scheduler.management.output import PodiumCommand
 from scheduler.manifests.live.kubeconfig import Context, context_of, find_context
 from scheduler.mirror.source import Source
 from scheduler.mirror.watcher import Watcher
@@ -29,7 +29,7 @@ from scheduler.services.clusters import validate_cluster
 INTERRUPTED = 130
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Keep a stored, read-only cluster in step with a live one. Run it again to resume."
     requires_system_checks: list[str] = []
 

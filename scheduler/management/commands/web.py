@@ -7,11 +7,12 @@ from typing import Any
 
 import uvicorn
 from django.conf import settings
-from django.core.management.base import BaseCommand, CommandError, CommandParser
+from django.core.management.base import CommandError, CommandParser
 
 from config.hosts import add_mapped_networks
 from scheduler.management.bootstrap import collect_static
 from scheduler.management.errors import StartError
+from scheduler.management.output import PodiumCommand
 from scheduler.management.preflight import listen
 
 # Compressing for each browser apart costs 15 times the CPU; a frame is small or already packed.
@@ -36,7 +37,7 @@ NEW_OBJECTS = 50_000
 SWITCH_SECONDS = 0.0002
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Serve the dashboard on HOST and PORT."
     requires_system_checks: list[str] = []
 

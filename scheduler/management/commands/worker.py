@@ -9,17 +9,18 @@ from celery.exceptions import CPendingDeprecationWarning
 from celery.fixups.django import DjangoFixup
 from celery.platforms import SecurityWarning
 from celery.signals import task_postrun, task_prerun, worker_process_init, worker_ready
-from django.core.management.base import BaseCommand, CommandParser
+from django.core.management.base import CommandParser
 
 from config.celery import app
 from scheduler.execution.tasks import SCORING_TASKS
 from scheduler.execution.transport import register_transport
+from scheduler.management.output import PodiumCommand
 from scheduler.management.what_if_workers import WhatIfWorkers, prepare_process
 
 _PREFETCH = 4  # messages held for each process, so that it does not wait for the broker between short tasks
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = "Run map and reduce tasks, and background jobs."
     requires_system_checks: list[str] = []
 

@@ -9,6 +9,7 @@ import msgspec
 
 from scheduler.engine.errors import Refused
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.values.urls import remove_credentials
 from scheduler.manifests.live.api import Api, Waiting, Write
 from scheduler.manifests.live.discovery import fetch_resource_paths
 
@@ -28,7 +29,7 @@ class Reply(NamedTuple):
     @property
     def message(self) -> str:
         text = read_field(self.body.get("message"), str, "") or f"HTTP status {self.status}"
-        return " ".join(text.split())[:_MAX_MESSAGE].removesuffix(".")
+        return " ".join(remove_credentials(text).split())[:_MAX_MESSAGE].removesuffix(".")
 
     @property
     def is_unauthorized(self) -> bool:
