@@ -191,8 +191,15 @@ def _code(found: re.Match[str]) -> str:
 
 
 def _parted(escaped: str) -> str:
-    """Mark up escaped text to wrap after dots and slashes, and within a segment only if it is too long for a line."""
-    parts = re.findall(r"\s+|[^./\s]+[./]*|[./]+", escaped)
+    """Mark up escaped text to wrap after dots and slashes, and within a segment only if it is too long for a line.
+
+    Spaces get no <wbr>: under `text-wrap: pretty` or `balance`, many `</span><wbr> ` crash Chromium's tab.
+    """
+    return re.sub(r"\S+", _part_word, escaped)
+
+
+def _part_word(word: re.Match[str]) -> str:
+    parts = re.findall(r"[^./]+[./]*|[./]+", word[0])
     return "<wbr>".join(f'<span class="nowrap">{one}</span>' if 1 < len(one) <= WHOLE_PART else one for one in parts)
 
 

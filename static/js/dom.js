@@ -93,10 +93,12 @@ export function sentence(text, props = {}) {
 }
 
 // A name that breaks behind its dots and slashes, not at its hyphens; within a part only if no line could hold it.
+// Spaces get no <wbr>: under `text-wrap: pretty` or `balance`, many `</span><wbr> ` crash Chromium's tab.
 export function parted(name) {
   if (name.length <= LONG) return [name];
   const parts = name.match(/\s+|[^./\s]+[./]*|[./]+/g);
-  return parts.flatMap((part, at) => [at ? h('wbr') : '', part.length > 1 && part.length <= LONG ? h('span', { class: 'nowrap' }, part) : part]);
+  const isInWord = (at) => at > 0 && !/\s/.test(parts[at - 1] + parts[at]);
+  return parts.flatMap((part, at) => [isInWord(at) ? h('wbr') : '', part.length > 1 && part.length <= LONG ? h('span', { class: 'nowrap' }, part) : part]);
 }
 
 // `NodeResourcesBalancedAllocation` may break between its words.

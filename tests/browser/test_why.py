@@ -142,3 +142,19 @@ def test_the_page_of_a_pod_that_stands_open_follows_its_attempts(visit, site):
     expect(row).to_contain_text("1/1")
     page.set_viewport_size({"width": 390, "height": 844})
     assert page.evaluate("document.documentElement.scrollWidth") <= 390
+
+
+def test_a_name_of_many_words_does_not_crash_the_tab(visit, site):
+    key = " ".join(f"word{number}" for number in range(17))
+    pod = a_pod("web", topologySpreadConstraints=[{**RULE, "topologyKey": key, "labelSelector": {}}])
+    elsewhere(lambda: cluster_create("demo", [a_node("n1"), pod], start_us=START_US))
+    page = visit(locale="en-US").open("/c/demo/pods/default/web/")  # not the shared page, which a crash would take
+    expect(page.get_by_role("region", name="Constraints in conflict")).to_contain_text(key)
+    assert too_wide(page, (390, 1440)) == []
+    draw = """async (key) => {
+        const { h, parted } = await import('/static/js/dom.js');
+        const text = h('p', {}, parted(`a.b/${key}`));
+        document.querySelector('main').append(text);
+        return text.offsetHeight && text.querySelectorAll('wbr').length;
+    }"""
+    assert page.evaluate(draw, key) == 2
