@@ -30,6 +30,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.instance_types import build_catalog_manifest
 from scheduler.engine.state.objects import list_namespace_contents
 from scheduler.engine.versions import DEFAULT_BEHAVIOR, NEWEST_BEHAVIOR, Behavior
+from scheduler.management.targets import FilesThenNames
 from scheduler.management.version_option import add_version_option
 from scheduler.manifests.collector import pause_collector
 from scheduler.manifests.configuration import configuration_document, list_extender_notices, select_configuration
@@ -120,11 +121,19 @@ def _is_irrelevant(note: str) -> bool:
 
 
 def add_arguments(
-    parser: ArgumentParser, *, formats: tuple[str, ...] = ("table", "json"), requires_files: bool = True
+    parser: ArgumentParser,
+    *,
+    formats: tuple[str, ...] = ("table", "json"),
+    requires_files: bool = True,
+    takes_names: bool = False,
 ) -> None:
-    """Add the input and output format options. With `requires_files=False`, also add those that select a cluster."""
+    """Add the input and output format options. With `requires_files=False`, also add those that select a cluster.
+
+    With `takes_names`, names that follow the files are in the option `trailing_names`.
+    """
     parser.add_argument(
-        "-f", "--filename", nargs="+", action="extend", required=requires_files, metavar="FILE",
+        "-f", "--filename", nargs="+", action=FilesThenNames if takes_names else "extend", required=requires_files,
+        metavar="FILE",
         help="manifests or kubectl output, as files, directories or archives; - reads standard input. To dump a "
         f"cluster: {DUMP}",
     )  # fmt: skip
@@ -174,7 +183,7 @@ def read(
             reader.read(sources_of(filenames, DEFAULT))
     except FileError as error:
         raise Unreadable([error]) from None
-    reader.check()
+    reader.check(kube_version)
     _leave_out_idle_hooks(reader)
     problems = reader.report.faults
     errors = [*map(str, problems), *([f"error: and {problems.omitted_count:,} more"] if problems.omitted_count else [])]

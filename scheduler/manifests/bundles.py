@@ -1,17 +1,22 @@
 """Reads what the file names of a support bundle, or the format of a dump, say about its objects and its gaps.
 
-Source: the layouts of Troubleshoot's cluster resources collector and of `kubectl cluster-info dump`.
+Source: the layouts of Troubleshoot's cluster resources collector, of OpenShift's Insights and must-gather, and of
+`kubectl cluster-info dump`.
 """
 
 import re
 from collections.abc import Iterable, Iterator
+from itertools import pairwise
 from pathlib import PurePosixPath
 from typing import Any
 
 from scheduler.engine.notices import Notice, build_omission
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.kinds import LISTED_KINDS, Kind
-from scheduler.manifests.sources import Data
+from scheduler.engine.validation.api_versions import UNSTORED_KINDS
+from scheduler.manifests import kinds
+from scheduler.manifests.describe import is_describe
+from scheduler.manifests.sources import HEAD_BYTES, Data
 
 CLUSTER_INFO = (
     "This is the output of kubectl cluster-info dump. It has no budgets, StatefulSets, claims or quotas, and by "
@@ -19,17 +24,31 @@ CLUSTER_INFO = (
 )
 LIST_FAILED = "The bundle records that some lists could not be read, so objects may be missing."
 _BUNDLE_FOLDER = "cluster-resources"
+_SHORT = ("pv", "pvc", "pdb")
 _BY_FILE_NAME = {
     name: kind
     for kind in LISTED_KINDS
     if not kind.is_optional
-    for name in (kind.plural, kind.name.lower(), *([f"{kind.short}s"] if kind.short in ("pv", "pvc", "pdb") else []))
+    for name in (kind.plural, kind.name.lower(), *([kind.short, f"{kind.short}s"] if kind.short in _SHORT else []))
+}
+_RESOURCES = {kind.resource for kind in LISTED_KINDS if kind.is_optional}
+_UNSTORED_NAMES = {
+    name for kind in map(str.lower, UNSTORED_KINDS) for name in (kind, f"{kind}s", f"{kind}es", f"{kind[:-1]}ies")
 }
 _SCHEDULING_FIELDS = {
     "containers", "template", "jobTemplate", "accessModes", "minAvailable", "maxUnavailable", "hard", "limits",
     "allocatable", "capacity",
 }  # fmt: skip
 _NODE_LIST = re.compile(rb'\s*\{\s*"kind":\s*"NodeList"')
+_KEY = rb"[^\w\s:]{0,3}+[ \t]*+:[^\w\n]{0,12}+"  # what lies between a field's name and its value
+_KIND = re.compile(rb"kind(?<![\w.-]kind)%b(\w++)" % _KEY)
+_API_VERSION = re.compile(rb"apiVersion%b(?!v2\s)" % _KEY)  # v2 is that of Chart.yaml
+_DOCUMENT_KIND = re.compile(rb'(?:^|\A\{\s*+(?:"apiVersion":[^,]*+,\s*+)?")kind%b(\w++)' % _KEY, re.MULTILINE)
+_METADATA = re.compile(rb"(?:metadata|spec)%b" % _KEY)
+_ITEMS = re.compile(rb"\W*+items%b" % _KEY)
+_SCHEDULING_FIELD = re.compile(rb"\b(?:%b)%b" % ("|".join(_SCHEDULING_FIELDS).encode(), _KEY))
+_CONFIGURATIONS = (b"KubeSchedulerConfiguration", b"cluster-autoscaler-status")
+_JSON_CONTENT = re.compile(rb'"\s*+:|\A\s*+(?:null|\[\s*+\]|\{\s*+\})\s*+\Z')
 
 
 def _split_path(name: str) -> tuple[str, ...]:
@@ -38,14 +57,92 @@ def _split_path(name: str) -> tuple[str, ...]:
     return *folders, re.sub(r"(\.(json|ya?ml|gz))+$", "", file.lower())
 
 
+def _normalize(word: str) -> str:
+    return re.sub("[-_]", "", word.lower())
+
+
 def _find_kind(word: str) -> Kind | None:
-    return _BY_FILE_NAME.get(re.sub("[-_]", "", word.lower()))
+    return _BY_FILE_NAME.get(_normalize(word))
 
 
-def infer_kind(name: str) -> Kind | None:
-    """Return the kind that a path such as `nodes.json` or `pods/shop.json` names."""
-    bundle, folder, file = ("", "", *_split_path(name))[-3:]
-    return _find_kind(folder) if bundle == _BUNDLE_FOLDER else _find_kind(file) or _find_kind(folder)
+def _find_collector(parts: tuple[str, ...]) -> str:
+    """Return the file or folder that names the kind in Troubleshoot's layout, or "" for a path of another layout."""
+    return next((parts[index + 1] for index in (-2, -3) if parts[index:][:1] == (_BUNDLE_FOLDER,)), "")
+
+
+def infer_kind(name: str, metadata: dict[str, Any] | None = None) -> Kind | None:
+    """Return the kind that a path such as `nodes.json`, `pods/shop.json` or `pod/shop/web.json` names.
+
+    With the object's `metadata`, its own name and namespace are not mistaken for kinds.
+    """
+    parts = _split_path(name)
+    own_name, namespace = (read_field((metadata or {}).get(field), str, "") for field in ("name", "namespace"))
+    collector = _find_collector(parts)
+    for word in [collector] if collector else _list_kind_words(parts, own_name, namespace):
+        if _normalize(word) in _UNSTORED_NAMES:
+            break
+        if (kind := _find_kind(word)) and (kind.is_namespaced or not namespace):
+            return kind
+    return None
+
+
+def _list_kind_words(parts: tuple[str, ...], name: str, namespace: str) -> list[str]:
+    """Return the parts of an object's path that may name its kind, the most likely first."""
+    *folders, file = parts
+    if file != name.lower():  # a list
+        is_below_namespace = file != namespace and folders[-1:] == [namespace]
+        words = [file, *(folders[-2:] if is_below_namespace else folders[-1:])]
+        return words[::-1] if file == namespace else words
+    own_folder = [folders.pop()] if folders[-1:] == [name] else []
+    if folders[-1:] == [namespace]:
+        folders.pop()
+    return [*folders[-1:], *own_folder, *([file] if file.endswith("s") else [])]
+
+
+def _names_read_kind(parts: tuple[str, ...]) -> bool | None:
+    """Return whether a path names a kind that Podium reads, or None if it says nothing about the kind."""
+    if not _RESOURCES.isdisjoint(parts[-2:]):
+        return True
+    if (_BUNDLE_FOLDER, "custom-resources") in pairwise(parts):  # as in a live read, no verdict depends on them
+        return False
+    collector = _find_collector(parts)
+    words = (collector,) if collector else parts[-3:]
+    if any(map(_find_kind, words)):
+        return True
+    return None if _UNSTORED_NAMES.isdisjoint(map(_normalize, words)) else False
+
+
+def is_lost_list(name: str, head: bytes) -> bool:
+    """Return whether a JSON file that is named for a kind has neither a field nor an empty list."""
+    is_json = name.removesuffix(".gz").endswith(".json")
+    return is_json and not _JSON_CONTENT.search(head) and bool(_names_read_kind(_split_path(name)))
+
+
+def may_hold_objects(name: str, data: Data) -> bool:
+    """Return whether a file's path or text suggests objects that matter. The text need not be valid."""
+    names_kind = _names_read_kind(_split_path(name))
+    if names_kind is None:
+        is_found = _shows_objects(data)
+    else:  # other objects refer to kinds and describe their fields, so only the kind of a whole document counts
+        is_found = names_kind or any(kind.decode() in kinds.API_VERSIONS for kind in _DOCUMENT_KIND.findall(data))
+    return is_found or is_describe(data[:HEAD_BYTES]) or any(data.find(text) >= 0 for text in _CONFIGURATIONS)
+
+
+def _shows_objects(data: Data) -> bool:
+    has_version, has_metadata, has_kind = bool(_API_VERSION.search(data)), bool(_METADATA.search(data)), False
+    for match in _KIND.finditer(data):
+        kind, has_kind = match[1].decode().removesuffix("List"), True
+        if (has_version or has_metadata) and _may_matter(kind, has_version and has_metadata):
+            return True
+    is_cut_off = not has_kind and (has_version or bool(_ITEMS.match(data)))
+    return is_cut_off or data.find(b"Error from server") >= 0 or (has_metadata and bool(_SCHEDULING_FIELD.search(data)))
+
+
+def _may_matter(kind: str, is_object: bool) -> bool:
+    """Return whether a kind may be a stored one, however it is spelt, a List (""), a Policy or a custom resource."""
+    if kind in UNSTORED_KINDS or kinds.is_never_stored(kind):
+        return False
+    return is_object or kind in ("", "Policy") or kinds.is_misspelt("", kind)
 
 
 def may_affect_scheduling(value: dict[str, Any]) -> bool:

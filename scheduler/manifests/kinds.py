@@ -1,7 +1,10 @@
 """Decides which kinds an import stores, and gives the reason for skipping the others."""
 
+from functools import lru_cache
+
 from scheduler.engine.objects import api_kind
 from scheduler.engine.objects.kinds import LISTED_KINDS, STORED_KINDS
+from scheduler.engine.validation.api_versions import describe_unknown_kind
 
 _IMPORTED = [kind for kind in STORED_KINDS if kind.name != "Event"]  # Events are selected by their reason
 STORED = frozenset((kind.group, api_kind(kind.name)) for kind in _IMPORTED)
@@ -35,7 +38,6 @@ ITEMLESS_LISTS = {
 
 API_VERSIONS = {kind.name: kind.api_version for kind in _IMPORTED if kind.versions[0] == "v1"}
 """The version to assume for a built-in kind whose manifest names none."""
-_LOWER_CASE = {kind.lower() for kind in API_VERSIONS}
 
 
 def _build_kubectl_line() -> str:
@@ -72,6 +74,18 @@ def is_never_stored(kind: str) -> bool:
     return kind in _IGNORED
 
 
+@lru_cache(maxsize=1024)
+def describe_wrong_kind(api_version: str, kind: str, *, is_manifest: bool = True) -> str:
+    """Return why an API server would reject an object that is not stored, such as `kind: Statefulset`, or else "".
+
+    Without `is_manifest`, the object may be another program's.
+    """
+    if kind in API_VERSIONS and "." not in api_version.partition("/")[0]:
+        return f"{kind} is not served as {api_version}, expected {API_VERSIONS[kind]}"
+    if kind == KUBECONFIG and not is_manifest:
+        return ""
+    return describe_unknown_kind(api_version, kind, is_manifest=is_manifest)
+
+
 def is_misspelt(api_version: str, kind: str) -> bool:
-    """Return whether an object that is not stored can only be meant as a built-in kind, such as `kind: pod`."""
-    return "." not in api_version.rpartition("/")[0] and kind.lower() in _LOWER_CASE
+    return bool(describe_wrong_kind(api_version, kind, is_manifest=False))

@@ -14,7 +14,7 @@ from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.admission.new_pods import is_unapplied
 from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.errors import Invalid, Refused
-from scheduler.engine.notices import Coverage, Notice
+from scheduler.engine.notices import MISSPELT_KIND, Coverage, Notice
 from scheduler.engine.objects import KubernetesObject, ObjectKey, decode, key_of, kind_of, strip_nulls
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.field_sets import condense_managed_fields
@@ -23,8 +23,10 @@ from scheduler.engine.operators.demand import read_demand
 from scheduler.engine.settings import Autoscaling, NodeGroupSize, Settings, set_version
 from scheduler.engine.simulation.autoscaler_inputs import merge_node_groups
 from scheduler.engine.state.instance_types import build_catalog_manifest
+from scheduler.engine.validation.api_versions import is_built_in
+from scheduler.engine.validation.pods import POLICY_DROPPED, drops_restart_policies
 from scheduler.engine.versions import find_newest_version
-from scheduler.manifests import bundles, events, kinds
+from scheduler.manifests import bundles, events, kinds, tolerated
 from scheduler.manifests.admission_objects import reduce_admission_object
 from scheduler.manifests.archives import is_archive, read_archive
 from scheduler.manifests.autoscaler_status import is_autoscaler_status, read_autoscaler_status
@@ -62,7 +64,7 @@ from scheduler.manifests.record import parse_record
 from scheduler.manifests.report import InputWarnings, Report
 from scheduler.manifests.sources import HEAD_BYTES, MANIFEST_SUFFIXES, STDIN_NAME, Budget, Data, Source, opened
 from scheduler.manifests.spool import Place, Spool
-from scheduler.manifests.text import as_utf8, begins_as, decode_head, line_at, notation
+from scheduler.manifests.text import UTF16, as_utf8, begins_as, decode_head, line_at, notation
 from scheduler.manifests.unknown import UnknownFields
 from scheduler.manifests.unwrap import Action, unwrap_item
 from scheduler.manifests.yaml_reader import read_yaml
@@ -70,6 +72,7 @@ from scheduler.manifests.yaml_reader import read_yaml
 Progress = Callable[[str, int, int], None]
 """A progress callback that takes the stage, the amount done and the total (0 if unknown). It may raise to cancel."""
 
+CORRECTED = "corrected"
 DUPLICATE_KEY = "The last value of a duplicate key is used."
 PROGRESS_EVERY = 500
 UNKNOWN_KINDS = "Only the owners, conditions and scheduling fields of these custom resources are kept."
@@ -79,6 +82,7 @@ UPDATE_NOT_SIMULATED = (
 )
 _UNRENDERED = "a kustomization must be rendered first: pipe the output of kubectl kustomize DIRECTORY instead"
 _UNRELATED = "not a Kubernetes manifest"
+_UNPARSED = "cannot be parsed, and shows no sign of objects that affect scheduling"
 _NAME_ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
 _MANIFEST_START = re.compile(rb"(?:\s++|#[^\n]*+|-++)*+(?:\[?\s*+\{|(?:apiVersion|kind|metadata|items|spec):)")
 
@@ -102,6 +106,7 @@ class Entry:
     newest_us: int | None
     unknown: list[Unknown]
     needs_initializing: bool = False
+    may_need_correcting: bool = False
 
     @property
     def manifest(self) -> Manifest:
@@ -143,6 +148,7 @@ class Reader:
         self._warned_kinds: set[str] = set()
         self.helm_outputs: list[HelmOutput] = []
         self._read_files: list[str] = []
+        self.restart_policy_errors = InputProblems(limits.faults)  # of the policies that were dropped
 
     def read(self, sources: Iterable[Source]) -> None:
         given = list(sources)
@@ -166,10 +172,16 @@ class Reader:
         for manifest in manifests:
             self._take(Item(manifest, "custom resources", _no_line))
 
-    def check(self) -> None:
+    def check(self, kube_version: str | None = None) -> None:
         """Remove invalid objects from `entries` and report their errors. Pods go last, as they refer to
         PriorityClasses.
+
+        With a `kube_version`, or "" for that of the input, mistakes that only this version accepts are corrected.
         """
+        drops_policies = self._drops_restart_policies(kube_version)
+        for key, entry in self.entries.items():
+            if entry.may_need_correcting:
+                self.entries[key] = self._correct(key, entry, drops_policies)
         done, total = 0, len(self.entries)
         for wanted in (False, True):
             classes = {name for kind, _, name in self.entries if kind == "PriorityClass"} | SYSTEM_PRIORITIES.keys()
@@ -184,6 +196,28 @@ class Reader:
         if all(key[0] in self._reduced_kinds for key in self.entries):  # there would be nothing to simulate
             for key, entry in list(self.entries.items()):
                 self.leave_out(key, kinds.why_ignored(entry.manifest["apiVersion"], entry.manifest["kind"]))
+
+    def _drops_restart_policies(self, kube_version: str | None) -> bool:
+        try:
+            return kube_version is not None and drops_restart_policies(
+                self.build_settings(kube_version).kube_version or ""
+            )
+        except Invalid:  # reported when the settings are needed
+            return False
+
+    def _correct(self, key: ObjectKey, entry: Entry, drops_policies: bool) -> Entry:
+        """Return the entry without the mistakes that an API server would correct, and warn about them."""
+        manifest = entry.manifest
+        if not is_built_in(manifest["apiVersion"]):
+            return entry
+        found = [(tolerated.TRIMMED, path) for path in tolerated.trim_quantities(manifest)]
+        if drops_policies and not (self.trusts_servers and was_stored(manifest)):
+            for error in tolerated.drop_restart_policies(manifest):
+                found.append((POLICY_DROPPED, error.path))
+                self.restart_policy_errors.add(InputProblem(entry.file, entry.line(error.path), str(error), about(key)))
+        for message, path in found:
+            self.warnings.add(message, f"{about(key)}: {path}", CORRECTED)
+        return self._put_aside(entry.kind, manifest, Item(manifest, entry.file, entry.line)) if found else entry
 
     def _judge(self, key: ObjectKey, entry: Entry, classes: Collection[str]) -> None:
         if entry.unknown:
@@ -289,8 +323,26 @@ class Reader:
                 for member in read_archive(source.name, raw, self.budget):
                     self._read_source(member)
                 return
-            for item in self._read_text(source.name, as_utf8(source.name, raw)):
-                self._take(item, source.discovered)
+            if self._is_optional(source, raw):
+                for item in self._read_optional(source.name, raw):
+                    self._take(item, discovered=True, is_optional=True)
+            else:
+                for item in self._read_text(source.name, as_utf8(source.name, raw)):
+                    self._take(item, source.discovered)
+
+    def _is_optional(self, source: Source, data: Data) -> bool:
+        """Return whether a file may be skipped if it is broken."""
+        if not source.discovered or _is_kustomization_file(source.name) or bundles.is_cluster_info(source.name, data):
+            return False
+        if len(data) <= self.limits.yaml_bytes:
+            return not bundles.may_hold_objects(source.name, normalize_text(decode_head(data[:])))
+        return data[:2] not in UTF16 and not bundles.may_hold_objects(source.name, data)
+
+    def _read_optional(self, name: str, data: Data) -> Iterator[Item]:
+        try:
+            yield from self._items(name, as_utf8(name, data))
+        except FileError:
+            raise _SkippedFileError(_UNPARSED) from None
 
     def _read_text(self, name: str, data: Data) -> Iterator[Item]:
         pasted = None
@@ -389,7 +441,7 @@ class Reader:
 
     # --- objects ------------------------------------------------------------------------------------------------------
 
-    def _take(self, item: Item, discovered: bool = False) -> None:
+    def _take(self, item: Item, discovered: bool = False, is_optional: bool = False) -> None:
         self.items += 1
         if self.items % PROGRESS_EVERY == 0:
             self.report_progress(item.file)
@@ -401,18 +453,24 @@ class Reader:
             self._described.append(item)
             return
         for action, inner in unwrap_item(item):
-            inner = inner if _kind(inner) else self._infer_kind(inner)
+            inner = inner if _kind(inner) or (_api_version(inner) and not discovered) else self._infer_kind(inner)
             if _is_kustomization(inner) and self._is_unrendered(inner.value):
                 self._add_error(inner, _UNRENDERED, "", "")
             elif (discovered and not action and _is_unrelated(inner)) or _is_kustomization(inner):
+                self.report.ignored[item.file, _UNRELATED] = 1
+            elif is_optional and inner.faults:
+                self.report.ignored[item.file, _UNPARSED] = 1
+            elif is_optional and not (_kind(inner) or action or bundles.may_affect_scheduling(inner.value)):
                 self.report.ignored[item.file, _UNRELATED] = 1
             else:
                 self._object(action, inner)
 
     def _infer_kind(self, item: Item) -> Item:
         """Give an object that has no kind, as client-go writes the items of a list, the one that its path names."""
-        is_listed = isinstance(item.value, dict) and "metadata" in item.value and "apiVersion" not in item.value
-        kind = bundles.infer_kind(item.file) if is_listed else None
+        metadata = item.value.get("metadata") if isinstance(item.value, dict) else None
+        kind = bundles.infer_kind(item.file, metadata) if isinstance(metadata, dict) else None
+        if kind and _api_version(item) and _api_version(item).rpartition("/")[0] != kind.group:
+            return item
         return replace(item, default_kind=kind.name, default_api_version=kind.api_version) if kind else item
 
     def _is_unrendered(self, kustomization: Manifest) -> bool:
@@ -515,9 +573,10 @@ class Reader:
             self._keep(action, kind, item)
 
     def _take_unknown(self, action: Action, kind: str, item: Item, why: str) -> None:
-        if kinds.is_misspelt(_api_version(item), kind):
+        error = kinds.describe_wrong_kind(_api_version(item), kind, is_manifest=False)
+        if error and (item.default_kind or not {"metadata", "spec"}.isdisjoint(item.value)) and kind != "Status":
             message = "These objects have a misspelt kind or the wrong apiVersion, and are not simulated."
-            self.warnings.add(message, f"{item.file}:{item.line('')}", "misspelt-kind", is_omission=True)
+            self.warnings.add(message, f"{item.file}:{item.line('')}: {error}", MISSPELT_KIND, is_omission=True)
         if not self._keep_reduced(action, kind, item):
             self.report.ignore(kind, why)
 
@@ -610,6 +669,7 @@ class Reader:
             newest_us((manifest,)),
             unknown,
             needs_initializing(manifest),
+            tolerated.may_need_correcting(text),
         )
 
     def _validate(self, kind: str, manifest: Manifest) -> list[Invalid]:
@@ -653,13 +713,15 @@ def _strip_and_encode(manifest: Manifest) -> bytes:
     return msgspec.json.encode(manifest)
 
 
-def _check_discovered(name: str, head: bytes) -> None:
+def _check_discovered(path: str, head: bytes) -> None:
     """Skip unrelated files. A file that looks like a manifest is read, so that its errors are reported."""
     if is_archive(head):
         raise _SkippedFileError("nested archive; pass it directly to read it")
-    text, name = normalize_text(decode_head(head)), name.lower().removesuffix(".gz")
+    text, name = normalize_text(decode_head(head)), path.lower().removesuffix(".gz")
     if name.endswith(MANIFEST_SUFFIXES):
         is_input = contains_objects(text) or (len(head) >= HEAD_BYTES and notation(text) != "yaml")
+        if not is_input and bundles.is_lost_list(name, text):
+            raise FileError(InputProblem(path, 0, "is empty or damaged, expected the objects that its path names"))
     else:
         pasted = split_pasted_text(text)
         text = pasted.sections[0][1] if pasted and pasted.sections else text

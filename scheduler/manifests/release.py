@@ -15,7 +15,7 @@ from scheduler.engine.objects import CLUSTER_SCOPED, LabelSelector, ObjectKey, m
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.kinds import get_kind, identify_manifest
 from scheduler.engine.objects.patch import strip_identity
-from scheduler.engine.validation.api_versions import describe_unknown_kind, is_built_in
+from scheduler.engine.validation.api_versions import is_built_in
 from scheduler.engine.validation.creation import validate_new_object
 from scheduler.manifests import kinds
 from scheduler.manifests.check import format_validation_error, validate_manifest
@@ -23,7 +23,7 @@ from scheduler.manifests.custom_resources import is_custom_resource, reduce_cust
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.items import Item
 from scheduler.manifests.limits import DEFAULT
-from scheduler.manifests.reading import Entry, Reader, about
+from scheduler.manifests.reading import CORRECTED, Entry, Reader, about
 from scheduler.manifests.redaction import compute_digests
 from scheduler.manifests.release_marks import MarkCollector
 from scheduler.manifests.sources import Data, Source
@@ -87,6 +87,8 @@ def read_release(
         config_keys=reader.collector.config_keys,
         marks=dict(reader.collector.marks),
         compressed_bytes=reader.collector.measure_compressed(),
+        warnings=[str(notice) for notice in reader.warnings.notices() if notice.code == CORRECTED],
+        restart_policy_errors=[error.text for error in reader.restart_policy_errors],
     )
 
 
@@ -108,6 +110,12 @@ class _ReleaseReader(Reader):
 
     def _infer_kind(self, item: Item) -> Item:
         return item  # kubectl needs the kind
+
+    def _is_optional(self, source: Source, data: Data) -> bool:
+        return False  # kubectl would stop at it
+
+    def _drops_restart_policies(self, kube_version: str | None) -> bool:
+        return True  # only the analysis knows the cluster's version, and reports `restart_policy_errors`
 
     def _is_unrendered(self, kustomization: Manifest) -> bool:
         return True
@@ -136,11 +144,8 @@ class _ReleaseReader(Reader):
     def _check_other(self, item: Item, manifest: Manifest) -> None:
         """Validate an object of a kind that Podium has no type for."""
         kind, version, metadata = manifest["kind"], manifest["apiVersion"], manifest["metadata"]
-        if kind in kinds.API_VERSIONS and "." not in version.partition("/")[0]:
-            text = f"{kind} is not served as {version}, expected {kinds.API_VERSIONS[kind]}"
-            self._add_error(item, text, "apiVersion", kind)
-        elif message := describe_unknown_kind(version, kind):
-            self._add_error(item, message, "kind", kind)
+        if message := kinds.describe_wrong_kind(version, kind):
+            self._add_error(item, message, "apiVersion" if kind in kinds.API_VERSIONS else "kind", kind)
         elif not (metadata.get("name") or metadata.get("generateName")):
             self._add_error(item, "metadata.name: Required value", "metadata", kind)
         elif is_built_in(version) and version.rpartition("/")[2] == "v1" and not item.faults:

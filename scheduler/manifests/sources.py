@@ -10,7 +10,7 @@ import sys
 import tempfile
 import zlib
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path, PurePath
@@ -24,6 +24,7 @@ InspectHead = Callable[[bytes, int], None]
 """A callback that gets a file's first bytes and its size so far. It may raise `FileError` to stop the read early."""
 GZIP = b"\x1f\x8b"
 HEAD_BYTES = 64 << 10
+_TELLING_BYTES = 256
 OTHER_SUFFIXES = (".md", ".png", ".csv", ".sh", ".py", ".log")
 MANIFEST_SUFFIXES = (".json", ".yaml", ".yml")
 STDIN, STDIN_NAME = "-", "<stdin>"
@@ -75,7 +76,7 @@ def _sources(argument: str) -> Iterator[Source]:
 
 
 def skip_reason(name: str) -> str:
-    return "not a YAML or JSON file" if name.endswith(OTHER_SUFFIXES) else ""
+    return "not a YAML or JSON file" if name.removesuffix(".gz").endswith(OTHER_SUFFIXES) else ""
 
 
 def is_hidden(path: PurePath) -> bool:
@@ -131,7 +132,13 @@ def _read(source: Source, stream: IO[bytes], budget: Budget, look: InspectHead, 
     size = stream.seek(0, 2)
     stream.seek(0)
     if head.startswith(GZIP):
-        stream = _spooled(source, _inflated(source, stream, size, budget.limits), budget, look, stack)
+        try:
+            stream = _spooled(source, _inflated(source, stream, size, budget.limits), budget, look, stack)
+        except FileError:
+            with suppress(zlib.error):  # its beginning may show that the damaged file is unrelated
+                if len(start := zlib.decompressobj(wbits=31).decompress(head, HEAD_BYTES)) >= _TELLING_BYTES:
+                    look(start, 0)
+            raise
         size = stream.seek(0, 2)
     else:
         budget.spend(source.name, size)

@@ -100,7 +100,7 @@ def cluster_import(
             read_live(sources, reader)
         else:
             reader.read(sources)
-        reader.check()
+        reader.check(kube_version)
         wanted = bool(reader.entries) and (skip_invalid or not reader.report.faults)
         if wanted:
             reader.add_supplied(supplied)

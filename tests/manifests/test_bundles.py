@@ -1,9 +1,11 @@
 """Support bundles, partial dumps, kustomizations and Helm's reports."""
 
+import gzip
 import json
 
 import pytest
 
+from scheduler.manifests.bundles import infer_kind
 from scheduler.manifests.release import InvalidRelease, read_release
 from scheduler.manifests.sources import Source
 from tests.engine.what_if.manifests import deployment, node, pod, workload
@@ -38,7 +40,8 @@ CLUSTER_INFO = [
 def write_files(folder, files):
     for name, content in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / name).write_text(content if isinstance(content, str) else json.dumps(content))
+        text = content if isinstance(content, str | bytes) else json.dumps(content)
+        (folder / name).write_bytes(text.encode() if isinstance(text, str) else text)
     return folder
 
 
@@ -47,6 +50,7 @@ def write_files(folder, files):
     [
         (BUNDLE, True),
         (BUNDLE | {"cluster-resources/pods/nodes.json": []}, True),
+        (BUNDLE | {"cluster-resources/pvs.json": None}, True),
         (BUNDLE | {"cluster-resources/pod-disruption-budgets-errors.json": {"shop": "forbidden"}}, False),
         (BUNDLE | {"cluster-resources/namespaces.json": [{"metadata": {"name": "shop"}}]}, False),
         ({"dump.json": "\n".join(map(json.dumps, CLUSTER_INFO))}, False),
@@ -58,6 +62,147 @@ def test_only_a_complete_dump_gives_ok_or_an_all_clear(capsys, tmp_path, files, 
     answer = json.loads(run(capsys, "what_if", "drain", "--node", "n2", "-f", tmp_path, "-o", "json").out)
     assert answer["verdict"] == ("ok" if is_complete else "unknown")
     assert run(capsys, "diagnose", "-f", tmp_path, "--fail-on", "problems").status == (0 if is_complete else 3)
+
+
+CONFIG_MAP = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": {"b": "c"}}
+SCHEMA = {"metadata": {"name": "a"}, "spec": {"names": {"kind": "Job"}, "containers": {}}}
+
+
+def cut(value):
+    return json.dumps(value)[:-5]
+
+
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [
+        ("cluster-resources/configmaps/shop.json", cut(build_list("ConfigMap", CONFIG_MAP))),
+        ("cluster-resources/endpoints/pods.json", cut([{"metadata": {}, "targetRef": {"kind": "Pod", "name": "web"}}])),
+        ("cluster-resources/custom-resource-definitions.json", cut({"items": [SCHEMA]})),
+        ("cluster-resources/custom-resources/a.example.com/shop.json", cut([CONFIG_MAP | {"kind": "Certificate"}])),
+        ("config/secrets/shop/token.json", {"apiVersion": "v1", "metadata": {"name": "token"}}),
+        ("analysis.json", '{"metadata": {"took": NaN}, "results": ['),
+        ("audit.json", cut({"kind": "Event", "apiVersion": "audit.k8s.io/v1", "verb": "create"})),
+        ("host/settings.yaml", "metadata: {{ .Values }}\n\tport: ["),
+        ("host/latin.yaml", b"metadata: caf\xe9"),
+        ("host/binary.json", b'{"metadata": \0\0'),
+        ("host/journal.1.gz", gzip.compress(b"started\n" * 999)[:-6]),
+        ("host/kubelet.log.gz", b"\x1f\x8b"),
+        ("settings.yaml", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {b: !Ref c}\n- d"),
+        ("services/api/tsconfig.json", '{"strict": true, // comment'),
+    ],
+    ids=lambda value: value if isinstance(value, str) and "{" not in value else "",
+)
+def test_unrelated_file_that_cannot_be_parsed_is_skipped_and_listed(capsys, tmp_path, name, content):
+    ran = run(capsys, "what_if", "drain", "--node", "n2", "-f", write_files(tmp_path, BUNDLE | {name: content}))
+    assert ran.status == 0, ran.err
+    assert f"skipped: 1 {tmp_path / name}: " in ran.err
+
+
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [
+        ("cluster-resources/pods/shop.json", ""),
+        ("cluster-resources/pods/secrets.json", b"\0" * 9),
+        ("cluster-resources/pod-disruption-budgets/shop.json", '{"ite'),
+        ("cluster-resources/custom-resources/nodepools.karpenter.sh.json", '[{"metadata": {'),
+        ("cluster-resources/others/shop.json", cut([drop_kind(deployment("web", 1))])),
+        ("config/pod/shop/web.json", "upstream connect error"),
+        ("config/pod/secrets/web.json", '{"metadata": {"na'),
+        ("dump.json", '{"apiVersion": "v1", "items": [{"apiVer'),
+        ("dump.json.gz", gzip.compress(json.dumps([node("n3")] * 9).encode())[:-6]),
+        ("secrets.yaml", "kind: Secret\n---\napiVersion: apps/v1\nkind: Deployment\nmetadata: ["),
+        ("secrets/web.json", cut(deployment("web", 1))),
+        ("web.yaml", "apiVersion: apps/v1\nkind: Statefulset\n\tmeta"),
+        ("db.yaml", "apiVersion: example.com/v1\nkind: Database\nmetadata: ["),
+        ("policy.json", '{"kind": "Policy", "apiVersion": "v1", "priorities": ['),
+        ("cluster-resources/configmaps/a.json", cut(CONFIG_MAP | {"data": {"b": "KubeSchedulerConfiguration ..."}})),
+    ],
+    ids=lambda value: value if isinstance(value, str) and "{" not in value else "",
+)
+def test_broken_file_of_objects_is_an_error(capsys, tmp_path, name, content):
+    ran = run(capsys, "diagnose", "-f", write_files(tmp_path, BUNDLE | {name: content}))
+    assert (ran.status, f"error: {tmp_path / name}" in ran.err) == (1, True)
+
+
+def test_release_skips_no_broken_manifest():
+    with pytest.raises(InvalidRelease, match=r"settings\.json"):
+        read_release(
+            [
+                Source("web.json", content=json.dumps(deployment("web", 1)).encode(), discovered=True),
+                Source("settings.json", content=cut(CONFIG_MAP).encode(), discovered=True),
+            ]
+        )
+
+
+@pytest.mark.parametrize(
+    ("path", "key", "kind"),
+    [
+        ("config/pod/shop/web.json", "shop/web", "Pod"),
+        ("config/pods/jobs/service.json", "jobs/service", "Pod"),
+        ("config/pod/pod/pod.json", "pod/pod", "Pod"),
+        ("config/pod/secrets/secrets.json", "secrets/secrets", "Pod"),
+        ("config/node/pods.json", "/pods", "Node"),
+        ("config/pdbs/shop/web.json", "shop/web", "PodDisruptionBudget"),
+        ("config/storage/storageclasses/fast.yaml", "/fast", "StorageClass"),
+        ("namespaces/shop/pods/job/job.yaml", "shop/job", "Pod"),
+        ("namespaces/pods/pods.yaml", "/pods", "Namespace"),
+        ("dump/pods/jobs.json", "jobs/web", "Pod"),
+        ("dump/jobs/pods.json", "jobs/web", "Pod"),
+        ("dump/pods/all.json", "pods/web", "Pod"),
+        ("dump/nodes.json", "/nodes", "Node"),
+        ("cluster-resources/pods/jobs/service.json", "jobs/service", "Pod"),
+        ("config/configmaps/jobs/pod.json", "jobs/pod", None),
+        ("config/clusteroperator/node.json", "/node", None),
+        ("config/widgets/jobs/web.json", "jobs/web", None),
+        ("namespaces/shop/web.json", "shop/web", None),
+    ],
+)
+def test_kind_comes_from_the_path_but_not_from_the_name_or_namespace(path, key, kind):
+    found = infer_kind(path, dict(zip(("namespace", "name"), key.split("/"), strict=True)))
+    assert (found and found.name) == kind
+
+
+def test_objects_without_a_kind_are_read_one_to_a_file(capsys, tmp_path):
+    big = pod("service", "", "99") | {"metadata": {"name": "service", "namespace": "jobs"}}
+    files = {"config/node/n1.json": drop_kind(node("n1")), "config/pod/jobs/service.json": drop_kind(big)}
+    files["config/pod/kube-system/dns.json"] = drop_kind(SYSTEM_POD) | {"apiVersion": "v1"}
+    ran = run(capsys, "explain", "-f", write_files(tmp_path, files))
+    assert (ran.status, "jobs/service" in ran.out, "Insufficient cpu" in ran.out) == (0, True, True)
+
+
+@pytest.mark.parametrize(
+    ("version", "kind", "words"),
+    [
+        ("apps/v1", "Statefulset", "did you mean StatefulSet?"),
+        ("apps/v1", "Deploymnet", "did you mean Deployment?"),
+        ("storage.k8s.io/v1", "Storageclass", "did you mean StorageClass?"),
+        ("apps.kruise.io/v1alpha1", "Cloneset", "did you mean CloneSet?"),
+        ("batch/v1", "Jbo", 'has no kind "Jbo"'),
+        ("v1", "Deployment", "expected apps/v1"),
+    ],
+)
+def test_misspelt_kind_fails_every_gate_with_the_same_words(capsys, tmp_path, version, kind, words):
+    misspelt = deployment("web", 1) | {"apiVersion": version, "kind": kind}
+    write_files(tmp_path, {"cluster.json": [node("n1"), SYSTEM_POD], "web.json": misspelt})
+    for command, *options, status in (
+        ("what_if", "apply", "-f", tmp_path / "cluster.json", "--manifest", tmp_path / "web.json", 1),
+        ("diagnose", "-f", tmp_path, "--fail-on", "pending", 3),
+        ("diagnose", "-f", tmp_path, "--fail-on", "pending", "--anonymise", 3),
+        ("diagnose", "-f", tmp_path, "--fail-on", "problems", 3),
+        ("simulate", "-f", tmp_path, "--fail-on", "pending", 3),
+    ):
+        ran = run(capsys, command, *options)
+        assert (ran.status, words in ran.err) == (status, True)
+
+
+@pytest.mark.parametrize(
+    ("version", "kind"),
+    [("v1", "Status"), ("skaffold/v4beta6", "Config"), ("networking.k8s.io/v1", "IPAddress"), ("a.io/v1", "Pods")],
+)
+def test_other_kinds_are_not_taken_for_misspellings(capsys, tmp_path, version, kind):
+    other = {"apiVersion": version, "kind": kind, "metadata": {"name": "a"}}
+    write_files(tmp_path, {"cluster.json": [node("n1"), SYSTEM_POD, other]})
+    assert "misspelt" not in run(capsys, "diagnose", "-f", tmp_path).err
 
 
 def test_workload_without_a_kind_is_an_error_if_its_path_names_none(capsys, tmp_path):

@@ -22,12 +22,13 @@ _CLUSTER_SCOPED = {
     "APIService": "apiregistration.k8s.io/v1",
     "PodSecurityPolicy": "policy/v1beta1",
 }
+UNSTORED_KINDS = NAMESPACED | _CLUSTER_SCOPED
 _CURRENT = {
-    **NAMESPACED,
-    **_CLUSTER_SCOPED,
+    **UNSTORED_KINDS,
     **{api_kind(kind.name): kind.api_version for kind in LISTED_KINDS if not kind.is_optional},
 }
 _RARE = ("Binding", "ComponentStatus", "Eviction", "List", "PodCertificateRequest", *map(api_kind, GROUPS))
+_BY_LOWER_CASE = {(kind.group, api_kind(kind.name).lower()): api_kind(kind.name) for kind in LISTED_KINDS}
 _GROUPS = {version.rpartition("/")[0] for version in (*_CURRENT.values(), *LIMITED_APIS)}
 
 
@@ -36,17 +37,20 @@ def is_built_in(api_version: str) -> bool:
     return "." not in group or group in _GROUPS
 
 
-def describe_unknown_kind(api_version: str, kind: str) -> str:
-    """Return the error for a kind that only Kubernetes itself could serve, but does not, or else ""."""
-    if kind in _CURRENT or kind in _RARE or not is_built_in(api_version):
+def describe_unknown_kind(api_version: str, kind: str, *, is_manifest: bool = True) -> str:
+    """Return the error for a kind that is misspelt, or that only Kubernetes itself could serve but does not, or "".
+
+    Without `is_manifest`, the object may be another program's, such as Skaffold's.
+    """
+    group = api_version.rpartition("/")[0]
+    meant = _BY_LOWER_CASE.get((group, kind.lower()))
+    if meant == kind or kind in _CURRENT or kind in _RARE or not (meant or is_built_in(api_version)):
         return ""
     names = {name.lower(): name for name in _CURRENT}
-    meant = [names[name] for name in get_close_matches(kind.lower(), names, 1, 0.85)]
-    if not meant and "." in api_version:  # these groups gain kinds
-        return ""
-    return f'{api_version or "Kubernetes"} has no kind "{kind[:100]}"' + "".join(
-        f", did you mean {name}?" for name in meant
-    )
+    meant = meant or next((names[name] for name in get_close_matches(kind[:100].lower(), names, 1, 0.85)), None)
+    is_closed = "." not in api_version and (is_manifest or (api_version and group in _GROUPS))  # the others gain kinds
+    error = f'{api_version or "Kubernetes"} has no kind "{kind[:100]}"'
+    return f"{error}, did you mean {meant}?" if meant else error if is_closed else ""
 
 
 def is_cluster_scoped(kind: str) -> bool:

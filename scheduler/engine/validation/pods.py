@@ -27,9 +27,11 @@ from scheduler.engine.validation.rules import (
 )
 from scheduler.engine.values import syntax
 from scheduler.engine.values.taints import COMPARISONS, parse_compared_value
+from scheduler.engine.versions import DEFAULT_VERSION, parse_version
 
 _PROTOCOLS = ("SCTP", "TCP", "UDP")
 _MAX_PORT = 65535
+POLICY_DROPPED = "Kubernetes 1.34 drops a container's unsupported restartPolicy. Other versions reject it."
 _encode, _decode = msgspec.json.encode, msgspec.json.Decoder(PodSpec).decode
 _PREEMPTION_POLICIES = ("Never", "PreemptLowerPriority")
 
@@ -95,12 +97,24 @@ def _containers(spec: PodSpec) -> Iterator[Invalid]:
     yield from _host_ports(containers)
 
 
+def validate_restart_policy(container_path: str, policy: str | None) -> Iterator[Invalid]:
+    yield from one_of(f"{container_path}.restartPolicy", policy, ("Always", "Never", "OnFailure"))
+
+
+def drops_restart_policies(kube_version: str) -> bool:
+    """Return whether the API server drops a container's restart policy, except a sidecar's, instead of validating it.
+
+    Only 1.34 does: it has the gate ContainerRestartRules, which is off until 1.35.
+    """
+    return parse_version(kube_version or DEFAULT_VERSION)[0] == 34
+
+
 def _container(path: str, container: Container) -> Iterator[Invalid]:
     if not container.name:
         yield required(f"{path}.name")
     else:
         yield from check_syntax(f"{path}.name", container.name, syntax.check_dns_label)
-    yield from one_of(f"{path}.restartPolicy", container.restart_policy, ("Always", "Never", "OnFailure"))
+    yield from validate_restart_policy(path, container.restart_policy)
     for number, port in enumerate(container.ports or ()):
         yield from _port(f"{path}.ports[{number}]", port)
     yield from resources.validate_container_resources(f"{path}.resources", container.resources)

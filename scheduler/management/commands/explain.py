@@ -38,6 +38,7 @@ examples:
   %(prog)s deploy/web -n shop                     a workload's placement and pending pods, in kubectl's current context
   %(prog)s ds/agent -n shop                       the nodes that a DaemonSet leaves out, and why
   %(prog)s -f cluster.json                        every pending pod, each on the cluster as it is
+  %(prog)s -f cluster.json deploy/web             one workload
   %(prog)s -f nodes.yaml pods/ --pod shop/web-1   one pod; objects may be in several files
   %(prog)s -f cluster.json --config sched.yaml    with profiles, weights and arguments of your own
   %(prog)s -f cluster.json --pod shop/web-1 --node node-3   also every filter and score there, step by step
@@ -52,7 +53,7 @@ scoring. The table shows the best three nodes, JSON shows all.
 exit codes: 0 explained, 1 invalid input, 2 usage error"""
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        offline.add_arguments(parser, requires_files=False)
+        offline.add_arguments(parser, requires_files=False, takes_names=True)
         parser.add_argument("target", nargs="*", metavar="[TYPE/]NAME", help="only this pod or workload")
         parser.add_argument("-n", "--namespace", default="", help="namespace (default for a name: the context's)")
         parser.add_argument(
@@ -74,10 +75,11 @@ exit codes: 0 explained, 1 invalid input, 2 usage error"""
         if options["node"] and options["output"] == "json":
             self.stderr.write("error: --node goes with the table: JSON has no steps")
             sys.exit(WRONG_USE)
+        words = [*options["target"], *options.get("trailing_names", ())]
         try:
-            if options["target"] and options["pod"]:
+            if words and options["pod"]:
                 raise ValueError("specify either a name or --pod")
-            self.target = parse_target(options["target"], "") if options["target"] else None
+            self.target = parse_target(words, "") if words else None
         except ValueError as error:
             self.stderr.write(f"error: {error}")
             sys.exit(WRONG_USE)

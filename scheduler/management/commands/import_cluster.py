@@ -6,7 +6,7 @@ from argparse import ArgumentParser
 from typing import Any, NoReturn
 
 from django.conf import settings
-from django.core.management.base import BaseCommand
+from django.core.management.base import BaseCommand, CommandError
 
 from scheduler.engine.errors import Invalid, PodiumError, Refused
 from scheduler.engine.formatting import count
@@ -14,6 +14,7 @@ from scheduler.management.autoscaler_options import add_autoscaler_options, form
 from scheduler.management.migration_state import initialize_empty_database
 from scheduler.management.offline import add_context_arguments
 from scheduler.management.progress import show_progress
+from scheduler.management.targets import FilesThenNames
 from scheduler.management.version_option import add_version_option
 from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.kinds import DUMP
@@ -31,9 +32,9 @@ class Command(BaseCommand):
     help = f"Create a cluster from Kubernetes manifests, kubectl output or a live cluster. {EXAMPLE}"
 
     def add_arguments(self, parser: ArgumentParser) -> None:
-        parser.add_argument("name", help="name of the new cluster")
+        parser.add_argument("name", nargs="?", help="name of the new cluster")
         parser.add_argument(
-            "-f", "--filename", nargs="+", action="extend", metavar="FILE",
+            "-f", "--filename", nargs="+", action=FilesThenNames, metavar="FILE",
             help="files, directories or archives; - reads standard input",
         )  # fmt: skip
         add_context_arguments(parser, "PODIUM_KUBECONFIG, then as kubectl")
@@ -54,13 +55,17 @@ class Command(BaseCommand):
         add_autoscaler_options(parser)
 
     def handle(self, *args: Any, **options: Any) -> None:
+        name, files, others = options["name"], options["filename"], list(options.get("trailing_names", ()))
+        if name is None and not others:
+            raise CommandError("Specify the name of the new cluster.", returncode=2)
+        name = others.pop() if name is None else name
         try:
-            sources = _sources(options["filename"], options["kubeconfig"], options["context"])
+            sources = _sources(files and [*files, *others], options["kubeconfig"], options["context"])
             supplied = read_autoscaler_options(options)
             initialize_empty_database()
             with show_progress(self.stderr) as progress:
                 imported = cluster_import(
-                    options["name"],
+                    name,
                     sources,
                     skip_invalid=options["skip_invalid"],
                     replace=options["replace"],

@@ -71,6 +71,7 @@ exit codes: 0 simulated, 1 invalid input, 2 usage error, 3 --fail-on matched"""
         else:
             lines = list(self._attempts(run, line, options))
             self.print_lines(format_run(run, lines)[1:])
+        self.found_pending = self.found_pending or given.may_hide_pods
 
     def _attempts(
         self, run: Run, report_attempt: Callable[[Cycle, OpenCycle], AttemptReport], options: dict[str, Any]

@@ -37,6 +37,7 @@ from scheduler.management.offline import Input, Unreadable
 from scheduler.management.offline_command import PENDING, USAGE_ERROR, HelpFormatter, OfflineCommand, ensure_django
 from scheduler.management.operator_files import add_operators_option
 from scheduler.management.progress import show_progress
+from scheduler.management.targets import parse_node_name
 from scheduler.management.what_if_processes import run_in_processes
 from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.limits import DEFAULT
@@ -54,6 +55,7 @@ Options follow the question: `%(prog)s outage --help` lists them.
 examples:
   helm template shop ./chart | %(prog)s apply -f cluster.json --manifest - -n shop
   %(prog)s outage --cluster prod --each topology.kubernetes.io/zone
+  %(prog)s drain node-a node-b
   %(prog)s drain -f cluster.json --selector pool=general --surge 1
   %(prog)s scale-up -f cluster.json --like node-a node-b
 
@@ -70,7 +72,12 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
                     "--server-dry-run", action="store_true",
                     help="also send the manifests and sample pods to the live cluster with dryRun=All",
                 )  # fmt: skip
-            offline.add_arguments(one, formats=("table", "json", "markdown", "html"), requires_files=False)
+            if takes_names := "nodes" in usage.options:
+                one.add_argument("names", nargs="*", metavar="NODE", help="the same as --node")
+            if kind == "drain":
+                one.add_argument("--ignore-daemonsets", action="store_true", help="always on")
+            formats = ("table", "json", "markdown", "html")
+            offline.add_arguments(one, formats=formats, requires_files=False, takes_names=takes_names)
             add_operators_option(one)
             for name in COMMON_OPTIONS:
                 if name not in AUTOSCALER_OPTIONS:
@@ -85,6 +92,8 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
 
     def handle(self, *args: Any, **options: Any) -> None:
         usage = USAGES[options["kind"]]
+        if "nodes" in usage.options:
+            options["nodes"] = _collect_nodes(usage, options)
         # argparse enforces the other requirements
         if len(usage.required) > 1 and not any(name in NODE_OPTIONS or options[name] for name in usage.required):
             flags = join_words([OPTIONS[name].flag for name in usage.required])
@@ -143,9 +152,20 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
             self.stdout.write(getattr(what_if_text, f"format_{options['output']}")(result))
 
 
+def _collect_nodes(usage: Usage, options: dict[str, Any]) -> list[str]:
+    """Return the nodes that are named with or without --node. Raises `CommandError` unless there is one selection."""
+    words = [*options.get("names", ()), *options.get("trailing_names", ()), *(options["nodes"] or ())]
+    others = [name for name in usage.options if name in NODE_OPTIONS and name != "nodes"]
+    given = bool(words) + sum(options[name] is not None for name in others)
+    if given > 1 or (not given and "nodes" in usage.required):
+        choices = join_words(["node names", *(OPTIONS[name].flag for name in others)], "or")
+        raise CommandError(f"Specify either {choices}.", returncode=USAGE_ERROR)
+    return list(dict.fromkeys(map(parse_node_name, words)))
+
+
 def _add_question_options(parser: ArgumentParser, usage: Usage) -> None:
     if exclusive := [name for name in usage.options if name in NODE_OPTIONS]:
-        group = parser.add_mutually_exclusive_group(required=set(exclusive) == set(usage.required))
+        group = parser.add_mutually_exclusive_group()
     for name in usage.options:
         if name in exclusive:
             _add_option(group, OPTIONS[name])

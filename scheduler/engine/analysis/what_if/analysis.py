@@ -30,6 +30,7 @@ from scheduler.engine.formatting import count
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
+from scheduler.engine.validation.pods import drops_restart_policies
 
 SOLVERS: dict[Kind, Solver] = {
     "apply": apply.SOLVER,
@@ -93,6 +94,9 @@ class Analysis:
             raise Invalid("the cluster has no nodes")
         if question.group_by and not any(question.group_by in node.labels for node in nodes):
             raise Invalid(f'no node has the label "{question.group_by[:200]}"', "group_by")
+        errors = question.release.restart_policy_errors if question.release else ()
+        if errors and not drops_restart_policies(state.settings.kube_version or ""):
+            raise Invalid("\n".join(errors), "manifest")
         self._solver.check(state, question)
         return [Task(target) for target in self._solver.plan(state, question)]
 
@@ -174,7 +178,8 @@ class Analysis:
         result.existing_problems = list_existing_problems(baseline)
         version = self.simulation.settings.describe_version()
         unchecked = (str(notice) for notice in notices if not notice.is_omission)
-        assumptions = [version, *result.assumptions, *baseline.assumptions, *unchecked, _ALWAYS_ASSUMED]
+        warnings = self.question.release.warnings if self.question.release else ()
+        assumptions = [version, *warnings, *result.assumptions, *baseline.assumptions, *unchecked, _ALWAYS_ASSUMED]
         result.assumptions = list(dict.fromkeys(assumptions))
 
 

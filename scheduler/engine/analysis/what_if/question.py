@@ -99,7 +99,8 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     `server_answers`: the outcome of a dry run for each object, by its title. `helm_name`: the release's name,
     if the text was Helm's report of a whole release. `config_keys`: the keys of each ConfigMap and Secret, by its
     title. `marks`: the objects that have each `Mark`. `compressed_bytes`: the size of the manifests with gzip,
-    without CRDs.
+    without CRDs. `warnings`: about mistakes that an API server corrects. `restart_policy_errors`: what most versions
+    say about the restart policies that were dropped from containers.
     """
 
     objects: list[dict[str, Any]] = []
@@ -115,6 +116,8 @@ class Release(msgspec.Struct, frozen=True, omit_defaults=True):
     config_keys: dict[str, list[str]] = {}
     marks: dict[Mark, list[ObjectKey]] = {}
     compressed_bytes: int = 0
+    warnings: list[str] = []
+    restart_policy_errors: list[str] = []
 
 
 class Question(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -1,0 +1,67 @@
+"""Names on the command line, written as for kubectl, also right after -f."""
+
+import json
+
+import pytest
+from django.core.management import CommandError
+
+from scheduler.models import Cluster
+from tests.engine.what_if.manifests import deployment, node, running
+from tests.scheduler.commands import run, written
+
+
+@pytest.fixture
+def files(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    objects = [node("a"), node("b.ec2.internal"), node("c"), *running(deployment("web", 1), "a"), deployment("db", 1)]
+    return written(tmp_path, objects)
+
+
+@pytest.mark.parametrize("words", [["deploy/web"], ["deployments.apps", "web"]])
+def test_explain_takes_a_name_after_the_files(capsys, files, words):
+    ran = run(capsys, "explain", *files, *words)
+    assert (ran.status, ran) == (0, run(capsys, "explain", *words, *files))
+
+
+def test_file_wins_over_a_name(capsys, files, tmp_path):
+    (tmp_path / "deploy").mkdir()
+    (tmp_path / "deploy/web").write_text(json.dumps(deployment("other", 1)))
+    assert "default/other" in run(capsys, "explain", *files, "deploy/web").out
+
+
+@pytest.mark.parametrize("words", [["pods.yaml"], ["pods/web.json"], ["charts/web"], ["pods/"], ["-f", "web"]])
+def test_missing_file_is_not_taken_for_a_name(capsys, files, words):
+    ran = run(capsys, "explain", *files, *words)
+    assert (ran.status, f"{words[-1]}: no such file" in ran.err) == (1, True)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "drain a b.ec2.internal FILES --ignore-daemonsets",
+        "drain FILES node/a b.ec2.internal",
+        "drain FILES --force a b.ec2.internal",
+        "drain a FILES --node b.ec2.internal a",
+        "outage a FILES b.ec2.internal",
+    ],
+)
+def test_what_if_takes_nodes_without_a_flag(capsys, files, line):
+    words = [word for part in line.split() for word in (files if part == "FILES" else [part])]
+    result = json.loads(run(capsys, "what_if", *words, "-o", "json").out)
+    assert (result["verdict"], result["nodes_affected"]) == ("ok", ["a", "b.ec2.internal"])
+
+
+@pytest.mark.parametrize("words", [[], ["a", "-l", "pool=a"]])
+def test_drain_needs_either_names_or_a_selector(capsys, files, words):
+    with pytest.raises(CommandError, match="either node names or --selector") as error:
+        run(capsys, "what_if", "drain", *words, *files)
+    assert error.value.returncode == 2
+
+
+@pytest.mark.django_db
+def test_import_takes_its_name_after_the_files(capsys, files):
+    assert "missing: no such file" in run(capsys, "import_cluster", "mine", *files, "missing").err
+    with pytest.raises(CommandError, match="name of the new cluster"):
+        run(capsys, "import_cluster", *files)
+    assert run(capsys, "import_cluster", *files, "mine").status == 0
+    assert Cluster.objects.get().name == "mine"
