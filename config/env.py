@@ -14,7 +14,7 @@ from config.private_files import PrivateConnection
 PREFIX = "PODIUM_"
 # Kubernetes sets NAME_PORT=tcp://IP:PORT in a pod for every Service in its namespace.
 _SERVICE_LINK = re.compile(r"(tcp|udp|sctp)://")
-_OFFLINE_SETTINGS = ("PODIUM_OPERATORS", "_PODIUM_OFFLINE", "PODIUM_HOME")
+_OFFLINE_SETTINGS = ("PODIUM_OPERATORS", "PODIUM_KEEP_ANNOTATIONS", "_PODIUM_OFFLINE", "PODIUM_HOME")
 POOL_RETRY_SECONDS = 5
 _Default = TypeVar("_Default", int, None)
 

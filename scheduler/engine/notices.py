@@ -51,10 +51,11 @@ class Notice:
         return self.code in (MISSPELT_KIND, "list-failed")
 
     def __str__(self) -> str:
-        if not self.objects:
-            return self.message
+        """Return the warning as one line, even if a name in it has a line break."""
         more = f" and {self.count - len(self.objects)} more" if self.count > len(self.objects) else ""
-        return f"{self.message} ({', '.join(self.objects)}{more})"
+        return (f"{self.message} ({', '.join(self.objects)}{more})" if self.objects else self.message).replace(
+            "\n", " "
+        )
 
 
 class MinorNotice(Notice):

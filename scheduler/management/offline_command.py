@@ -13,9 +13,9 @@ import django
 from django.apps import apps
 from django.core.management.base import CommandError, DjangoHelpFormatter, OutputWrapper
 
+from scheduler.engine.credentials import remove_credentials
 from scheduler.engine.errors import Invalid, PodiumError
 from scheduler.engine.formatting import count, strip_controls
-from scheduler.engine.values.urls import remove_credentials
 from scheduler.management import offline, plugin_files
 from scheduler.management.autoscaler_options import format_option_error, read_autoscaler_options
 from scheduler.management.offline import Input, Unreadable

@@ -5,8 +5,8 @@ from typing import Any, TextIO, cast
 
 from django.core.management.base import BaseCommand, OutputWrapper
 
+from scheduler.engine.credentials import remove_credentials
 from scheduler.engine.formatting import escape_controls
-from scheduler.engine.values.urls import remove_credentials
 
 
 def clean_error(text: str) -> str:
@@ -19,7 +19,9 @@ class _CleanStream(OutputWrapper):
         super().__init__(out)
         self._clean = clean
 
-    def write(self, msg: str = "", style_func: Callable[[str], str] | None = None, ending: str | None = None) -> None:
+    def write(  # type: ignore[override]
+        self, msg: str = "", style_func: Callable[[str], str] | None = None, ending: str | None = None
+    ) -> None:
         super().write(self._clean(msg), style_func, ending)
 
 

@@ -9,8 +9,8 @@ from scheduler.engine.clock import parse_time
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.objects.events import InvolvedObject
 from scheduler.engine.values.syntax import check_dns_label
-from scheduler.engine.values.urls import remove_credentials
 from scheduler.manifests.custom_resources import is_custom_resource
+from scheduler.manifests.messages import remove_quoted_values
 
 API_VERSIONS = ("", "v1", "events.k8s.io/v1")
 REASONS = tuple(EVENT_REASONS)
@@ -23,11 +23,6 @@ _PROBE = re.compile(r"(?:Startup|Liveness|Readiness) probe \w+")
 _PROBE_ERROR = re.compile(
     r"HTTP probe failed with statuscode: \d+|dial tcp [\w.:\[\]]+: (?:connect: connection refused|i/o timeout)|"
     r"context deadline exceeded|timed out|connection reset by peer|HTTP response to HTTPS client|no route to host"
-)
-_SPEC_FIELD = re.compile(r'\b(?:Env|Command|Args):\s?\[|"(?:env|command|args)\\*":|\b(?:env|command|args):\[')
-_QUOTED_ARGUMENTS = (
-    (re.compile(r'(exec: \\*"[\w./-]*)[^\w./"\\-].*?(\\*": (?:executable|stat|permission|is a))'), r"\1 ...\2"),
-    (re.compile(r'(": stat [\w./-]*)[^\w./:-].*(: no such file)'), r"\1 ...\2"),
 )
 
 
@@ -71,19 +66,6 @@ def _remove_commands(message: str) -> str:
     """Reduce the message of a failed probe or hook, which can quote its command, address and output."""
     probe, error = _PROBE.match(message), _PROBE_ERROR.search(message)
     return (probe[0] if probe else "A lifecycle hook failed") + (f": {error[0]}" if error else "")
-
-
-def remove_quoted_values(message: str) -> str:
-    """Remove what often holds credentials: a quoted pod spec, the arguments of a command, and parts of URLs."""
-    if field := _SPEC_FIELD.search(message):
-        start = min(index for index in (message.find("{"), message.find("map["), field.start()) if index >= 0)
-        is_closed = message.count("{") + message.count("[") == message.count("}") + message.count("]")
-        end = max(message.rfind("}"), message.rfind("]")) + 1 if is_closed else len(message)
-        message = f"{message[:start]}{{...}}{message[end:]}"
-    message = remove_credentials(message)[: 2 * MAX_MESSAGE]
-    for pattern, replacement in _QUOTED_ARGUMENTS if "exec: " in message else ():
-        message = pattern.sub(replacement, message)
-    return message
 
 
 def _find_topic(reason: str, message: str) -> tuple[str, ...]:

@@ -1,28 +1,43 @@
 """Drops a manifest's sensitive values, and keeps what what-if needs to tell whether a release changes them."""
 
 import hmac
-from collections.abc import Iterator
+from collections.abc import Sequence
 from typing import Any
 
 import msgspec
+from django.conf import settings
 from django.utils.crypto import salted_hmac
 
 from scheduler.engine.analysis.what_if.question import Question
 from scheduler.engine.objects import get_kind, select_kinds
-from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, Digests, list_steps
+from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest
+from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, Digests, list_values
 from scheduler.engine.objects.field_sets import read_managers, write_managers
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.state.state import SimulationState
+from scheduler.manifests.messages import redact_status
 from scheduler.manifests.sensitive import has_sensitive_values, locate_values, remove_values
+from scheduler.manifests.unread_values import READ_ANNOTATIONS, find_unread_values, replace_unread_values
 
 _DIGEST_LENGTH, _MAX_BYTES = 16, 64 << 10
 _WORKLOADS = select_kinds(lambda kind: kind.is_workload)
+_NOT_COMPARED = ("Pod", "Node", "Event")
 
 
 def get_digest_secret() -> bytes:
     """Return this installation's key for digests, which is derived from its SECRET_KEY."""
     return salted_hmac("podium.digests", "", algorithm="sha256").digest()
+
+
+def list_kept_annotations(more: Sequence[str] = ()) -> tuple[str, ...]:
+    """Return the patterns of the annotations that this installation keeps for its policies and plugins, and `more`."""
+    return (*settings.PODIUM_KEEP_ANNOTATIONS, *more)
+
+
+def identify_redaction() -> str:
+    """Return a text that changes when this installation would redact an object differently."""
+    rules = msgspec.json.encode((READ_ANNOTATIONS, sorted(list_kept_annotations())))
+    return hmac.new(get_digest_secret(), rules, "sha256").hexdigest()[:_DIGEST_LENGTH]
 
 
 def note_missing_values(question: Question, state: SimulationState) -> Question:
@@ -33,22 +48,33 @@ def note_missing_values(question: Question, state: SimulationState) -> Question:
     return msgspec.structs.replace(question, release=msgspec.structs.replace(question.release, meets_no_values=True))
 
 
-def redact_manifest(manifest: Manifest, secret: bytes = b"") -> Manifest:
-    """Delete the sensitive values in place. A workload keeps their digests, which are empty without a `secret`."""
+def redact_manifest(manifest: Manifest, secret: bytes = b"", keep: Sequence[str] = ()) -> Manifest:
+    """Drop the sensitive and the unread values in place, except the annotations that match a pattern in `keep`.
+
+    What a release can update keeps their digests, which are empty without a `secret`.
+    """
+    redact_status(manifest.get("status"))
     metadata = manifest.get("metadata")
     if not isinstance(metadata, dict) or not isinstance(metadata.get("annotations") or {}, dict):
+        replace_unread_values(manifest, keep)
         return remove_values(manifest)
-    has_values = has_sensitive_values(manifest)
-    if get_kind(identify_manifest(manifest)[0]).is_workload and not metadata.get("ownerReferences"):
-        write_managers(manifest, read_managers(manifest))  # the fields of the last-applied annotation
-        text = msgspec.json.encode(compute_digests(manifest, secret) if secret else Digests()).decode()
-        digests = {DIGESTS_ANNOTATION: text if len(text) <= _MAX_BYTES else "{}"}
-        metadata["annotations"] = digests | (metadata.get("annotations") or {})  # it may have been redacted before
-    return remove_values(manifest) if has_values else manifest
+    kind = identify_manifest(manifest)[0]
+    is_reduced = REDUCED_ANNOTATION in (metadata.get("annotations") or ())  # it has only what Podium reads
+    if not (metadata.get("ownerReferences") or is_reduced or kind in _NOT_COMPARED):
+        digests = compute_digests(manifest, secret, keep) if secret else Digests()
+        if is_workload := get_kind(kind).is_workload:
+            write_managers(manifest, read_managers(manifest))  # the fields of the last-applied annotation
+        if is_workload or digests.replaced:
+            text = msgspec.json.encode(digests).decode()
+            mark = {DIGESTS_ANNOTATION: text if len(text) <= _MAX_BYTES else "{}"}
+            metadata["annotations"] = mark | (metadata.get("annotations") or {})  # it may have been redacted before
+    if not is_reduced:
+        replace_unread_values(manifest, keep)
+    return remove_values(manifest) if has_sensitive_values(manifest) else manifest
 
 
-def compute_digests(manifest: Manifest, secret: bytes) -> Digests:
-    """Return a digest of each sensitive value in the spec. It also covers the value's place, so that equal values
+def compute_digests(manifest: Manifest, secret: bytes, keep: Sequence[str] = ()) -> Digests:
+    """Return a digest of each value that redaction drops. It also covers the value's place, so that equal values
     cannot be recognised.
     """
 
@@ -56,14 +82,9 @@ def compute_digests(manifest: Manifest, secret: bytes) -> Digests:
         text = msgspec.json.encode(parts, order="sorted")
         return hmac.new(secret, text, "sha256").hexdigest()[:_DIGEST_LENGTH] if secret else ""
 
-    places, key = locate_values(manifest.get("spec")), identify_manifest(manifest)
-    found = _list_values(manifest.get("spec"), "spec", places) if places else ()
-    return Digests(sign(), {path: sign(key, path, value) for path, value in found})
+    def sign_places(places: set[tuple[int, str | int]]) -> dict[str, str]:
+        found = list_values(manifest) if places else ()
+        return {path: sign(key, path, holder[at]) for path, holder, at in found if (id(holder), at) in places}
 
-
-def _list_values(value: Any, path: str, places: set[tuple[int, str | int]]) -> Iterator[tuple[str, Any]]:
-    for step, key in list_steps(value):
-        if (id(value), key) in places:
-            yield f"{path}/{step}", value[key]
-        else:
-            yield from _list_values(value[key], f"{path}/{step}", places)
+    key, unread = identify_manifest(manifest), {(id(holder), at) for holder, at in find_unread_values(manifest, keep)}
+    return Digests(sign(), sign_places(locate_values(manifest.get("spec"))), sign_places(unread))

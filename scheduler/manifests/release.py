@@ -72,8 +72,8 @@ def read_release(
     if len(objects) + len(reader.others) > MAX_OBJECTS or replicas > MAX_REPLICAS:
         limits = f"expected at most {MAX_OBJECTS:,} objects with {MAX_REPLICAS:,} replicas in a release"
         raise InvalidRelease([InputProblem(name, 0, limits)])
-    workloads = {key: manifest for manifest in objects if get_kind((key := identify_manifest(manifest))[0]).is_workload}
-    digests = {format_key(key): compute_digests(manifest, secret) for key, manifest in workloads.items()}
+    signed = {identify_manifest(manifest): compute_digests(manifest, secret) for manifest in objects}
+    digests = {format_key(key): one for key, one in signed.items() if one.replaced or get_kind(key[0]).is_workload}
     unknown_fields = reader.unknown_fields[:20]
     return Release(
         objects,

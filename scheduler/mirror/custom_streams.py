@@ -15,6 +15,7 @@ from scheduler.manifests.custom_resources import reduce_listed_item
 from scheduler.manifests.live.custom_selection import KindSelector
 from scheduler.manifests.live.discovery import CustomKind
 from scheduler.manifests.live.lists import Listed, Resource
+from scheduler.manifests.redaction import redact_manifest
 from scheduler.mirror.inbox import Change, Inbox, Listing, Received
 from scheduler.mirror.source import Source, StoppedError
 from scheduler.mirror.streams import OMITTED_PAUSE, Notification, Stream
@@ -63,7 +64,7 @@ class CustomStream(Stream):
         if manifest is None:
             self._has_dropped = True
         else:
-            strip_nulls(manifest)
+            strip_nulls(redact_manifest(manifest))
         return manifest
 
     def _put(self, item: Received) -> None:

@@ -22,6 +22,7 @@ from scheduler.engine.simulation.simulation import Simulation, check_configurati
 from scheduler.manifests.live.lists import REQUIRED
 from scheduler.manifests.order import WAITING_POD, order_of
 from scheduler.manifests.reading import about
+from scheduler.manifests.redaction import identify_redaction
 from scheduler.mirror.inbox import BATCH_SIZE, Change, Cursor, Listing, Received
 from scheduler.mirror.queues import infer_queue
 from scheduler.mirror.recorder import Recorder
@@ -35,6 +36,7 @@ Update = tuple[ObjectKey, Manifest | None, float]
 """An object, its manifest (None if it is gone) and the Unix time at which that was seen."""
 
 UNREADABLE_OBJECTS = "Podium cannot read these objects, so they are missing or out of date."
+_REDACTION = "redaction"  # stored with the watch positions, which hold only under the same rules
 _BAD_OBJECT = (Invalid, DataError, ArithmeticError, AttributeError, KeyError, TypeError, ValueError)
 
 
@@ -47,6 +49,9 @@ class Writer:
     def __init__(self, mirror: Mirror, holder: str, check_stopping: Callable[[], None] = lambda: None) -> None:
         self.cluster_id, self._holder, self._check_stopping = mirror.pk, holder, check_stopping
         self.cursors: dict[str, Cursor] = {name: (path, version) for name, (path, version) in mirror.cursors.items()}
+        if self.cursors.get(_REDACTION) != (rules := (identify_redaction(), "")):
+            # List everything again: a Deployment would differ from its ReplicaSet if only one were redacted anew.
+            self.cursors = {_REDACTION: rules}
         self.skipped: set[ObjectKey] = set()
         self._moved_us = 0
         with store.reading(self.cluster_id) as state:

@@ -1,7 +1,7 @@
 """Imports a cluster from files or a live API server: reads and validates everything, then stores it atomically."""
 
 from collections import Counter
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any, TypedDict, Unpack
@@ -18,6 +18,7 @@ from scheduler.engine.formatting import count
 from scheduler.engine.notices import Notice, build_omission
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.digests import has_redacted_values
 from scheduler.engine.profile import Profiles
 from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.settings import Settings, set_version
@@ -46,7 +47,7 @@ from scheduler.manifests.live.lists import read_live
 from scheduler.manifests.omissions import REDACTED, SKIPPED
 from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import PROGRESS_EVERY, Progress, Reader
-from scheduler.manifests.redaction import get_digest_secret, redact_manifest
+from scheduler.manifests.redaction import get_digest_secret, list_kept_annotations, redact_manifest
 from scheduler.manifests.report import Report
 from scheduler.manifests.reschedule import reschedule_pods
 from scheduler.manifests.sensitive import has_sensitive_values
@@ -80,6 +81,7 @@ def cluster_import(
     reschedule: bool = False,
     anonymise: bool = False,
     redact: bool = False,
+    keep_annotations: Sequence[str] = (),
     kube_version: str = "",
     supplied: SuppliedInputs = NOTHING_SUPPLIED,
     actor: str = "",
@@ -107,7 +109,7 @@ def cluster_import(
         if wanted and reschedule:
             reschedule_pods(reader)
         if wanted and redact:
-            _redact_objects(reader)
+            _redact_objects(reader, list_kept_annotations(keep_annotations))
         if wanted and anonymise:
             anonymise_objects(reader)
         notices = reader.list_notices(examples=not anonymise)
@@ -124,13 +126,14 @@ def cluster_import(
         )
 
 
-def _redact_objects(reader: Reader) -> None:
+def _redact_objects(reader: Reader, keep: Sequence[str]) -> None:
     changed, secret = 0, get_digest_secret()
 
     def redact(manifest: dict[str, Any]) -> dict[str, Any]:
         nonlocal changed
-        changed += has_sensitive_values(manifest)
-        return redact_manifest(manifest, secret)
+        had_values, redacted = has_sensitive_values(manifest), redact_manifest(manifest, secret, keep)
+        changed += had_values or has_redacted_values(redacted)
+        return redacted
 
     reader.rewrite("Checking for sensitive values", redact)
     reader.coverage = reader.coverage.add_notices([REDACTED] if changed else [])

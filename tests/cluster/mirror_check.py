@@ -33,7 +33,7 @@ DEPLOYMENTS, SERVICES = "/apis/apps/v1/namespaces/default/deployments", "/api/v1
 # A new API server still has resourceVersion 1 in its cache, so it must restart before it can answer 410.
 FAULTS = ("end of stream", "429", "kill -9", "API server restart", "410")
 RELISTING = ("410", "API server restart")
-STAMP, SECRET = "example.com/stamp", "never-to-be-stored"
+STAMP, SECRET = "podium.dev/stamp", "never-to-be-stored"
 JWT_LEEWAY_SECONDS = 60
 
 

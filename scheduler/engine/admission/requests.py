@@ -16,12 +16,16 @@ from scheduler.engine.objects.base import Manifest, read_field
 
 @dataclass(frozen=True)
 class Request:
-    """A request to create, update or delete an object. If `is_partial`, only its identity and labels are known."""
+    """A request to create, update or delete an object. If `is_partial`, only its identity and labels are known.
+
+    If `lacks_values`, it was built from a template that may have lost its commands and environment values.
+    """
 
     manifest: Manifest
     operation: Literal["CREATE", "UPDATE", "DELETE"] = "CREATE"
     old: Manifest | None = None
     is_partial: bool = False
+    lacks_values: bool = False
 
     @property
     def namespace(self) -> str:

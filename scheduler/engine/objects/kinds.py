@@ -9,6 +9,7 @@ from typing import Any, cast
 
 import msgspec
 
+from scheduler.engine.credentials import clean_urls, has_urls
 from scheduler.engine.objects.admission_policies import (
     LimitRange,
     MutatingWebhookConfiguration,
@@ -59,7 +60,6 @@ from scheduler.engine.objects.workloads import (
     StatefulSet,
     UnitedDeployment,
 )
-from scheduler.engine.values.urls import clean_urls, has_urls
 
 SPEC_DIGESTS_ANNOTATION = "podium.dev/spec-digests"
 """Has keyed digests of the spec that a reduced custom resource had, by which a release is known to change nothing."""

@@ -7,10 +7,10 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.credentials import clean_urls, has_urls
 from scheduler.engine.objects.base import KubernetesObject
 from scheduler.engine.objects.kinds import decode
 from scheduler.engine.objects.workloads import Workload
-from scheduler.engine.values.urls import clean_urls, has_urls
 
 _IDENTITY_FIELDS = ("uid", "creationTimestamp", "resourceVersion", "deletionTimestamp", "generation", "managedFields")
 

@@ -14,6 +14,7 @@ from scheduler.engine.errors import NotSimulated
 from scheduler.engine.objects import copy_without_nulls, get_kind
 from scheduler.engine.objects.admission_policies import Expression
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.digests import REDACTED_VALUE
 from scheduler.engine.plugins.dynamic_resources.cel import OPERATIONS, BoundedEvaluator, compile_expression
 from scheduler.engine.plugins.dynamic_resources.cel_functions import OptionalValue
 
@@ -29,6 +30,8 @@ _DEFAULTED = frozenset(
     """.split()  # noqa: SIM905
 )
 """Fields that the API server may fill in before a policy sees the object."""
+_DROPPED = frozenset(("command", "args", "value"))
+"""Fields that redaction deletes."""
 
 
 class _Partial(celtypes.MapType):
@@ -42,6 +45,7 @@ class _Partial(celtypes.MapType):
 
 @dataclass
 class _Doubt:
+    unknown_fields: frozenset[str]
     is_raised: bool = False
 
 
@@ -63,7 +67,7 @@ class Evaluation:
             **({"subResource": request.subresource} if request.subresource else {}),
         }
         sent = _convert_partial(request.manifest) if request.is_partial else _convert(_fill_in(request.manifest))
-        self._doubt = _Doubt()
+        self._doubt = _Doubt(_DEFAULTED | _DROPPED if request.lacks_values else _DEFAULTED)
         self._names: dict[str, Any] = {
             "object": None if request.operation == "DELETE" else sent,
             "oldObject": None if request.operation == "CREATE" else _convert_partial(request.old or {}),
@@ -179,9 +183,11 @@ class _Evaluator(BoundedEvaluator):
             return holder if holder.value is None else self._select_optional(holder.value, key)
         if isinstance(holder, CELEvalError):
             return holder
-        if isinstance(holder, dict) and (key in holder or not (isinstance(holder, _Partial) or key in _DEFAULTED)):
+        may_lack_key = isinstance(holder, _Partial) or key in self._doubt.unknown_fields
+        if isinstance(holder, dict) and (key in holder or not may_lack_key):
             value = dict.get(holder, key)
-            return value if isinstance(value, CELEvalError) else OptionalValue(value)
+            if not (isinstance(value, str) and str(value) == REDACTED_VALUE):
+                return value if isinstance(value, CELEvalError) else OptionalValue(value)
         self._doubt.is_raised = True
         return CELEvalError("not known")
 

@@ -13,6 +13,7 @@ from scheduler.management.offline import add_context_arguments
 from scheduler.management.offline_command import INTERRUPTED
 from scheduler.management.output import PodiumCommand, get_raw_stream
 from scheduler.management.progress import show_progress
+from scheduler.management.redact_options import add_redact_options, read_kept_annotations
 from scheduler.manifests.list_writer import write_json
 from scheduler.manifests.live.dump import fetch_dump
 from scheduler.manifests.live.kubeconfig import find_context
@@ -25,15 +26,14 @@ class Command(PodiumCommand):
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         add_context_arguments(parser, "KUBECONFIG, ~/.kube/config or in-cluster credentials")
-        parser.add_argument(
-            "--redact", action="store_true", help="drop env values, commands and other sensitive values"
-        )
+        add_redact_options(parser)
 
     def handle(self, *args: Any, **options: Any) -> None:
+        keep = read_kept_annotations(options)
         try:
             context = find_context(options["kubeconfig"], options["context"])
             with show_progress(self.stderr) as progress:
-                record, objects = fetch_dump(context, progress, redact=options["redact"])
+                record, objects = fetch_dump(context, progress, redact=options["redact"], keep=keep)
             number = write_json(objects, get_raw_stream(self.stdout), record, indent=None)
             self.stdout.flush()
         except PodiumError as error:

@@ -6,14 +6,16 @@ from argparse import ArgumentParser
 from typing import Any, NoReturn
 
 from django.conf import settings
-from django.core.management.base import BaseCommand, CommandError
+from django.core.management.base import CommandError
 
 from scheduler.engine.errors import Invalid, PodiumError, Refused
 from scheduler.engine.formatting import count
 from scheduler.management.autoscaler_options import add_autoscaler_options, format_option_error, read_autoscaler_options
 from scheduler.management.migration_state import initialize_empty_database
 from scheduler.management.offline import add_context_arguments
+from scheduler.management.output import PodiumCommand
 from scheduler.management.progress import show_progress
+from scheduler.management.redact_options import add_redact_options, read_kept_annotations
 from scheduler.management.targets import FilesThenNames
 from scheduler.management.version_option import add_version_option
 from scheduler.manifests.file_errors import FileError
@@ -28,7 +30,7 @@ INTERRUPTED = 130
 EXAMPLE = f"To dump a cluster: {DUMP}"
 
 
-class Command(BaseCommand):
+class Command(PodiumCommand):
     help = f"Create a cluster from Kubernetes manifests, kubectl output or a live cluster. {EXAMPLE}"
 
     def add_arguments(self, parser: ArgumentParser) -> None:
@@ -43,11 +45,7 @@ class Command(BaseCommand):
             help="keep scheduled pods on their nodes (default) or requeue them",
         )  # fmt: skip
         parser.add_argument("--anonymise", action="store_true", help="replace names; drop env, args and annotations")
-        parser.add_argument(
-            "--redact",
-            action="store_true",
-            help="drop literal env values, command, args and last-applied-configuration",
-        )
+        add_redact_options(parser)
         parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and import the rest")
         parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
@@ -72,6 +70,7 @@ class Command(BaseCommand):
                     reschedule=options["pods"] == "reschedule",
                     anonymise=options["anonymise"],
                     redact=options["redact"],
+                    keep_annotations=read_kept_annotations(options),
                     kube_version=options["kube_version"],
                     supplied=supplied,
                     progress=progress,

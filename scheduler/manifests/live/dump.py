@@ -1,6 +1,6 @@
 """Reads a live cluster for `podium dump`."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from itertools import chain
 
@@ -22,13 +22,16 @@ from scheduler.manifests.live.lists import (
 from scheduler.manifests.omissions import REDACTED
 from scheduler.manifests.reading import Progress
 from scheduler.manifests.record import FORMAT, Record
-from scheduler.manifests.redaction import redact_manifest
+from scheduler.manifests.redaction import list_kept_annotations, redact_manifest
 
 
-def fetch_dump(context: Context, progress: Progress, *, redact: bool = False) -> tuple[Record, Iterator[Manifest]]:
+def fetch_dump(
+    context: Context, progress: Progress, *, redact: bool = False, keep: Sequence[str] = ()
+) -> tuple[Record, Iterator[Manifest]]:
     """Read a live cluster, and return the dump's metadata record and its objects.
 
-    Every list is spooled first, so `Refused` is raised before any output.
+    Every list is spooled first, so `Refused` is raised before any output. `keep` names annotations that
+    redaction leaves whole.
     """
     from scheduler.manifests.live.api import connected  # half a second, which no start should wait for
 
@@ -44,7 +47,9 @@ def fetch_dump(context: Context, progress: Progress, *, redact: bool = False) ->
     api_versions = custom_lists.selector.list_served()
     statuses = {resource.name: listed.outcome for resource, listed in lists.items()}
     coverage = Coverage(statuses, (REDACTED,) if redact else (), api_versions, format_now(), custom)
-    objects = chain(_list_objects(lists.items(), redact), custom_lists.read_items())
+    objects: Iterator[Manifest] = chain(_list_objects(lists.items(), redact), custom_lists.read_items())
+    if redact:
+        objects = map(partial(redact_manifest, keep=list_kept_annotations(keep)), objects)
     return Record(FORMAT, version, "the API server" if version else "", coverage), objects
 
 
@@ -57,5 +62,4 @@ def _list_objects(lists: Iterable[tuple[Resource, Listed]], redact: bool) -> Ite
                 item["message"] = event["message"]
                 if isinstance(item.get("metadata"), dict):
                     item["metadata"].pop("annotations", None)
-            manifest = build_manifest(resource, listed.path, item)
-            yield redact_manifest(manifest) if redact else manifest
+            yield build_manifest(resource, listed.path, item)

@@ -42,7 +42,7 @@ _WAITING = (
 )
 _BROKEN = ("Failed", "Error", "Degraded", "Unschedulable", "Unhealthy", "Aborted", "Invalid", "Submission_failed")
 _HELD = ("Paused", "Suspended")
-_GROUP_NAMES = (
+GROUP_NAMES = (
     "scheduling.k8s.io/group-name",
     "scheduling.x-k8s.io/pod-group",
     "pod-group.scheduling.sigs.k8s.io",
@@ -201,7 +201,7 @@ def trace_holders(evidence: Evidence, key: ObjectKey) -> RootCause | None:
     owners = list_owners(evidence.state, key)
     holders = [dependent for owner in owners for dependent in evidence.list_custom_dependents(owner)]
     if isinstance(pod := evidence.state.cluster.get(*key), Pod):
-        names = filter(None, (pod.annotations.get(field) or pod.labels.get(field) for field in _GROUP_NAMES))
+        names = filter(None, (pod.annotations.get(field) or pod.labels.get(field) for field in GROUP_NAMES))
         holders = [*(("PodGroup", key[1], name) for name in names), *holders]
     gates = [holder for holder in holders if api_kind(holder[0]) in ("PodGroup", "Workload") and holder not in owners]
     return evidence.follow_problem(gates)

@@ -411,6 +411,11 @@ _PATTERNS = [(signature, re.compile(signature.pattern, re.IGNORECASE | re.DOTALL
 _MAX_MATCHED = 2048
 
 
+def extract_signature(message: str) -> str:
+    """Return the part of a message that `match_signature` recognises, or ""."""
+    return next((found[0] for _, pattern in _PATTERNS if (found := pattern.search(message[:_MAX_MATCHED]))), "")
+
+
 def match_signature(message: str) -> tuple[Signature, str] | None:
     """Return the first signature that a cluster's message has, with the name that it captures, if any."""
     for signature, pattern in _PATTERNS:

@@ -9,6 +9,7 @@ import msgspec
 from scheduler.engine.controllers import injection
 from scheduler.engine.objects import copy_without_nulls
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.digests import REDACTED_VALUE
 from scheduler.engine.objects.field_sets import (
     LAST_APPLIED,
     FieldSet,
@@ -146,7 +147,7 @@ def _join_parts(parts: list[tuple[str, Any]], like: Any) -> Any:
 def list_conflicts(live: Any, new: Any, theirs: FieldSet, name: str = "", path: str = "") -> Iterator[tuple[str, bool]]:
     """Yield the path of each field of `theirs` to which `new` gives another value, and whether that is certain.
 
-    It is not if `live` lacks the field, because Podium does not keep its value.
+    It is not if `live` lacks the field or its value, because Podium has not kept it.
     """
     present = split_value(live, name) or {}
     for key, value in (split_value(new, name) or {}).items():
@@ -158,7 +159,7 @@ def list_conflicts(live: Any, new: Any, theirs: FieldSet, name: str = "", path: 
         if theirs[key]:
             yield from list_conflicts(present.get(key), value, theirs[key], inner, where)
         elif is_whole and not are_equivalent({inner: present.get(key)}, {inner: value}, name):
-            yield where, key in present
+            yield where, present.get(key, REDACTED_VALUE) != REDACTED_VALUE
 
 
 def _carry_injected(text: str, old: Manifest, new: Manifest) -> str:

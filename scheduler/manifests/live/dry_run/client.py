@@ -7,9 +7,9 @@ from urllib.parse import quote
 
 import msgspec
 
+from scheduler.engine.credentials import remove_credentials
 from scheduler.engine.errors import Refused
 from scheduler.engine.objects.base import Manifest, read_field
-from scheduler.engine.values.urls import remove_credentials
 from scheduler.manifests.live.api import Api, Waiting, Write
 from scheduler.manifests.live.discovery import fetch_resource_paths
 

@@ -9,7 +9,14 @@ from scheduler.engine.admission.admission import SYSTEM_PRIORITIES, admit
 from scheduler.engine.admission.rejections import Rejected
 from scheduler.engine.admission.requests import Request
 from scheduler.engine.analysis.operators import STAND_IN_LABEL
-from scheduler.engine.analysis.what_if.admission.reviews import BINDING, POLICY, Review, has_reviewers, review_request
+from scheduler.engine.analysis.what_if.admission.reviews import (
+    BINDING,
+    POLICY,
+    Review,
+    has_reviewers,
+    lacks_values,
+    review_request,
+)
 from scheduler.engine.analysis.what_if.run import Run, needs_copy
 from scheduler.engine.controllers.creation import build_admission_context, build_pod
 from scheduler.engine.errors import Invalid
@@ -63,7 +70,7 @@ def _build_request(state: Simulation, owner: ObjectKey, pod: Pod) -> Request:
         with suppress(Invalid):
             admitted = admit("Pod", manifest, build_admission_context(state))
             del admitted["metadata"]["uid"]
-            return Request(admitted)
+            return Request(admitted, lacks_values=lacks_values(state, owner))
     return Request({"apiVersion": "v1", "kind": "Pod", "metadata": msgspec.to_builtins(pod.metadata)}, is_partial=True)
 
 

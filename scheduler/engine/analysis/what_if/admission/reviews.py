@@ -9,6 +9,7 @@ import msgspec
 
 from scheduler.engine.admission.requests import Request
 from scheduler.engine.analysis.what_if.run import Run
+from scheduler.engine.analysis.workloads import find_controller
 from scheduler.engine.objects import ObjectKey, api_kind, get_kind
 from scheduler.engine.objects.admission_policies import (
     Expression,
@@ -18,6 +19,7 @@ from scheduler.engine.objects.admission_policies import (
     ResourceRule,
 )
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.digests import read_digests
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.webhooks import (
     MUTATING,
@@ -82,6 +84,12 @@ def build_stored_manifest(state: SimulationState, key: ObjectKey) -> Manifest:
     identity = {"apiVersion": get_kind(key[0]).api_version, "kind": api_kind(key[0])}
     stored: Manifest = msgspec.to_builtins(state.cluster.get(*key))
     return identity | stored | {"metadata": stored["metadata"] | {"namespace": key[1]}}
+
+
+def lacks_values(state: SimulationState, key: ObjectKey) -> bool:
+    """Return whether redaction may have deleted values from the templates of a workload's topmost controller."""
+    digests = read_digests(build_stored_manifest(state, find_controller(state, key)))
+    return digests is not None and bool(digests.values or not digests.key)
 
 
 def has_reviewers(state: SimulationState) -> bool:

@@ -1,11 +1,18 @@
-"""Compares a release with a workload whose sensitive values were dropped, through keyed digests of those values."""
+"""Compares a release with an object whose sensitive values were dropped, through keyed digests of those values."""
 
 from copy import deepcopy
 from typing import Any
 from urllib.parse import unquote
 
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, Digests, list_steps
+from scheduler.engine.objects.digests import (
+    DIGESTS_ANNOTATION,
+    REDACTED_VALUE,
+    Digests,
+    has_redacted_values,
+    list_steps,
+    list_values,
+)
 from scheduler.engine.objects.workloads import find_templates
 
 _CHANGED_ANNOTATION = "podium.dev/changed-values"
@@ -24,6 +31,32 @@ def restore_dropped(live: Manifest, stored: Digests, new: Manifest, wanted: Dige
             mask = [_OTHER_VALUE] if field in ("command", "args") else _OTHER_VALUE
             holder[field] = source[field] if is_equal else mask
     return restored
+
+
+def restore_replaced(
+    live: Manifest, stored: Digests, new: Manifest, wanted: Digests, *, assumes_equal: bool
+) -> tuple[Manifest, list[str]]:
+    """Return `live` with the values of `new` where digests show that redaction replaced an equal one, or else a mask.
+
+    Also return the paths, outside the object's own metadata, at which no digest can tell. These get the values of
+    `new` if `assumes_equal`.
+    """
+    if not has_redacted_values(live):
+        return live, []
+    restored, undecided = deepcopy(live), []
+    for path, holder, key in list_values(restored):
+        if holder[key] != REDACTED_VALUE or (value := _follow(new, path.split("/"))) in (None, REDACTED_VALUE):
+            continue
+        if stored.key and stored.key == wanted.key and path in stored.replaced:
+            holder[key] = value if stored.replaced[path] == wanted.replaced.get(path) else _OTHER_VALUE
+        elif not path.startswith("metadata/"):
+            undecided.append(path)
+            holder[key] = value if assumes_equal and isinstance(value, str) else _OTHER_VALUE
+    return restored, undecided
+
+
+def is_in_template(path: str) -> bool:
+    return path.startswith(tuple(f"spec/{name}/" for name in _TEMPLATES))
 
 
 def _follow(value: Any, steps: list[str]) -> Any:

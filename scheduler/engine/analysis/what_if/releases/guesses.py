@@ -13,6 +13,7 @@ from scheduler.engine.analysis.what_if.result import VERDICTS, format_key
 from scheduler.engine.analysis.what_if.solver import Part
 from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import ObjectKey, get_kind
+from scheduler.engine.objects.digests import has_redacted_values
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.simulation.simulation import Simulation
 
@@ -26,7 +27,7 @@ _QUESTIONS = {
         "The input does not show who set them. Read the cluster with podium dump, or pass --server-dry-run.",
     ),
     Guess.CHANGED_VALUES: (
-        "whether the commands and environment values of {} change",
+        "whether the redacted values of {} change",
         "They were dropped without digests that this installation can compare. Import the cluster again.",
     ),
 }
@@ -40,7 +41,8 @@ def find_guesses(state: Simulation, question: Question) -> dict[Guess, list[Obje
         guesses[Guess.WHOLE_RELEASE] = list(tool.missing)
     for manifest in question.release.objects:
         key = identify_manifest(manifest)
-        if get_kind(key[0]).is_workload and state.cluster.get(*key) and not tool.is_hook(manifest):
+        live = state.cluster.get(*key)
+        if live and (get_kind(key[0]).is_workload or has_redacted_values(live)) and not tool.is_hook(manifest):
             plain = plan_update(state, key, manifest, question.release, tool, ()).guesses
             for guess in plain | plan_update(state, key, manifest, question.release, tool, plain).guesses:
                 guesses[guess].append(key)

@@ -7,6 +7,7 @@ from scheduler.engine.analysis.what_if.admission.nodes import UNEVALUATED
 from scheduler.engine.analysis.what_if.admission.reviews import (
     build_stored_manifest,
     has_reviewers,
+    lacks_values,
     review_deletion,
     review_request,
 )
@@ -55,7 +56,8 @@ def review_replica_sets(assessment: Assessment) -> None:
             continue
         owner = find_controller(run.after, key)
         if owner != key and assessment.required.get(owner) and owner not in assessment.failures:
-            review = review_request(run, Request(build_stored_manifest(run.after, key)))
+            request = Request(build_stored_manifest(run.after, key), lacks_values=lacks_values(run.after, key))
+            review = review_request(run, request)
             assessment.webhooks += review.webhooks
             if review.refusal:
                 assessment.failures[owner] = f"The API server refuses its ReplicaSet: {review.refusal}."

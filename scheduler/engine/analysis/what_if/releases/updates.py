@@ -16,14 +16,16 @@ from scheduler.engine.analysis.what_if.merge import (
 from scheduler.engine.analysis.what_if.question import Release
 from scheduler.engine.analysis.what_if.releases.dropped_values import (
     conform_templates,
+    is_in_template,
     restore_dropped,
+    restore_replaced,
     select_templates,
 )
 from scheduler.engine.analysis.what_if.releases.tools import Tool
 from scheduler.engine.analysis.what_if.result import format_key
 from scheduler.engine.objects import ObjectKey, api_kind, get_kind
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.digests import Digests, read_digests
+from scheduler.engine.objects.digests import Digests, has_redacted_values, read_digests
 from scheduler.engine.objects.field_sets import MANAGERS_ANNOTATION, list_fields
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.equivalence import are_equivalent
@@ -68,28 +70,34 @@ def plan_update(
     """Return what applying `manifest` does to the existing object `key`, if the `assumed` guesses are right."""
     live = {"kind": api_kind(key[0]), **msgspec.to_builtins(state.cluster.get(*key))}
     method, ownership = tool.find_ownership(live)
-    old, new, stored, guesses = live, manifest, manifest, set[Guess]()
+    wanted, assumes_change = release.digests.get(format_key(key), Digests()), Guess.CHANGED_VALUES in assumed
+    old, undecided = restore_replaced(
+        live, read_digests(live) or Digests(), manifest, wanted, assumes_equal=not assumes_change
+    )
+    new, stored, guesses = manifest, manifest, set[Guess]()
     answer = release.server_answers.get(format_key(key))
     if answer and answer.spec is not None:
         new = stored = merge_workload(live, manifest | {"spec": answer.spec}, Ownership(list_fields(live)))
     elif get_kind(key[0]).is_workload:
-        digests, wanted = _find_digests(state, live, release), release.digests.get(format_key(key), Digests())
+        digests = _find_digests(state, live, release)
         is_blind = digests is not None and not (digests.key and digests.key == wanted.key)
         if digests is not None:
-            old = restore_dropped(live, wanted if is_blind else digests, manifest, wanted)
+            old = restore_dropped(old, wanted if is_blind else digests, manifest, wanted)
         new = merge_workload(old, manifest, ownership or claim_all_fields(old))
         if ownership is None and is_from_server(live):
             kept = merge_workload(old, manifest, Ownership({}, is_server_side=tool.may_be_server_side))
             guesses |= set() if _roll_out_alike(new, kept) else {Guess.FOREIGN_FIELDS}
             new = kept if Guess.FOREIGN_FIELDS in assumed else new
         is_changed = not are_equivalent(select_templates(old), select_templates(new))
-        if is_blind and not is_changed:
+        if (is_blind or undecided) and not is_changed:
             guesses.add(Guess.CHANGED_VALUES)
-            is_changed = Guess.CHANGED_VALUES in assumed
+            is_changed = assumes_change
+        undecided = [path for path in undecided if not is_in_template(path)]
         stored = new if digests is None else conform_templates(live, new, is_changed=is_changed)
         new = stored if is_blind and is_changed else new
     elif key[0] == "Service" and ownership and not answer:
         new = add_kept_ports(live, manifest, ownership)
+    guesses |= {Guess.CHANGED_VALUES} if undecided else set()
     found = [
         (manager.name, path, is_certain)
         for manager in (ownership.others if ownership and ownership.is_server_side and not ownership.is_forced else ())
@@ -104,7 +112,7 @@ def _find_digests(state: SimulationState, live: Manifest, release: Release) -> D
     """Return the digests of the workload's dropped values, empty if there are none, or None if it has its values."""
     if digests := read_digests(live):
         return digests
-    is_redacted = state.settings.get_coverage().is_redacted
+    is_redacted = state.settings.get_coverage().is_redacted or has_redacted_values(live)
     is_unmarked = release.meets_no_values and MANAGERS_ANNOTATION not in live["metadata"].get("annotations", ())
     return Digests() if is_redacted or (is_unmarked and is_from_server(live)) else None
 
