@@ -10,6 +10,7 @@ from time import monotonic
 from urllib.parse import parse_qs
 
 from django.conf import settings
+from django.http import HttpRequest
 from django.template.loader import render_to_string
 from django.urls import Resolver404, resolve
 
@@ -20,9 +21,11 @@ EXPENSIVE_ROUTES = frozenset(
     {
         "pod-fixes", "pod-answers", "node-drain", "node-delete", "what-if-compare", "list-problems", "list-findings",
         "problem-fix", "problems-report", "workload-eviction", "explain-pod",
-        "list-cycle-nodes", "scheduler_node_delete",
+        "list-cycle-nodes", "scheduler_node_delete", "pod-json", "pod-issue", "pods-csv", "pods-json",
     }
 )  # fmt: skip
+SETTLE = "settle"
+"""The query parameter that makes a page wait for the dry run of a long queue."""
 EXPENSIVE_POST_ROUTES = frozenset(
     {
         "scheduler_node_changelist",
@@ -44,12 +47,20 @@ BUSY = "The server is busy with other simulations. Try again in a few seconds."
 
 def is_expensive(scope: Message) -> bool:
     is_read = scope["method"] in ("GET", "HEAD")
-    if is_read and "at" in parse_qs(scope["query_string"].decode("latin-1")):
+    if is_read and {"at", SETTLE} & parse_qs(scope["query_string"].decode("latin-1")).keys():
         return True
     try:
         return resolve(scope["path"]).url_name in (EXPENSIVE_ROUTES if is_read else EXPENSIVE_POST_ROUTES)
     except Resolver404:
         return False
+
+
+def take_settle(request: HttpRequest) -> bool:
+    """Return whether the request has `?settle=`, and remove that, so that the page's links do not inherit it."""
+    query = request.GET.copy()
+    is_asked = any(query.pop(SETTLE, ()))
+    request.GET = query  # type: ignore[assignment]
+    return is_asked
 
 
 class LimitExpensiveRequests:

@@ -14,6 +14,7 @@ cluster_patterns = [
     path("pods/<str:namespace>/<str:name>/why", detail.pod_why, name="pod-why"),
     path("pods/<str:namespace>/<str:name>/issue.md", detail.pod_issue, name="pod-issue"),
     path("pods/<str:namespace>/<str:name>/again/", detail.pod_again, name="pod-again"),
+    path("pods/<str:namespace>/<str:name>/nodes.json", detail.list_pod_nodes, name="pod-nodes"),
     path("pods/<str:namespace>/<str:name>/filters.json", detail.explain_filters, name="pod-filters"),
     path("pods/<str:namespace>/<str:name>/story.json", detail.story_json, name="pod-story"),
     path("pods/<str:namespace>/<str:name>/fixes.json", fixes.fixes_json, name="pod-fixes"),

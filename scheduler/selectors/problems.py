@@ -7,7 +7,7 @@ from scheduler import store
 from scheduler.engine.analysis.diagnosis.audit import audit_cluster
 from scheduler.engine.analysis.diagnosis.causes import Remedy
 from scheduler.engine.analysis.diagnosis.findings import Audit, Finding
-from scheduler.engine.analysis.diagnosis.pods import Diagnosis
+from scheduler.engine.analysis.diagnosis.pods import Diagnosis, needs_diagnosis
 from scheduler.engine.analysis.diagnosis.problems import Problem, ProblemFinder
 from scheduler.engine.analysis.diagnosis.suggestions import suggest_remedies
 from scheduler.engine.clock import SECOND_US
@@ -18,8 +18,10 @@ from scheduler.models.mirror import Mirror
 from scheduler.selectors.cache import LRUCache
 
 DRY_RUN_STEPS = 3_000
+_SHORT_QUEUE = 50  # pods whose dry run a page waits for
 _OBSERVATION_STEP = 30  # seconds; ages change between events, but need not be exact
 _audits: LRUCache[tuple[int, datetime, int, int], Audit] = LRUCache(8)
+_queues: LRUCache[tuple[int, datetime, int, int], dict[str, Diagnosis]] = LRUCache(8)
 _counts: LRUCache[tuple[int, datetime, int], int] = LRUCache(256)
 _remedies: LRUCache[tuple[int, datetime, int, str, str], list[Remedy]] = LRUCache(128)
 
@@ -62,7 +64,27 @@ def get_remedies(cluster: Cluster, finding: Finding) -> list[Remedy]:
     return _remedies.get_or_create((cluster.pk, cluster.created, cluster.seq, finding.id, finding.status), simulate)
 
 
+def get_diagnoses(
+    cluster: Cluster, simulation: Simulation, pods: Collection[Pod], *, wait: bool = True
+) -> dict[str, Diagnosis]:
+    """Return the diagnosis that the Problems page has for each of these pods, which must be ones that need it.
+
+    All pods share one dry run of the queue for each state. Without `wait`, that of a long queue is not started, and
+    the pods that depend on it are left out. Call this inside `store.reading`.
+    """
+    observed_us = get_observed_us(cluster)
+    key = (cluster.pk, cluster.created, cluster.seq, observed_us)
+    finder = ProblemFinder(simulation, steps=DRY_RUN_STEPS, observed_us=observed_us)
+    queue = _queues.get(key) or {}
+    found = {pod.key: queue.get(pod.key) or finder.diagnose_without_run(pod) for pod in pods}
+    if not all(found.values()) and (wait or len(simulation.queue) <= _SHORT_QUEUE):
+        queued = (simulation.pods[one.key] for one in simulation.queue if one.key in simulation.pods)
+        queue = queue or _queues.put(key, {pod.key: finder.diagnose(pod) for pod in filter(needs_diagnosis, queued)})
+        found |= {pod.key: queue.get(pod.key) or finder.diagnose(pod) for pod in pods if not found[pod.key]}
+    return {name: diagnosis for name, diagnosis in found.items() if diagnosis}
+
+
 def diagnose_pods(simulation: Simulation, pods: Collection[Pod], observed_us: int = 0) -> dict[str, Diagnosis]:
-    """Return the diagnosis that the Problems page has for each of these pods."""
+    """Return the diagnosis that the Problems page has for each of these pods, from a dry run that ends with them."""
     finder = ProblemFinder(simulation, steps=DRY_RUN_STEPS, focus=[pod.key for pod in pods], observed_us=observed_us)
     return {pod.key: finder.diagnose(pod) for pod in pods}

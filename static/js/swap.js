@@ -1,9 +1,10 @@
 // A page that the server draws is asked for anew, and what differs is put in its place: parts with an id and data-swap.
 // A part with a data-key is the same while its key is, whatever script made of it; what has a data-keep survives in it.
+import { fetchWithRetry } from './retry.js';
 
 // The page behind an address, or null.
 export async function fetched(url) {
-  const answer = await fetch(url, { headers: { accept: 'text/html' } }).catch(() => null);
+  const answer = await fetchWithRetry(url, { headers: { accept: 'text/html' } }).catch(() => null);
   return answer?.ok ? new DOMParser().parseFromString(await answer.text(), 'text/html') : null;
 }
 

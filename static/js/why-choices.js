@@ -2,6 +2,7 @@
 import { announce } from './dom.js';
 import { then } from './past.js';
 import { alike, asked, setQuery } from './query.js';
+import { fetchWithRetry } from './retry.js';
 
 const FORM = 'podium-message-form';
 const KEPT = ['tab', 'form', 'attempt', 'at'];
@@ -57,7 +58,7 @@ async function copyText(event, link) {
   const label = link.querySelector('span');
   const before = (label.dataset.before ??= label.textContent);
   try {
-    const answer = await fetch(address);
+    const answer = await fetchWithRetry(address);
     if (!answer.ok) throw new Error(answer.statusText);
     await navigator.clipboard.writeText(await answer.text());
     label.textContent = 'Copied';

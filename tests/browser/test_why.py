@@ -158,3 +158,21 @@ def test_a_name_of_many_words_does_not_crash_the_tab(visit, site):
         return text.offsetHeight && text.querySelectorAll('wbr').length;
     }"""
     assert page.evaluate(draw, key) == 2
+
+
+def test_the_dry_run_of_a_long_queue_follows_the_page_and_can_be_retried_by_keyboard(visit, site):
+    pods = [a_pod(f"web-{number:02}", cpu="100m") for number in range(60)]
+    elsewhere(lambda: cluster_create("demo", [a_node("n1", memory="1Ti"), *pods], start_us=START_US))
+    visitor = visit(locale="en-US")
+    visitor.page.route(re.compile("settle=1"), lambda route: route.abort(), times=1)
+    page = visitor.open("/c/demo/pods/default/web-50/")
+    expect(page.locator("#live")).to_contain_text("The dry run could not be loaded")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("50 pods are ahead of it")
+    assert violations(page, but="target-size") == []
+    page.get_by_role("link", name="Try again").press("Enter")
+    expect(page.locator("#live")).to_contain_text("other pending pods are scheduled first")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("other pending pods are scheduled first")
+    expect(page.locator("#p-diagnosis")).to_be_visible()
+    expect(page.locator("#dry-run")).to_be_hidden()
+    expect(page.locator("#page")).to_be_focused()
+    visitor.complaints[:] = [one for one in visitor.complaints if "ERR_FAILED" not in one]

@@ -31,7 +31,7 @@ from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster, Pod
 from scheduler.selectors.cycles import CycleRecord
-from scheduler.selectors.problems import diagnose_pods, get_observed_us
+from scheduler.selectors.problems import get_diagnoses
 
 NAMED = 3
 
@@ -57,7 +57,8 @@ class PodPage:
 
     `records` holds the pod's attempts, newest first, and `chosen` is the selected one. `found` holds that attempt's
     details, or a dry run's if there is none, and `before` those of the previous attempt. `outlook` describes where the
-    pod would fit now. `is_foreign` is true if no profile matches the pod's schedulerName.
+    pod would fit now. `is_foreign` is true if no profile matches the pod's schedulerName. `awaits_dry_run` is true if
+    `diagnosis` is missing because the dry run of the queue has not been made.
     """
 
     row: Pod
@@ -79,6 +80,7 @@ class PodPage:
         return found.list_details(simulated=found.overrides_simulation and not self.is_foreign) if found else []
 
     devices: DeviceReport | None = None
+    awaits_dry_run: bool = False
 
     @property
     def now(self) -> str:
@@ -128,9 +130,15 @@ class PodPage:
 
 
 def build_pod_page(
-    cluster: Cluster, row: Pod, pod: TypedPod, records: list[CycleRecord], chosen: CycleRecord | None
+    cluster: Cluster,
+    row: Pod,
+    pod: TypedPod,
+    records: list[CycleRecord],
+    chosen: CycleRecord | None,
+    *,
+    wait: bool = True,
 ) -> PodPage:
-    """Build the view model of a pod's page for the attempt `chosen`.
+    """Build the view model of a pod's page for the attempt `chosen`. `wait` is as in `get_diagnoses`.
 
     Attempt details are loaded before entering `store.reading`, because nested reads could deadlock.
     """
@@ -150,11 +158,8 @@ def build_pod_page(
         has_version = bool(simulation.settings.kube_version)
         is_last = not records or chosen is records[0]
         current_fit = check_current_fit(simulation, row.key, records[0] if records else None) if is_last else NOTHING
-        diagnosis = (
-            diagnose_pods(simulation, [pod], get_observed_us(cluster))[pod.key]
-            if is_last and needs_diagnosis(pod)
-            else None
-        )
+        is_diagnosed = is_last and needs_diagnosis(pod)
+        diagnosis = get_diagnoses(cluster, simulation, [pod], wait=wait).get(pod.key) if is_diagnosed else None
         owner, pod = format_owner(simulation, row.key), simulation.adapt_pod(pod)
     if diagnosis and not is_foreign and row.queue != IN_FLIGHT:
         if diagnosis.overrides_simulation:
@@ -180,6 +185,7 @@ def build_pod_page(
         diagnosis,
         owner,
         devices=devices,
+        awaits_dry_run=is_diagnosed and diagnosis is None,
     )
 
 

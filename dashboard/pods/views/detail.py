@@ -26,12 +26,14 @@ from dashboard.common.views import (
 )
 from dashboard.cycles.presenters.explain import NoSuchCell, explain_node
 from dashboard.cycles.views.listing import table_row
+from dashboard.load import take_settle
 from dashboard.pods.presenters.constraints import constraints
 from dashboard.pods.presenters.export import issue, node_table
 from dashboard.pods.presenters.history import history
 from dashboard.pods.presenters.message import FORMS, form_of
 from dashboard.pods.presenters.page import PodPage, against, build_pod_page, why
 from dashboard.pods.presenters.queue_chart import stays_of, way_chart
+from dashboard.pods.presenters.reasons import nodes
 from dashboard.pods.presenters.requests import arithmetic
 from dashboard.pods.presenters.reschedule import build_reschedule_preview
 from dashboard.pods.presenters.retries import build_retry_history
@@ -63,7 +65,7 @@ TABS = {
 
 @past_view
 def pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponse:
-    one = load_pod_page(request, cluster, namespace, name)
+    one = load_pod_page(request, cluster, namespace, name, wait=take_settle(request))
     row = one.row
     return show(
         request,
@@ -112,13 +114,13 @@ def _part(one: PodPage) -> str:
     return "-".join(map(str, shown))
 
 
-def load_pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> PodPage:
+def load_pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str, *, wait: bool = True) -> PodPage:
     """Build the pod page's view model for the attempt `?attempt=`, by default the latest."""
     row = pod_or_404(cluster, namespace, name)
     records = attempts_of(cluster, row.key)
     pod = decode("Pod", row.manifest)
     assert isinstance(pod, TypedPod)
-    return build_pod_page(cluster, row, pod, records, _chosen(request, records))
+    return build_pod_page(cluster, row, pod, records, _chosen(request, records), wait=wait)
 
 
 def _chosen(request: HttpRequest, records: list[CycleRecord]) -> CycleRecord | None:
@@ -194,6 +196,13 @@ def pod_json(request: HttpRequest, cluster: Cluster, namespace: str, name: str) 
 
 
 @past_view
+def list_pod_nodes(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponse:
+    """Return only the `nodes` of `pod_json`, which need no dry run of the queue."""
+    one = load_pod_page(request, cluster, namespace, name, wait=False)
+    return json_response({"nodes": nodes(one.found, one.before) if one.found is not None else None})
+
+
+@past_view
 def explain_filters(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponse:
     """Return what each filter says now about a queued pod on `?node=`, as JSON."""
     with store.reading(cluster.pk, cluster.seq) as simulation:
@@ -209,7 +218,7 @@ def explain_filters(request: HttpRequest, cluster: Cluster, namespace: str, name
 @past_view
 def pod_csv(request: HttpRequest, cluster: Cluster, namespace: str, name: str) -> HttpResponseBase:
     """Download the attempt's nodes as CSV, with all rejection reasons of each."""
-    one = load_pod_page(request, cluster, namespace, name)
+    one = load_pod_page(request, cluster, namespace, name, wait=False)
 
     def write(out: TextIO) -> None:
         write_csv(out, node_table(one.found))

@@ -13,6 +13,7 @@ from dashboard.common.formatting import timestamp
 from dashboard.common.search import search
 from dashboard.common.tables import PodRow, pod_rows
 from dashboard.common.views import paged, past_view, show
+from dashboard.load import take_settle
 from scheduler import store
 from scheduler.engine import objects
 from scheduler.engine.analysis.diagnosis.pods import needs_diagnosis
@@ -21,7 +22,7 @@ from scheduler.engine.analysis.workloads import format_owner
 from scheduler.engine.queue.entry import GATED
 from scheduler.models import Cluster, Pod
 from scheduler.selectors.past import PastRows, count_by_field, is_past, rows_of
-from scheduler.selectors.problems import diagnose_pods, get_observed_us
+from scheduler.selectors.problems import get_diagnoses
 from scheduler.selectors.rejections import get_last_rejections
 
 SORTS = {
@@ -45,13 +46,14 @@ def pod_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     everything = rows_of(Pod, cluster)
     rows, chosen, sort = filter_pods(request, everything)
     page = paged(request, rows)
-    lines = build_table_rows(page, cluster)
+    lines = build_table_rows(page, cluster, wait=take_settle(request))
     return show(
         request,
         "pods/list.html",
         "pods",
         cluster,
         rows=lines,
+        awaits_dry_run=any(row.get("awaits_dry_run") for row in lines),
         waiting=bool(lines) and not any(row["pod"].node_name for row in lines),
         has_reasons=bool(lines) and all(row.get("why") or not row["pod"].node_name for row in lines),
         some={name: any(row[name] != "<none>" for row in lines) for name in ("ip", "gates")},
@@ -75,9 +77,7 @@ def pod_table(request: HttpRequest, cluster: Cluster, form: Form) -> HttpRespons
     """Download all pods that match the list's filters as CSV or JSON, without pagination."""
     rows, _, _ = filter_pods(request, rows_of(Pod, cluster))
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        diagnoses = diagnose_pods(
-            simulation, list(filter(needs_diagnosis, simulation.pods.values())), get_observed_us(cluster)
-        )
+        diagnoses = get_diagnoses(cluster, simulation, list(filter(needs_diagnosis, simulation.pods.values())))
         reasons = {key: diagnosis.reason for key, diagnosis in diagnoses.items()}
         owners = {key: format_owner(simulation, key) for key in simulation.pods}
     lines = (
@@ -87,20 +87,20 @@ def pod_table(request: HttpRequest, cluster: Cluster, form: Form) -> HttpRespons
     return table(request, f"{file_stem(cluster)}-pods", form, PodRow, pod_rows(lines))
 
 
-def build_table_rows(pods: Iterable[Pod], cluster: Cluster) -> list[dict[str, Any]]:
+def build_table_rows(pods: Iterable[Pod], cluster: Cluster, *, wait: bool = True) -> list[dict[str, Any]]:
     """Build the table rows for a page of pods, including the reason why each pending pod is not scheduled."""
     rows = {f"{pod.namespace}/{pod.name}": table_row(pod, cluster.now_us) for pod in pods}
     waiting = [key for key, row in rows.items() if row["pod"].status == "Pending" and row["pod"].queue]
     for key, refused in get_last_rejections(cluster.pk, waiting, cluster.seq).items():
         rows[key]["why"] = refused.summarize(as_pod(rows[key]["pod"].manifest)) or rows[key]["pod"].message
-    _add_diagnoses(rows, cluster)
+    _add_diagnoses(rows, cluster, wait)
     names = schedulers(cluster)
     for row in rows.values():
         row["is_new"] = not row["pod"].queue and row["pod"].scheduler_name in names
     return list(rows.values())
 
 
-def _add_diagnoses(rows: dict[str, dict[str, Any]], cluster: Cluster) -> None:
+def _add_diagnoses(rows: dict[str, dict[str, Any]], cluster: Cluster, wait: bool) -> None:
     """Add a pending reason to the rows of pods without an attempt. The real cluster's
     reason overrides the simulated one.
     """
@@ -109,11 +109,13 @@ def _add_diagnoses(rows: dict[str, dict[str, Any]], cluster: Cluster) -> None:
     if not pods:
         return
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        diagnoses = diagnose_pods(simulation, pods, get_observed_us(cluster))
+        diagnoses = get_diagnoses(cluster, simulation, pods, wait=wait)
         for pod in pods:
-            found, row = diagnoses[pod.key], rows[pod.key]
+            found, row = diagnoses.get(pod.key), rows[pod.key]
             row["is_simulated"] = bool(pod.node_name and read_scheduled_condition(pod))
-            if found.overrides_simulation or (found.outcome.is_pending and not row.get("why")):
+            if found is None:
+                row["awaits_dry_run"] = True
+            elif found.overrides_simulation or (found.outcome.is_pending and not row.get("why")):
                 row["why"] = found.reason
 
 

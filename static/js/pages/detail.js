@@ -1,11 +1,12 @@
 // The page of a pod: evidence behind tabs, what can be copied, what is chosen kept in the address; it follows the news.
 import { announce } from '../dom.js';
 import { startCopying } from '../copy.js';
+import { startDryRun } from '../dry-run.js';
 import { showLiked, startChoices } from '../why-choices.js';
 import { startTabs } from '../tabs.js';
 import { then } from '../past.js';
 import { alike, setQuery } from '../query.js';
-import { fetched, follow, swap } from '../swap.js';
+import { follow, swap } from '../swap.js';
 import { running } from '../transport.js';
 import '../elements/topology-tables.js';
 import '../elements/refused-nodes.js';
@@ -37,18 +38,18 @@ function showPreemption(preemption) {
     .catch(() => preemption.replaceChildren('Preemption details could not be loaded.'));
 }
 
-async function look() {
-  const page = await fetched(location.href);
-  if (!page) return;
+function show(page) {
   const [x, y] = [scrollX, scrollY];
   const { done, waiting } = swap(page);
   waits = waiting.length > 0;
+  showLiked();
   if (!done.includes('p-evidence')) return;
   startEvidence();
-  showLiked();
   scrollTo({ left: x, top: y, behavior: 'instant' });
   announce(document.getElementById('p-sentence').textContent);
 }
+
+const readResult = () => [...document.querySelectorAll('#p-sentence, #p-diagnosis dd')].map((one) => one.textContent).join(' ');
 
 document.addEventListener('click', (event) => {
   const link = event.target.closest('[data-reason]');
@@ -63,6 +64,7 @@ document.addEventListener('focusout', () => waits && setTimeout(look));
 startCopying();
 startChoices();
 startEvidence();
+const look = startDryRun(show, readResult);
 const { store } = await running;
 // Only once the page knows that the pod still waits are changes tried anew for it.
 follow(store, async () => {

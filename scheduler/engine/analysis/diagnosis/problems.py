@@ -133,6 +133,10 @@ class ProblemFinder:
 
     def diagnose(self, pod: Pod, cycle: Cycle | None = None) -> Diagnosis:
         """Diagnose a pod of the input as `find` does. `cycle` is its finished attempt, if the caller has made one."""
+        return self.diagnose_without_run(pod, cycle) or self._diagnose_pod(pod) or self._alone[pod.key]
+
+    def diagnose_without_run(self, pod: Pod, cycle: Cycle | None = None) -> Diagnosis | None:
+        """Return the result of `diagnose`, or None if it depends on the dry run."""
         alone = self._before.diagnose(pod, cycle)
         if self.simulation.queued(pod.key) is None or not needs_diagnosis(pod):
             return alone
@@ -140,7 +144,7 @@ class ProblemFinder:
         is_final = alone.outcome is not Outcome.SCHEDULABLE and (
             alone.reported or alone.outcome is not Outcome.UNSCHEDULABLE
         )
-        return alone if is_final else self._diagnose_pod(pod) or alone
+        return alone if is_final else None
 
     def diagnose_created(self, pod: Pod) -> Diagnosis:
         """Diagnose a pod that the dry run has created."""
