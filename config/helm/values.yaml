@@ -11,7 +11,8 @@ clusterDomain: cluster.local
 
 # An existing Secret with SECRET_KEY, DATABASE_URL and REDIS_URL. Every key becomes an environment variable.
 secretName: podium
-# Other settings, such as PODIUM_MAX_UPLOAD_MIB: 200. A map is passed as JSON, and ALLOWED_HOSTS adds to the chart's names.
+# Other settings, such as PODIUM_MAX_UPLOAD_MIB: 200. Lists and maps are accepted.
+# ALLOWED_HOSTS adds to the chart's names.
 env: {}
 # For example, a CA certificate for the database.
 volumes: []

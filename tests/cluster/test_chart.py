@@ -160,6 +160,23 @@ def test_the_web_server_is_given_every_name_and_address(render):
     assert objects["podium"]["spec"]["ipFamilyPolicy"] == "PreferDualStack"
 
 
+def test_lists_and_large_numbers_are_written_as_podium_reads_them(render):
+    env = {
+        "ALLOWED_HOSTS": (["a.example", "b.example"], "podium.default.svc.cluster.local,a.example,b.example"),
+        "CSRF_TRUSTED_ORIGINS": (["https://a", "https://b"], "https://a,https://b"),
+        "PODIUM_OIDC_SCOPES": (["openid", "email"], "openid email"),
+        "PODIUM_LOGIN_ATTEMPTS": (1_000_000, "1000000"),
+        "DEBUG": (False, "false"),
+    }
+    mirror = {"clusterName": 20260101, "args": ["--a-number", 5_000_000_000]}
+    objects = render(env={name: given for name, (given, _) in env.items()}, mirror=mirror, secretName=20260101)
+    container = get_pods(objects)["mirror"]["spec"]["containers"][0]
+    found = {item["name"]: item.get("value", "").rpartition(".svc,")[2] for item in container["env"]}
+    assert {name: found[name] for name in env} == {name: text for name, (_, text) in env.items()}
+    assert container["args"] == ["watch", "20260101", "--a-number", "5000000000"]
+    assert container["envFrom"] == [{"secretRef": {"name": "20260101"}}]
+
+
 def test_the_image_listens_on_ipv6_and_lets_group_0_write_its_data():
     dockerfile = (ROOT / "Dockerfile").read_text()
     assert re.search(r"^ENV .* HOST=:: ", dockerfile, re.MULTILINE)

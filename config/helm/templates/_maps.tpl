@@ -14,7 +14,19 @@
 {{- define "podium.overlayStrings" -}}
 {{- $result := dict }}
 {{- range $key, $value := include "podium.overlay" . | fromJson }}
-{{- $_ := set $result $key (kindIs "string" $value | ternary $value (toJson $value)) }}
+{{- $_ := set $result $key (include "podium.text" $value) }}
 {{- end }}
 {{- toJson $result }}
+{{- end }}
+
+{{/*
+A value as Podium reads it: a list with commas, a map as JSON, and null as nothing.
+Helm's own conversion gives `[a b]`, `<nil>`, and `1e+06` for a number in a values file.
+*/}}
+{{- define "podium.text" -}}
+{{- if kindIs "slice" . }}
+{{- range $index, $item := . }}{{ if $index }},{{ end }}{{ include "podium.text" $item }}{{ end }}
+{{- else if kindIs "string" . }}{{ . }}
+{{- else if not (kindIs "invalid" .) }}{{ toJson . }}
+{{- end }}
 {{- end }}

@@ -39,15 +39,18 @@ volumes:
 containers:
 - name: podium
   image: {{ required "Set image to an image built from Podium's Dockerfile." $values.image | quote }}
-  args: {{ toJson .args }}
+  args:
+  {{- range .args }}
+  - {{ include "podium.text" . | quote }}
+  {{- end }}
   resources: {{ toJson .resources }}
   envFrom:
-  - secretRef: {name: {{ quote $values.secretName }}}
+  - secretRef: {name: {{ include "podium.text" $values.secretName | quote }}}
   env:
   {{- range list "SECRET_KEY" "DATABASE_URL" "REDIS_URL" }}
   {{- /* Named one by one, so that a pod does not start with a database of its own when one is missing. */}}
   - name: {{ . }}
-    valueFrom: {secretKeyRef: {name: {{ quote $values.secretName }}, key: {{ . }}}}
+    valueFrom: {secretKeyRef: {name: {{ include "podium.text" $values.secretName | quote }}, key: {{ . }}}}
   {{- end }}
   - name: POD_IP
     valueFrom: {fieldRef: {fieldPath: status.podIP}}
@@ -56,12 +59,13 @@ containers:
   {{- $service := printf "%s.%s" .root.Release.Name .root.Release.Namespace }}
   {{- $domain := $values.clusterDomain | default "cluster.local" | trimAll "." }}
   {{- $hosts := list "$(POD_IPS)" .root.Release.Name $service (printf "%s.svc" $service) (printf "%s.svc.%s" $service $domain) }}
-  {{- $hosts = append $hosts (get (default dict $values.env) "ALLOWED_HOSTS") | compact }}
+  {{- $hosts = append $hosts (get (default dict $values.env) "ALLOWED_HOSTS" | include "podium.text") | compact }}
   {{- $env := dict
     "PODIUM_URL" (required "Set url to the URL at which browsers reach Podium." $values.url)
-    "PODIUM_TRUSTED_PROXIES" (join "," $values.trustedProxies) }}
+    "PODIUM_TRUSTED_PROXIES" $values.trustedProxies }}
   {{- range $name, $value := merge (dict "ALLOWED_HOSTS" (join "," $hosts)) (deepCopy $values.env) $env }}
-  - {name: {{ quote $name }}, value: {{ kindIs "map" $value | ternary (toJson $value) (toString $value) | quote }}}
+  {{- if and (eq $name "PODIUM_OIDC_SCOPES") (kindIs "slice" $value) }}{{ $value = join " " $value }}{{ end }}
+  - {name: {{ quote $name }}, value: {{ include "podium.text" $value | quote }}}
   {{- end }}
   securityContext: {{ include "podium.overlay" (list $containerDefaults $values.securityContext) }}
   volumeMounts:

@@ -5,7 +5,7 @@
 {{- $args = concat $args (list "--config" "/etc/podium-scheduler/config.yaml") }}
 {{- end }}
 {{- if kindIs "string" .Values.mirror.args }}{{ fail "mirror.args must be a list, such as [--retention, 30d]." }}{{ end }}
-{{- $_ := set $parts "mirror" (concat $args (default list .Values.mirror.args) | toStrings) }}
+{{- $_ := set $parts "mirror" (concat $args (default list .Values.mirror.args)) }}
 {{- end }}
 {{- range $part, $args := $parts }}
 {{- $values := get $.Values $part }}
