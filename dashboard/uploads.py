@@ -15,6 +15,7 @@ from django.http import HttpRequest, parse_cookie
 from django.template.loader import render_to_string
 
 from dashboard.api import get_bearer_token, is_api
+from scheduler.engine.parsing.yaml_parser import limit_total_aliases
 from scheduler.services.access import IMPORT
 from scheduler.services.tokens import authenticate_token
 
@@ -34,7 +35,10 @@ class TooLargeError(Exception):
 
 
 class BoundedBodies:
-    """ASGI middleware that responds with 413 and stops reading once a request body exceeds its limit."""
+    """ASGI middleware that responds with 413 and stops reading once a request body exceeds its limit.
+
+    It also limits what the YAML aliases in a body expand to.
+    """
 
     def __init__(self, application: Application) -> None:
         self.application = application
@@ -53,7 +57,8 @@ class BoundedBodies:
         try:
             if get_content_length(scope) > limit:
                 raise TooLargeError
-            await self.application(scope, bounded_receive, send)
+            with limit_total_aliases():
+                await self.application(scope, bounded_receive, send)
         except TooLargeError:
             await _refuse(limit, scope, send)
 

@@ -8,7 +8,11 @@ from pathlib import Path
 from django.conf import settings
 
 from scheduler.engine.errors import Invalid
-from scheduler.engine.operators.table import Operator, parse_table, set_added_operators
+from scheduler.engine.operators.table import EXPECTED_TABLE, Operator, convert_table, set_added_operators
+from scheduler.manifests.documents import read_documents
+from scheduler.manifests.file_errors import FileError, InputProblem
+from scheduler.manifests.items import Item
+from scheduler.manifests.limits import DEFAULT
 
 MAX_BYTES = 1 << 20
 
@@ -19,19 +23,27 @@ def add_operators_option(parser: ArgumentParser) -> None:
 
 
 def read_operators(name: str) -> list[Operator]:
-    """Read a file of table entries, or none if `name` is empty. Raises Invalid, with a message that names the file."""
+    """Read a file of table entries, or none if `name` is empty. Raises Invalid, with a message that names the line."""
     if not name:
         return []
     try:
         with Path(name).open("rb") as file:
-            text = file.read(MAX_BYTES + 1)
-        if len(text) > MAX_BYTES:
-            raise Invalid("must be no more than 1 MiB")
-        return parse_table(text)
+            data = file.read(MAX_BYTES + 1)
+        if len(data) > MAX_BYTES:
+            raise Invalid(f"{name}: must be no more than 1 MiB")
+        return [entry for item in read_documents(name, data, DEFAULT, EXPECTED_TABLE) for entry in _convert_item(item)]
     except OSError as error:
         raise Invalid(f"{name}: {error.strerror}") from None
+    except FileError as error:
+        raise Invalid(error.fault.text) from None
+
+
+def _convert_item(item: Item) -> list[Operator]:
+    try:
+        return convert_table(item.value)
     except Invalid as error:
-        raise Invalid(f"{name}: {error}") from None
+        field = error.path.partition(".")[2] if isinstance(item.value, list) else error.path  # the line shows the entry
+        raise FileError(InputProblem(item.file, item.line(error.path), error.message, field)) from None
 
 
 @contextmanager

@@ -11,6 +11,7 @@ from typing import Any
 
 import msgspec
 
+from scheduler.engine.parsing.yaml_parser import NO_BREAK_SPACE, TOO_DEEP, depth
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.items import DuplicateKey, Item, TakeRecord
 from scheduler.manifests.json_scan import BYTE, TRUNCATED, Found, LimitError, UnexpectedError, Value, value_at
@@ -28,8 +29,6 @@ _SEPARATOR = re.compile(rb"\n---")
 _FIRST_FIELD = re.compile(rb"(?:apiVersion|kind|metadata):")
 _RELEASED_EVERY = 8 << 20
 _EXPLAINEDBYTES = 32 << 20
-TOO_DEEP = "nested too deeply, expected at most {} levels"
-NO_BREAK_SPACE = "found a no-break space (U+00A0); replace it with a regular space"
 _NUL = b"\\u0000"
 _QUOTE = b"\\u0022"
 
@@ -190,15 +189,6 @@ def _reduce_to_identity(value: Any) -> Any:
     names = metadata if isinstance(metadata, dict) else {}
     kept = {key: names[key] for key in ("namespace", "name") if isinstance(names.get(key), str)}
     return {key: value[key] for key in ("apiVersion", "kind") if isinstance(value.get(key), str)} | {"metadata": kept}
-
-
-def depth(value: Any) -> int:
-    level, layer = 0, [value]
-    while layer:
-        level += 1
-        containers = [child for child in layer if isinstance(child, (dict, list))]
-        layer = [inner for child in containers for inner in (child.values() if isinstance(child, dict) else child)]
-    return level
 
 
 def holds_nul(value: Any) -> bool:

@@ -1,7 +1,7 @@
 """Find the objects in text copied from a terminal or a Markdown page."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from scheduler.manifests.describe import is_describe
@@ -38,15 +38,18 @@ def contains_objects(text: bytes) -> bool:
     return bool(_OBJECT.search(text)) or is_describe(text)
 
 
-def split_pasted_text(text: bytes) -> PastedText | None:
-    """Split at prompts and fences, and blank out kubectl's messages. Return None if there are none."""
+def split_pasted_text(text: bytes, has_content: Callable[[bytes], object] = contains_objects) -> PastedText | None:
+    """Split at prompts and fences, and blank out kubectl's messages. Return None if there are none.
+
+    `has_content` tells the sections to parse from the text around them.
+    """
     text = b"\n" + text.removeprefix(b"\xef\xbb\xbf")
     if b"\n==== START logs" in text or not _NOISE.search(text):  # `cluster-info dump` embeds arbitrary log lines
         return None
     pasted = PastedText()
     for offset, section in _split(text, pasted):
         # The rest of an interrupted object is parsed too, so that it is reported instead of dropped.
-        if contains_objects(section) or _INDENTED_FIELD.match(section):
+        if has_content(section) or _INDENTED_FIELD.match(section):
             pasted.sections.append((offset, section[1:]))
         elif section.strip():
             pasted.skipped.append(offset + section.count(b"\n", 0, len(section) - len(section.lstrip())))

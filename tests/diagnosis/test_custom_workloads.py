@@ -45,7 +45,7 @@ def test_a_file_extends_the_operator_table(capsys, tmp_path, table, cpu, status)
     files = written(tmp_path, [node(), widget(replicas=2, size={"requests": {"cpu": cpu}})])
     (tmp_path / "operators.yaml").write_text(table)
     ran = run(capsys, "diagnose", *files, "--operators", str(tmp_path / "operators.yaml"), "--fail-on", "pending")
-    assert (ran.status, "operators.yaml: [0].group" in ran.err) == (status, status == 1)
+    assert (ran.status, "operators.yaml:1: group" in ran.err) == (status, status == 1)
 
 
 @pytest.mark.parametrize("flags", [(), ("-n", "shop")])

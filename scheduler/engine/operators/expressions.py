@@ -79,7 +79,7 @@ def list_fields(entry: Any, item: tuple[str, ...] = (), outer: tuple[str, ...] =
             yield Field(item, True)
         for conditions in (entry.get("when", []), entry.get("unless", [])):
             if not isinstance(conditions, list):
-                raise Invalid("`when` and `unless` must be lists of conditions")
+                raise Invalid("`when` and `unless` must be a condition or a list of conditions")
             for condition in conditions:
                 tested, _, expected = (part.strip() for part in str(condition).removeprefix("not ").partition("=="))
                 yield Field(resolve(tested), True)

@@ -1,16 +1,23 @@
 """The table of operators: `table.yaml`, and the entries that a user adds to it. docs/operators.md is its manual."""
 
+import re
+from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Iterator
 from functools import cache
 from importlib.resources import files
-from typing import Any, Literal
+from typing import Any, Literal, get_args
 
 import msgspec
+import yaml
 
 from scheduler.engine.errors import Invalid
 from scheduler.engine.operators.expressions import Field, list_fields
+from scheduler.engine.parsing.yaml_parser import load_yaml
 
+EXPECTED_TABLE = "expected a list of entries, each with `group` and `kinds`"
 WorkloadKind = Literal["Deployment", "StatefulSet", "DaemonSet", "Job"]
+_UpdateType = Literal["RollingUpdate", "Recreate", "BlueGreen", "Unknown"]
+_Replacement = Literal["SameName", "NewName"]
 Count = int | str
 Call = dict[str, Any]  # of a function, or a mapping with expressions in it
 _EXPRESSIONS = ("template", "replicas", "minReplicas", "maxReplicas", "perReplica")
@@ -27,7 +34,7 @@ class _Conditional(_Entry, frozen=True):
 
 
 class Update(_Conditional, frozen=True, kw_only=True):
-    type: Literal["RollingUpdate", "Recreate", "BlueGreen", "Unknown"]
+    type: _UpdateType
     max_surge: Count | None = None
     max_unavailable: Count | None = None
 
@@ -85,7 +92,7 @@ class Operator(_Entry, frozen=True):
     unsimulated: list[str] = []
     is_exact: bool = msgspec.field(default=False, name="exact")
     is_restricted: bool = msgspec.field(default=False, name="restricted")
-    replaces: Literal["SameName", "NewName"] | None = None
+    replaces: _Replacement | None = None
     switchover: Switchover | None = None
     scales: Scales | None = None
 
@@ -95,6 +102,15 @@ class Operator(_Entry, frozen=True):
         yield from list_fields([groups, *msgspec.to_builtins([self.related, self.scales]), {"when": self.unsimulated}])
 
 
+_SCHEMAS: dict[str, type[_Entry]] = {
+    "": Operator, "pods": Pods, "update": Update, "gaps": Gap, "related": Related, "switchover": Switchover,
+    "scales": Scales,
+}  # fmt: skip
+_CHOICES = {"kind": WorkloadKind, "type": _UpdateType, "replaces": _Replacement}
+_TYPE_NAMES = {
+    "str": "a string", "int": "an integer", "float": "a number", "bool": "true or false", "array": "a list",
+    "object": "a map",
+}  # fmt: skip
 _added: dict[tuple[str, str], Operator] = {}
 
 
@@ -106,18 +122,87 @@ def build_entry(pods: Pods) -> dict[str, Any]:
 def parse_table(text: bytes) -> list[Operator]:
     """Parse a YAML list of entries. Raises Invalid, with the path of the wrong field."""
     try:
-        operators = msgspec.yaml.decode(text, type=list[Operator])
-    except (msgspec.DecodeError, RecursionError) as error:
-        message, _, path = " ".join(str(error).split()).partition(" - at `$")
-        raise Invalid(message, path.rstrip("`")) from None
-    for number, operator in enumerate(operators):
+        documents = load_yaml(text.decode("utf-16" if text[:2] in (BOM_UTF16_LE, BOM_UTF16_BE) else "utf-8"))
+    except (yaml.YAMLError, UnicodeDecodeError) as error:
+        raise Invalid(" ".join(str(error).split())) from None
+    if not documents:
+        raise Invalid(f"is empty, {EXPECTED_TABLE}")
+    return [operator for document in documents for operator in convert_table(document)]
+
+
+def convert_table(document: Any) -> list[Operator]:
+    """Convert a list of entries, or one entry. Raises Invalid, with the path of the wrong field."""
+    if isinstance(document, dict):
+        return [_convert_operator(document)]
+    if not isinstance(document, list):
+        raise Invalid(EXPECTED_TABLE)
+    operators = []
+    for number, entry in enumerate(document):
         try:
-            list(operator.list_fields())
-        except (Invalid, RecursionError) as error:
-            raise Invalid(str(error), f"[{number}]") from None
-        for index, pods in enumerate(operator.pods or ()):
-            _check_pods(pods, f"[{number}].pods[{index}]")
+            operators.append(_convert_operator(entry))
+        except Invalid as error:
+            raise error.prefix_path(f"[{number}]") from None
     return operators
+
+
+def _convert_operator(given: Any) -> Operator:
+    entry = _wrap_single_values(given, ("kinds", "unsimulated"))
+    try:
+        operator = msgspec.convert(entry, Operator)
+    except msgspec.ValidationError as error:
+        raise _reword_error(error) from None
+    try:
+        list(operator.list_fields())
+    except Invalid as error:
+        parts = {key: entry[key] for key in ("pods", "related", "scales") if key in entry}
+        raise Invalid(error.message, _find_bad_expression(parts).lstrip(".") or "unsimulated") from None
+    for index, pods in enumerate(operator.pods or ()):
+        _check_pods(pods, f"pods[{index}]")
+    return operator
+
+
+def _wrap_single_values(value: Any, keys: tuple[str, ...] = ("when", "unless")) -> Any:
+    """Put a list around each string that stands for a list of one: at `keys`, and at any condition further down."""
+    if isinstance(value, list):
+        return list(map(_wrap_single_values, value))
+    if not isinstance(value, dict):
+        return value
+    return {
+        key: [inner] if key in keys and isinstance(inner, str) else _wrap_single_values(inner)
+        for key, inner in value.items()
+    }
+
+
+def _find_bad_expression(value: Any) -> str:
+    """Return the path of the innermost part that `list_fields` refuses, or ""."""
+    if isinstance(value, dict):
+        parts = [(f".{key}" if key.isidentifier() else f"[{key}]", {key: inner}, inner) for key, inner in value.items()]
+    else:
+        parts = [(f"[{index}]", inner, inner) for index, inner in enumerate(value if isinstance(value, list) else ())]
+    for step, part, inner in parts:
+        try:
+            list(list_fields(part))
+        except Invalid:
+            return step + _find_bad_expression(inner)
+    return ""
+
+
+def _reword_error(error: msgspec.ValidationError) -> Invalid:
+    message, _, place = str(error).partition(" - at `$")
+    path = place.removesuffix("`").lstrip(".")
+    name, quoted = path.rpartition(".")[2].partition("[")[0], message.partition("`")[2].removesuffix("`")
+    if message.startswith("Object contains unknown"):
+        known = ", ".join(_SCHEMAS[name].__struct_encode_fields__)
+        return Invalid(f"unknown field, expected one of {known}", f"{path}.{quoted[:100]}".lstrip("."))
+    if message.startswith("Object missing"):
+        return Invalid(f"needs `{quoted}`", path)
+    if message.startswith("Invalid enum"):
+        return Invalid(f"must be one of {', '.join(get_args(_CHOICES[name]))}", path)
+    return Invalid(re.sub(r"`([^`]*)`", _name_types, message.replace("Expected", "expected")), path)
+
+
+def _name_types(match: re.Match[str]) -> str:
+    return " or ".join([_TYPE_NAMES.get(name, name) for name in match[1].split(" | ") if name != "null"] or ["nothing"])
 
 
 def _check_pods(pods: Pods, path: str) -> None:

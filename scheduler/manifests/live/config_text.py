@@ -2,19 +2,14 @@
 
 import codecs
 import json
+from contextlib import suppress
 from typing import Any
 
 import yaml
 
+from scheduler.engine.parsing.yaml_parser import load_yaml
+
 PARSE_ERRORS = (yaml.YAMLError, ValueError, RecursionError)
-
-
-class ConfigLoader(yaml.SafeLoader):
-    """A YAML loader that keeps dates and `=` as strings, as kubectl does."""
-
-
-for _tag in ("timestamp", "value"):
-    ConfigLoader.add_constructor(f"tag:yaml.org,2002:{_tag}", ConfigLoader.yaml_constructors["tag:yaml.org,2002:str"])
 
 
 def detect_encoding(data: bytes) -> str:
@@ -33,5 +28,7 @@ def replace_json_tabs(text: str) -> str:
 
 def load_documents(data: bytes) -> list[Any]:
     """Return the documents that are not empty. Raises `PARSE_ERRORS`, whose messages may quote the file."""
-    text = replace_json_tabs(data.decode(detect_encoding(data)))
-    return [document for document in yaml.load_all(text, ConfigLoader) if document is not None]
+    text = data.decode(detect_encoding(data)).removeprefix("\ufeff")
+    with suppress(json.JSONDecodeError):  # YAML lacks JSON's escapes of surrogate pairs
+        return [document for document in [json.loads(text)] if document is not None]
+    return load_yaml(text)

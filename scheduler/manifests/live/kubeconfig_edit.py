@@ -6,13 +6,8 @@ from typing import Any
 
 import yaml
 
-from scheduler.manifests.live.config_text import (
-    PARSE_ERRORS,
-    ConfigLoader,
-    detect_encoding,
-    load_documents,
-    replace_json_tabs,
-)
+from scheduler.engine.parsing.yaml_parser import compose_yaml
+from scheduler.manifests.live.config_text import PARSE_ERRORS, detect_encoding, load_documents, replace_json_tabs
 
 _STRING = "tag:yaml.org,2002:str"
 
@@ -25,7 +20,7 @@ def replace_tokens(data: bytes, user: str, tokens: dict[str, str]) -> bytes:
     """
     encoding = detect_encoding(data)
     text = data.decode(encoding)
-    documents = list(yaml.compose_all(replace_json_tabs(text), ConfigLoader))
+    documents = compose_yaml(replace_json_tabs(text))
     config = _find_provider_config(documents, user)
     edits = [_plan_edit(text, config, name, token) for name, token in tokens.items()]
     for start, end, replacement in sorted(edits, reverse=True):
@@ -61,7 +56,7 @@ def _index_fields(node: Any) -> dict[str, tuple[Any, Any]]:
     """Return the key and value nodes of a mapping by name, including those that `<<` merges into it."""
     if not isinstance(node, yaml.MappingNode):
         return {}
-    ConfigLoader("").flatten_mapping(node)
+    yaml.constructor.SafeConstructor().flatten_mapping(node)
     return {key.value: (key, value) for key, value in node.value}
 
 

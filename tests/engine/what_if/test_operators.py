@@ -472,7 +472,7 @@ def test_a_users_entry_sizes_a_kind():
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("{}", "Expected `array`"),
+        ("1", "expected a list of entries"),
         ("[", "expected"),
         ("[{group: a.io}]", "kinds"),
         ("[{group: a.io, kinds: [A], pods: [{template: {$join: [$spec.a]}}]}]", "must be one of"),

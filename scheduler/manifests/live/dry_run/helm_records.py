@@ -9,9 +9,9 @@ import msgspec
 import yaml
 
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.parsing.yaml_parser import load_yaml
 
 _MAX_BYTES = 32 << 20
-_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 
 class HelmRecord(NamedTuple):
@@ -42,7 +42,7 @@ def _decode_objects(secret: Manifest) -> list[Manifest]:
     with suppress(ValueError, zlib.error, yaml.YAMLError, RecursionError, msgspec.DecodeError):
         packed = base64.b64decode(base64.b64decode(encoded))
         record = msgspec.json.decode(zlib.decompressobj(31).decompress(packed, _MAX_BYTES), type=Manifest)
-        documents = yaml.load_all(read_field(record.get("manifest"), str, ""), _LOADER)
+        documents = load_yaml(read_field(record.get("manifest"), str, ""), is_manifest=True)
         return [document for document in documents if _is_object(document)]
     return []
 

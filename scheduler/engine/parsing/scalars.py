@@ -97,6 +97,12 @@ def resolve_legacy(text: str) -> Any:
     return _resolve_float(digits) if _LEGACY_FLOAT.fullmatch(digits) else text
 
 
+def resolve_standard(text: str) -> Any:
+    """Return the value outside a manifest of a scalar that `resolve` leaves as a string. `n` and `1e3` are strings."""
+    value = resolve_legacy(text)
+    return value if len(text) > 1 and (isinstance(value, bool) or "e" not in text.lower()) else text
+
+
 def field_accepts(parent: str, key: str, value: Any) -> bool:
     """Return whether the field `key` takes this boolean or number. `parent` is empty at the top level of an object."""
     if parent in _STRING_MAPS:

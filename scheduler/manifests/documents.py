@@ -1,0 +1,62 @@
+"""Reads the JSON or YAML files that hold no Kubernetes objects: instance types and entries of the operator table."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+
+from scheduler.engine.parsing.yaml_parser import TOO_MANY_VALUES
+from scheduler.manifests.file_errors import FileError, InputProblem
+from scheduler.manifests.items import Item, Line
+from scheduler.manifests.json_reader import read_json
+from scheduler.manifests.limits import MIB, Limits
+from scheduler.manifests.pasted import normalize_text, split_pasted_text
+from scheduler.manifests.text import as_utf8, line_at, notation
+from scheduler.manifests.yaml_reader import read_yaml
+
+# A field with a value, unless it could be a sentence such as "Note: …", or one with lines below it.
+_FIELD = re.compile(
+    rb'^[ \t]*+(?:(?:[\[{-][ \t\[{-]*+"?|"|(?=[a-z]))[\w./-]++"?[ \t]*+:[ \t]*+\S|"?[\w./-]++"?:[ \t\r]*+\n[ \t-])',
+    re.MULTILINE,
+)
+_FLOW_LIST = re.compile(rb"(?:\xef\xbb\xbf|\s|---|#[^\n]*+)*+\[\s*+\{\s*+\w")  # YAML's `[{a: b}]`
+
+
+def read_documents(name: str, raw: bytes, limits: Limits, expected: str) -> Iterator[Item]:
+    """Yield a file's documents, and skip terminal or Markdown text around them. Raises `FileError`.
+
+    `expected` says what the file should hold. The elements of a JSON list are yielded one by one.
+    """
+    data = normalize_text(as_utf8(name, raw)[:])
+    pasted = split_pasted_text(data, _FIELD.search)
+    if pasted and pasted.errors:
+        raise FileError(InputProblem(name, pasted.errors[0], f"found an error message, {expected}"))
+    for offset, section in (pasted.sections or [(0, b"")]) if pasted else [(0, data)]:
+        try:
+            for item in _read_section(name, section, limits, expected):
+                for line, message in item.faults:
+                    raise FileError(InputProblem(name, line, message))
+                yield replace(item, line=_shift_line(item.line, offset))
+        except FileError as error:
+            raise FileError(replace(error.fault, line=error.fault.line and error.fault.line + offset)) from None
+
+
+def _shift_line(line: Line, offset: int) -> Line:
+    return lambda path: line(path) + offset
+
+
+def _read_section(name: str, data: bytes, limits: Limits, expected: str) -> Iterator[Item]:
+    form = notation(data)
+    if form == "empty":
+        raise FileError(InputProblem(name, 0, f"is empty, {expected}"))
+    if form == "json" and not _FLOW_LIST.match(data):
+        if data.count(b",") > limits.values:
+            raise FileError(InputProblem(name, 0, TOO_MANY_VALUES.format(limits.values)))
+        return read_json(name, data, limits)
+    if len(data) > limits.yaml_bytes:
+        raise FileError(InputProblem(name, 0, f"expected at most {limits.yaml_bytes // MIB} MiB of YAML. Use JSON"))
+    try:
+        return read_yaml(name, data.decode("utf-8-sig"), limits, expected=expected)
+    except UnicodeDecodeError as error:
+        raise FileError(
+            InputProblem(name, line_at(data, error.start), "not UTF-8 text, expected YAML or JSON")
+        ) from None
