@@ -8,7 +8,7 @@ from django.core.files.uploadedfile import UploadedFile
 
 from scheduler.engine.errors import Invalid
 from scheduler.engine.simulation.autoscaler_inputs import parse_node_groups
-from scheduler.manifests.instance_types.files import TypeFiles, read_type_input
+from scheduler.manifests.instance_types.files import TypeFiles, receive_type_input
 from scheduler.manifests.sources import Source
 
 
@@ -26,7 +26,7 @@ class InstanceTypesField(forms.Field):
 
     def to_python(self, value: Any) -> TypeFiles | None:
         try:
-            return read_type_input(uploads=convert_uploads(value or ()))
+            return receive_type_input(uploads=convert_uploads(value or ()))
         except Invalid as error:
             raise forms.ValidationError(error.message) from None
 

@@ -1,7 +1,6 @@
 """Views that start a what-if analysis, and follow and manage its job."""
 
 import re
-from functools import partial
 from typing import Any
 
 import msgspec
@@ -87,9 +86,9 @@ def start_job(request: HttpRequest, cluster: str) -> HttpResponseBase:
         fields = forms.read_fields(request.POST, request.FILES.get("file"), row, configuration, behavior)
         uploads = convert_uploads(request.FILES.getlist("instance_types"))
         keep = set(request.POST.getlist("keep")) - ({"release"} if "manifest" in fields else set())
+        keep -= {"instance_types"} if uploads or "instance_types" in fields else set()
         kept = what_if.keep_documents(edited, keep) if edited else None
-        question = what_if.parse_question(fields, partial(what_if.read_objects, row, seq), uploads, kept)
-        job = what_if.start_job(row, question, request.user, seq)
+        job = what_if.submit_question(row, fields, request.user, seq, uploads, kept)
     except (Invalid, Refused, LookupError) as error:
         kind = request.POST.get("kind", "").replace("-", "_")
         given = {kind: request.POST.dict() | {"error": _describe(error)}}

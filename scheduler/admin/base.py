@@ -7,11 +7,13 @@ from django.contrib import admin, messages
 from django.core.exceptions import PermissionDenied
 from django.db import models
 from django.http import HttpRequest, HttpResponse, HttpResponseRedirect, QueryDict
+from django.template.response import TemplateResponse
 from django.urls import reverse
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from scheduler import store
+from scheduler.admin.fields import is_editable
 from scheduler.admin.filters import CLUSTER
 from scheduler.admin.history import entries
 from scheduler.admin.lists import ListAdmin, ModelAdmin, format_sentence, without_links
@@ -23,6 +25,7 @@ from scheduler.engine.analysis.workloads import WORKLOAD_KINDS
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import age, count, join_words
 from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.objects.karpenter import CATALOG_KIND, SUPPLIED_TYPES
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
 from scheduler.services import object_create, objects_delete
@@ -212,6 +215,8 @@ class ObjectAdmin(ServiceAdmin):
     ) -> HttpResponse:
         """Handle the change form. If a service rejects the save, redisplay the user's input with the error."""
         obj = self.get_object(request, object_id) if object_id else None
+        if obj and self.has_view_or_change_permission(request, obj) and not is_editable(obj.manifest):
+            return self._show_oversized(request, obj)
         context = self.form_context(obj, extra_context) | {"tab": request.POST.get("tab")}
         context |= {"viewed": obj and self.viewed(request, obj)}
         context |= {"noun": self.noun} if obj else {"title": f"Add {self.noun or self.opts.verbose_name}"}
@@ -222,6 +227,18 @@ class ObjectAdmin(ServiceAdmin):
                 if attempt or not isinstance(error, ObjectModified):  # on the first conflict, the form merges the edits
                     request.podium_fault = str(error)  # type: ignore[attr-defined]
         return ModelAdmin.changeform_view(self, request, object_id, form_url, context)
+
+    def _show_oversized(self, request: HttpRequest, obj: Any) -> HttpResponse:
+        """Show where to change an object that is too large for the form."""
+        context = self.admin_site.each_context(request) | {
+            "opts": self.opts,
+            "title": str(obj),
+            "original": obj,
+            "is_catalog": self.key_of(obj) == (CATALOG_KIND, "", SUPPLIED_TYPES),
+            "has_delete_permission": self.has_delete_permission(request, obj),
+        }
+        status = 400 if request.method == "POST" else 200
+        return TemplateResponse(request, "admin/scheduler/oversized.html", context, status=status)
 
     def history_view(self, request: HttpRequest, object_id: str, extra_context: Any = None) -> HttpResponse:
         """Show the object's versions from the event log. A POST reverts one edit."""

@@ -2,9 +2,11 @@
 
 from typing import Any
 
+import msgspec
 from django import forms
 from django.core.exceptions import ValidationError
 
+from scheduler.admin.packing import MAX_BYTES
 from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.limits import MIB, Limits
 from scheduler.manifests.list_writer import yaml_text
@@ -15,6 +17,12 @@ LIMITS = Limits(total_bytes=MIB, yaml_bytes=MIB, objects=2)
 
 def to_yaml(value: Any) -> str:
     return yaml_text(value)
+
+
+def is_editable(manifest: dict[str, Any]) -> bool:
+    """Return whether the manifest is small enough for a `YamlField` to take it back."""
+    size = len(msgspec.json.encode(manifest))  # which is far quicker than YAML
+    return size <= MAX_BYTES and (size < MIB // 64 or len(to_yaml(manifest)) <= LIMITS.yaml_bytes)
 
 
 class YamlField(forms.Field):

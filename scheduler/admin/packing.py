@@ -8,7 +8,7 @@ import msgspec
 
 from scheduler.engine.objects.base import Manifest
 
-MAX_BYTES = 8 << 20
+MAX_BYTES = 2 << 20  # a manifest that can be edited has 1 MiB of YAML
 
 
 def packed(manifest: Manifest) -> str:

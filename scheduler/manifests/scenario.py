@@ -18,6 +18,7 @@ KIND = "Scenario"
 ACTIONS = ("add", "update", "patch", "delete", "cordon", "uncordon")
 WRITING = ("add", "update", "patch")
 MAX_STEPS = 10_000
+_MAX_ERRORS = 20
 FIELDS = {"at", "action", "object", "repeat"}
 DURATION = "expected a duration such as 90s, 1m30s or 250ms"
 
@@ -46,13 +47,22 @@ class ScenarioFile:
     faults: list[InputProblem] = field(default_factory=list)
 
     def add_error(self, path: str, message: str) -> None:
+        """Record an error. Raises `ScenarioError` once there are many, because finding a line reads the file again."""
         self.faults.append(
             InputProblem(self.item.file, self.item.line(path), f"{path}: {message}" if path else message)
         )
+        if len(self.faults) >= _MAX_ERRORS:
+            self.raise_errors()
+
+    def raise_errors(self) -> None:
+        """Raise `ScenarioError` with the recorded errors, if there are any, and forget them."""
+        errors, self.faults = self.faults, []
+        if errors:
+            raise ScenarioError(errors)
 
 
 class ScenarioError(Invalid):
-    """Raised for an invalid scenario file. `faults` lists every error, sorted by file and line."""
+    """Raised for an invalid scenario file. `faults` lists the errors, sorted by file and line."""
 
     def __init__(self, faults: list[InputProblem]) -> None:
         self.faults = sorted(faults)
@@ -76,12 +86,10 @@ def read_scenario(name: str, text: str, limits: Limits = DEFAULT, *, strict: boo
         file.steps += _steps(file, path, value)
         if strict:
             _check_fields(file, path, value)
-    if len(file.steps) > MAX_STEPS:
-        file.add_error(
-            "", f"contains {count(len(file.steps), 'step')} including repetitions, expected at most {MAX_STEPS:,}"
-        )
-    if file.faults:
-        raise ScenarioError(file.faults)
+        if len(file.steps) > MAX_STEPS:
+            file.add_error("", f"contains too many steps including repetitions, expected at most {MAX_STEPS:,}")
+            break
+    file.raise_errors()
     return file
 
 

@@ -38,6 +38,7 @@ def change_autoscaling(
     `node_groups` replace all groups. One whose sizes stay the same keeps what the autoscaler's status said about it.
     """
     groups = None if node_groups is None else parse_node_groups(node_groups)
+    type_files = type_files and type_files.read()  # once, even if the write is repeated
 
     def decide(state: Simulation) -> list[Event]:
         known = {format_node_group(group): group for group in state.settings.get_autoscaling().node_groups}

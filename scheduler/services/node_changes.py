@@ -9,6 +9,7 @@ from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.node_copies import build_node_copy, list_taken_node_names
 from scheduler.engine.values.quantity import compare
+from scheduler.manifests.limits import check_copies
 from scheduler.services.admit import Admission
 from scheduler.services.commit import Committed, write
 from scheduler.services.objects import manifest_of, objects_change
@@ -25,6 +26,7 @@ def node_clone(cluster_id: int, name: str, copies: int, actor: str = "") -> Comm
     if not 0 < copies <= MAX_CLONES:
         raise Invalid(f"must be a number from 1 to {MAX_CLONES}", "copies")
     manifest = manifest_of(cluster_id, ("Node", "", name))
+    check_copies([manifest], copies)
 
     def decide(simulation: Simulation) -> list[Happened]:
         admission, events = Admission(simulation), []

@@ -9,6 +9,7 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.manifests.limits import check_copies
 from scheduler.services.admit import Admission
 from scheduler.services.commit import Committed, execute, write
 from scheduler.services.objects import manifest_of
@@ -51,8 +52,9 @@ def pods_clone(cluster_id: int, keys: Iterable[str], copies: int, actor: str = "
 
     def decide(simulation: Simulation) -> list[Happened]:
         admission, events = Admission(simulation), []
-        for key in wanted:
-            manifest = reset_pod(manifest_of(cluster_id, _object_key(key)))
+        manifests = [reset_pod(manifest_of(cluster_id, _object_key(key))) for key in wanted]
+        check_copies(manifests, copies)
+        for key, manifest in zip(wanted, manifests, strict=True):
             manifest["metadata"].pop("ownerReferences", None)
             for name in _free_names(simulation, key, copies):
                 kind, admitted = admission.create({**manifest, "metadata": {**manifest["metadata"], "name": name}})

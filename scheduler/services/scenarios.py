@@ -3,6 +3,8 @@
 from collections.abc import Callable, Sequence
 from functools import partial
 
+import msgspec
+
 from scheduler.engine.commands import CancelScenario, LoadScenario
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import Event
@@ -12,7 +14,8 @@ from scheduler.engine.scenario import ScenarioStep
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.nodes import with_cordon
 from scheduler.engine.validation.updates import validate_immutable_fields
-from scheduler.manifests.scenario import ScenarioError, ScenarioFile, Step
+from scheduler.manifests.limits import MAX_EXPANDED_BYTES, MIB
+from scheduler.manifests.scenario import ScenarioFile, Step
 from scheduler.services.admit import Admission, InvalidObject
 from scheduler.services.commit import Committed, execute, write
 from scheduler.services.projection.tables import load_manifest
@@ -30,7 +33,7 @@ def scenario_load(cluster_id: int, file: ScenarioFile, actor: str = "") -> Commi
     stored = partial(load_manifest, cluster_id)
 
     def decide(simulation: Simulation) -> Sequence[Event]:
-        return simulation.handle(LoadScenario(file.name, plan_steps(file, simulation, stored)))
+        return simulation.handle(LoadScenario(file.name, plan_steps(file, simulation, stored, MAX_EXPANDED_BYTES)))
 
     return write(cluster_id, decide, actor=actor)
 
@@ -40,10 +43,12 @@ def scenario_cancel(cluster_id: int, actor: str = "") -> Committed:
     return execute(cluster_id, CancelScenario(), actor=actor)
 
 
-def plan_steps(file: ScenarioFile, simulation: Simulation, stored: Stored) -> tuple[ScenarioStep, ...]:
+def plan_steps(
+    file: ScenarioFile, simulation: Simulation, stored: Stored, max_bytes: int | None = None
+) -> tuple[ScenarioStep, ...]:
     """Convert a scenario file to engine steps with admitted manifests and absolute times. Raises `ScenarioError`.
 
-    Pods that are added at the same time are spaced 1 µs apart.
+    Pods that are added at the same time are spaced 1 µs apart. `max_bytes` limits the JSON of all steps' objects.
     """
     now_us = simulation.now_us
     moments = [(now_us + step.after_us if step.after_us is not None else step.at_us, step) for step in file.steps]
@@ -53,9 +58,10 @@ def plan_steps(file: ScenarioFile, simulation: Simulation, stored: Stored) -> tu
         if step.after_us is None and at_us <= now_us:
             file.add_error(f"{step.path}.at", "is earlier than the cluster's current time")
         plan.add(at_us, step)
-    if file.faults:
-        errors, file.faults = file.faults, []
-        raise ScenarioError(errors)
+        if max_bytes is not None and plan.bytes > max_bytes:
+            file.add_error(step.path, f"the objects of all steps may have {max_bytes // MIB} MiB, with repetitions")
+            break
+    file.raise_errors()
     return tuple(plan.steps)
 
 
@@ -66,6 +72,7 @@ class _Plan:
 
     def __init__(self, file: ScenarioFile, simulation: Simulation, stored: Stored) -> None:
         self.steps: list[ScenarioStep] = []
+        self.bytes = 0
         self._file, self._stored = file, stored
         self._admission = Admission(simulation)
         self._made: dict[ObjectKey, Manifest | None] = {}
@@ -80,6 +87,7 @@ class _Plan:
             self._made[key] = None
             self._plan(at_us, "delete", key, None)
         elif (whole := self._resolve_manifest(step)) is not None:
+            self.bytes += len(msgspec.json.encode(whole))
             self._admit(at_us, step, whole)
 
     def _get_manifest(self, key: ObjectKey) -> Manifest | None:

@@ -5,12 +5,14 @@ A job only reads its cluster, so it also works on a mirror. `what_if_tasks` runs
 
 import re
 from collections.abc import Collection, Iterable
+from functools import partial
 from typing import Any
 
 import msgspec
 from django.contrib.auth import get_user_model
 from django.db import transaction
 from django.db.models import QuerySet
+from msgspec.structs import replace
 
 from scheduler import store
 from scheduler.engine.analysis.what_if.analysis import Analysis
@@ -23,10 +25,11 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import KubernetesObject
 from scheduler.engine.objects.base import read_field
+from scheduler.engine.objects.karpenter import CatalogSpec
 from scheduler.manifests.configuration import configuration_document, find_configurations
 from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.instance_types.catalog import ListObjects, build_catalog
-from scheduler.manifests.instance_types.files import read_type_input
+from scheduler.manifests.instance_types.files import TypeFiles, receive_type_input
 from scheduler.manifests.limits import MIB
 from scheduler.manifests.redaction import get_digest_secret, note_missing_values
 from scheduler.manifests.release import read_release
@@ -39,6 +42,7 @@ from scheduler.services.branch import cluster_branch
 from scheduler.services.clusters import cluster_delete
 from scheduler.services.commit import write
 from scheduler.services.coverage import list_unlogged_omissions
+from scheduler.services.what_if_storage import UNREAD_TYPES
 
 MAX_TEXT_BYTES = 2 * MIB
 MAX_UNFINISHED_JOBS, MAX_UNFINISHED_JOBS_PER_USER = 10, 5
@@ -61,6 +65,30 @@ def parse_question(
     types, which are completed from the cluster that `list_objects` reads. `kept` is from `keep_documents`, and
     applies where the request has no such document. Raises Invalid, with the key as its path.
     """
+    question, type_files = _parse_request(data, type_uploads, kept)
+    return replace(question, instance_types=build_catalog(type_files, list_objects)) if type_files else question
+
+
+def submit_question(
+    cluster: Cluster,
+    data: dict[str, Any],
+    user: Any = None,
+    seq: int | None = None,
+    type_uploads: Iterable[Source] = (),
+    kept: dict[str, Any] | None = None,
+) -> WhatIfJob:
+    """Do `parse_question` and `start_job`, but leave large files of instance types for the job to parse."""
+    question, type_files = _parse_request(data, type_uploads, kept)
+    if type_files and type_files.unread:
+        return start_job(cluster, replace(question, instance_types=CatalogSpec()), user, seq, type_files)
+    if type_files:
+        question = replace(question, instance_types=build_catalog(type_files, partial(read_objects, cluster, seq)))
+    return start_job(cluster, question, user, seq)
+
+
+def _parse_request(
+    data: dict[str, Any], type_uploads: Iterable[Source], kept: dict[str, Any] | None
+) -> tuple[Question, TypeFiles | None]:
     try:
         fields = msgspec.structs.asdict(msgspec.json.decode(msgspec.json.encode(data), type=_Fields))
     except (msgspec.ValidationError, TypeError, UnicodeEncodeError) as error:
@@ -80,11 +108,10 @@ def parse_question(
         )
     if configuration.strip():
         fields["configuration"], fields["unsimulated"] = _read_configuration(configuration)
-    if type_files := read_type_input(fields.pop("instance_types"), type_uploads):
-        fields["instance_types"] = build_catalog(type_files, list_objects)
+    type_files = receive_type_input(fields.pop("instance_types"), type_uploads)
     question = Question(**(kept or {}) | fields)
     question.validate()
-    return question
+    return question, type_files
 
 
 def keep_documents(job: WhatIfJob, names: Collection[str]) -> dict[str, Any]:
@@ -92,6 +119,8 @@ def keep_documents(job: WhatIfJob, names: Collection[str]) -> dict[str, Any]:
     if "release" in names and has_dropped_values(job):
         raise Refused("The sensitive values of these manifests were dropped. Give the manifests again.")
     question = msgspec.convert(job.question, Question)
+    if "instance_types" in names and question.instance_types in (None, CatalogSpec()):
+        raise Refused("That analysis has not read its instance types. Give them again.")
     kept = {name: getattr(question, name) for name in ("release", "configuration", "instance_types") if name in names}
     return kept | ({"unsimulated": question.unsimulated} if "configuration" in kept else {})
 
@@ -120,11 +149,13 @@ def _read_configuration(text: str) -> tuple[dict[str, Any], tuple[str, ...]]:
     return document, format_omissions(warnings)
 
 
-def start_job(cluster: Cluster, question: Question, user: Any = None, seq: int | None = None) -> WhatIfJob:
+def start_job(
+    cluster: Cluster, question: Question, user: Any = None, seq: int | None = None, unread: TypeFiles | None = None
+) -> WhatIfJob:
     """Start a background what-if analysis of the cluster at event `seq` (None for the latest), and return its job.
 
     Its tasks are sent after the commit. Raises Invalid if the question does not fit the cluster, and Refused if the
-    cluster or the user has too many unfinished jobs.
+    cluster or the user has too many unfinished jobs. The job replaces the question's instance types by `unread`.
     """
     seq = store.identity_of(cluster.pk)[1] if seq is None else seq
     user = user if user is not None and user.is_authenticated else None
@@ -133,7 +164,7 @@ def start_job(cluster: Cluster, question: Question, user: Any = None, seq: int |
     try:
         with store.reading(cluster.pk, seq) as simulation:
             omissions = (*question.unsimulated, *list_unlogged_omissions(cluster, simulation.settings))
-            question = note_missing_values(msgspec.structs.replace(question, unsimulated=omissions), simulation)
+            question = note_missing_values(replace(question, unsimulated=omissions), simulation)
             tasks = Analysis(simulation, question).plan()
     except LookupError as error:
         raise Invalid(str(error), "seq") from None
@@ -147,7 +178,7 @@ def start_job(cluster: Cluster, question: Question, user: Any = None, seq: int |
             seq=seq,
             user=user,
             title=question.title[:200],
-            question=msgspec.to_builtins(question),
+            question=msgspec.to_builtins(question) | ({UNREAD_TYPES: msgspec.to_builtins(unread)} if unread else {}),
             is_limited=True,
             drops_values=hasattr(cluster, "mirror") or cluster.ancestors.filter(mirrored=True).exists(),
         )
@@ -210,9 +241,9 @@ def get_progress(job: WhatIfJob) -> dict[str, Any]:
 
 def describe_job(job: WhatIfJob, *, reveal: bool = False) -> dict[str, Any]:
     """Return the job as JSON data. `result` is what `podium what-if -o json` prints, or None until it is done."""
-    question = dict(job.question)
-    if catalog := question.get("instance_types"):  # it can have megabytes, and clients poll
-        question["instance_types"] = [found["name"] for found in catalog["instanceTypes"]]
+    question = {name: value for name, value in job.question.items() if name != UNREAD_TYPES}
+    if (catalog := question.get("instance_types")) is not None:  # it can have megabytes, and clients poll
+        question["instance_types"] = [found["name"] for found in catalog.get("instanceTypes", ())]
     return {
         "id": job.pk,
         "cluster": job.cluster.name,

@@ -9,6 +9,8 @@ from scheduler.manifests.sensitive import mask_values
 from scheduler.models.what_if import UNFINISHED, WhatIfJob, WhatIfState
 
 MAX_STORED_JOBS, MAX_STORED_BYTES = 100, 64 * MIB
+UNREAD_TYPES = "unread_types"
+"""The key of a stored question that has its `TypeFiles` until a task has parsed them."""
 
 
 def trim_job(job_id: int) -> None:
@@ -22,6 +24,8 @@ def trim_job(job_id: int) -> None:
     if (job := jobs.first()) is None:
         return
     question = job.question
+    if question.pop(UNREAD_TYPES, None):
+        del question["instance_types"]
     if job.state == WhatIfState.CANCELLED:
         documents = ("release", "configuration", "instance_types")
         question = {name: value for name, value in question.items() if name not in documents}

@@ -1,7 +1,6 @@
 """What-if analyses, as background jobs. They only read the cluster, so every user who can see it may start one."""
 
 from datetime import datetime
-from functools import partial
 from typing import Any, Literal
 
 from django.http import Http404, HttpRequest
@@ -61,7 +60,8 @@ class WhatIfPage(Page):
 class WhatIf(WhatIfSummary):
     question: dict[str, Any] = Field(
         description="As parsed. Sensitive values are masked unless the user may see them, and for everyone once a "
-        "mirror's job has ended. A cancelled job has no manifests. `instance_types` has only their names."
+        "mirror's job has ended. A cancelled job has no manifests. `instance_types` has only their names, "
+        "and is empty until they are parsed."
     )
     progress: Progress
     error: str = Field(description="Why the job failed; empty otherwise.")
@@ -97,11 +97,9 @@ def start_what_if(request: HttpRequest, cluster: ClusterName, body: Question) ->
 
     The cluster is not changed, so this also works on a mirror.
     """
-    row = get_cluster(request, cluster)
-    question = what_if.parse_question(
-        body.model_dump(exclude={"seq"}, exclude_unset=True), partial(what_if.read_objects, row, body.seq)
-    )
-    return Status(202, _describe_job(request, what_if.start_job(row, question, request.user, body.seq)))
+    data = body.model_dump(exclude={"seq"}, exclude_unset=True)
+    job = what_if.submit_question(get_cluster(request, cluster), data, request.user, body.seq)
+    return Status(202, _describe_job(request, job))
 
 
 @router.get("/clusters/{cluster}/what-if/{number}", response=describe_responses(200, WhatIf))

@@ -20,6 +20,7 @@ CAPACITY_TYPES = ("on-demand", "reserved", "spot")
 OLD_API_VERSION = "karpenter.sh/v1beta1"
 CATALOG_KIND = "InstanceTypeCatalog"
 MAX_INSTANCE_TYPES, MAX_ZONES = 5_000, 100
+MAX_OFFERINGS, MAX_LABEL_VALUES = 100_000, 1_000_000  # of all types; AWS has about 16,000 and 100,000 in six zones
 SUPPLIED_TYPES = "default"
 """The name of the InstanceTypeCatalog that the user supplied."""
 _Labels = Annotated[
@@ -202,6 +203,13 @@ class StoredCatalog(CatalogSpec, frozen=True):
         own = ({key: new for key, new in given.requirements.items() if common.get(key) != new} for given in types)
         short = (replace(given, requirements=rest) for given, rest in zip(types, own, strict=True))
         return cls(tuple(short), catalog.assumptions, common)
+
+    def count_label_values(self) -> int:
+        """Return how many label values the types have after `expand`. A label without values counts as one."""
+        common = {key: len(values) or 1 for key, values in self.common_requirements.items()}
+        own = (given.requirements.items() for given in self.instance_types)
+        changes = ((len(values) or 1) - common.get(key, 0) for labels in own for key, values in labels)
+        return sum(common.values()) * len(self.instance_types) + sum(changes)
 
     def expand(self) -> CatalogSpec:
         common = self.common_requirements

@@ -5,7 +5,8 @@ Source: karpenter.sh_nodepools.yaml of Karpenter v1.14.1, and the rule that its 
 
 import math
 import re
-from collections.abc import Iterator
+from collections.abc import Hashable, Iterator
+from itertools import islice
 
 import msgspec
 
@@ -14,6 +15,9 @@ from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, read_fie
 from scheduler.engine.objects.karpenter import (
     CAPACITY_TYPE_LABEL,
     CAPACITY_TYPES,
+    MAX_INSTANCE_TYPES,
+    MAX_LABEL_VALUES,
+    MAX_OFFERINGS,
     OLD_API_VERSION,
     Disruption,
     InstanceType,
@@ -198,26 +202,45 @@ def _validate_disruption(raw: Manifest, disruption: Disruption) -> Iterator[Inva
 
 def validate_catalog(catalog: InstanceTypeCatalog) -> Iterator[Invalid]:
     try:
-        spec = msgspec.convert(catalog.spec or {}, StoredCatalog).expand()
+        stored = msgspec.convert(catalog.spec or {}, StoredCatalog)
+        check_catalog_size(label_values=stored.count_label_values())
     except msgspec.ValidationError as error:
         yield wrong_type(error).prefix_path("spec")
+    except Invalid as error:
+        yield error.prefix_path("spec")
     else:
-        yield from (error.prefix_path("spec") for error in validate_instance_types(spec.instance_types))
+        errors = validate_instance_types(stored.expand().instance_types)
+        yield from (error.prefix_path("spec") for error in islice(errors, 100))
+
+
+def check_catalog_size(types: int = 0, offerings: int = 0, label_values: int = 0, path: str = "") -> None:
+    """Raise `Invalid` if a catalogue would be too large. Call it before expanding one."""
+    for found, most, noun in (
+        (types, MAX_INSTANCE_TYPES, "instance types"),
+        (offerings, MAX_OFFERINGS, "offerings (instance types × zones × capacity types)"),
+        (label_values, MAX_LABEL_VALUES, "values in the requirements of all instance types"),
+    ):
+        if found > most:
+            raise Invalid(f"too many {noun}, expected at most {most:,}", path)
 
 
 def validate_instance_types(types: tuple[InstanceType, ...]) -> Iterator[Invalid]:
     names: set[str] = set()
+    seen: set[Hashable] = set()  # types repeat their labels and markets, which are checked once
     for number, instance_type in enumerate(types):
         path = f"instanceTypes[{number}]"
         if instance_type.name in names:
             yield duplicate(f"{path}.name", instance_type.name)
         names.add(instance_type.name)
-        yield from _validate_instance_type(path, instance_type)
+        yield from _validate_instance_type(path, instance_type, seen)
 
 
-def _validate_instance_type(path: str, given: InstanceType) -> Iterator[Invalid]:
+def _validate_instance_type(path: str, given: InstanceType, seen: set[Hashable]) -> Iterator[Invalid]:
     yield from _check_name(f"{path}.name", given.name)
     for key, values in given.requirements.items():
+        if (key, values) in seen:
+            continue
+        seen.add((key, values))
         yield from check_syntax(f"{path}.requirements", key, syntax.check_qualified_name)
         for value in values:
             yield from check_syntax(f"{path}.requirements[{key}]", value, syntax.check_label_value)
@@ -228,11 +251,15 @@ def _validate_instance_type(path: str, given: InstanceType) -> Iterator[Invalid]
         yield from validate_resource_list(f"{path}.{field}", amounts, _check_resource_name)
     for number, offering in enumerate(given.offerings):
         here = f"{path}.offerings[{number}]"
+        if offering.price is not None and not 0 <= offering.price < math.inf:
+            yield Invalid("must be a number of at least 0", f"{here}.price")
+        market = offering.zone, offering.capacity_type, offering.reservation_id, offering.reservation_capacity
+        if market in seen:
+            continue
+        seen.add(market)
         yield from _check_name(f"{here}.zone", offering.zone)
         yield from check_syntax(f"{here}.reservationID", offering.reservation_id, syntax.check_label_value)
         yield from _check_choice(f"{here}.capacityType", offering.capacity_type, CAPACITY_TYPES)
-        if offering.price is not None and not 0 <= offering.price < math.inf:
-            yield Invalid("must be a number of at least 0", f"{here}.price")
         yield from in_range(f"{here}.reservationCapacity", offering.reservation_capacity, 0)
 
 

@@ -4,6 +4,7 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property
+from itertools import product, starmap
 from typing import cast
 
 import msgspec
@@ -31,6 +32,7 @@ from scheduler.engine.settings import NodeGroupSize
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.state.instance_types import build_catalog_manifest
 from scheduler.engine.validation import validate
+from scheduler.engine.validation.karpenter import check_catalog_size
 from scheduler.engine.values.requests import MEMORY, node_allocatable, scheduler_units
 from scheduler.engine.volumes.zones import REGION, ZONE
 from scheduler.manifests.instance_types.ec2_api import Machine
@@ -40,6 +42,8 @@ from scheduler.manifests.instance_types.files import OPTION, TypeFiles
 
 ListObjects = Callable[[str], Iterable[KubernetesObject]]
 """Returns a cluster's objects of one kind."""
+_Markets = tuple[tuple[str, ...], tuple[str, ...]]
+"""The zones and the capacity types in which a type is offered."""
 ARCH, OS = "kubernetes.io/arch", "kubernetes.io/os"
 AUTO_MODE_DOMAIN = "eks.amazonaws.com"
 POD_ENI = "vpc.amazonaws.com/pod-eni"
@@ -63,8 +67,10 @@ NOTHING_SUPPLIED = SuppliedInputs()
 
 def build_catalog(files: TypeFiles, list_objects: ListObjects) -> CatalogSpec:
     """Return the catalogue for a cluster. Raises `Invalid` if the files do not suit it."""
+    files = files.read()
     builder = _Builder(files, list_objects)
-    machines = (machine for name, machine in sorted(files.machines.items()) if name not in files.types)
+    machines = [machine for name, machine in sorted(files.machines.items()) if name not in files.types]
+    check_catalog_size(offerings=builder.count_offerings(machines), path=OPTION)
     types = (*map(builder.complete_type, files.types.values()), *filter(None, map(builder.build_type, machines)))
     if not types:
         zones = list_some(builder.zones)
@@ -140,15 +146,27 @@ class _Builder:
 
     # --- instance types -----------------------------------------------------------------------------------------------
 
+    def count_offerings(self, machines: Iterable[Machine]) -> int:
+        """Return how many offerings the files' own types and these machines would have."""
+        types = self._files.types.values()
+        markets = [*(self._list_markets(given) for given in types if not given.offerings)]
+        markets += map(self._list_machine_markets, machines)
+        return sum(len(given.offerings) for given in types) + sum(len(zones) * len(kinds) for zones, kinds in markets)
+
+    def _list_markets(self, given: InstanceType) -> _Markets:
+        wanted = given.requirements.get(CAPACITY_TYPE_LABEL, ("on-demand",))
+        zones = given.requirements.get(ZONE) or tuple(self.zones)
+        return zones, tuple(capacity_type for capacity_type in CAPACITY_TYPES if capacity_type in wanted)
+
+    def _list_machine_markets(self, machine: Machine) -> _Markets:
+        offered = self._files.zones
+        zones = tuple(zone for zone in self.zones if not offered or zone in offered.get(machine.instance_type, ()))
+        return zones, tuple(usage for usage in ("on-demand", "spot") if usage in machine.supported_usage_classes)
+
     def complete_type(self, given: InstanceType) -> InstanceType:
         """Return a type in Podium's own format with its name as a label, and with offerings if it has none."""
         requirements = {INSTANCE_TYPE_LABEL: (given.name,)} | given.requirements
-        offerings = given.offerings or tuple(
-            Offering(zone, capacity_type)
-            for zone in requirements.get(ZONE) or self.zones
-            for capacity_type in CAPACITY_TYPES
-            if capacity_type in requirements.get(CAPACITY_TYPE_LABEL, ("on-demand",))
-        )
+        offerings = given.offerings or tuple(starmap(Offering, product(*self._list_markets(given))))
         offered = {
             ZONE: tuple(dict.fromkeys(offering.zone for offering in offerings)),
             CAPACITY_TYPE_LABEL: tuple(dict.fromkeys(offering.capacity_type for offering in offerings)),
@@ -158,8 +176,7 @@ class _Builder:
     def build_type(self, machine: Machine) -> InstanceType | None:
         """Return the instance type of an EC2 machine, or None if the cluster cannot launch it."""
         files, name, is_windows = self._files, machine.instance_type, self._settings[0].image == "windows"
-        zones = tuple(zone for zone in self.zones if not files.zones or zone in files.zones.get(name, ()))
-        usages = tuple(usage for usage in ("on-demand", "spot") if usage in machine.supported_usage_classes)
+        zones, usages = self._list_machine_markets(machine)
         if not (zones and usages and machine.architecture) or (is_windows and machine.architecture != "amd64"):
             return None
         properties = derive_properties(machine)

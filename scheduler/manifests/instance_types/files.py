@@ -1,5 +1,6 @@
 """Parses the documents that `--instance-types` accepts. Nothing here depends on a cluster."""
 
+import zlib
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Any, TypeVar
@@ -11,29 +12,27 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.karpenter import (
     CATALOG_KIND,
-    MAX_INSTANCE_TYPES,
     Assumptions,
     CatalogSpec,
     InstanceType,
     Offering,
     StoredCatalog,
 )
-from scheduler.engine.validation.karpenter import validate_instance_types
+from scheduler.engine.validation.karpenter import check_catalog_size, validate_instance_types
 from scheduler.engine.validation.rules import wrong_type
+from scheduler.manifests.documents import read_documents
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.instance_types.ec2_api import Location, Machine, Measure, SpotPrice
 from scheduler.manifests.items import Item
-from scheduler.manifests.json_reader import read_json
 from scheduler.manifests.limits import DEFAULT, MIB
 from scheduler.manifests.sources import Budget, Source, opened, sources_of
-from scheduler.manifests.text import as_utf8, notation
-from scheduler.manifests.yaml_reader import read_yaml
 
 T = TypeVar("T")
 OPTION = "instance_types"
 """The path of every error, by which a form or a command names its field."""
 MAX_BYTES = 32 * MIB
-_LIMITS = replace(DEFAULT, total_bytes=MAX_BYTES, files=100)
+_LIMITS = replace(DEFAULT, total_bytes=MAX_BYTES, files=100, values=1_500_000, value_collections=500_000)
+_READ_AT_ONCE_BYTES = 64 << 10
 _EXPECTED = (
     "expected a list of instanceTypes, onDemandPrices, or the output of aws ec2 describe-instance-types, "
     "describe-instance-type-offerings or describe-spot-price-history"
@@ -45,7 +44,8 @@ _LIST_KEYS = {"SpotPrice": "SpotPriceHistory", "Location": "InstanceTypeOffering
 class TypeFiles(msgspec.Struct, omit_defaults=True):
     """What the files hold, by the name of the instance type. Prices are per hour, and spot prices are by zone.
 
-    `types` are in Podium's own format. The other fields describe EC2's `machines`.
+    `types` are in Podium's own format. The other fields describe EC2's `machines`. `unread` has the name and the
+    compressed content of each file until `read` is called.
     """
 
     types: dict[str, InstanceType] = {}
@@ -54,6 +54,12 @@ class TypeFiles(msgspec.Struct, omit_defaults=True):
     zones: dict[str, set[str]] = {}
     on_demand_prices: dict[str, float] = {}
     spot_prices: dict[str, dict[str, float]] = {}
+    unread: list[tuple[str, bytes]] = []
+
+    def read(self) -> "TypeFiles":
+        """Return what the files hold, parsing them if they are unread. Raises `Invalid`."""
+        sources = (Source(name, content=zlib.decompress(content)) for name, content in self.unread)
+        return read_type_files(sources) if self.unread else self
 
 
 def read_type_paths(paths: Iterable[str]) -> TypeFiles:
@@ -66,8 +72,24 @@ def read_type_paths(paths: Iterable[str]) -> TypeFiles:
 
 def read_type_input(text: str = "", uploads: Iterable[Source] = ()) -> TypeFiles | None:
     """Read the text and the files of a request, or return None if it has neither. Raises `Invalid`."""
+    files = receive_type_input(text, uploads)
+    return files and files.read()
+
+
+def receive_type_input(text: str = "", uploads: Iterable[Source] = ()) -> TypeFiles | None:
+    """Like `read_type_input`, but leave more than `_READ_AT_ONCE_BYTES` unread, for a job to parse."""
     sources = [*([Source("text", content=text.encode(errors="replace"))] if text.strip() else []), *uploads]
-    return read_type_files(sources) if sources else None
+    budget, unread = Budget(_LIMITS), []
+    try:
+        for source in (source for source in sources if not source.skipped):
+            with opened(source, budget) as raw:
+                unread.append((source.name, zlib.compress(raw, 1)))
+    except FileError as error:
+        raise Invalid(error.fault.text, OPTION) from None
+    if not unread:
+        return None
+    files = TypeFiles(unread=unread)
+    return files if MAX_BYTES - budget.left > _READ_AT_ONCE_BYTES else files.read()
 
 
 def read_type_files(sources: Iterable[Source]) -> TypeFiles:
@@ -82,29 +104,20 @@ def read_type_files(sources: Iterable[Source]) -> TypeFiles:
     files = collector.files
     if not files.machines and (files.zones or files.on_demand_prices or files.spot_prices):
         raise Invalid("offerings and prices need the output of aws ec2 describe-instance-types as well", OPTION)
-    if not 0 < (number := len(files.types) + len(files.machines)) <= MAX_INSTANCE_TYPES:
-        raise Invalid(f"found {number:,} instance types, expected 1 to {MAX_INSTANCE_TYPES:,}", OPTION)
+    if not files.types and not files.machines:
+        raise Invalid("found 0 instance types", OPTION)
     return files
 
 
 def _read_items(source: Source, budget: Budget) -> Iterator[Item]:
-    name = source.name
     with opened(source, budget) as raw:
-        data = as_utf8(name, raw)[:]
-    form = notation(data)
-    if form == "empty":
-        raise FileError(InputProblem(name, 0, f"is empty, {_EXPECTED}"))
-    if form == "yaml" and len(data) > _LIMITS.yaml_bytes:
-        raise FileError(InputProblem(name, 0, f"expected at most {_LIMITS.yaml_bytes // MIB} MiB of YAML. Use JSON"))
-    try:
-        return read_json(name, data, _LIMITS) if form == "json" else read_yaml(name, data.decode("utf-8-sig"), _LIMITS)
-    except UnicodeDecodeError:
-        raise FileError(InputProblem(name, 0, "not UTF-8 text, expected YAML or JSON")) from None
+        return read_documents(source.name, raw[:], _LIMITS, _EXPECTED)
 
 
 class _Collector:
     def __init__(self) -> None:
         self.files = TypeFiles()
+        self._offerings = self._label_values = 0
         self._priced_us: dict[tuple[str, str], int] = {}
         self._readers = {
             "instanceTypes": self._add_types,
@@ -116,8 +129,6 @@ class _Collector:
 
     def add(self, item: Item) -> None:
         """Add a document, or an item of a bare list. Raises `FileError`."""
-        for line, message in item.faults:
-            raise FileError(InputProblem(item.file, line, message))
         try:
             self._add_document(item.value)
         except Invalid as error:
@@ -132,7 +143,9 @@ class _Collector:
         elif value.get("kind") == CATALOG_KIND:
             self._add_document(value.get("spec"))
         elif "commonRequirements" in value:
-            self._add_document(msgspec.to_builtins(_convert(value, StoredCatalog).expand()))
+            stored = _convert(value, StoredCatalog)
+            self._check_size(stored)
+            self._add_document(msgspec.to_builtins(stored.expand()))
         elif keys := [key for key in self._readers if key in value]:
             if value.get("NextToken"):
                 raise Invalid("is only one page of the output. Repeat the command without --max-items or --no-paginate")
@@ -152,9 +165,18 @@ class _Collector:
         except Invalid as error:
             inner = error.path.removeprefix("instanceTypes")
             raise Invalid(error.message, path + inner if path else inner.partition(".")[2]) from None
+        check_catalog_size(types=len(self.files.types) + len(self.files.machines))
+
+    def _check_size(self, added: StoredCatalog) -> tuple[int, int]:
+        """Return the numbers of offerings and label values with those of `added`. Raises `Invalid` for too many."""
+        offerings = self._offerings + sum(len(given.offerings) for given in added.instance_types)
+        label_values = self._label_values + added.count_label_values()
+        check_catalog_size(offerings=offerings, label_values=label_values)
+        return offerings, label_values
 
     def _add_types(self, items: Any) -> None:
         types = _convert({"instanceTypes": items}, CatalogSpec).instance_types
+        self._offerings, self._label_values = self._check_size(StoredCatalog(types))
         for number, item in enumerate(items):
             _check_fields(item, InstanceType, f"[{number}]")
             for index, offering in enumerate(item.get("offerings", ())):
