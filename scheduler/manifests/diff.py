@@ -7,6 +7,7 @@ from typing import Any
 import yaml
 
 from scheduler.engine.analysis.fixes.report import Change
+from scheduler.engine.credentials import clean_urls
 from scheduler.manifests.sensitive import mask_values
 
 _OF_THE_SERVER = ("managedFields", "resourceVersion", "uid", "creationTimestamp", "generation")
@@ -81,5 +82,7 @@ def _yaml(manifest: dict[str, Any] | None) -> list[str]:
     if "metadata" in manifest:
         own = manifest["metadata"].items()
         manifest = {**manifest, "metadata": {name: value for name, value in own if name not in _OF_THE_SERVER}}
+    if "status" in manifest:
+        manifest = manifest | {"status": clean_urls(manifest["status"])}
     text: str = yaml.safe_dump(manifest, sort_keys=False, allow_unicode=True)
     return text.splitlines()

@@ -17,6 +17,7 @@ from scheduler.models import Event, Pod
 from scheduler.models.mirror import Mirror
 from tests.engine.what_if.manifests import deployment, volume_and_claim
 from tests.manifests.api_server import PODS, api  # noqa: F401
+from tests.manifests.custom_kinds import serve
 from tests.scheduler.builders import a_node, a_pod
 from tests.scheduler.commands import run, written
 from tests.scheduler.mirror.feed import Feed
@@ -89,9 +90,11 @@ def check_pod(pod):
 def test_dump_keeps_only_what_is_read_or_named(api, capsys):
     api.lists[PODS].append(build_pod())
     api.lists["/api/v1/persistentvolumes"] = [VOLUME]
+    serve(api, "batch.volcano.sh/v1alpha1", "Job", "train", status={"conditions": [FAILURE]})
     out = run(capsys, "dump", "--kubeconfig", api.kubeconfig, "--redact", "--keep-annotation", "example.com/*").out
 
     assert "volumeAttributes" in out
+    assert '"train"' in out
     assert WORD not in out
     check_pod(next(item for item in json.loads(out)["items"] if item["metadata"]["name"] == "app"))
     with pytest.raises(CommandError, match="needs --redact"):

@@ -15,6 +15,7 @@ from django.utils.module_loading import import_string
 from scheduler.engine.credentials import remove_credentials
 from scheduler.engine.objects import decode, patch_object
 from scheduler.management.output import PodiumCommand
+from scheduler.manifests.diff import manifest_diff
 from scheduler.manifests.live.dry_run.client import Reply
 from tests.engine.what_if.manifests import deployment, mounting, node, pod
 from tests.scheduler.commands import run, written
@@ -150,6 +151,11 @@ def test_cluster_that_stores_credentials_does_not_quote_them(capsys, tmp_path):
         out = run(capsys, command, "--cluster", "shop").out
         assert "postgres://db/x" in out
         assert WORD not in out
+
+
+def test_diff_of_a_fix_has_no_credentials():
+    diff = manifest_diff({"status": {"message": MESSAGE}}, {"status": {}})
+    assert "-  message: cannot reach postgres://db/x today" in diff
 
 
 def test_patched_status_and_server_refusal_lose_credentials():

@@ -133,6 +133,11 @@ class EvictionApi:
         self.statuses |= before
         return reason
 
+    def always_allows_unready(self, budget: PodDisruptionBudget) -> bool:
+        """Return whether the budget has the policy AlwaysAllow, and the cluster's version knows that field."""
+        is_known = not self._state.settings.behavior.is_classic
+        return is_known and budget.spec.unhealthy_pod_eviction_policy == "AlwaysAllow"
+
     def evict(self, pod: Pod) -> str:
         """Return why the eviction is refused, or "" after counting it against the pod's budget."""
         exempts_unready = not self._state.settings.behavior.is_classic
@@ -149,7 +154,7 @@ class EvictionApi:
         status = self.get_status(index)
         if exempts_unready and not is_ready(self._state, pod):
             is_healthy = read_field(status.current_healthy, int, 0) >= read_field(status.desired_healthy, int, 0) > 0
-            if is_healthy or budget.spec.unhealthy_pod_eviction_policy == "AlwaysAllow":
+            if is_healthy or self.always_allows_unready(budget):
                 return ""
         if status.disruptions_allowed <= 0:
             return f"PodDisruptionBudget {budget.name} allows no disruptions"

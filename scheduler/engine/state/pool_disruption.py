@@ -57,8 +57,7 @@ def find_binding_budgets(pod: Pod, api: EvictionApi) -> dict[int, PodDisruptionB
         return {}
     conditions = (pod.status and pod.status.conditions) or ()
     is_unready = any(found.type == "Ready" and found.status == "False" for found in conditions)
-    policies = [budget.spec.unhealthy_pod_eviction_policy for budget in budgets.values()]
-    return {} if is_unready and policies == ["AlwaysAllow"] else budgets
+    return {} if is_unready and [*map(api.always_allows_unready, budgets.values())] == [True] else budgets
 
 
 def measure_eviction_cost(state: SimulationState, node: Node) -> float:

@@ -12,7 +12,9 @@ from scheduler.engine.objects import merge_patch
 from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.batch import load_simulation
+from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.state.listing import is_listed
+from scheduler.engine.state.pool_disruption import find_binding_budgets
 from scheduler.manifests.admission_objects import reduce_admission_object
 from scheduler.manifests.release import InvalidRelease, read_release
 from scheduler.manifests.sources import Source
@@ -556,3 +558,12 @@ def test_a_comparing_toleration_needs_its_feature_gate(version, is_in_use, verdi
     result = Analysis(simulation, Question("apply", seeds=1, release=release)).answer()
     assert result.verdict == verdict
     assert any("TaintTolerationComparisonOperators" in text for text in result.not_checked) == is_gate_named
+
+
+@pytest.mark.parametrize(("version", "binding"), [("1.17", 1), ("1.34", 0)])
+def test_always_allow_frees_an_unready_pod_only_where_the_field_exists(version, binding):
+    unready = {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "False"}]}}
+    always = budget("web", minAvailable=1, unhealthyPodEvictionPolicy="AlwaysAllow")
+    objects = [*NODES, always, *with_pods(running(deployment("web", 1), "n1"), unready)]
+    state = load_simulation(objects, {}, settings=set_version(Settings(), version))
+    assert len(find_binding_budgets(state.pods["default/web-0"], EvictionApi(state))) == binding

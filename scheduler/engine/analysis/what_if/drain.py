@@ -178,7 +178,7 @@ def _doubt_eviction(baseline: Baseline, api: EvictionApi, pod: Pod) -> Iterator[
             yield doubt
         if (reports := list_waiting_containers(pod)) and reports[0].reason.endswith("BackOff"):
             covered = disruption.PodIndex(baseline.state).select(budget)
-            is_always_allowed = budget.spec.unhealthy_pod_eviction_policy == "AlwaysAllow"
+            is_always_allowed = api.always_allows_unready(budget)
             if is_always_allowed and not any(disruption.is_ready(baseline.state, other) for other in covered):
                 continue
             yield (
