@@ -89,10 +89,12 @@ def infer_kind(name: str, metadata: dict[str, Any] | None = None) -> Kind | None
 def _list_kind_words(parts: tuple[str, ...], name: str, namespace: str) -> list[str]:
     """Return the parts of an object's path that may name its kind, the most likely first."""
     *folders, file = parts
-    if file != name.lower():  # a list
-        is_below_namespace = file != namespace and folders[-1:] == [namespace]
-        words = [file, *(folders[-2:] if is_below_namespace else folders[-1:])]
-        return words[::-1] if file == namespace else words
+    if file == namespace != name:
+        return [*folders[-1:], file]
+    if file != name.lower():
+        if folders[-1:] != [namespace]:
+            return [file, *folders[-1:]]
+        return [file, *folders[-2:]] if file.endswith("s") else [*folders[-2:-1], file, namespace]
     own_folder = [folders.pop()] if folders[-1:] == [name] else []
     if folders[-1:] == [namespace]:
         folders.pop()

@@ -139,6 +139,7 @@ def test_release_skips_no_broken_manifest():
     [
         ("config/pod/shop/web.json", "shop/web", "Pod"),
         ("config/pods/jobs/service.json", "jobs/service", "Pod"),
+        ("config/pod/jobs/service.json", "jobs/service-1", "Pod"),
         ("config/pod/pod/pod.json", "pod/pod", "Pod"),
         ("config/pod/secrets/secrets.json", "secrets/secrets", "Pod"),
         ("config/node/pods.json", "/pods", "Node"),
