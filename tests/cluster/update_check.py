@@ -36,6 +36,7 @@ CONTAINER_FIELDS = [
     {"securityContext": {}},
     {"stdin": False, "workingDir": ""},
     {"readinessProbe": {"httpGet": {"port": 80}, "initialDelaySeconds": 0}},
+    *({"readinessProbe": {"httpGet": {"port": 80, "path": path}}} for path in ("/", "/ready")),
 ]
 POD_FIELDS = [
     {"nodeSelector": {"zone": "a"}},
@@ -46,6 +47,7 @@ POD_FIELDS = [
     {"automountServiceAccountToken": False},
     {"volumes": [{"name": "a", "configMap": {"name": "a"}}]},
     {"volumes": [{"name": "b", "emptyDir": {}}]},
+    *({"volumes": [{"name": "c", "csi": {"driver": "d", "volumeAttributes": {"key": value}}}]} for value in "12"),
     {"terminationGracePeriodSeconds": 5},
     apart("web"),
     spread("web"),
@@ -55,6 +57,7 @@ SPEC_FIELDS = [
     {"replicas": 3},
     {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": "1"}}}},
     {"template": {"metadata": {"annotations": {"note": ""}}}},
+    *({"template": {"metadata": {"annotations": {"note": value}}}} for value in "12"),
 ]
 CHANGES = [
     *(("container", fields) for fields in CONTAINER_FIELDS),
