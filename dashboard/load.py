@@ -35,9 +35,10 @@ EXPENSIVE_POST_ROUTES = frozenset(
         "problem-result",
         "workload-scale",
         "workload-add",
+        "replace-instance-types",
     }
 )
-"""The admin's node actions, the results of branches and changes to workloads, which simulate in a POST request."""
+"""The admin's node actions, the results of branches, and changes to workloads or instance types: slow POST requests."""
 MAX_WAIT_SECONDS = 30
 RETRY_AFTER_SECONDS = 2
 REJECTION_DELAY_SECONDS = 0.25  # slows down a client that ignores Retry-After

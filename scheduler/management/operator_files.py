@@ -31,7 +31,8 @@ def read_operators(name: str) -> list[Operator]:
             data = file.read(MAX_BYTES + 1)
         if len(data) > MAX_BYTES:
             raise Invalid(f"{name}: must be no more than 1 MiB")
-        return [entry for item in read_documents(name, data, DEFAULT, EXPECTED_TABLE) for entry in _convert_item(item)]
+        items = read_documents(name, data, DEFAULT, EXPECTED_TABLE, is_manifest=False)
+        return [entry for item in items for entry in _convert_item(item)]
     except OSError as error:
         raise Invalid(f"{name}: {error.strerror}") from None
     except FileError as error:

@@ -21,7 +21,7 @@ _FIELD = re.compile(
 _FLOW_LIST = re.compile(rb"(?:\xef\xbb\xbf|\s|---|#[^\n]*+)*+\[\s*+\{\s*+\w")  # YAML's `[{a: b}]`
 
 
-def read_documents(name: str, raw: bytes, limits: Limits, expected: str) -> Iterator[Item]:
+def read_documents(name: str, raw: bytes, limits: Limits, expected: str, *, is_manifest: bool) -> Iterator[Item]:
     """Yield a file's documents, and skip terminal or Markdown text around them. Raises `FileError`.
 
     `expected` says what the file should hold. The elements of a JSON list are yielded one by one.
@@ -32,7 +32,7 @@ def read_documents(name: str, raw: bytes, limits: Limits, expected: str) -> Iter
         raise FileError(InputProblem(name, pasted.errors[0], f"found an error message, {expected}"))
     for offset, section in (pasted.sections or [(0, b"")]) if pasted else [(0, data)]:
         try:
-            for item in _read_section(name, section, limits, expected):
+            for item in _read_section(name, section, limits, expected, is_manifest):
                 for line, message in item.faults:
                     raise FileError(InputProblem(name, line, message))
                 yield replace(item, line=_shift_line(item.line, offset))
@@ -40,11 +40,20 @@ def read_documents(name: str, raw: bytes, limits: Limits, expected: str) -> Iter
             raise FileError(replace(error.fault, line=error.fault.line and error.fault.line + offset)) from None
 
 
+def strip_surroundings(text: str) -> str:
+    """Blank the terminal or Markdown text around a single block of YAML, which keeps its line numbers."""
+    pasted = split_pasted_text(text.encode(errors="replace"), _FIELD.search)
+    if not pasted or pasted.errors or len(pasted.sections) != 1:
+        return text
+    offset, section = pasted.sections[0]
+    return "\n" * offset + section.decode()
+
+
 def _shift_line(line: Line, offset: int) -> Line:
     return lambda path: line(path) + offset
 
 
-def _read_section(name: str, data: bytes, limits: Limits, expected: str) -> Iterator[Item]:
+def _read_section(name: str, data: bytes, limits: Limits, expected: str, is_manifest: bool) -> Iterator[Item]:
     form = notation(data)
     if form == "empty":
         raise FileError(InputProblem(name, 0, f"is empty, {expected}"))
@@ -55,7 +64,7 @@ def _read_section(name: str, data: bytes, limits: Limits, expected: str) -> Iter
     if len(data) > limits.yaml_bytes:
         raise FileError(InputProblem(name, 0, f"expected at most {limits.yaml_bytes // MIB} MiB of YAML. Use JSON"))
     try:
-        return read_yaml(name, data.decode("utf-8-sig"), limits, expected=expected)
+        return read_yaml(name, data.decode("utf-8-sig"), limits, expected=expected, is_manifest=is_manifest)
     except UnicodeDecodeError as error:
         raise FileError(
             InputProblem(name, line_at(data, error.start), "not UTF-8 text, expected YAML or JSON")

@@ -8,6 +8,7 @@ from scheduler.engine.clock import duration_us, from_rfc3339
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import copy_without_nulls
+from scheduler.manifests.documents import strip_surroundings
 from scheduler.manifests.fields import refused_fields
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.items import Item, type_name
@@ -75,7 +76,7 @@ def read_scenario(name: str, text: str, limits: Limits = DEFAULT, *, strict: boo
     With `strict`, fields that Kubernetes does not know are errors. Scenarios stored by old versions may contain some.
     """
     try:
-        items = list(read_yaml(name, text, limits))
+        items = list(read_yaml(name, strip_surroundings(text), limits, expected="expected a list of steps"))
     except FileError as error:
         raise ScenarioError([error.fault]) from None
     if len(items) != 1:

@@ -33,15 +33,21 @@ class _Text:
 
 
 def read_yaml(
-    name: str, text: str, limits: Limits, take_record: TakeRecord | None = None, *, expected: str = ""
+    name: str,
+    text: str,
+    limits: Limits,
+    take_record: TakeRecord | None = None,
+    *,
+    expected: str = "",
+    is_manifest: bool = True,
 ) -> Iterator[Item]:
     """Yield the items in YAML text. Raises `FileError` at malformed text, after yielding the documents before it.
 
-    `expected` says what a file should hold if that is not Kubernetes objects. It is then read as standard YAML.
+    `expected` says what a file should hold if that is not Kubernetes objects. `Parser` describes `is_manifest`.
     """
     lines = _Text(text)
     try:
-        builder = Parser(text, limits.yaml, is_manifest=not expected)
+        builder = Parser(text, limits.yaml, is_manifest=is_manifest)
         found = False
         for value, start in builder.documents():
             if value is not None:

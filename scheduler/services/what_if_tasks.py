@@ -191,7 +191,7 @@ def _run_claimed_task(task_id: int) -> None:
     _get_unfinished(row.job_id).update(state=RUNNING, last_turn=timezone.now())
     try:
         with _report_progress(ours) as progress:
-            analysis, task = _get_analysis(row.job, progress), Task(tuple(row.target), row.seed)
+            analysis, task = _get_analysis(row.job), Task(tuple(row.target), row.seed)
             analysis.progress = progress
             outcome = analysis.run(task)
             fields = {"result": msgspec.to_builtins(outcome.result), "steps": msgspec.to_builtins(outcome.steps)}
@@ -224,14 +224,13 @@ def _list_others(row: WhatIfTask) -> QuerySet[WhatIfTask]:
     return WhatIfTask.objects.filter(job_id=row.job_id, state__in=UNFINISHED).exclude(pk=row.pk)
 
 
-def _get_analysis(job: WhatIfJob, progress: Progress) -> Analysis:
+def _get_analysis(job: WhatIfJob) -> Analysis:
     key = job.pk, job.created
     if key not in _analyses:
         if len(_analyses) >= CACHED_ANALYSES:
             _analyses.popitem()  # jobs take turns, so dropping the oldest would always drop the one that is due
         simulation = store.borrow(job.cluster_id, job.seq)[1]
         if unread := job.question.pop(UNREAD_TYPES, None):
-            progress("Reading instance types", 0, 1)
             catalog = build_catalog(msgspec.convert(unread, TypeFiles), simulation.objects)
             job.question["instance_types"] = msgspec.to_builtins(catalog)
             _get_unfinished(job.pk).update(question=job.question)

@@ -109,8 +109,8 @@ def test_common_requirements_are_counted_before_they_are_expanded(monkeypatch):
 
 
 def test_a_file_of_tiny_values_is_refused():
-    with pytest.raises(Invalid, match="too many values, expected at most 1,500,000"):
-        files.read_type_input('{"instanceTypes": [' + "0," * 1_500_001 + "0]}")
+    with pytest.raises(Invalid, match="too many values, expected at most 1,000,000"):
+        files.read_type_input('{"instanceTypes": [' + "0," * 1_000_001 + "0]}")
 
 
 def test_large_instance_types_are_parsed_by_the_job(monkeypatch, admin_client, admin_user, cluster, home, sent):
@@ -159,6 +159,11 @@ def test_a_scenario_stops_repeating_at_its_limit(monkeypatch):
     with pytest.raises(Invalid, match="too many steps"):
         scenario.read_scenario("s", build_scenario(30, 6_000, a_pod("a")))
     assert len(numbers) == 12_000
+
+
+def test_a_scenario_in_a_markdown_fence_keeps_its_lines():
+    with pytest.raises(Invalid, match=r"^s:4: \[0\].repeat: count must be"):
+        scenario.read_scenario("s", f"Try:\n\n```json\n{build_scenario(1, 10_001, a_pod('a'))}\n```\n")
 
 
 def test_a_scenario_stops_at_many_errors(cluster):

@@ -179,6 +179,7 @@ def test_a_pool_timeout_answers_503_and_logs_one_line(path, caplog):
         ("POST", "/admin/scheduler/node/1/delete/", True),
         ("POST", "/admin/scheduler/node/1/change/", False),
         ("POST", "/c/a/commands/", False),
+        ("POST", "/api/v1/clusters/a/instance-types", True),
         ("GET", "/c/a/pods/b/c/answers.json", True),
     ],
 )

@@ -61,6 +61,12 @@ def test_a_list_of_types_is_read_in_order(write, wrap):
     assert catalog.assumptions == ()
 
 
+def test_types_are_found_in_a_markdown_fence_and_in_an_exported_list():
+    catalog = build([a_type()])
+    text = yaml.safe_dump({"kind": "List", "items": [build_catalog_manifest(catalog)]})
+    assert build_catalog(read_type_input(f"Ours:\n\n```yaml\n{text}```\n"), lambda kind: ()) == catalog
+
+
 def test_a_type_without_offerings_is_assumed_in_the_clusters_zones():
     catalog = build([a_type(offerings=[])])
     assert [offering.zone for offering in catalog.instance_types[0].offerings] == ["us-east-1a", "us-east-1b"]

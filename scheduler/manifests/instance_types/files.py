@@ -31,7 +31,7 @@ T = TypeVar("T")
 OPTION = "instance_types"
 """The path of every error, by which a form or a command names its field."""
 MAX_BYTES = 32 * MIB
-_LIMITS = replace(DEFAULT, total_bytes=MAX_BYTES, files=100, values=1_500_000, value_collections=500_000)
+_LIMITS = replace(DEFAULT, total_bytes=MAX_BYTES, files=100, values=1_000_000, value_collections=500_000)
 _READ_AT_ONCE_BYTES = 64 << 10
 _EXPECTED = (
     "expected a list of instanceTypes, onDemandPrices, or the output of aws ec2 describe-instance-types, "
@@ -111,7 +111,7 @@ def read_type_files(sources: Iterable[Source]) -> TypeFiles:
 
 def _read_items(source: Source, budget: Budget) -> Iterator[Item]:
     with opened(source, budget) as raw:
-        return read_documents(source.name, raw[:], _LIMITS, _EXPECTED)
+        return read_documents(source.name, raw[:], _LIMITS, _EXPECTED, is_manifest=True)  # it may be an export
 
 
 class _Collector:
