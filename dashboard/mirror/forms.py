@@ -6,7 +6,7 @@ from django import forms
 from django.utils import timezone
 
 from scheduler.engine.clock import SECOND_US
-from scheduler.services.mirrors import MAX_RETENTION
+from scheduler.services.mirrors import MAX_RETENTION, MAX_SIZE_LIMIT, MIN_SIZE_LIMIT
 
 
 class TimeForm(forms.Form):
@@ -22,3 +22,4 @@ class TimeForm(forms.Form):
 
 class RetentionForm(forms.Form):
     days = forms.FloatField(min_value=0.01, max_value=MAX_RETENTION.days)
+    mebibytes = forms.FloatField(required=False, min_value=MIN_SIZE_LIMIT >> 20, max_value=MAX_SIZE_LIMIT >> 20)

@@ -14,7 +14,7 @@ from dashboard.common.branches import announce_branch
 from dashboard.common.formatting import clock
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, paged, show
 from dashboard.mirror.forms import RetentionForm, TimeForm
-from dashboard.mirror.presenters import build_status
+from dashboard.mirror.presenters import build_status, describe_size
 from scheduler import services, store
 from scheduler.engine.analysis.agreement import PRESETS, REASONS, describe_reasons
 from scheduler.engine.errors import Refused
@@ -24,7 +24,7 @@ from scheduler.selectors.mirrors import WINDOW, list_bindings, list_gaps
 from scheduler.services.access import may_create, may_delete
 from scheduler.services.addresses import sanitize_redirect
 from scheduler.services.coverage import load_input_notices
-from scheduler.services.mirrors import set_retention
+from scheduler.services.mirrors import set_retention, set_size_limit
 
 LISTED_GAPS = 20
 BINDINGS_PER_PAGE = 25
@@ -71,6 +71,8 @@ def show_mirror(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
         form=form,
         oldest=clock(oldest.at_us, cluster.start_us),
         days=f"{cluster.mirror.retention / timedelta(days=1):g}",
+        mebibytes=f"{cluster.mirror.max_bytes / 2**20:.10g}" if cluster.mirror.max_bytes else "",
+        size=describe_size(cluster.mirror),
         may_prune=may_delete(request.user),
     )
 
@@ -106,7 +108,10 @@ def change_retention(request: HttpRequest, cluster: str) -> HttpResponseBase:
     mirror, form = _get_mirror(cluster_or_404(cluster)), RetentionForm(request.POST)
     if form.is_valid():
         set_retention(mirror.pk, timedelta(days=form.cleaned_data["days"]))
+        if "mebibytes" in request.POST:  # an empty field removes the limit, and a missing one leaves it
+            mebibytes = form.cleaned_data["mebibytes"]
+            set_size_limit(mirror.pk, mebibytes and round(mebibytes * 2**20))
         messages.success(request, "Retention changed.")
     else:
-        messages.error(request, f"Retention was not changed: {form.errors['days'][0]}")
+        messages.error(request, f"Retention was not changed: {next(iter(form.errors.values()))[0]}")
     return redirect("mirror", cluster)

@@ -37,6 +37,7 @@ from scheduler.selectors.queue_counts import compute_queue_counts
 from scheduler.services.access import may_write
 
 NAMES = {"pod": "pod", "lane": "lane", "source": "from", "target": "to", "event": "event", "plugin": "plugin"}
+_SEARCHED_EVENTS = 100_000  # for a page of moves
 LONGEST = 330
 PLACE_LABELS = {**QUEUE_LABELS, BOUND: "scheduled", GONE: "removed"}
 
@@ -98,10 +99,11 @@ def _build_queues(simulation: Simulation, cluster: Cluster, after: int = 0) -> d
 def queue_counts(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Render the chart of queue sizes up to event `?at=` as an HTML fragment, in the view selected by `?over=`."""
     view = _view(request)
-    chart = lane_chart(
-        compute_queue_counts(cluster.pk, cluster.seq), cluster.start_us, cluster.now_us, by_time=view == "time"
+    counts = compute_queue_counts(cluster.pk, cluster.seq)
+    chart = lane_chart(counts, cluster.start_us, cluster.now_us, by_time=view == "time")
+    return render(
+        request, "queue/_chart.html", {"chart": chart, "after": counts.after, "view": view, "uid": "q-counts"}
     )
-    return render(request, "queue/_chart.html", {"chart": chart, "view": view, "uid": "q-counts"})
 
 
 def _view(request: HttpRequest) -> str:
@@ -134,16 +136,18 @@ def parse_move_filters(request: HttpRequest) -> MoveFilter:
     return wanted
 
 
-def load_move_page(request: HttpRequest, cluster: Cluster, wanted: MoveFilter, at: int | None) -> MovePage:
+def load_move_page(
+    request: HttpRequest, cluster: Cluster, wanted: MoveFilter, at: int | None, reach: int | None = None
+) -> MovePage:
     """Return the page of matching queue moves that is older than `?before=SEQ` or newer than `?after=SEQ`."""
     ends = [asked_number(request, name, 0) if request.GET.get(name) else None for name in ("before", "after")]
-    return list_moves(cluster, wanted, cluster.seq if at is None else at, ends[0], ends[1])
+    return list_moves(cluster, wanted, cluster.seq if at is None else at, ends[0], ends[1], reach=reach)
 
 
 @past_view
 def move_page(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     wanted, at = parse_move_filters(request), asked_seq(request, cluster)
-    page = load_move_page(request, cluster, wanted, at)
+    page = load_move_page(request, cluster, wanted, at, _SEARCHED_EVENTS)
     tally = tally_of(cluster, at)
     events, plugins = list_filter_choices(tally)
     whole = len(page.lines) if page.older is None and page.newer is None else None

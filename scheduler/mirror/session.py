@@ -21,7 +21,7 @@ from scheduler.mirror.writer import Writer
 from scheduler.models import Cluster
 from scheduler.models.mirror import STALE_AFTER, Mirror
 from scheduler.services.mirrors import begin_history, save_progress
-from scheduler.services.retention import prune_history
+from scheduler.services.retention import limit_history, prune_history
 
 TICK_SECONDS = 0.1
 SETTLE_SECONDS = 0.05  # how long a change waits for earlier ones on other connections
@@ -30,6 +30,7 @@ REPORT_SECONDS = 1.0
 SCAN_SECONDS = 10.0  # between searches for the custom kinds that objects refer to
 CUSTOM_WAIT_SECONDS = 3.0  # how long a new mirror's first sync waits for custom resources
 PRUNE_SECONDS = 3600.0
+_MEASURE_SECONDS = 10.0
 logger = logging.getLogger(__name__)
 
 
@@ -144,15 +145,17 @@ class Session:
     def _keep_pruning(self) -> None:
         """Delete history older than the retention period until stopped: hourly, or more often for a short retention.
 
-        This runs in its own thread because pruning takes seconds.
+        The limit in bytes is checked every few seconds. This runs in its own thread because pruning takes seconds.
         """
-        pruned = 0.0
+        pruned = measured = 0.0
         while not self._source.stopping.wait(REPORT_SECONDS):
             try:
                 retention = Mirror.objects.values_list("retention", flat=True).get(pk=self._mirror.pk).total_seconds()
                 if time.time() - pruned > min(PRUNE_SECONDS, retention / 10):
                     pruned = time.time()
                     prune_history(self._mirror.pk, int((pruned - retention) * SECOND_US))
+                if time.time() - measured > _MEASURE_SECONDS and limit_history(self._mirror.pk):
+                    measured = time.time()
             except (Mirror.DoesNotExist, Cluster.DoesNotExist):
                 break
             except (DatabaseError, PodiumError, LookupError) as error:

@@ -33,6 +33,10 @@ class Event(models.Model):
             models.Index(fields=["cluster", "kind", "seq"], name="event_by_kind"),
             models.Index(fields=["cluster", "object_key", "seq"], name="event_by_object"),
             models.Index(fields=["cluster", "cycle", "seq"], name="event_by_cycle"),
+            # A query must repeat the condition to use it: see `filter_outcome`.
+            models.Index(
+                fields=["cluster", "outcome", "seq"], name="event_by_outcome", condition=models.Q(outcome__gt="")
+            ),
         ]
 
     def __str__(self) -> str:

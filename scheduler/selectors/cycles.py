@@ -1,16 +1,18 @@
 """Read scheduling cycles from the event log: the record of a given cycle, and the latest cycle."""
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
 from typing import Literal
 
 import msgspec
-from django.db.models import Q
+from django.db.models import Q, QuerySet
 
 from scheduler import store
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.events import Observation
+from scheduler.engine.state.tally import TallyData
 from scheduler.models import Event
 
 Outcome = Literal["open", "bound", "unschedulable", "error"]
@@ -55,12 +57,31 @@ def find_finished_record(cluster_id: int, record: CycleRecord) -> CycleRecord | 
     return found if found is not None and found.popped_seq == record.popped_seq and found.decision else None
 
 
-def build_lineage_filter(cluster_id: int, up_to: int) -> Q:
-    """Return a filter for the events in effect at event `up_to`, which excludes undone events."""
+def build_lineage_filter(cluster_id: int, up_to: int, *, after: int = 0, before: int | None = None) -> Q:
+    """Return a filter for the events in effect at event `up_to`, which excludes undone events.
+
+    Pass further bounds as `after` and `before`. SQLite seeks to only one bound of each side, and scans from there.
+    """
+    last = up_to if before is None else before - 1
     stretches = Q()
     for stretch in store.lineage(cluster_id, up_to):
-        stretches |= Q(seq__gt=stretch.after, seq__lte=stretch.last)
+        stretches |= Q(seq__gt=max(stretch.after, after), seq__lte=min(stretch.last, last))
     return stretches
+
+
+def filter_outcome(rows: QuerySet[Event], outcome: str) -> QuerySet[Event]:
+    """Keep the events that finished a cycle with this outcome, in the terms that SQLite needs to use their index."""
+    return rows.filter(outcome__gt="", outcome=outcome)
+
+
+def count_outcomes(cluster_id: int, tally: TallyData) -> dict[str, int]:
+    """Count the cycles in the log by outcome, without reading them. `tally` also counts those that were pruned."""
+    counts: Counter[str] = Counter()
+    pruned = store.newest_of_kind(cluster_id, "HistoryPruned", 0, store.pruned_seq(cluster_id))
+    for sign, one in ((1, tally), *((-1, msgspec.convert(row.payload["tally"], TallyData)) for row in pruned)):
+        for result, _, times in one.attempts:
+            counts["bound" if result == "scheduled" else result] += sign * times
+    return dict(+counts)
 
 
 def last_cycle(cluster_id: int, up_to: int) -> int | None:
@@ -85,7 +106,7 @@ def _iterate_cycle_starts(cluster_id: int, up_to: int) -> Iterator[store.EventRo
 
 def _find_cycles_of_deleted_pods(cluster_id: int, begun: Sequence[store.EventRow], up_to: int) -> set[int | None]:
     """Return the numbers of the finished cycles whose pod was later deleted, among `begun` (ordered newest first)."""
-    after = Event.objects.filter(build_lineage_filter(cluster_id, up_to), cluster_id=cluster_id, seq__gt=begun[-1].seq)
+    after = Event.objects.filter(build_lineage_filter(cluster_id, up_to, after=begun[-1].seq), cluster_id=cluster_id)
     deletions = after.filter(kind="ObjectDeleted", object_key__in={row.object_key for row in begun}).order_by("seq")
     last = dict(deletions.values_list("object_key", "seq"))
     found = [row.cycle for row in begun if last.get(row.object_key, 0) > row.seq]

@@ -15,6 +15,7 @@ from scheduler.engine.explain.pending.text import sort_rejections
 from scheduler.engine.queue.entry import ERROR_BACKOFF, GATED, UNSCHEDULABLE
 from scheduler.models import Cluster, Event, Pod
 from scheduler.selectors.cache import LRUCache
+from scheduler.selectors.cycles import filter_outcome
 
 WINDOW = 1_000  # bindings in the agreement rate
 _bindings: LRUCache[tuple[int, datetime, int], list["Binding"]] = LRUCache(8)
@@ -45,7 +46,7 @@ def list_bindings(cluster: Cluster) -> list[Binding]:
 
     def read() -> list[Binding]:
         changed = store.newest_of_kind(cluster.pk, "ProfileChanged", 0, cluster.seq)
-        rows = Event.objects.filter(cluster=cluster, kind="CycleFinished", outcome="bound", seq__lte=cluster.seq)
+        rows = filter_outcome(Event.objects.filter(cluster=cluster, seq__lte=cluster.seq), "bound")
         rows = rows.filter(seq__gt=changed[0].seq if changed else 0).order_by("-seq")[:WINDOW]
         return [
             Binding(one["number"], at_us, one["pod"], one["decision"]["node"], msgspec.convert(seen, Observation))

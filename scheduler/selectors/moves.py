@@ -57,29 +57,33 @@ class MovePage(NamedTuple):
     newer: int | None
 
 
-def list_moves(cluster: Cluster, wanted: MoveFilter, up_to: int, before: int | None, after: int | None) -> MovePage:
+def list_moves(
+    cluster: Cluster, wanted: MoveFilter, up_to: int, before: int | None, after: int | None, *, reach: int | None = None
+) -> MovePage:
     """Return a page of the queue moves that match `wanted` as of event `up_to`, newest first.
 
-    The page holds the moves just above seq `after` if that is given, otherwise those below seq `before`.
+    The page holds the moves just above seq `after` if that is given, otherwise those below seq `before`. With
+    `reach`, at most that many events are searched, so a page can be short or empty although there are more moves.
     """
-    rows = _filter_moves(cluster, wanted, up_to)
+    reach = up_to if reach is None or wanted.is_by_pod else reach  # a pod's moves have an index
     if after is not None:
-        found = list(rows.filter(seq__gt=after).order_by("seq")[: PAGE + 1])
-        page, has_newer, has_older = found[:PAGE][::-1], len(found) > PAGE, True
-    else:
-        found = list((rows if before is None else rows.filter(seq__lt=before)).order_by("-seq")[: PAGE + 1])
-        page, has_newer, has_older = found[:PAGE], before is not None, len(found) > PAGE
-    lines = _lines(cluster, page)
-    return MovePage(
-        lines,
-        lines[-1].seq if lines and has_older else None,
-        lines[0].seq if lines and has_newer else None,
-    )
+        last = min(up_to, after + reach)
+        found = list(_filter_moves(cluster, wanted, up_to, after, last).order_by("seq")[: PAGE + 1])
+        lines = _lines(cluster, found[:PAGE][::-1])
+        newer = lines[0].seq if len(found) > PAGE else last if last < up_to else None
+        return MovePage(lines, lines[-1].seq if lines else newer and after + 1, newer)
+    last = up_to if before is None else min(up_to, before - 1)
+    first = last - reach
+    found = list(_filter_moves(cluster, wanted, up_to, first, last).order_by("-seq")[: PAGE + 1])
+    lines = _lines(cluster, found[:PAGE])
+    older = lines[-1].seq if len(found) > PAGE else first + 1 if first >= store.first_seq(cluster.pk) else None
+    return MovePage(lines, older, None if before is None else lines[0].seq if lines else older and last)
 
 
-def _filter_moves(cluster: Cluster, wanted: MoveFilter, up_to: int) -> QuerySet[Event]:
-    """Return the queue move events (those with a target) that match `wanted` and were not undone as of `up_to`."""
-    rows = Event.objects.filter(build_lineage_filter(cluster.pk, up_to), cluster=cluster, target__gt="").only(
+def _filter_moves(cluster: Cluster, wanted: MoveFilter, up_to: int, after: int, last: int) -> QuerySet[Event]:
+    """Return the queue moves with after < seq ≤ last that match `wanted` and were not undone as of `up_to`."""
+    in_effect = build_lineage_filter(cluster.pk, up_to, after=after, before=last + 1)
+    rows = Event.objects.filter(in_effect, cluster=cluster, target__gt="").only(
         "seq", "at_us", "object_key", "source", "target", "cause", "hint", "cycle"
     )
     if wanted.pod:

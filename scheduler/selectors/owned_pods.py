@@ -14,6 +14,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import owners_of
 from scheduler.engine.state.owners import Owners
 from scheduler.models import Event
+from scheduler.selectors.cycles import build_lineage_filter
 from scheduler.selectors.reconciles import build_in_effect_filter
 
 BINDING_CHUNK = 200
@@ -21,12 +22,14 @@ BINDING_CHUNK = 200
 WORKLOAD_KINDS = select_kinds(lambda kind: kind.scales and kind.has_template)
 MAX_POD_EVENTS = 4_000  # the most pod creation events to read, newest first
 CHUNK = 400
+_RECENT_EVENTS = 200_000  # in which creations are searched
 
 
 def find_owned_pods(cluster_id: int, head: int, simulation: Simulation, key: ObjectKey) -> dict[str, str]:
-    """Map each current or former pod of a UnitedDeployment, keyed like `Pod/default/web`, to its subset's name."""
-    added = Event.objects.filter(build_in_effect_filter(cluster_id, head), cluster_id=cluster_id, kind="ObjectAdded")
-    workload_subsets = _map_workload_subsets(added, key)
+    """Map each current or recent pod of a UnitedDeployment, keyed like `Pod/default/web`, to its subset's name."""
+    added = _query_recent_creations(cluster_id, head)
+    current = _map_current_workloads(simulation, key)
+    workload_subsets = _map_workload_subsets(added, key, current)
     found: dict[str, str] = {}
     rows = _filter_by_subset_label(added.filter(object_key__startswith=f"Pod/{key[1]}/")).order_by("-seq")[
         :MAX_POD_EVENTS
@@ -35,7 +38,7 @@ def find_owned_pods(cluster_id: int, head: int, simulation: Simulation, key: Obj
         subset = workload_subsets.get(_owner(payload["manifest"]))
         if subset is not None:
             found.setdefault(name, subset)
-    return {**found, **_map_current_pod_subsets(owners_of(simulation), simulation, key)}
+    return {**found, **_map_current_pod_subsets(owners_of(simulation), key[1], current)}
 
 
 def chunks(names: Collection[str]) -> Iterator[list[str]]:
@@ -50,9 +53,7 @@ def list_created_workloads(cluster_id: int, head: int, key: ObjectKey, since: in
 
     Each is (seq, subset, initial replicas). They are read from the log because the status reports them only later.
     """
-    added = Event.objects.filter(
-        build_in_effect_filter(cluster_id, head), cluster_id=cluster_id, kind="ObjectAdded", seq__gt=since
-    )
+    added = _query_recent_creations(cluster_id, head, since)
     rows = (
         _filter_by_subset_label(added.filter(_build_workload_filter(key))).order_by("seq").values_list("seq", "payload")
     )
@@ -61,6 +62,23 @@ def list_created_workloads(cluster_id: int, head: int, key: ObjectKey, since: in
         for seq, one in ((seq, payload["manifest"]) for seq, payload in rows.iterator())
         if _owner(one)[:2] == (key[0], key[2]) and (one["metadata"].get("labels") or {})
     ]
+
+
+def _query_recent_creations(cluster_id: int, head: int, since: int = 0) -> QuerySet[Event]:
+    recent = build_lineage_filter(cluster_id, head, after=max(since, head - _RECENT_EVENTS))
+    return Event.objects.filter(recent, cluster_id=cluster_id, kind="ObjectAdded")
+
+
+def _map_current_workloads(simulation: Simulation, key: ObjectKey) -> dict[tuple[str, str, str], str]:
+    """Map the workloads and ReplicaSets that a UnitedDeployment has now, as (kind, name, uid), to their subsets."""
+    owners, found = owners_of(simulation), {}
+    for workload in owners.of(key):
+        value = simulation.cluster.get(*workload)
+        if value is not None and (subset := (value.metadata.labels or {}).get(SUBSET_LABEL)) is not None:
+            for kind, namespace, name in (workload, *owners.of(workload, "ReplicaSet")):
+                if (one := simulation.cluster.get(kind, namespace, name)) is not None:
+                    found[kind, name, one.metadata.uid or ""] = subset
+    return found
 
 
 def _build_workload_filter(key: ObjectKey) -> Q:
@@ -72,9 +90,11 @@ def _filter_by_subset_label(rows: QuerySet[Event]) -> QuerySet[Event]:
     return rows.annotate(text=Cast("payload", TextField())).filter(text__contains=f'"{SUBSET_LABEL}"')
 
 
-def _map_workload_subsets(added: QuerySet[Event], key: ObjectKey) -> dict[tuple[str, str, str], str]:
+def _map_workload_subsets(
+    added: QuerySet[Event], key: ObjectKey, current: dict[tuple[str, str, str], str]
+) -> dict[tuple[str, str, str], str]:
     """Map each workload created for a UnitedDeployment, as (kind, name, uid), to its subset. Includes ReplicaSets."""
-    found: dict[tuple[str, str, str], str] = {}
+    found = dict(current)
     rows = _filter_by_subset_label(added.filter(_build_workload_filter(key))).order_by("seq")
     for payload in rows.values_list("payload", flat=True).iterator():
         manifest = payload["manifest"]
@@ -95,21 +115,15 @@ def _owner(manifest: Manifest) -> tuple[str, str, str]:
     return "", "", ""
 
 
-def _map_current_pod_subsets(owners: Owners, simulation: Simulation, key: ObjectKey) -> dict[str, str]:
+def _map_current_pod_subsets(
+    owners: Owners, namespace: str, current: dict[tuple[str, str, str], str]
+) -> dict[str, str]:
     """Map each existing pod of a UnitedDeployment to its subset, including the pods of adopted workloads."""
-    found: dict[str, str] = {}
-    for workload in owners.of(key):
-        value = simulation.cluster.get(*workload)
-        subset = (value.metadata.labels or {}).get(SUBSET_LABEL) if value is not None else None
-        if subset is not None:
-            found |= {"/".join(pod): subset for pod in _pods(owners, workload)}
-    return found
-
-
-def _pods(owners: Owners, workload: ObjectKey) -> Iterable[ObjectKey]:
-    yield from owners.of(workload, "Pod")
-    for replica_set in owners.of(workload, "ReplicaSet"):
-        yield from owners.of(replica_set, "Pod")
+    return {
+        "/".join(pod): subset
+        for (kind, name, _), subset in current.items()
+        for pod in owners.of((kind, namespace, name), "Pod")
+    }
 
 
 def find_bindings(cluster_id: int, head: int, pods: Iterable[str]) -> dict[str, list[tuple[int, str]]]:

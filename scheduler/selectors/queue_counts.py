@@ -1,10 +1,9 @@
 """The number of pods in each scheduling queue over time, computed from the queue moves in the event log.
 
-The log is append-only, so its moves are cached as arrays and extended incrementally. Undone moves are excluded when the
-counts are summed.
+The log is append-only until it is pruned, so its moves are cached as arrays and extended incrementally.
+Undone moves are excluded when the counts are summed.
 """
 
-from datetime import datetime
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -20,40 +19,64 @@ QUEUES = (IN_FLIGHT, ACTIVE, BACKOFF, UNSCHEDULABLE, GATED)
 attempt.
 """
 CACHE_SIZE = 8  # clusters
+_RECENT_EVENTS = 200_000
 _NUMBERS = {lane: number for number, lane in enumerate(QUEUES)} | {ERROR_BACKOFF: QUEUES.index(BACKOFF)}
 _MOVE = np.dtype([("seq", "i8"), ("at_us", "i8"), ("source", "i1"), ("target", "i1")])
 
 
 class QueueCounts(NamedTuple):
-    """Queue lengths after each move, oldest first. `counts[queue, move]` orders the queues as `QUEUES` does."""
+    """Queue lengths after each move, oldest first. `counts[queue, move]` orders the queues as `QUEUES` does.
+
+    `after` is the event up to which moves were left out, or 0.
+    """
 
     seq: NDArray[np.int64]
     at_us: NDArray[np.int64]
     counts: NDArray[np.int32]
+    after: int = 0
 
 
-_cache: LRUCache[tuple[int, datetime], tuple[int, NDArray[Any]]] = LRUCache(CACHE_SIZE)
+class _Moves(NamedTuple):
+    """The moves with after < seq ≤ last that changed a queue's length, including undone ones."""
+
+    after: int
+    last: int
+    rows: NDArray[Any]
+
+
+_cache: LRUCache[tuple[store.Identity, int], _Moves] = LRUCache(CACHE_SIZE)
 
 
 def compute_queue_counts(cluster_id: int, up_to: int) -> QueueCounts:
-    """Return the length of each queue after every move up to event `up_to`, excluding undone moves."""
-    logged = _moves(cluster_id, up_to)
-    ends = np.searchsorted(logged["seq"], store.lineage(cluster_id, up_to), side="right")
+    """Return the length of each queue after every recent move up to event `up_to`, excluding undone moves."""
+    stretches = store.lineage(cluster_id, up_to)
+    after = max(stretches[0].after, up_to - _RECENT_EVENTS)
+    logged = _moves(cluster_id, after, up_to)
+    ends = np.searchsorted(logged["seq"], np.maximum(stretches, after), side="right")
     moves = np.concatenate([logged[first:last] for first, last in ends])
     lanes = np.arange(len(QUEUES), dtype=np.int8)[:, None]
     change = (moves["target"] == lanes).astype(np.int8) - (moves["source"] == lanes)
-    return QueueCounts(moves["seq"], moves["at_us"], change.cumsum(axis=1, dtype=np.int32))
+    counts = change.cumsum(axis=1, dtype=np.int32)
+    if after == stretches[0].after:
+        return QueueCounts(moves["seq"], moves["at_us"], counts)
+    with store.reading(cluster_id, up_to) as simulation:  # the queues were not empty at the first of these moves
+        queued = [*simulation.queue, *simulation.queue.in_flight.pods.values()]
+        final = np.bincount([_NUMBERS[one.place] for one in queued], minlength=len(QUEUES))
+    return QueueCounts(moves["seq"], moves["at_us"], counts + (final[:, None] - counts[:, -1:]).astype(np.int32), after)
 
 
-def _moves(cluster_id: int, up_to: int) -> NDArray[Any]:
-    """Return all moves that changed a queue's length, including undone ones, at least up to event `up_to`."""
-    identity = store.identity_of(cluster_id)[0]
-    seq, moves = _cache.get(identity) or (0, np.empty(0, _MOVE))
-    if seq >= up_to:
-        return moves
-    events = Event.objects.filter(cluster_id=cluster_id, seq__gt=seq, seq__lte=up_to).exclude(target="")
+def _moves(cluster_id: int, after: int, last: int) -> NDArray[Any]:
+    """Return at least the moves with after < seq ≤ last that changed a queue's length, including undone ones."""
+    key = (store.identity_of(cluster_id)[0], store.pruned_seq(cluster_id))
+    known = _cache.get(key)
+    if known is None or not known.after <= after <= known.last:
+        known = _Moves(after, after, np.empty(0, _MOVE))
+    if known.last >= last:
+        return known.rows
+    events = Event.objects.filter(cluster_id=cluster_id, seq__gt=known.last, seq__lte=last).exclude(target="")
     rows = events.order_by("seq").values_list("seq", "at_us", "source", "target").iterator()
     more = np.fromiter(
         ((*when, _NUMBERS.get(source, -1), _NUMBERS.get(target, -1)) for *when, source, target in rows), _MOVE
     )
-    return _cache.put(identity, (up_to, np.concatenate([moves, more[more["source"] != more["target"]]])))[1]
+    kept = known.rows[known.rows["seq"] > after]
+    return _cache.put(key, _Moves(after, last, np.concatenate([kept, more[more["source"] != more["target"]]]))).rows

@@ -12,10 +12,11 @@ from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.simulation.codec import codec
 from scheduler.manifests.live.kubeconfig import IN_CLUSTER
 from scheduler.models import Checkpoint, Cluster
-from scheduler.models.mirror import STALE_AFTER, Mirror
+from scheduler.models.mirror import DEFAULT_MAX_BYTES, STALE_AFTER, Mirror
 from scheduler.services.clusters import cluster_create
 
 MIN_RETENTION, MAX_RETENTION = timedelta(seconds=1), timedelta(days=3650)
+MIN_SIZE_LIMIT, MAX_SIZE_LIMIT = 1 << 20, 1 << 50
 WALL_CLOCK = 0
 """The `start_us` of a mirror: its clock counts from the Unix epoch, so pages show it as a time of day."""
 
@@ -28,7 +29,7 @@ def create_mirror(name: str, context: str, *, managed: bool = False, replace: bo
     """Create an empty mirror, which its watcher fills. Raises `Invalid`, and `Refused` if the name is taken."""
 
     def add_mirror(cluster: Cluster, _: object) -> None:
-        Mirror.objects.create(cluster=cluster, context=context, managed=managed)
+        Mirror.objects.create(cluster=cluster, context=context, managed=managed, max_bytes=DEFAULT_MAX_BYTES)
 
     description = f"Mirror of {context}"[:200]
     cluster = cluster_create(
@@ -47,6 +48,18 @@ def check_retention(retention: timedelta) -> timedelta:
 def set_retention(cluster_id: int, retention: timedelta) -> None:
     """Set how long a mirror's history is kept. Raises `Invalid` if the period is out of range."""
     Mirror.objects.filter(pk=cluster_id).update(retention=check_retention(retention))
+
+
+def check_size_limit(max_bytes: int | None) -> int | None:
+    """Return `max_bytes` if it is an allowed limit on a mirror's history, or None. Raises `Invalid` otherwise."""
+    if max_bytes is not None and not MIN_SIZE_LIMIT <= max_bytes <= MAX_SIZE_LIMIT:
+        raise Invalid("must be between 1Mi and 1Pi", "max_bytes")
+    return max_bytes
+
+
+def set_size_limit(cluster_id: int, max_bytes: int | None) -> None:
+    """Set how much of a mirror's history is kept; None is no limit. Raises `Invalid` if it is out of range."""
+    Mirror.objects.filter(pk=cluster_id).update(max_bytes=check_size_limit(max_bytes))
 
 
 def take_over(cluster_id: int, holder: str) -> None:

@@ -25,8 +25,11 @@ from scheduler.services.projection.rebuild import read_changes
 from scheduler.services.projection.tables import table_of
 from scheduler.services.sql import execute_many
 from scheduler.services.what_if_tasks import end_pruned_jobs
+from scheduler.store.size import HistorySize, measure_checkpoints, measure_events, read_size
 
 BRANCH_EVENTS = 20_000  # of a mirror's history, which can have millions
+_PRUNED_TO = 0.9  # of the limit, so that the summary is not rewritten after every change
+_MAX_PRUNED_EVENTS = 200_000  # in one transaction, for which other writers on SQLite wait
 
 
 class Summary(NamedTuple):
@@ -53,12 +56,68 @@ def prune_history(cluster_id: int, before_us: int) -> int:
     with transaction.atomic():
         Cluster.objects.select_for_update().only("pk").get(pk=cluster_id)  # no branch copies the log meanwhile
         store.check_retained(cluster_id, summary.seq)
+        size = _load_size(cluster_id)
+        dropped = measure_events(cluster_id, size.first_seq, min(size.seq, summary.seq)) if size else 0
         Event.objects.filter(cluster_id=cluster_id, seq__lte=summary.seq).delete()
         Checkpoint.objects.filter(cluster_id=cluster_id, seq__lte=summary.seq).delete()
         summary.save(cluster_id)
         _renumber_rows(cluster_id, Changes.of(summary.entries), summary.seq)
+        if size is not None:
+            _save_size(cluster_id, summary.seq, max(size.seq, summary.seq), size.event_bytes - dropped)
     end_pruned_jobs(cluster_id, summary.seq)
     return summary.seq
+
+
+def limit_history(cluster_id: int) -> HistorySize | None:
+    """Measure a mirror's history, and drop the oldest part while it is above its limit.
+
+    Return the size that is left, or None if the mirror is not complete yet.
+    """
+    mirror = Mirror.objects.get(pk=cluster_id)
+    if mirror.synced is None:
+        return None
+    size = _update_size(cluster_id)
+    if mirror.max_bytes is None or size.total <= size.raise_limit(mirror.max_bytes):
+        return size
+    while (excess := size.total - int(_PRUNED_TO * size.raise_limit(mirror.max_bytes))) > 0:
+        if not prune_history(cluster_id, _find_cut_time(cluster_id, size, excess)):
+            break
+        size = _update_size(cluster_id)
+    return size
+
+
+def _find_cut_time(cluster_id: int, size: HistorySize, excess: int) -> int:
+    """Return the time up to which the history takes `excess` bytes, or an earlier one if that is a lot of events."""
+    seq, last = size.first_seq, min(size.seq, size.first_seq + _MAX_PRUNED_EVENTS)
+    step = max(1, (last - seq) // 200)
+    while excess > 0 and seq < last:
+        after, seq = seq, min(seq + step, last)
+        excess -= measure_events(cluster_id, after, seq) + measure_checkpoints(cluster_id, after, seq)
+    return Event.objects.filter(cluster_id=cluster_id, seq=seq).values_list("at_us", flat=True).first() or 0
+
+
+def _update_size(cluster_id: int) -> HistorySize:
+    """Add the events since the last measurement to the stored size."""
+    first, head, known = store.find_creation_seq(cluster_id), store.identity_of(cluster_id)[1], _load_size(cluster_id)
+    if known is None:
+        return _save_size(cluster_id, first, head, measure_events(cluster_id, first, head))
+    if known.seq >= head:
+        return known
+    added = measure_events(cluster_id, known.seq, head)
+    return _save_size(cluster_id, known.first_seq, head, known.event_bytes + added, known.base_bytes)
+
+
+def _load_size(cluster_id: int) -> HistorySize | None:
+    """Return the stored size, unless the history has been pruned without updating it, as earlier releases do."""
+    size = read_size(Mirror.objects.get(pk=cluster_id))
+    return size if size is not None and size.first_seq == store.find_creation_seq(cluster_id) else None
+
+
+def _save_size(cluster_id: int, first: int, seq: int, event_bytes: int, base_bytes: int = 0) -> HistorySize:
+    base_bytes = base_bytes or measure_events(cluster_id, 0, first) + measure_checkpoints(cluster_id, 0, first)
+    size = HistorySize(first, seq, base_bytes, event_bytes, measure_checkpoints(cluster_id, first, seq))
+    Mirror.objects.filter(pk=cluster_id).update(size=msgspec.to_builtins(size))
+    return size
 
 
 def summarize_for_branch(cluster_id: int, seq: int) -> Summary | None:

@@ -1,6 +1,7 @@
 """Replays a cluster's event log from the nearest checkpoint, and reads, writes and repairs checkpoints."""
 
 import logging
+from collections.abc import Iterator
 
 from scheduler.engine.events import HistoryPruned
 from scheduler.engine.simulation.codec import codec
@@ -28,12 +29,19 @@ def load(cluster_id: int, seq: int) -> Simulation:
     """
     check_retained(cluster_id, seq)
     path = find_replay_path(cluster_id, seq)
-    usable = (at for at in _list_checkpoints(cluster_id) if any(after < at <= last for after, last in path))
+    usable = (at for stretch in reversed(path) for at in _iterate_checkpoints(cluster_id, stretch))
     simulation = next(filter(None, (_read_checkpoint(cluster_id, at) for at in usable)), None) or Simulation()
     remaining = [EventRange(max(after, simulation.seq), last) for after, last in path if last > simulation.seq]
     for event in events_in(cluster_id, remaining):
         simulation.apply(event)
     return simulation
+
+
+def _iterate_checkpoints(cluster_id: int, stretch: EventRange) -> Iterator[int]:
+    """Yield the event numbers of the checkpoints in a range, newest first, reading no more than are asked for."""
+    seq = stretch.last + 1
+    while (seq := checkpoint_seq(cluster_id, seq - 1)) > stretch.after:
+        yield seq
 
 
 def _list_checkpoints(cluster_id: int) -> list[int]:

@@ -14,11 +14,12 @@ from dashboard.common.formatting import clock
 from dashboard.common.links import get_object_url
 from dashboard.common.search import search
 from dashboard.common.views import cluster_or_404, json_response, past_view, show
+from scheduler import store
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, format_name
 from scheduler.engine.objects import ObjectKey
 from scheduler.manifests.kinds import DUMP
-from scheduler.models import Cluster, Event, Job, Node, Pod, QueueEntry
+from scheduler.models import Cluster, Job, Node, Pod, QueueEntry
 from scheduler.selectors.clock import present_us
 from scheduler.selectors.inventory import get_pools, get_workloads
 from scheduler.selectors.moves import tally_of
@@ -109,7 +110,8 @@ def _show(
     request: HttpRequest, row: Cluster, description: str, *, fault: str = "", refusal: str = "", status: int = 200
 ) -> HttpResponse:
     """Render the cluster's edit page, with any errors from the description form and the delete form."""
-    counts = {model.__name__: model._default_manager.filter(cluster=row).count() for model in (Node, Pod, Event)}
+    counts = {model.__name__: model._default_manager.filter(cluster=row).count() for model in (Node, Pod)}
+    counts["Event"] = row.seq and row.seq - store.first_seq(row.pk) + 1
     restrictions = list_restrictions(row.name)
     response = show(
         request,

@@ -3,6 +3,7 @@
 import zlib
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from datetime import datetime
 from typing import Any
 
 from django.contrib import messages
@@ -30,6 +31,7 @@ from scheduler.engine.values.integers import parse_whole_number
 from scheduler.engine.versions import CLASSIC_VERSIONS, get_behavior
 from scheduler.manifests.scenario import ACTIONS, ScenarioError, read_scenario
 from scheduler.models import Cluster
+from scheduler.selectors.cache import LRUCache
 from scheduler.selectors.clock import sync_clock
 from scheduler.selectors.past import as_of
 from scheduler.services.access import may_create, may_write
@@ -42,6 +44,7 @@ BRANCHES_SHOWN = 5
 LOG_IN = "Log in as a user with permission to change clusters."
 NO_PERMISSION = "Read-only: you need the “Can change cluster” permission."
 NO_RUNNER = f"No runner is available. Start one with `{PROGRAM} runner`."
+_ignored: LRUCache[tuple[int, datetime, int], list[str]] = LRUCache(8)
 
 
 @dataclass
@@ -231,7 +234,7 @@ def _state(row: Cluster, at: int | None, faults: _FormErrors) -> dict[str, Any]:
             "settings_key": zlib.crc32(repr([(line.name, line.value) for line in (*texts, *switches)]).encode()),
             "preset": time_form.preset_of(simulation.settings),
             "max_backoff": simulation.profiles.max_backoff_seconds,
-            "ignored": _list_ignored(simulation),
+            "ignored": _ignored.get_or_create((row.pk, row.created, simulation.seq), lambda: _list_ignored(simulation)),
             "autoscalers": faults.autoscalers
             or time_form.AutoscalersForm.from_settings(simulation.settings.get_autoscaling()),
             "catalog": get_supplied_catalog(simulation),

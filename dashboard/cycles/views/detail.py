@@ -51,10 +51,10 @@ def cycle_page(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespo
 
 def neighbours(cluster: Cluster, popped_seq: int) -> tuple[int | None, int | None]:
     """Return the numbers of the previous and the next cycle, each None if there is none."""
-    started = Event.objects.filter(cluster=cluster, kind="CycleStarted", seq__lte=cluster.seq)
+    started = Event.objects.filter(cluster=cluster, kind="CycleStarted")
     begun = started.values_list("cycle", flat=True)
     earlier = begun.filter(seq__lt=popped_seq).order_by("-seq").first()
-    return earlier, begun.filter(seq__gt=popped_seq).order_by("seq").first()
+    return earlier, begun.filter(seq__gt=popped_seq, seq__lte=cluster.seq).order_by("seq").first()
 
 
 @past_view

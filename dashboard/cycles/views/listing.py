@@ -2,31 +2,37 @@
 
 from typing import Any
 
-from django.db.models import Count, QuerySet
+from django.db.models import QuerySet
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 
 from dashboard.common.downloads import Form, each, file_stem, table
 from dashboard.common.formatting import clock
 from dashboard.common.tables import CycleRow, cycle_rows, scored_total
-from dashboard.common.views import paged, past_view, show
+from dashboard.common.views import ROWS_PER_PAGE, paged, past_view, show
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.explain.pending.text import count_reasons
 from scheduler.engine.framework.reasons import decode_fit_error
+from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster, Event
-from scheduler.selectors.cycles import CycleRecord, build_lineage_filter, cycle_records
+from scheduler.selectors.cycles import CycleRecord, build_lineage_filter, count_outcomes, cycle_records, filter_outcome
+from scheduler.selectors.moves import tally_of
+from scheduler.selectors.past import is_past
 
 OUTCOMES = ("bound", "unschedulable", "error")
+_COUNTED_AHEAD = 1_000  # cycles after the page; a log can hold millions
 
 
 @past_view
 def cycle_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """List the cycles, filtered by `?outcome=` and `?pod=ns/name`. Undone cycles are marked and are not counted."""
-    finished = Event.objects.filter(cluster=cluster, seq__lte=cluster.seq, kind="CycleFinished")
     counts = build_lineage_filter(cluster.pk, cluster.seq)
     rows, chosen = filter_cycles(request, cluster)
-    page = paged(request, rows.order_by("-seq").values_list("cycle", flat=True))
+    number = parse_whole_number(request.GET.get("page", "")) or 1
+    counted = min(number * ROWS_PER_PAGE + _COUNTED_AHEAD, cluster.seq)
+    page = paged(request, list(rows.order_by("-seq").values_list("cycle", flat=True)[: counted + 1]))
+    tally = tally_of(cluster, cluster.seq if is_past(cluster) or not cluster.tally else None)
     records = cycle_records(cluster.pk, page.object_list, cluster.seq)
-    standing = set(rows.filter(counts, cycle__in=list(page.object_list)).values_list("cycle", flat=True))
+    standing = set(rows.filter(counts, cycle__in=list(page.object_list)).order_by().values_list("cycle", flat=True))
     return show(
         request,
         "cycles/list.html",
@@ -35,7 +41,8 @@ def cycle_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         rows=[table_row(record, cluster) | {"undone": record.number not in standing} for record in records],
         paging=page,
         chosen=chosen,
-        outcomes=dict(finished.filter(counts).order_by().values_list("outcome").annotate(rows=Count("pk"))),
+        outcomes=count_outcomes(cluster.pk, tally),
+        more_than=counted if page.paginator.count > counted else 0,
         query=request.GET.urlencode(),
     )
 
@@ -54,7 +61,7 @@ def filter_cycles(request: HttpRequest, cluster: Cluster) -> tuple[QuerySet[Even
     chosen = {name: request.GET.get(name, "") for name in ("outcome", "pod")}
     rows = Event.objects.filter(cluster=cluster, seq__lte=cluster.seq)
     if chosen["outcome"] in OUTCOMES:
-        rows = rows.filter(kind="CycleFinished", outcome=chosen["outcome"])
+        rows = filter_outcome(rows, chosen["outcome"])
     else:
         rows = rows.filter(kind="CycleStarted")
     if chosen["pod"]:

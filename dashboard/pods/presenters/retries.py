@@ -29,7 +29,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_leftover_flush_us
 from scheduler.engine.state.moves import POP_FROM_BACKOFF, move_of
 from scheduler.models import Cluster, Event
-from scheduler.selectors.cycles import build_lineage_filter
+from scheduler.selectors.cycles import build_lineage_filter, filter_outcome
 
 UNASKED = (UNSCHEDULABLE_TIMEOUT.label, BACKOFF_COMPLETE, POP_FROM_BACKOFF, FORCE_ACTIVATE.label)
 """Causes of queue moves that bypass queueing hints."""
@@ -85,12 +85,12 @@ def candidates(cluster: Cluster, key: str, up_to: int) -> list[Event]:
     born = Event.objects.filter(cluster=cluster, object_key=f"Pod/{key}", target__gt="").order_by("seq").first()
     if born is None:
         return []
-    since = Event.objects.filter(build_lineage_filter(cluster.pk, up_to), cluster=cluster, seq__gt=born.seq).order_by(
+    since = Event.objects.filter(build_lineage_filter(cluster.pk, up_to, after=born.seq), cluster=cluster).order_by(
         "-seq"
     )
     wakes = Q(object_key=f"Pod/{key}") | Q(kind="ObjectDeleted") | ~Q(object_key__startswith="Pod/")
     changes = since.filter(wakes, kind__in=tuple(DONE))[:CHANGES]
-    bindings = since.filter(kind="CycleFinished", outcome="bound").exclude(object_key=f"Pod/{key}")[:BINDINGS]
+    bindings = filter_outcome(since, "bound").exclude(object_key=f"Pod/{key}")[:BINDINGS]
     timers = since.filter(object_key=f"Pod/{key}", cause__in=tuple(WHAT))[:TIMERS]
     found = {row.seq: row for row in (*changes, *bindings) if _may_concern(row, key)} | {row.seq: row for row in timers}
     return [found[seq] for seq in sorted(found, reverse=True)]

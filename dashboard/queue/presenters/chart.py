@@ -71,7 +71,7 @@ def lane_chart(log: QueueCounts, start_us: int, now_us: int, *, by_time: bool) -
     moves = len(log.seq)
     if not moves:
         return None
-    first_us = start_us or int(log.at_us[0])  # a mirror's clock starts in 1970
+    first_us = start_us if start_us and not log.after else int(log.at_us[0])  # a mirror's clock starts in 1970
     by_time = by_time and now_us - first_us >= LEAST_US
     if by_time:
         firsts = np.searchsorted(log.at_us - first_us, np.linspace(0, now_us - first_us, COLUMNS, endpoint=False))

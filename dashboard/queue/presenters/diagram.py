@@ -17,7 +17,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_backoff_release_us
 from scheduler.engine.state.moves import Move
 from scheduler.models import Event
-from scheduler.selectors.cycles import build_lineage_filter
+from scheduler.selectors.cycles import build_lineage_filter, filter_outcome
 
 _FULL_HEAP, _HEAP_TOP = 7, 3  # pods: three levels, or two above the counts by priority
 _MAX_PRIORITIES, _MAX_BACKING_OFF, _MAX_BOUND = 4, 10, 3
@@ -27,19 +27,21 @@ def load_diagram(simulation: Simulation, cluster_id: int, after: int = 0, *, is_
     """Return the diagram of a stored cluster, with the moves since event `after`, or else with the last move."""
     seq, oldest = simulation.seq, store.pruned_seq(cluster_id)
     is_continuous = max(1, oldest) <= after <= seq and not store.last_reset(cluster_id, after, seq)
-    log = Event.objects.filter(build_lineage_filter(cluster_id, seq), cluster_id=cluster_id).order_by("-seq")
+    events = Event.objects.filter(cluster_id=cluster_id).order_by("-seq")
+    log = events.filter(build_lineage_filter(cluster_id, seq))
 
     def look_back(before: int) -> list[LoggedChange]:
         rows = log.filter(seq__lt=before).exclude(kind__in=EFFECT_KINDS).values_list("kind", "object_key")
         return [LoggedChange(*row) for row in rows[:2]]
 
     first = after if is_continuous else oldest  # a pruned log starts with moves that never were
-    rows = log.filter(seq__gt=first, target__gt="").values_list("seq", "object_key", *Move._fields)
+    moved = events.filter(build_lineage_filter(cluster_id, seq, after=first), target__gt="")
+    rows = moved.values_list("seq", "object_key", *Move._fields)
     moves = (LoggedMove(number, key, Move(*move)) for number, key, *move in rows.iterator(200))
     limit = MAX_CAUSES if is_continuous else 1
     batches, is_complete = build_batches(simulation, moves, look_back, limit, is_mirror=is_mirror)
     finished = log.filter(kind="CycleFinished")
-    bound = finished.filter(outcome="bound").values_list("object_key", flat=True)[:_MAX_BOUND]
+    bound = filter_outcome(log, "bound").values_list("object_key", flat=True)[:_MAX_BOUND]
     return build_diagram(
         simulation,
         batches,

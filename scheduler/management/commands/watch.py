@@ -15,6 +15,7 @@ from django.conf import settings
 from scheduler.engine.clock import duration_us
 from scheduler.engine.errors import Invalid, PodiumError, Refused
 from scheduler.engine.notices import format_omissions
+from scheduler.engine.values import quantity
 from scheduler.management import offline, plugin_files
 from scheduler.management.migration_state import initialize_empty_database
 from scheduler.management.output import PodiumCommand
@@ -44,6 +45,10 @@ class Command(PodiumCommand):
             "--retention", type=parse_retention, metavar="DURATION",
             help="how long to keep history, such as 12h or 30d (default: as before, at first 7d)",
         )  # fmt: skip
+        parser.add_argument(
+            "--max-size", type=_parse_size_limit, metavar="SIZE",
+            help="how much history to keep, such as 500Mi or 10Gi, or none (default: as before, at first 2Gi)",
+        )  # fmt: skip
         parser.add_argument("--managed", action="store_true", help=SUPPRESS)  # started by the runner
 
     def handle(self, *args: Any, **options: Any) -> None:
@@ -54,6 +59,8 @@ class Command(PodiumCommand):
             mirror, context = _open_managed(options["name"]) if options["managed"] else _open(options)
             if options["retention"]:
                 mirrors.set_retention(mirror.pk, options["retention"])
+            if options["max_size"] is not None:
+                mirrors.set_size_limit(mirror.pk, options["max_size"] or None)
             watcher = Watcher(mirror.pk, context, self.print_line, configuration)
             if threading.current_thread() is threading.main_thread():
                 for number in (signal.SIGINT, signal.SIGTERM):
@@ -81,6 +88,14 @@ def parse_retention(text: str) -> timedelta:
         return mirrors.check_retention(timedelta(microseconds=micro))
     except Invalid as error:
         raise ArgumentTypeError(error.message) from None
+
+
+def _parse_size_limit(text: str) -> int:
+    """Parse the `--max-size` argument: a Kubernetes quantity, or `none`, for which the result is 0."""
+    try:
+        return 0 if text == "none" else mirrors.check_size_limit(quantity.value(text)) or 0
+    except Invalid as error:
+        raise ArgumentTypeError(f"expected none, or a size between 1Mi and 1Pi such as 10Gi, got {text!r}") from error
 
 
 def _read_configuration(path: Path) -> dict[str, Any]:

@@ -3,6 +3,7 @@
 from copy import deepcopy
 from itertools import count
 
+from django.test import TestCase
 from django.utils import timezone
 
 from scheduler import store
@@ -67,6 +68,14 @@ class Feed:
     def schedule(self, name, node, **spec):
         self.put(pod := a_pod(name, **spec))
         self.put(bound(pod, node))
+
+    def replace_pods(self, number, **spec):
+        """Create, bind and delete this many pods, and save checkpoints as a commit outside a test would."""
+        for first in range(0, number, 300):
+            pods = [a_pod(f"job-{self.at}-{one}", cpu="1m", **spec) for one in range(first, min(first + 300, number))]
+            for batch, is_deleted in ((pods, False), ([bound(pod, "big") for pod in pods], False), (pods, True)):
+                with TestCase.captureOnCommitCallbacks(execute=True):
+                    self.put(*batch, is_deleted=is_deleted)
 
     def list_kinds(self, after=0):
         return list(Event.objects.filter(cluster=self.pk, seq__gt=after).values_list("kind", flat=True))

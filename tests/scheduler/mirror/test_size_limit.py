@@ -1,0 +1,20 @@
+"""A running watcher enforces the limit on a mirror's size."""
+
+# ruff: noqa: F811
+from scheduler import store
+from scheduler.models.mirror import Mirror
+from scheduler.services.mirrors import create_mirror
+from tests.manifests.api_server import PODS, api  # noqa: F401
+from tests.scheduler.builders import a_pod
+from tests.scheduler.mirror.running import wait_until, watching
+
+
+def test_the_watcher_measures_the_history_and_keeps_it_within_its_limit(api, transactional_db, monkeypatch):
+    monkeypatch.setattr("scheduler.mirror.session._MEASURE_SECONDS", 0)
+    mirror = create_mirror("prod", "prod")
+    with watching(api, mirror):
+        wait_until(lambda: Mirror.objects.get().size)
+        Mirror.objects.update(max_bytes=1)
+        for number in range(10):
+            api.put(PODS, a_pod(f"new-{number}"), "ADDED")
+        wait_until(lambda: store.pruned_seq(mirror.pk))
