@@ -5,8 +5,6 @@ from typing import Any
 
 import msgspec
 
-_CLUES = ("://", "@tcp(")
-_ENCODED_CLUE = re.compile(rb"://|@tcp\(")
 _ADDRESS = re.compile(r"(?<=://)(?:(?!://)\S)+")
 _USER_END = re.compile(r"@(?!sha256:)")  # an image's digest follows an @ too
 _HAS_PASSWORD = re.compile(r'(?!\[)[^/?:"]*:(?!\d{1,5}(?:/[^@]*)?\?)[^"]*')
@@ -18,7 +16,7 @@ _GO_DSN = re.compile(r"(?<![^\s\"'=(])[\w.-]{0,128}:\S{0,512}@(?=tcp\()")
 
 def remove_credentials(text: str) -> str:
     """Remove the user, password and query of each URL, and the user and password of a Go MySQL address."""
-    if not any(clue in text for clue in _CLUES):
+    if "://" not in text and "@tcp(" not in text:
         return text
     text = _ADDRESS.sub(_remove_user, text)
     text = _URL.sub(lambda url: _QUERY.sub("", url[0]), text)
@@ -37,9 +35,10 @@ def _remove_user(match: re.Match[str]) -> str:
 def has_urls(value: Any) -> bool:
     """Return whether any text in JSON data, or in a typed value, could be changed by `remove_credentials`."""
     try:
-        return bool(_ENCODED_CLUE.search(msgspec.json.encode(value)))
+        text = msgspec.json.encode(value)
     except (TypeError, UnicodeEncodeError):  # a manifest that has not been validated yet
         return True
+    return b"://" in text or b"@tcp(" in text
 
 
 def clean_urls(data: Any) -> Any:
