@@ -29,7 +29,7 @@ def load(cluster_id: int, seq: int) -> Simulation:
     """
     check_retained(cluster_id, seq)
     path = find_replay_path(cluster_id, seq)
-    usable = (at for stretch in reversed(path) for at in _iterate_checkpoints(cluster_id, stretch))
+    usable = _iterate_checkpoints(cluster_id, path)
     simulation = next(filter(None, (_read_checkpoint(cluster_id, at) for at in usable)), None) or Simulation()
     remaining = [EventRange(max(after, simulation.seq), last) for after, last in path if last > simulation.seq]
     for event in events_in(cluster_id, remaining):
@@ -37,11 +37,13 @@ def load(cluster_id: int, seq: int) -> Simulation:
     return simulation
 
 
-def _iterate_checkpoints(cluster_id: int, stretch: EventRange) -> Iterator[int]:
-    """Yield the event numbers of the checkpoints in a range, newest first, reading no more than are asked for."""
-    seq = stretch.last + 1
-    while (seq := checkpoint_seq(cluster_id, seq - 1)) > stretch.after:
-        yield seq
+def _iterate_checkpoints(cluster_id: int, path: list[EventRange]) -> Iterator[int]:
+    """Yield the event numbers of the checkpoints on a path, newest first, reading no more than are asked for."""
+    seq = path[-1].last
+    while seq := checkpoint_seq(cluster_id, seq):
+        if any(after < seq <= last for after, last in path):
+            yield seq
+        seq = max((min(last, seq - 1) for after, last in path if after < seq - 1), default=0)
 
 
 def _list_checkpoints(cluster_id: int) -> list[int]:

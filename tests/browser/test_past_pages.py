@@ -19,7 +19,7 @@ def cluster(site: Any) -> Any:
 
 def test_links_and_keys_keep_to_the_past_and_end_leaves_it(visit, cluster, writer):
     page = visit().log_in().open(f"/c/demo/pods/?at={cluster.seq}")
-    expect(page.locator(".banner")).to_contain_text("Viewing history")
+    expect(page.locator(".banner:visible")).to_contain_text("Viewing history")
     page.locator("td a").first.click()
     expect(page).to_have_url(re.compile(rf"/pods/default/web-0/\?at={cluster.seq}$"))
     page.wait_for_load_state()  # keys are heard once the scripts are there
