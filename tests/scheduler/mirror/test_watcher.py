@@ -93,7 +93,7 @@ def test_custom_resources_are_mirrored_reduced_and_their_failures_are_only_recor
     serve(api, "scheduling.x-k8s.io/v1alpha1", "PodGroup", "gang")
     serve(api, "ray.io/v1", "RayCluster")
     serve(api, "ray.io/v1", "RayJob")
-    serve(api, "db.example.com/v1", "Database", "db")
+    serve(api, "db.example.com/v1", "Database", "db", status={"message": f"postgres://u:{SECRET}@db is down"})
     api.statuses = {("/apis/ray.io/v1/rayclusters", 0): 403, ("/apis/ray.io/v1/rayjobs", 0): 400}
     api.lists[PODS][0]["metadata"]["ownerReferences"] = [refer("db.example.com/v1", "Database", "db")]
     unread = {"forbidden": ["rayclusters.ray.io"], "failed": ["rayjobs.ray.io"]}
