@@ -148,7 +148,7 @@ def test_the_queue_chart_is_right_after_pruning_and_for_a_part_of_the_log(admin_
     for seq in (head, head - 25):
         part = queue_counts.compute_queue_counts(feed.pk, seq)
         assert part.counts.tolist() == whole.counts[:, (whole.seq > seq - 100) & (whole.seq <= seq)].tolist()
-    assert f"Only the moves after event {head - 100} are shown." in admin_client.get("/c/prod/queue/counts/").text
+    assert f"The chart begins after event {head - 100}." in admin_client.get("/c/prod/queue/counts/").text
 
 
 def test_a_search_of_moves_continues_in_both_directions(admin_client, feed, monkeypatch):
