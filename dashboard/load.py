@@ -16,6 +16,7 @@ from django.urls import Resolver404, resolve
 
 from dashboard.api import is_api
 from dashboard.uploads import Application, Message, Receive, Send, accepts_html
+from scheduler.engine.values.integers import parse_whole_number
 
 EXPENSIVE_ROUTES = frozenset(
     {
@@ -39,6 +40,7 @@ EXPENSIVE_POST_ROUTES = frozenset(
     }
 )
 """The admin's node actions, the results of branches, and changes to workloads or instance types: slow POST requests."""
+_LARGE_FORM_BYTES = 64 << 10  # of the Time page, which parses uploaded instance types and scenarios
 MAX_WAIT_SECONDS = 30
 RETRY_AFTER_SECONDS = 2
 REJECTION_DELAY_SECONDS = 0.25  # slows down a client that ignores Retry-After
@@ -51,9 +53,13 @@ def is_expensive(scope: Message) -> bool:
     if is_read and {"at", SETTLE} & parse_qs(scope["query_string"].decode("latin-1")).keys():
         return True
     try:
-        return resolve(scope["path"]).url_name in (EXPENSIVE_ROUTES if is_read else EXPENSIVE_POST_ROUTES)
+        route = resolve(scope["path"]).url_name
     except Resolver404:
         return False
+    if route == "time" and not is_read:  # its small forms, such as Undo, must not wait
+        length = parse_whole_number(dict(scope.get("headers", ())).get(b"content-length", b"").decode("latin-1"))
+        return (length or 0) > _LARGE_FORM_BYTES
+    return route in (EXPENSIVE_ROUTES if is_read else EXPENSIVE_POST_ROUTES)
 
 
 def take_settle(request: HttpRequest) -> bool:

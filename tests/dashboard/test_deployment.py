@@ -185,3 +185,9 @@ def test_a_pool_timeout_answers_503_and_logs_one_line(path, caplog):
 )
 def test_previews_count_as_expensive_whatever_their_method(method, path, is_limited):
     assert load.is_expensive({"method": method, "path": path, "query_string": b""}) is is_limited
+
+
+@pytest.mark.parametrize(("length", "is_limited"), [(b"300", False), (b"2000000", True), (b"x", False)])
+def test_a_large_upload_to_the_time_page_is_expensive(length, is_limited):
+    scope = {"method": "POST", "path": "/c/a/time/", "query_string": b"", "headers": [(b"content-length", length)]}
+    assert load.is_expensive(scope) is is_limited
