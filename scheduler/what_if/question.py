@@ -12,6 +12,7 @@ from scheduler.engine.objects.digests import Digests
 from scheduler.engine.objects.karpenter import CatalogSpec
 from scheduler.engine.simulation.autoscaler_inputs import MAX_NODE_GROUPS, AutoscalerInputs, parse_node_groups
 from scheduler.engine.versions import normalize_version
+from scheduler.what_if.amendment import Amendment
 from scheduler.what_if.option import Names, Option
 
 Kind = Literal["apply", "outage", "drain", "scale-up", "scale-down", "profile"]
@@ -124,6 +125,7 @@ class Question(msgspec.Struct, frozen=True, omit_defaults=True):
     """A question with its options, as stored with a job.
 
     `unsimulated`: what was left out when the input was read, such as unknown plugins. It rules out `ok`.
+    `amendments`: the fixes that it is asked with. The other fields already have their options and manifest edits.
     """
 
     kind: Kind
@@ -172,6 +174,7 @@ class Question(msgspec.Struct, frozen=True, omit_defaults=True):
         ),
     ] = ()
     no_autoscaler: Annotated[bool, Option("use only today's nodes: no autoscaler adds any")] = False
+    amendments: tuple[Amendment, ...] = ()
 
     @property
     def autoscaler_inputs(self) -> AutoscalerInputs:

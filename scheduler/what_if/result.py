@@ -13,6 +13,7 @@ from scheduler.analysis.node_tiles import NodeTile, TileState
 from scheduler.analysis.workloads import WorkloadSummary
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey
+from scheduler.what_if.amendment import Amendment
 
 Verdict = Literal["ok", "fails", "unknown"]
 Status = Literal["down", "degraded", "unknown", "recovers", "updated", "created", "removed", "unaffected"]
@@ -63,7 +64,8 @@ class WorkloadResult(Subject):
 
     `before` and `after` count ready pods. `more_replicas` is a lower bound if `more_replicas_limit` is "search". If the
     owner is not simulated, `controllers` has the workloads below it, each with a row of its own until `merge_by_owner`
-    joins them.
+    joins them. `down_seconds` is set if it has no ready pod for a while: the time until a new one has a node, which
+    is 0 if only that pod's start remains. `breaks_budget`: until its pods are replaced, it is below its budget.
     """
 
     before: int
@@ -76,6 +78,8 @@ class WorkloadResult(Subject):
     more_replicas_limit: str = ""
     controllers: list[Subject] = []
     cause_parts: _Wording = UNSET
+    down_seconds: int | None = None
+    breaks_budget: bool = False
 
     @classmethod
     def from_summary(cls, summary: WorkloadSummary, before: int, after: int, desired: int) -> Self:
@@ -205,10 +209,19 @@ class Difference(Struct):
     gap_after: int | None = None
 
 
+class Tally(Struct):
+    """How much of a question's goal is reached, as in "15 of 21 nodes replaced". `label` follows the numbers."""
+
+    done: int
+    total: int
+    label: str
+
+
 class SuggestedFix(Struct):
     """A change that may turn `fails` into `ok`, or let another node go.
 
-    `result` is empty, and `works` None, if it was not simulated.
+    `result` is empty, and `works` None, if it was not simulated. Otherwise `amendment` asks the question again with
+    it, and `verdict` and `tally` are those of that answer.
     """
 
     title: str
@@ -219,6 +232,18 @@ class SuggestedFix(Struct):
     works: bool | None = None
     title_parts: _Wording = UNSET
     result_parts: _Wording = UNSET
+    amendment: Amendment | None = None
+    verdict: Verdict | None = None
+    tally: Tally | None = None
+
+
+class BaselineChanges(Struct):
+    """How the state that a result calls "before" differs from the snapshot. `fixes` are the titles of those made."""
+
+    pods_placed: int = 0
+    pods_removed: int = 0
+    nodes_added: list[str] = []
+    fixes: list[str] = []
 
 
 class Placement(Subject):
@@ -268,7 +293,10 @@ class Pictures(Struct, omit_defaults=True):
 
 
 class Result(Struct):
-    """The answer to a question. `set_caveats` derives `blockers`, `unknowns`, `assumptions` and `not_checked`."""
+    """The answer to a question. `set_caveats` derives `blockers`, `unknowns`, `assumptions` and `not_checked`.
+
+    `pod_owners` has the top-level owner of each pod among the blockers, by `namespace/name`.
+    """
 
     verdict: Verdict
     summary: str = ""
@@ -303,6 +331,8 @@ class Result(Struct):
     pictures: Pictures = field(default_factory=Pictures)
     caveats: list[Caveat] = []
     summary_parts: _Wording = UNSET
+    baseline: BaselineChanges = field(default_factory=BaselineChanges)
+    pod_owners: dict[str, Subject] = {}
 
     def set_caveats(self, caveats: Iterable[Caveat]) -> None:
         """Replace the caveats. Only blockers may repeat, as each domain of an outage has its own."""
