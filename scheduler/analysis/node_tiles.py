@@ -1,7 +1,7 @@
 """What a map shows of each node: its place, how full it is, and what an answer says about it."""
 
 from collections.abc import Collection
-from typing import Literal
+from typing import Literal, get_args
 
 from msgspec import Struct
 
@@ -14,14 +14,27 @@ from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU, MEMORY
 
-TileState = Literal["", "not-ready", "cordoned", "problem", "blocked", "lost", "removed", "added", "source", "receiver"]
+TileState = Literal[
+    "", "not-ready", "cordoned", "problem", "blocked", "lost", "removed", "added", "source", "receiver", "replaced"
+]
+PodState = Literal["stuck", "present", "new", "moved", "left", "plain"]
+"""In the order of drawing: in trouble, there before, new, moved here, gone from here, and of no concern."""
+
+
+class PodGroup(Struct, frozen=True, omit_defaults=True):
+    """Pods of one node that are drawn alike. `workload` is `KIND/NAMESPACE/NAME`, if it can be highlighted."""
+
+    state: PodState
+    pods: int
+    workload: str = ""
 
 
 class NodeTile(Struct, omit_defaults=True):
     """A node on a map. `cpu` and `memory` are requested percentages, and `pods` excludes DaemonSet pods.
 
     An answer sets the rest. Of the pods, `moved` are drawn as ones that move or are new, and `stuck` as ones in
-    trouble. `note` is a word in place of the pods, `badge` a few characters in the corner, and `detail` a sentence.
+    trouble. If `groups` is set, only those pods are drawn. `label` replaces the shortened name, `note` is a few words
+    under the pods, `badge` a few characters in the corner, and `detail` a sentence.
     `nodes` is above 1 if the tile also stands for others like it, which a large map only counts.
     """
 
@@ -39,6 +52,18 @@ class NodeTile(Struct, omit_defaults=True):
     detail: str = ""
     nodes: int = 1
     has_page: bool = True
+    groups: list[PodGroup] | None = None
+    label: str = ""
+    is_dimmed: bool = False
+
+    def list_groups(self) -> list[PodGroup]:
+        """Return the pods to draw. Those that matter come first, because not all may fit."""
+        groups = self.groups
+        if groups is None:
+            plain = self.pods - self.stuck - self.moved
+            groups = [PodGroup("stuck", self.stuck), PodGroup("moved", self.moved), PodGroup("plain", plain)]
+        drawn = (group for group in groups if group.pods > 0)
+        return sorted(drawn, key=lambda group: (get_args(PodState).index(group.state), not group.workload))
 
 
 def list_tiles(state: SimulationState, names: Collection[str] | None = None) -> list[NodeTile]:

@@ -1,24 +1,31 @@
 """Arranges node tiles as a map whose rows are zones and whose columns are pools, for pages and HTML reports."""
 
+import math
+import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
 from scheduler.analysis.node_tiles import NodeTile, TileState
 from scheduler.engine.formatting import count, join_sentences
-from scheduler.reports.short_names import common_prefix, common_suffix
+from scheduler.reports.short_names import common_prefix
+from scheduler.reports.tables import Table
 
 WIDTH = 12
 """The tiles in one line of the map."""
-MAX_TILES, MAX_ZONES, MAX_POOLS = 60, 6, 6
+MAX_TILES, MAX_ZONES, MAX_POOLS = 100, 6, 6
 OTHERS = "others"
-_LETTERS, _DOTS, _DOTS_IN_LINE, _LEAST_WIDTH = 8, 24, 12, 9
+_OTHER_POOLS = "other pools"
+_LETTERS_IN_LINE, _LEAST_WIDTH, _MAX_LINES, _ROOMY_LINES, _TABLE_ROWS = 120, 8, 9, 4, 100
+_DOTS_IN_LINE, _LARGE_DOTS_IN_LINE = 12, 4
+_DOMAIN = re.compile(r"\.[a-z].*?(?=(-new-\d+)?$)")
+_POD_NAMES = {"stuck": "affected", "present": "there before", "new": "new", "moved": "arrived", "left": "left"}
 _STATE_NAMES = {
     "": "",
     "not-ready": "NotReady",
     "problem": "with a problem",
-    "source": "giving pods",
-    "receiver": "receiving pods",
+    "source": "giving",
+    "receiver": "receiving",
 }
 
 
@@ -26,24 +33,29 @@ _STATE_NAMES = {
 class PlacedTile:
     tile: NodeTile
     label: str
+    dots_in_line: int = _DOTS_IN_LINE
 
     @property
     def dots(self) -> list[tuple[str, str]]:
-        """The class and the SVG path of each kind of pod. Those that matter come first, because not all may fit."""
-        tile, start, paths = self.tile, 0, []
-        plain = max(tile.pods - tile.stuck - tile.moved, 0)
-        for kind, number in (("dot-stuck", tile.stuck), ("dot-moved", tile.moved), ("dot-plain", plain)):
-            places = (divmod(place, _DOTS_IN_LINE) for place in range(start, min(start + number, _DOTS)))
-            if path := "".join(f"M{5 * column} {5 * line}h4v4h-4z" for line, column in places):
-                paths.append((kind, path))
-            start += number
+        """The class and the SVG path of each group of pods. The path is empty once two lines are full."""
+        start, paths = 0, []
+        for group in self.tile.list_groups():
+            shape = "h4v4h-4zm1 2h2m-1-1v2" if group.state == "new" else "h4v4h-4z"
+            end = min(start + group.pods, 2 * self.dots_in_line)
+            places = (divmod(place, self.dots_in_line) for place in range(start, end))
+            paths.append((f"dot-{group.state}", "".join(f"M{5 * x} {5 * y}{shape}" for y, x in places)))
+            start = end
         return paths
+
+    @property
+    def workload_dots(self) -> list[tuple[str, str, str]]:
+        return [(group.workload, *dots) for group, dots in zip(self.tile.list_groups(), self.dots, strict=True)]
 
     @property
     def description(self) -> str:
         tile = self.tile
-        state = tile.note or _STATE_NAMES.get(tile.state, tile.state)
-        facts = [tile.name, state, count(tile.pods, "pod"), f"cpu {tile.cpu}%", f"memory {tile.memory}%"]
+        load = [f"cpu {tile.cpu}%", f"memory {tile.memory}%"] if _is_running(tile) else []
+        facts = [tile.name, _describe_state(tile), _describe_pods(tile), *load]
         return join_sentences(f"{', '.join(filter(None, facts))}.", tile.detail)
 
 
@@ -58,42 +70,63 @@ class Cell:
 
 @dataclass(frozen=True)
 class MapLayout:
-    """`pools` has each column's name and width in tiles, and `zones` each row's name and cells."""
+    """`pools` has each column's name and width in tiles, and `zones` each row's name and cells.
+
+    `zone_prefix` is what the rows' names leave out. `dots_box` is the view box of a tile's pods. `is_roomy` is set if
+    there are few enough lines for tall tiles. `table` says in text what the map shows.
+    """
 
     nodes: int
     pools: list[tuple[str, int]]
     zones: list[tuple[str, list[Cell]]]
+    zone_prefix: str = ""
+    dots_box: str = "0 0 60 10"
+    is_roomy: bool = False
+    table: Table | None = None
+
+    @property
+    def rows(self) -> list[tuple[str, str, list[tuple[str, Cell]]]]:
+        """Each zone's short and whole name, and its cells with their pools."""
+        pools = [name for name, _ in self.pools]
+        return [(zone, self.zone_prefix + zone, list(zip(pools, cells, strict=True))) for zone, cells in self.zones]
 
 
-def arrange_maps(*sides: Sequence[NodeTile]) -> list[MapLayout]:
+def arrange_maps(*sides: Sequence[NodeTile], folds_pools: bool = False) -> list[MapLayout]:
     """Return a map for each list of tiles, such as before and after a change, with each node in the same place.
 
-    Beyond `MAX_TILES` nodes, each cell has one line: the nodes that have a state on some side, and counts of the rest.
+    A cell that is too full shows the nodes that are marked on some side, and counts the rest. Beyond `MAX_TILES`
+    nodes, it has one line. With `folds_pools`, the pools without a marked node are only counted, in one column.
     """
     nodes: dict[str, NodeTile] = {}
     for tile in (tile for side in sides for tile in side):
         nodes[tile.name] = min(nodes.get(tile.name, tile), tile, key=_rank)
+    marked_pools = {tile.pool for tile in nodes.values() if folds_pools and _is_marked(tile)}
+    drawn = [tile for tile in nodes.values() if not marked_pools or tile.pool in marked_pools]
     zones = _limit_groups((tile.zone for tile in nodes.values()), MAX_ZONES)
-    pools = _limit_groups((tile.pool for tile in nodes.values()), MAX_POOLS)
+    pools = _limit_groups((tile.pool for tile in drawn), MAX_POOLS)
     members = defaultdict[tuple[str, str], list[NodeTile]](list)
-    for tile in sorted(nodes.values(), key=lambda tile: (tile.state == "added", tile.name)):
-        members[zones[tile.zone], pools[tile.pool]].append(tile)
+    for tile in sorted(nodes.values(), key=_order_tile):
+        members[zones[tile.zone], pools.get(tile.pool, _OTHER_POOLS)].append(tile)
     zone_names, pool_names = (list(dict.fromkeys(groups.values())) for groups in (zones, pools))
-    widths = _share_width({pool: max(len(members[zone, pool]) for zone in zone_names) for pool in pool_names})
-    labels, is_large = _shorten_names(list(nodes.values())), _count_nodes(nodes.values()) > MAX_TILES
+    sizes = {pool: max(len(members[zone, pool]) for zone in zone_names) for pool in pool_names}
+    widths = _share_width(sizes | ({_OTHER_POOLS: 0} if len(drawn) < len(nodes) else {}))
+    lines = [max(math.ceil(len(members[zone, pool]) / widths[pool]) for pool in sizes) for zone in zone_names]
+    most_lines = 1 if any(tile.nodes > 1 for tile in drawn) or len(drawn) > MAX_TILES else _limit_lines(lines)
+    labels = _shorten_names(drawn, _LETTERS_IN_LINE // max(sum(widths.values()), 1))
+    most_pods = max((sum(group.pods for group in tile.list_groups()) for tile in drawn), default=0)
+    in_line = _LARGE_DOTS_IN_LINE if most_pods <= _LARGE_DOTS_IN_LINE else _DOTS_IN_LINE
     prefix = common_prefix(zone_names)
 
     def build_cell(side: dict[str, NodeTile], zone: str, pool: str) -> Cell:
-        own = shown = members[zone, pool]
-        if is_large and len(own) > widths[pool]:
-            shown = [tile for tile in sorted(own, key=_rank)[: widths[pool] - 1] if tile.state]
+        own = members[zone, pool]
+        shown = [] if pool == _OTHER_POOLS else _choose_tiles(own, widths[pool] * most_lines)
         names = {tile.name for tile in shown}
         hidden = Counter[TileState]()
         for tile in (side[tile.name] for tile in own if tile.name in side and tile.name not in names):
             hidden[tile.state] += tile.nodes
         return Cell(
             widths[pool],
-            [PlacedTile(side[tile.name], labels[tile.name]) for tile in shown if tile.name in side],
+            [PlacedTile(side[tile.name], labels[tile.name], in_line) for tile in shown if tile.name in side],
             [(state, _describe_folded(state, number, bool(shown))) for state, number in hidden.most_common()],
         )
 
@@ -101,7 +134,11 @@ def arrange_maps(*sides: Sequence[NodeTile]) -> list[MapLayout]:
         MapLayout(
             _count_nodes(side.values()),
             list(widths.items()),
-            [(zone[prefix:], [build_cell(side, zone, pool) for pool in pool_names]) for zone in zone_names],
+            [(zone[prefix:], [build_cell(side, zone, pool) for pool in widths]) for zone in zone_names],
+            zone_names[0][:prefix] if zone_names else "",
+            f"0 0 {5 * in_line - 1} {4 if most_pods <= in_line else 9}",
+            sum(min(number, most_lines) for number in lines) <= _ROOMY_LINES,
+            _build_table(list(side.values())),
         )
         for side in ({tile.name: tile for tile in tiles} for tiles in sides)
     ]
@@ -111,10 +148,47 @@ def _count_nodes(tiles: Iterable[NodeTile]) -> int:
     return sum(tile.nodes for tile in tiles)
 
 
-def _rank(tile: NodeTile) -> int:
+def _is_running(tile: NodeTile) -> bool:
+    return tile.state not in ("lost", "removed")
+
+
+def _is_marked(tile: NodeTile) -> bool:
+    return bool(tile.state) or any(group.state != "plain" for group in tile.groups or ())
+
+
+def _rank(tile: NodeTile) -> tuple[bool, int, bool]:
     """Return a sort key that puts first the tiles that an answer is about."""
-    order = ("problem", "blocked", "lost", "removed", "added", "not-ready", "source", "receiver", "cordoned", "")
-    return order.index(tile.state)
+    order = (
+        "problem",
+        "lost",
+        "removed",
+        "blocked",
+        "added",
+        "replaced",
+        "not-ready",
+        "source",
+        "receiver",
+        "cordoned",
+        "",
+    )
+    return not _is_marked(tile), order.index(tile.state), not any(g.state == "stuck" for g in tile.groups or ())
+
+
+def _order_tile(tile: NodeTile) -> tuple[bool, str]:
+    """Return a sort key by name, in which numbers count by their value and added nodes come last."""
+    return tile.state == "added", re.sub(r"\d+", lambda digits: digits[0].zfill(12), tile.label or tile.name)
+
+
+def _limit_lines(lines: list[int]) -> int:
+    """Return the most lines that a zone may have, given those that each needs."""
+    limits = (most for most in range(_MAX_LINES, 1, -1) if sum(min(need, most) for need in lines) <= _MAX_LINES)
+    return next(limits, 1)
+
+
+def _choose_tiles(tiles: list[NodeTile], room: int) -> list[NodeTile]:
+    if _count_nodes(tiles) == len(tiles) <= room:
+        return tiles
+    return [tile for tile in sorted(tiles, key=_rank) if _is_marked(tile) and tile.nodes == 1][: room - 1]
 
 
 def _limit_groups(names: Iterable[str], most: int) -> dict[str, str]:
@@ -135,18 +209,56 @@ def _share_width(sizes: dict[str, int]) -> dict[str, int]:
     return widths
 
 
-def _shorten_names(tiles: list[NodeTile]) -> dict[str, str]:
-    """Return a label for each node, without its pool or what all long names share. A new node has its last word."""
-    names = [tile.name for tile in tiles if tile.state != "added"]
-    prefix = common_prefix(names) if max(map(len, names), default=0) > _LETTERS else 0
-    suffix = common_suffix(names, prefix)
-    labels = {tile.name: tile.name.rpartition("-")[2] for tile in tiles if len(tile.name) > _LETTERS}
-    labels = (
-        {tile.name: tile.name for tile in tiles} | labels | {name: name[prefix : len(name) - suffix] for name in names}
-    )
-    for tile in (tile for tile in tiles if len(labels[tile.name]) > _LETTERS):
-        labels[tile.name] = labels[tile.name].removeprefix(f"{tile.pool}-")
+def _shorten_names(tiles: list[NodeTile], letters: int) -> dict[str, str]:
+    """Return each node's label. While a pool's labels are too long, they lose whole words, unless two become equal.
+
+    First goes the domain, then what all names start with, the pool's name, and what the pool's names start with.
+    """
+    pools = defaultdict[str, list[str]](list)
+    for tile in (tile for tile in tiles if not tile.label):
+        pools[tile.pool].append(tile.name)
+    hosts = {name: _DOMAIN.sub("", name, count=1) for names in pools.values() for name in names}
+    shared = common_prefix(list(hosts.values())) if any(len(host) > letters for host in hosts.values()) else 0
+    labels = {tile.name: tile.label for tile in tiles}
+    for pool, names in pools.items():
+        short = [hosts[name][shared:] for name in names]
+        if max(map(len, short)) > letters:
+            short = [label.removeprefix(f"{pool}-") for label in short]
+        if max(map(len, short)) > letters:
+            start = common_prefix(short)
+            short = [label[start:] for label in short]
+        labels |= zip(names, short if len(set(short)) == len(names) else names, strict=True)
     return labels
+
+
+def _describe_state(tile: NodeTile) -> str:
+    state = _STATE_NAMES.get(tile.state, tile.state)
+    return f"{state}: {tile.note}" if tile.state == "blocked" and tile.note not in ("", state) else tile.note or state
+
+
+def _describe_pods(tile: NodeTile) -> str:
+    pods = Counter[str]()
+    for group in tile.list_groups():
+        pods[group.state] += group.pods
+    marked = [f"{pods[state]:,} {name}" for state, name in _POD_NAMES.items() if pods[state]]
+    return ", ".join([count(tile.pods, "pod")] * _is_running(tile) + marked)
+
+
+def _build_table(tiles: list[NodeTile]) -> Table:
+    listed = sorted(tiles, key=_rank)[:_TABLE_ROWS]
+    rows = [
+        [
+            f"{tile.name} ({tile.label})" if tile.label else tile.name,
+            tile.zone,
+            tile.pool,
+            _describe_state(tile),
+            _describe_pods(tile),
+            *(f"{percent}%" if _is_running(tile) else "" for percent in (tile.cpu, tile.memory)),
+        ]
+        for tile in listed
+    ]
+    head = ("Node", "Zone", "Pool", "State", "Pods", "CPU requested", "Memory requested")
+    return Table("Nodes", head, rows, (5, 6), _count_nodes(tiles) - len(rows))
 
 
 def _describe_folded(state: TileState, number: int, is_rest: bool) -> str:

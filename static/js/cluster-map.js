@@ -11,7 +11,7 @@ function moveFocus(event) {
   const direction = KEYS[/** @type {keyof KEYS} */ (event.key)];
   if (!direction) return;
   event.preventDefault();
-  const tiles = /** @type {HTMLElement[]} */ ([...map.querySelectorAll('a')]);
+  const tiles = /** @type {HTMLElement[]} */ ([...map.querySelectorAll('a, button')]);
   const [across, down] = direction;
   if (!tiles.includes(focused)) tiles[0]?.focus();
   else (across ? tiles[tiles.indexOf(focused) + across] : beyond(tiles, focused, down))?.focus();

@@ -1,5 +1,6 @@
 """The node map that answers and reports share."""
 
+import pytest
 from django.template.loader import render_to_string
 from msgspec.structs import replace
 
@@ -27,9 +28,31 @@ def test_zones_are_rows_and_pools_are_columns_without_what_all_names_share():
     ]
     added = NodeTile("general-x7k2p", "us-east-1a", "y", state="added")
     before, after = arrange_maps(tiles, [*tiles, added])
-    assert list_labels(before) == {"1a": [["0-7"], ["1-7"]], "1b": [[], ["2-7", "3-7"]]}
-    assert list_labels(after)["1a"] == [["0-7"], ["1-7", "x7k2p"]]
-    assert before.pools == after.pools == [("x", 3), ("y", 6)]
+    assert list_labels(before) == {"1a": [["ip-10-0-0-7"], ["ip-10-0-1-7"]], "1b": [[], ["ip-10-0-2-7", "ip-10-0-3-7"]]}
+    assert list_labels(after)["1a"] == [["ip-10-0-0-7"], ["ip-10-0-1-7", "general-x7k2p"]]
+    assert before.pools == after.pools == [("x", 3), ("y", 5)]
+
+
+@pytest.mark.parametrize(
+    ("names", "labels"),
+    [
+        (["medium-17", "small-42"], ["medium-17", "small-42"]),
+        (["10.0.0.9", "10.0.0.10"], ["10.0.0.9", "10.0.0.10"]),
+        (["gke-shop-web-3f2a91bc-k2p9", "gke-shop-web-3f2a91bc-x7k2"], ["k2p9", "x7k2"]),
+        (["a.ec2.internal", "a.ec2.internal-new-1"], ["a", "a-new-1"]),
+        (["db.east", "db.west"], ["db.east", "db.west"]),
+    ],
+)
+def test_labels_lose_only_whole_words_and_stay_distinct(names, labels):
+    assert list_labels(arrange_maps([NodeTile(name) for name in names])[0]) == {"": [labels]}
+
+
+def test_pools_that_an_answer_does_not_concern_are_counted():
+    tiles = [NodeTile("a", pool="x", state="lost"), NodeTile("b", pool="y"), NodeTile("c", pool="z")]
+    (layout,) = arrange_maps(tiles, folds_pools=True)
+    assert layout.pools == [("x", 7), ("other pools", 1)]
+    assert layout.zones[0][1][1].folded == [("", "2 nodes")]
+    assert [row[0] for row in layout.table.rows] == ["a", "b", "c"]
 
 
 def test_a_large_map_shows_the_nodes_that_matter_and_counts_the_rest():
