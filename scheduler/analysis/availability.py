@@ -7,8 +7,8 @@ from typing import NamedTuple
 
 from scheduler.analysis.workloads import WorkloadSummary, find_pod_controller
 from scheduler.engine.cluster.node_tree import zone_of
-from scheduler.engine.objects import Node, ObjectKey, Pod
-from scheduler.engine.objects.base import read_field
+from scheduler.engine.objects import Node, ObjectKey, Pod, PodDisruptionBudget
+from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.objects.pods import is_active
 from scheduler.engine.state.disruption import PodIndex, compute_status, is_ready
 from scheduler.engine.state.evictions import EvictionApi
@@ -84,14 +84,18 @@ def _find_budgets(state: SimulationState, pods: list[Pod]) -> list[CoveringBudge
     covering = {
         (pod.key.partition("/")[0], found.name): found for pod in pods for found in api.find_budgets(pod).values()
     }
-    budgets = []
-    for name, budget in sorted(covering.items(), key=lambda item: item[0]):
-        status, selected = compute_status(state, budget, index), index.select(budget)
-        required = read_field(status.desired_healthy, int, 0) if status.expected_pods else None
-        healthy = tuple(pod for pod in selected if is_ready(state, pod))
-        is_exact = own == {pod.key for pod in selected if is_active(pod)}
-        budgets.append(CoveringBudget(("PodDisruptionBudget", *name), required, healthy, is_exact))
-    return budgets
+    return [measure_budget(state, covering[name], index, own) for name in sorted(covering)]
+
+
+def measure_budget(
+    state: SimulationState, budget: PodDisruptionBudget, index: PodIndex, own: set[str] | None = None
+) -> CoveringBudget:
+    """Count a budget's pods. `own` has the keys of those of one workload."""
+    status, selected = compute_status(state, budget, index), index.select(budget)
+    required = read_field(status.desired_healthy, int, 0) if status.expected_pods else None
+    healthy = tuple(pod for pod in selected if is_ready(state, pod))
+    is_exact = own == {pod.key for pod in selected if is_active(pod)}
+    return CoveringBudget(get_key("PodDisruptionBudget", budget), required, healthy, is_exact)
 
 
 def _find_worst_loss(

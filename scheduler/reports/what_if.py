@@ -8,6 +8,7 @@ from scheduler.engine.formatting import count, format_amount, format_name, join_
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.reports.tables import Name, Table
+from scheduler.what_if.headings import describe_time_down, format_duration
 from scheduler.what_if.result import (
     NOUNS,
     Allocation,
@@ -22,6 +23,9 @@ from scheduler.what_if.result import (
     describe_launches,
 )
 
+_RELEASED_GAP = "No replica runs until the first is."
+"""How the stored results of earlier releases, which lack `down_seconds`, record time without a replica."""
+
 
 def build_tables(result: Result, max_rows: int) -> list[Table]:
     """Return the tables that have rows, the most important first."""
@@ -34,12 +38,35 @@ def build_tables(result: Result, max_rows: int) -> list[Table]:
 
 def list_facts(result: Result) -> list[str]:
     affected = Counter(row.noun for row in result.workloads if row.status != "unaffected")
-    facts = [f"{count(affected[noun], noun)} affected" for noun in NOUNS if affected[noun]] or ["No workload affected"]
+    facts = [f"{count(affected[noun], noun)} affected" for noun in NOUNS if affected[noun]]
+    facts += ["No workload affected"] if not (facts or result.differences or result.blockers) else []
+    if result.lower_bound is not None and not result.launches:
+        facts.append(f"by resources alone, at least {count(result.lower_bound, 'node')} must stay")
     facts += [f"{count(result.nodes_added, 'node')} added"] if result.nodes_added else []
     facts += [f"{count(len(result.nodes_removed), 'node')} removed"] if result.nodes_removed else []
     if len(result.seeds) > 1 and not result.domains:
         facts.append(f"{len(result.seeds)} seeds tried")
     return facts + ["depends on ties or ordering"] * result.depends_on_ties
+
+
+def get_down_seconds(row: WorkloadResult) -> int | None:
+    """Return for how long the workload has no replica before it gets one again, or None."""
+    return row.recovery_seconds if _RELEASED_GAP in row.cause else row.down_seconds
+
+
+def format_status(row: WorkloadResult) -> str:
+    """Return a workload's status for people. Time without a replica is time down, whatever follows."""
+    if row.status in ("recovers", "updated") and (seconds := get_down_seconds(row)) is not None:
+        return describe_time_down(seconds)
+    if row.status == "recovers" and row.breaks_budget and row.recovery_seconds:
+        return f"below budget for up to {format_duration(row.recovery_seconds)}"
+    return row.status
+
+
+def format_room(row: WorkloadResult) -> str:
+    """Return how many more replicas would fit, as in "3 more", or "" if they were not counted."""
+    limit = {"search": " or more", "quota": " more (quota)"}.get(row.more_replicas_limit, " more")
+    return "" if row.more_replicas is None else f"{row.more_replicas:,}{limit}"
 
 
 def name_subject(subject: Subject) -> Name:
@@ -148,14 +175,13 @@ def _build_workloads(workloads: list[WorkloadResult]) -> Table:
     shown = [one for one in workloads if one.status != "unaffected" or one.more_replicas is not None]
     head = ["Workload", "Status", "Before", "After", "Desired", "Cause"]
     rows = [
-        [name_subject(one), one.status, f"{one.before:,}", f"{one.after:,}", f"{one.desired:,}", one.cause]
+        [name_subject(one), format_status(one), f"{one.before:,}", f"{one.after:,}", f"{one.desired:,}", one.cause]
         for one in shown
     ]
     if any(one.more_replicas is not None for one in shown):
         head.insert(5, "Room for")
         for row, one in zip(rows, shown, strict=True):
-            limit = {"search": " or more", "quota": " more (quota)"}.get(one.more_replicas_limit, " more")
-            row.insert(5, "" if one.more_replicas is None else f"{one.more_replicas:,}{limit}")
+            row.insert(5, format_room(one))
     return Table("Workloads", tuple(head), rows, (2, 3, 4))
 
 
@@ -165,12 +191,13 @@ def _list_comparisons(result: Result) -> Iterator[Table]:
         rows = [
             ["Nodes used", *(f"{one.nodes_used:,}" for one in sides)],
             ["Pending pods", *(f"{one.pending:,}" for one in sides)],
-            ["Free CPU on used nodes (fragmentation)", *(f"{one.fragmentation[CPU]:g}%" for one in sides)],
-            ["Free memory on used nodes (fragmentation)", *(f"{one.fragmentation[MEMORY]:g}%" for one in sides)],
+            ["Share of the free CPU that is on used nodes", *(f"{one.fragmentation[CPU]:g}%" for one in sides)],
+            ["Share of the free memory that is on used nodes", *(f"{one.fragmentation[MEMORY]:g}%" for one in sides)],
             ["Replicated workloads in a single zone", *(f"{one.single_zone_workloads:,}" for one in sides)],
         ]
         for zone in sorted({zone for one in sides for zone in one.pods_by_zone if zone}):
             rows.append([f"Pods in {zone}", *(f"{one.pods_by_zone.get(zone, 0):,}" for one in sides)])
+        rows = [row for row in rows if len(set(row[1:])) > 1]
         yield Table("Placement", ("Measure", *(one.name.capitalize() for one in sides)), rows, (1, 2))
     yield _build_differences_table(result.differences)
 

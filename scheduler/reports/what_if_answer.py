@@ -1,15 +1,55 @@
 """The short answer of a what-if result, which the terminal, Markdown and the page all open with."""
 
-import re
-from collections import defaultdict
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
+from scheduler.analysis.caveats import Caveat, Level, select_level
+from scheduler.engine.formatting import count, format_name, join_words
+from scheduler.engine.objects import ObjectKey
 from scheduler.reports.tables import Name
-from scheduler.reports.what_if import name_briefly
-from scheduler.what_if.result import Result, Verdict, WorkloadResult
+from scheduler.reports.what_if import format_room, get_down_seconds, name_briefly
+from scheduler.what_if.headings import describe_time_down, format_duration
+from scheduler.what_if.result import (
+    FAILING,
+    NOT_SELECTED,
+    NOUNS,
+    ObjectProblem,
+    Result,
+    Subject,
+    Verdict,
+    WorkloadResult,
+    list_caveats,
+    sort_workloads,
+)
 
 Tone = Literal["no", "warn", "ok"]
+_TONES: tuple[Tone, ...] = ("no", "warn", "ok")
+_DECIDING = (
+    "no-pods",
+    "other-namespace",
+    "missing-namespace",
+    "manifest-warning",
+    "held-rollout",
+    "helm-deletes",
+    "hook-stops",
+    "operator-rollout",
+    "local-data",
+    "out-of-service",
+    "stranded-from-scratch",
+    "tie-breaks",
+)
+"""The codes of the assumptions without which the verdict would be another, or would be misread."""
+_DECIDING_IF_OK = ("switchover", "hook-completes", "autoscaled-replicas", "unlabelled-nodes")
+_FATES = (
+    *("down", "interrupted", "degraded", "unknown", "below budget"),
+    *("updated", "created", "removed", "scheduled", "rescheduled"),
+)
+_RELEASED_SETTLING = "The result is compared with the cluster after that."
+"""How the stored results of earlier releases, which lack `baseline`, record that the cluster settled first."""
+_BRIEF_CAVEATS = {"pod-starts": "whether new pods start"}
+_MAX_CAVEATS, _MAX_KEPT = 2, 3
 
 
 class Member(NamedTuple):
@@ -55,16 +95,149 @@ class ShortAnswer:
 
 def build_short_answer(result: Result) -> ShortAnswer:
     """Return the short answer of any result, including one that an earlier release stored."""
-    heading, *details = re.split(r"(?<=\.) (?=[A-Z])", result.summary, maxsplit=1)
-    outcome, _, reason = heading.removesuffix(".").partition(": ")
-    rows = defaultdict[tuple[str, str], list[WorkloadResult]](list)
-    for row in result.workloads:
-        if row.status != "unaffected":
-            rows[row.status, row.cause if row.status in ("down", "degraded", "unknown") else ""].append(row)
-    names = name_briefly([*result.workloads, *result.blockers])
-    groups = [Group("1 blocker", "no", blocker.cause, [Member(names[blocker.key])]) for blocker in result.blockers]
-    for (status, cause), alike in rows.items():
-        members = [Member(names[row.key], f"{row.after:,}/{row.desired:,}") for row in alike]
-        groups.append(Group(f"{len(alike):,} {status}", "no" if cause else "ok", cause, members))
-    caveat, caveats = "; ".join(result.not_checked), [*result.not_checked, *result.assumptions]
-    return ShortAnswer(result.verdict, outcome, reason, "".join(details), groups, result.unknowns, "", caveat, caveats)
+    caveats = list_caveats(result)
+    groups = [*_group_blockers(result, caveats), *_group_nodes(result), *_group_workloads(result)]
+    unchecked = [_BRIEF_CAVEATS.get(item.code, item.text) for item in select_level(caveats, Level.NOT_CHECKED)]
+    more = f"; and {len(unchecked) - _MAX_CAVEATS} more" if len(unchecked) > _MAX_CAVEATS else ""
+    return ShortAnswer(
+        result.verdict,
+        *result.split_summary(),
+        sorted(groups, key=lambda group: _TONES.index(group.tone)),
+        list(_list_conditions(result, caveats)),
+        _describe_before(result, caveats),
+        "; ".join(unchecked[:_MAX_CAVEATS]) + more,
+        [*result.not_checked, *result.assumptions],
+    )
+
+
+def _group_blockers(result: Result, caveats: list[Caveat]) -> Iterator[Group]:
+    """Yield the pods that block for one reason, counted by workload, and the other objects by their cause."""
+    groups = defaultdict[tuple[bool, str], dict[ObjectKey, list[Caveat]]](dict)
+    for blocker in select_level(caveats, Level.BLOCKER):
+        assert blocker.subject is not None
+        key = blocker.subject.key
+        is_pod = key[0] == "Pod"
+        shares_code = blocker.node and blocker.code != "other"
+        groups[is_pod, blocker.code if shares_code else blocker.text].setdefault(key, []).append(blocker)
+    for (is_pod, _), blockers in sorted(groups.items(), key=lambda item: -len(item[1])):
+        owners, nodes = Counter[ObjectKey](), defaultdict[ObjectKey, set[str]](set)
+        for key, own in blockers.items():
+            owner = result.pod_owners.get(format_name(key), Subject(*key)).key if is_pod else key
+            owners[owner] += 1
+            nodes[owner].update(blocker.node for blocker in own if blocker.node)
+        names = name_briefly(Subject(*key) for key in owners)
+        members = [
+            Member(names[key], "" if key in blockers else f"{pods:,}", tuple(sorted(nodes[key])))
+            for key, pods in owners.most_common()
+        ]
+        texts = Counter(own[0].text for own in blockers.values())
+        cause = texts.most_common(1)[0][0]
+        if len(texts) > 1:
+            example = next(key for key, own in blockers.items() if own[0].text == cause)
+            cause = f"One of them is {format_name(example)}. {cause}"
+        yield Group(count(len(blockers), "blocking pod" if is_pod else "blocker"), "no", cause, members)
+
+
+def _group_nodes(result: Result) -> Iterator[Group]:
+    """Yield the nodes of a scale-down. Why nodes stay is the answer only if none goes, or if they are few."""
+    if result.lower_bound is not None and len(result.nodes_removed) > 2:
+        members = [Member(Name(name, ("Node", "", name))) for name in sorted(result.nodes_removed)]
+        yield Group(f"{len(members):,} nodes removed", "ok", "", members)
+    warned = {warning.name for warning in result.warnings}
+    kept = [node for node in result.nodes_kept if node.cause != NOT_SELECTED and node.name not in warned]
+    yield from _group_by_cause(result.warnings, "at risk", "warn")
+    if not result.nodes_removed or len(kept) <= _MAX_KEPT:
+        yield from _group_by_cause(kept, "kept", "ok")
+
+
+def _group_by_cause(nodes: Iterable[ObjectProblem], state: str, tone: Tone) -> Iterator[Group]:
+    groups = defaultdict[str, list[Member]](list)
+    for node in nodes:
+        groups[node.cause].append(Member(Name(node.name, node.key)))
+    for cause, members in sorted(groups.items(), key=lambda item: -len(item[1])):
+        yield Group(f"{count(len(members), 'node')} {state}", tone, cause, members)
+
+
+def _group_workloads(result: Result) -> Iterator[Group]:
+    rows = [row for row in sort_workloads(result.workloads) if row.status != "unaffected"]
+    groups, names = defaultdict[tuple[str, str, str], list[WorkloadResult]](list), name_briefly(rows)
+    for row in rows:
+        cause = row.explanation or row.cause if row.status in (*FAILING, "unknown") else ""
+        groups[_classify_workload(row), row.noun, cause].append(row)
+    for (fate, noun, cause), alike in sorted(groups.items(), key=lambda item: _FATES.index(item[0][0])):
+        number = f"{len(alike):,}" if noun == NOUNS[0] else count(len(alike), noun)
+        words, tone = _describe_fate(fate, alike, result.verdict)
+        if fate == "interrupted" and any(map(get_down_seconds, alike)):
+            cause = "Every replica is on a lost node. The new pod's start-up adds to this time."
+        yield Group(f"{number} {words}", tone, cause, [Member(names[row.key], _write_note(row)) for row in alike])
+
+
+def _classify_workload(row: WorkloadResult) -> str:
+    """Return one of `_FATES`."""
+    if row.status in ("recovers", "updated") and get_down_seconds(row) is not None:
+        return "interrupted"
+    if row.status == "recovers":
+        return "below budget" if row.breaks_budget else "scheduled" if row.after > row.before else "rescheduled"
+    return row.status
+
+
+def _describe_fate(fate: str, rows: list[WorkloadResult], verdict: Verdict) -> tuple[str, Tone]:
+    seconds = max(row.recovery_seconds or 0 for row in rows)
+    match fate:
+        case "interrupted":
+            down_seconds = max(get_down_seconds(row) or 0 for row in rows)
+            return describe_time_down(down_seconds), "no" if down_seconds else "warn"
+        case "below budget":
+            return f"below budget for up to {format_duration(seconds)}", "warn"
+        case "rescheduled" if seconds:
+            return f"short of replicas for up to {format_duration(seconds)}", "ok"
+        case "degraded" if all(row.within_budget for row in rows):
+            return "degraded within budget", "warn" if verdict == "ok" else "no"
+    return fate, "no" if fate in FAILING else "warn" if fate == "unknown" else "ok"
+
+
+def _write_note(row: WorkloadResult) -> str:
+    is_counted = row.status in (*FAILING, "created", "updated") or (
+        row.status == "recovers" and row.after != row.before
+    )
+    notes = [f"{row.after:,}/{row.desired:,}"] if is_counted and row.kind != "Pod" else []
+    if row.status == "degraded" and row.down_seconds:
+        notes.append(f"first {describe_time_down(row.down_seconds)}")
+    if row.down_seconds is not None and len(row.controllers) > 1:
+        notes.append("at least in part")
+    if row.more_replicas is not None and row.status not in FAILING:
+        notes.append(f"room for {format_room(row)}")
+    return ", ".join(notes)
+
+
+def _list_conditions(result: Result, caveats: list[Caveat]) -> Iterator[str]:
+    """Yield what decides the verdict, unless the summary or a workload's cause has it already."""
+    yield from (f"With this fix: {title}." for title in result.baseline.fixes)
+    rows = {row.key: row for row in result.workloads if row.status == "unknown"}
+    for caveat in select_level(caveats, Level.UNKNOWN):
+        row = rows.get(caveat.subject.key) if caveat.subject else None
+        if caveat.text not in result.summary and not (row and caveat.text.removeprefix(f"{row.title}: ") in row.cause):
+            yield caveat.text
+    if new_nodes := result.describe_new_nodes():
+        yield f"This assumes that {new_nodes}."
+    codes = [*_DECIDING, *(_DECIDING_IF_OK if result.verdict == "ok" else ())]
+    if result.verdict == "fails" and not (result.blockers or result.candidates):
+        codes.append("no-autoscaler")
+    yield from (caveat.text for caveat in select_level(caveats, Level.ASSUMPTION) if caveat.code in codes)
+
+
+def _describe_before(result: Result, caveats: list[Caveat]) -> str:
+    if any(caveat.code == "from-scratch" for caveat in caveats):
+        return "Neither side is the snapshot. Both schedule its pods from scratch."
+    changes = result.baseline
+    steps = [
+        f"{verb} {count(number, noun)}"
+        for verb, number, noun in (
+            ("added", len(changes.nodes_added), "node"),
+            ("placed", changes.pods_placed, "pod"),
+            ("removed", changes.pods_removed, "pod"),
+        )
+        if number
+    ]
+    settled = f"Before is not the snapshot. The cluster settled first, which {join_words(steps)}." if steps else ""
+    return settled or next((text for text in result.assumptions if text.endswith(_RELEASED_SETTLING)), "")

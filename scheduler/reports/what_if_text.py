@@ -1,25 +1,85 @@
 """Renders a what-if result for a terminal, as Markdown and as a self-contained HTML page."""
 
+from collections.abc import Iterator
+
 from msgspec.structs import replace
 
-from scheduler.engine.formatting import strip_controls
-from scheduler.reports.markdown import escape_markdown
+from scheduler.analysis.caveats import format_title
+from scheduler.engine.formatting import count, join_sentences, strip_controls
+from scheduler.reports.markdown import escape_markdown, format_code_block
 from scheduler.reports.tables import format_markdown_table, format_terminal_table
-from scheduler.reports.text import chain_commands, indent_lines, section
+from scheduler.reports.text import chain_commands, format_names, indent_lines, section
 from scheduler.reports.what_if import build_tables, list_facts
-from scheduler.what_if.result import Result
+from scheduler.reports.what_if_answer import Member, ShortAnswer, build_short_answer
+from scheduler.what_if.result import Result, SuggestedFix
 
 TERMINAL_ROWS, MARKDOWN_ROWS = 25, 50
+_MAX_GROUPS, _MAX_MEMBERS, _MAX_CONDITIONS, _MAX_COMMAND = 6, 4, 4, 160
 
 
-def format_table(result: Result) -> str:
-    return "\n".join(list_lines(result))
+def format_table(result: Result, *, verbose: bool = False) -> str:
+    return "\n".join(list_lines(result, verbose=verbose))
 
 
-def list_lines(result: Result, *, on_terminal: bool = False) -> list[str]:
-    """Return the lines of the table format. A terminal also gets pictures, and commands on lines of their own."""
-    opening = [result.headline, *filter(None, [result.caveat]), "; ".join(list_facts(result))]
-    lines, fixes = [*map(strip_controls, opening)], result.fixes
+def list_lines(result: Result, *, on_terminal: bool = False, verbose: bool = False) -> list[str]:
+    """Return the verdict, the cause, the fixes and one line of caveats. `verbose` adds every table."""
+    answer = build_short_answer(result)
+    lines = [result.headline, *_list_opening(result, answer)]
+    lines += [""] if answer.groups else []
+    for members, cause in _list_groups(answer):
+        lines += [members, *([f"  {cause}"] if cause else [])]
+    lines = [*map(strip_controls, lines), *([""] if result.fixes and not verbose else [])]
+    for fix in () if verbose else result.fixes:
+        lines += map(strip_controls, [f"Fix: {fix.title}.", f"  {_describe_outcome(fix)}"])
+        lines += indent_lines(chain_commands(_list_short_commands(fix)), "  ")
+    if verbose:
+        return [*lines, "", *_list_details(result, on_terminal)]
+    return [*lines, "", strip_controls(join_sentences(_format_caveat(answer), "--verbose has the rest."))]
+
+
+def _list_opening(result: Result, answer: ShortAnswer) -> list[str]:
+    """Return the lines between the verdict and the affected objects."""
+    conditions = [text for text in answer.conditions if not (result.condition and result.condition in text)]
+    if more := len(conditions[_MAX_CONDITIONS:]):
+        conditions = [*conditions[:_MAX_CONDITIONS], f"The verdict rests on {count(more, 'more condition')}."]
+    return [*filter(None, [answer.reason and f"Cause: {answer.reason}.", answer.details, *conditions, answer.before])]
+
+
+def _list_groups(answer: ShortAnswer) -> Iterator[tuple[str, str]]:
+    """Yield a line that names each group's members, with its cause unless that has been given already."""
+    for number, group in enumerate(answer.groups[:_MAX_GROUPS]):
+        is_repeated = not number and group.cause.lower() == f"{answer.reason.lower()}."
+        yield f"{group.label}: {_name_members(group.members)}", "" if is_repeated else group.cause
+    if rest := [member for group in answer.groups[_MAX_GROUPS:] for member in group.members]:
+        yield f"{count(len(rest), 'other')}: {_name_members(rest)}", ""
+
+
+def _name_members(members: list[Member]) -> str:
+    return format_names([*map(_name_member, members[:_MAX_MEMBERS])], len(members))
+
+
+def _name_member(member: Member) -> str:
+    key = member.name.key
+    title = format_title(key) if key and key[0] != "Node" else member.name
+    return f"{title} ({member.note})" if member.note else title
+
+
+def _describe_outcome(fix: SuggestedFix) -> str:
+    return join_sentences(fix.result or "Not tried.", f"Risk: {fix.risk}.", *fix.risks[:1])
+
+
+def _list_short_commands(fix: SuggestedFix) -> list[str]:
+    return fix.commands if sum(map(len, fix.commands)) <= _MAX_COMMAND else []
+
+
+def _format_caveat(answer: ShortAnswer) -> str:
+    return f"Not checked: {answer.caveat}." if answer.caveat else ""
+
+
+def _list_details(result: Result, on_terminal: bool) -> list[str]:
+    """Return all tables. A terminal also gets pictures, and commands on lines of their own."""
+    lines = [*map(strip_controls, filter(None, [result.caveat, "; ".join(list_facts(result))]))]
+    fixes = result.fixes
     if on_terminal:
         from scheduler.reports.outage_text import format_outage  # the charts are slow to import
 
@@ -35,12 +95,21 @@ def list_lines(result: Result, *, on_terminal: bool = False) -> list[str]:
 
 
 def format_markdown(result: Result) -> str:
-    lines = [f"# {escape_markdown(result.headline)}", ""]
-    lines += [escape_markdown(result.caveat), ""] if result.caveat else []
-    lines.append(escape_markdown(f"{result.question} {'; '.join(list_facts(result))}."))
+    """Return the short answer, with everything else in a folded block."""
+    answer = build_short_answer(result)
+    blocks = [f"# {escape_markdown(result.headline)}", *map(escape_markdown, _list_opening(result, answer))]
+    items = (join_sentences(f"{members}.", cause) for members, cause in _list_groups(answer))
+    blocks.append("\n".join(f"- {escape_markdown(item)}" for item in items))
+    for fix in result.fixes:
+        blocks.append(f"**Fix:** {escape_markdown(f'{fix.title}. {_describe_outcome(fix)}')}")
+        if commands := _list_short_commands(fix):
+            blocks.append(format_code_block("\n".join(map(strip_controls, chain_commands(commands))), "sh"))
+    blocks += [escape_markdown(_format_caveat(answer)), "<details>\n<summary>Details</summary>"]
+    facts = "; ".join(list_facts(result))
+    blocks += map(escape_markdown, [join_sentences(result.question, facts and f"{facts}."), result.caveat])
     for table in build_tables(result, MARKDOWN_ROWS):
-        lines += ["", f"## {table.title}", "", *format_markdown_table(table)]
-    return "\n".join(lines)
+        blocks += [f"## {table.title}", "\n".join(format_markdown_table(table))]
+    return "\n\n".join(filter(None, [*blocks, "</details>"]))
 
 
 def format_html(result: Result) -> str:

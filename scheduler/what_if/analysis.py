@@ -31,7 +31,6 @@ from scheduler.what_if.result import (
     Result,
     WorkloadResult,
     decide_verdict,
-    describe_launches,
     list_caveats,
     merge_by_owner,
 )
@@ -175,13 +174,13 @@ class Analysis:
         result.set_caveats(self._list_caveats(result, baseline))
         if result.verdict == "ok" and (verdict := decide_verdict(result.caveats)) != "ok":
             result.verdict = verdict
-            result.set_summary("Part of the input is not simulated. Without it: ", *result.list_summary_parts())
-        result.condition = (
-            describe_launches(result.launches, at_most=bool(result.domains)) if result.verdict == "ok" else ""
-        )
+            lead = "The outcome is unknown: part of the input is not simulated. What follows leaves that part out. "
+            result.set_summary(lead, *result.list_summary_parts())
+        result.condition = result.describe_new_nodes() if result.verdict == "ok" else ""
         if not (result.pictures.before or baseline.run.stop):
             complete_map(result, baseline.state)
         result.existing_problems = list_existing_problems(baseline)
+        result.baseline = baseline.changes
 
     def _list_caveats(self, result: Result, baseline: Baseline) -> Iterator[Caveat]:
         """Yield the result's caveats among those of the input."""

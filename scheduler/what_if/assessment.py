@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from msgspec.json import encode
 from msgspec.structs import replace
@@ -36,23 +37,23 @@ from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 from scheduler.what_if import unknowns
 from scheduler.what_if.admission.pods import list_unchecked, review_new_pods
 from scheduler.what_if.allocation import compare_allocation
-from scheduler.what_if.autoscalers import judge_no_node, report_autoscalers
+from scheduler.what_if.autoscalers import NoNode, judge_no_node, report_autoscalers
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.devices import judge_devices
+from scheduler.what_if.headings import list_failing_counts
 from scheduler.what_if.pictures import list_changed_nodes, list_later_tiles, list_placements
 from scheduler.what_if.result import (
     FAILING,
-    NOUNS,
     UNCHECKED_STARTS,
     Move,
     ObjectProblem,
     Pictures,
     Result,
     Status,
+    Subject,
     WorkloadResult,
     decide_verdict,
     list_caveats,
-    merge_by_owner,
     record_caveat,
     sort_workloads,
 )
@@ -169,6 +170,11 @@ class Assessment:
             ),
         )
         result.set_caveats(caveats)
+        result.pod_owners = {
+            pod.key: Subject(*self.find_owner(self.find_controller(pod)))
+            for blocker in result.blockers
+            if blocker.kind == "Pod" and (pod := run.before.pod(f"{blocker.namespace}/{blocker.name}"))
+        }
         repeat = self._may_depend_on_ties(result, placed)
         del snapshot
         return TaskResult(result, run.steps, repeat)
@@ -265,7 +271,9 @@ class Assessment:
             if caveat and (self.run.is_exhausted or not failure):
                 self.add(result.mark_unknown(caveat))
             elif self.run.is_exhausted:
-                result.status, result.cause = "unknown", "The run ended before its pods were all placed."
+                result.mark_unknown(Caveat.unknown("step-limit", "The run ended before its pods were all placed."))
+            else:
+                result.explanation = result.explanation or result.cause
             return result
         caveats = [caveat, *(unknowns.judge_controller(state, pod) for pod in moved[:1] if not excused)]
         if placed or key in self.required:
@@ -281,7 +289,24 @@ class Assessment:
         elif moved or (after.scheduled > before.scheduled and not after.is_node_bound):
             result.status = "recovers"
             result.cause = self._describe_recovery(before, after, moved)
+        if result.status in ("recovers", "updated") and self._has_gap(before, placed):
+            result.down_seconds = 0
         return result
+
+    def _has_gap(self, before: WorkloadSummary, placed: list[Pod]) -> bool:
+        """Return whether all the workload's ready pods were deleted before any new one had a node.
+
+        Evictions from several nodes do not count, because a large drain is played on all of them at once.
+        """
+        run = self.run
+        if not placed or before.is_node_bound or before.key[0] == "Job":
+            return False
+        ready = [pod for pod in before.pods if is_ready(run.before, pod)]
+        if not ready or any(pod.key not in run.deleted_seq for pod in ready):
+            return False
+        if len({pod.node_name for pod in ready if pod.key in run.disrupted and pod.key not in run.victims}) > 1:
+            return False
+        return max(run.deleted_seq[pod.key] for pod in ready) < min(run.bound_seq[pod.key] for pod in placed)
 
     def _is_worse(self, key: ObjectKey, before: WorkloadSummary, after: WorkloadSummary, excused: int) -> bool:
         if key in self.required:
@@ -306,18 +331,17 @@ class Assessment:
             preemptor = self.run.victims.get(moved[0].key)
             result.cause = f"{f'Preempted by {preemptor}' if preemptor else 'Evicted'}, and no controller recreates it."
             return None
-        result.cause = describe_shortfall(state, key, after)
         if not after.pending:
+            explain_shortfall(state, key, after).copy_to(result)
             obstacle = find_creation_obstacle(state, key, after)
             caveat = unknowns.judge_obstacle(state, obstacle) or unknowns.judge_new_webhook(self.run, obstacle)
             return caveat or self._judge_ignored(key)
         self._doubted += 1
         pod = _choose_pending(state, after)
-        if self._doubted > MAX_DOUBTED and has_matching_profile(state, pod):
-            return None
-        refusal, caveat = judge_no_node(state, pod)
-        result.cause = join_sentences(result.cause, refusal)
-        return unknowns.judge_pending_pod(self.baseline, state, pod) or caveat
+        is_checked = self._doubted <= MAX_DOUBTED or not has_matching_profile(state, pod)
+        no_node = judge_no_node(state, pod) if is_checked else NoNode()
+        explain_shortfall(state, key, after, no_node).copy_to(result)
+        return (unknowns.judge_pending_pod(self.baseline, state, pod) or no_node.caveat) if is_checked else None
 
     def _judge_ignored(self, key: ObjectKey) -> Caveat | None:
         if key not in self.run.after.ignored_workloads:
@@ -407,17 +431,46 @@ def _choose_pending(state: Simulation, replicas: WorkloadSummary) -> Pod:
     return max(replicas.pending, key=lambda pod: one.entry.timestamp_us if (one := state.queued(pod.key)) else 0)
 
 
+class Shortfall(NamedTuple):
+    """Why a workload lacks pods, as the fields of a `WorkloadResult`."""
+
+    cause: str
+    reason: str
+    explanation: str
+
+    def copy_to(self, row: WorkloadResult) -> None:
+        row.cause, row.reason, row.explanation = self
+
+
 def describe_shortfall(state: Simulation, key: ObjectKey, replicas: WorkloadSummary) -> str:
     """Say why a workload has fewer ready pods than it wants."""
-    if pending := replicas.pending:
-        pod = _choose_pending(state, replicas)
-        message = state.last_message(pod.key).partition(" preemption: ")[0].partition(" no new claims")[0]
-        if not has_matching_profile(state, pod):
-            message = f"waiting for scheduler {pod.spec.scheduler_name}."
-        elif message and (conflict := find_conflict(state.new_cycle(pod, all_nodes=True).run_filters())):
-            conflict = qualify_missing(state, conflict)
-            message = strip_markup(f"{conflict.summary}. {conflict.text}" if conflict.groups else conflict.text)
-        return f"{count(len(pending), 'pod')} Pending: {message or 'SchedulingGated.'}"
+    return explain_shortfall(state, key, replicas).cause
+
+
+def explain_shortfall(
+    state: Simulation, key: ObjectKey, replicas: WorkloadSummary, no_node: NoNode | None = None
+) -> Shortfall:
+    """Explain a shortfall, with the autoscalers' answer for a Pending pod. A limit that stops them comes first."""
+    if not replicas.pending:
+        cause = _describe_missing_pods(state, key, replicas)
+        return Shortfall(cause, "", cause)
+    pod, no_node = _choose_pending(state, replicas), no_node or NoNode()
+    message = state.last_message(pod.key).partition(" preemption: ")[0].partition(" no new claims")[0]
+    reason = text = ""
+    if not has_matching_profile(state, pod):
+        message = f"waiting for scheduler {pod.spec.scheduler_name}."
+    elif message and (conflict := find_conflict(state.new_cycle(pod, all_nodes=True).run_filters())):
+        conflict = qualify_missing(state, conflict)
+        reason, text = strip_markup(conflict.summary), strip_markup(conflict.text)
+        message = f"{reason}. {text}" if conflict.groups else text
+    lead, message = f"{count(len(replicas.pending), 'pod')} Pending:", message or "SchedulingGated."
+    if no_node.limit:
+        return Shortfall(join_sentences(lead, no_node.text, capitalize(message)), no_node.limit, no_node.brief)
+    cause = join_sentences(lead, message, no_node.text)
+    return Shortfall(cause, reason or message.removesuffix("."), join_sentences(text, no_node.brief) if text else cause)
+
+
+def _describe_missing_pods(state: Simulation, key: ObjectKey, replicas: WorkloadSummary) -> str:
     if obstacle := find_creation_obstacle(state, key, replicas):
         return f"{capitalize(obstacle.cause)}."
     if unready := [pod.key for pod in replicas.pods if not is_ready(state, pod)]:
@@ -454,13 +507,7 @@ def list_existing_problems(baseline: Baseline) -> list[ObjectProblem]:
 
 def summarize_damage(result: Result) -> str:
     """Say in one clause why the verdict is not `ok`."""
-    workloads = merge_by_owner(result.workloads)
-    parts = [
-        f"{count(number, noun)} {status}"
-        for noun in NOUNS
-        for status in FAILING
-        if (number := sum((one.status, one.noun) == (status, noun) for one in workloads))
-    ]
+    parts = list_failing_counts(result.workloads)
     if result.blockers:
         first = result.blockers[0]
         more = f" and {len(result.blockers) - 1:,} more" if len(result.blockers) > 1 else ""

@@ -2,8 +2,10 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from scheduler.analysis.autoscaling.pool_answers import ask_karpenter
+from scheduler.analysis.autoscaling.refusals import describe_refusals
 from scheduler.analysis.autoscaling.review import Launch, list_launches, review_launches
 from scheduler.analysis.caveats import Caveat
 from scheduler.engine.autoscalers.cluster_autoscaler.doubts import doubt_refusal
@@ -88,11 +90,22 @@ def _describe_machines(state: SimulationState, pool: NodePool) -> object:
     return pool.parsed and pool.parsed.template, node_class and node_class.spec
 
 
-def judge_no_node(state: SimulationState, pod: Pod) -> tuple[str, Caveat | None]:
-    """Return why no autoscaler adds a node for a Pending pod, or "", and why one might in the cluster."""
+class NoNode(NamedTuple):
+    """Why no autoscaler adds a node for a Pending pod, or "", and why one might in the cluster.
+
+    `brief` is only about the nearest pool. `limit` is a clause if nothing but a limit stops that pool.
+    """
+
+    text: str = ""
+    caveat: Caveat | None = None
+    brief: str = ""
+    limit: str = ""
+
+
+def judge_no_node(state: SimulationState, pod: Pod) -> NoNode:
     mode = state.settings.get_autoscaling().mode
     if mode == "off" or (mode == "declared" and not any(state.objects("NodePool"))):  # a release may add the first
-        return "", None
+        return NoNode()
     answer, plan = ask_karpenter(state, pod), plan_scale_up(state, [pod])
     verdict = plan.verdicts.get(pod.key)
     caveat = answer.caveat if answer else None
@@ -101,8 +114,17 @@ def judge_no_node(state: SimulationState, pod: Pod) -> tuple[str, Caveat | None]
     if (answer and answer.code in ("would-add", "unsynced", "on-its-way")) or (
         verdict and verdict.code in ("would-add", "later", "on-its-way")
     ):
-        return "The autoscaler finds a node for it, but the scheduler does not put it there.", caveat
-    return join_sentences(answer.message if answer else "", verdict.message if verdict else ""), caveat
+        text = "The autoscaler finds a node for it, but the scheduler does not put it there."
+        return NoNode(text, caveat, text)
+    text = join_sentences(answer.message if answer else "", verdict.message if verdict else "")
+    for group in verdict.groups if verdict else ():
+        if group.code == "max-size" and group.status and group.status.is_success:
+            return NoNode(text, caveat, group.message, f"a limit keeps node group {group.group.key} from growing")
+    if not answer or not answer.refusals:
+        return NoNode(text, caveat, text)
+    nearest = answer.refusals[0]
+    limit = f"NodePool {nearest.pool} is at its limit" if nearest.code == "limit" else ""
+    return NoNode(text, caveat, describe_refusals(state, [nearest]), limit)
 
 
 def judge_surge(state: SimulationState, names: Sequence[str]) -> Iterator[Caveat]:

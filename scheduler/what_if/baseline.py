@@ -9,6 +9,7 @@ import msgspec
 from msgspec.structs import replace
 
 from scheduler.analysis.autoscaling.detection import detect_autoscalers
+from scheduler.analysis.availability import CoveringBudget, measure_budget
 from scheduler.analysis.caveats import Caveat, Level, format_title, list_texts
 from scheduler.analysis.reported import ReportIndex
 from scheduler.analysis.workloads import (
@@ -39,6 +40,7 @@ from scheduler.engine.state.listing import is_listed
 from scheduler.engine.state.owners import MANAGED, controller_of, is_orphan
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.work import KARPENTER_DISRUPTION
+from scheduler.what_if.result import BaselineChanges
 from scheduler.what_if.run import Progress, Run, build_step_caveat
 
 LARGE_PODS = 2_000
@@ -57,7 +59,7 @@ class Baseline:
     `state` is the settled fork and must not be changed; `source` is the caller's unchanged simulation. `caveats` apply
     to every result, `workload_caveats` if a workload needs new pods, and `budget_doubts` if a budget is checked.
     `sidecars` holds, by namespace, the injection annotation for the containers that a webhook has added to pods there.
-    `autoscalers` are those that the input shows; they run if `is_autoscaled`.
+    `autoscalers` are those that the input shows; they run if `is_autoscaled`. `changes` is how `state` differs.
     """
 
     def __init__(
@@ -91,6 +93,7 @@ class Baseline:
         self._prepare(inputs)
         run.check_demand(summarize_workloads(self.state).values())
         run.settle()
+        self.changes = measure_changes(source, self.state)
         self.replicas = count_all_replicas(self.state)
         self._compare_reports()
         self.caveats += self._judge_input()
@@ -123,6 +126,11 @@ class Baseline:
         for key, summary in self.replicas.items():
             found[summary.owner].append(key)
         return dict(found)
+
+    @cached_property
+    def budgets(self) -> list[CoveringBudget]:
+        index = disruption.PodIndex(self.state)
+        return [measure_budget(self.state, budget, index) for budget in disruption.list_budgets(self.state)]
 
     @cached_property
     def is_large(self) -> bool:
@@ -289,6 +297,20 @@ class Baseline:
             names = list_some(sorted(map(format_title, self.injected)))
             text = f"New pods get the sidecars and other additions that running pods have: {names}."
             yield Caveat.assumption("sidecars", text)
+
+
+def measure_changes(source: Simulation, settled: Simulation) -> BaselineChanges:
+    """Return what settling has changed in a fork of `source`."""
+    changes = BaselineChanges()
+    for kind, namespace, name in sorted(settled.changes.objects):
+        if kind == "Pod":
+            pods = (state.pod(f"{namespace}/{name}") for state in (source, settled))
+            old, new = (pod.node_name if pod and not pod.is_finished else "" for pod in pods)
+            changes.pods_placed += bool(new) and new != old
+            changes.pods_removed += bool(old) and new != old
+        elif kind == "Node" and settled.cluster.get(kind, "", name) and not source.cluster.get(kind, "", name):
+            changes.nodes_added.append(name)
+    return changes
 
 
 def _list_undecided_groups(state: Simulation, reports: ReportIndex) -> list[str]:

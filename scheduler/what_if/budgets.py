@@ -2,7 +2,7 @@
 
 from typing import cast
 
-from scheduler.engine.objects import Pod, PodDisruptionBudget
+from scheduler.engine.objects import ObjectKey, Pod, PodDisruptionBudget
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.disruption import KIND, PodIndex, get_current_status, is_ready
 from scheduler.engine.state.evictions import EvictionApi
@@ -18,7 +18,22 @@ def check_budgets(assessment: Assessment, result: Result) -> bool:
         return False
     check = _BudgetCheck(assessment)
     holding = [workload for workload in degraded if check.judge(workload)]
+    for workload in holding:
+        workload.within_budget = True
     return not result.blockers and len(holding) == sum(workload.status in FAILING for workload in result.workloads)
+
+
+def mark_broken_budgets(assessment: Assessment, result: Result) -> None:
+    """Mark the workloads that are below a budget when the nodes are lost, before any pod is replaced."""
+    broken = set[ObjectKey]()
+    for budget in assessment.baseline.budgets:
+        lost = [pod for pod in budget.healthy if pod.node_name in assessment.lost]
+        if len(budget.healthy) - len(lost) < (budget.required or 0):
+            broken.update(map(assessment.find_controller, lost))
+    for row in (row for row in result.workloads if row.controller in broken and row.status != "unaffected"):
+        row.breaks_budget = True
+        if row.status == "recovers" and row.down_seconds is None:
+            row.cause += " Meanwhile it breaks its disruption budget."
 
 
 class _BudgetCheck:

@@ -1,5 +1,6 @@
 """Compares two states as they are, such as a cluster and its branch, in the shape of a what-if result."""
 
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from msgspec import to_builtins
@@ -10,7 +11,7 @@ from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.analysis.expansion import is_settling, play_to_end
 from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas, count_replicas
 from scheduler.engine.commands import ChangeProfile
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import capitalize, count, join_sentences, join_words
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.simulation.fork import fork
@@ -19,12 +20,15 @@ from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.owners import MANAGED
 from scheduler.fixes.scaling_trial import review_scaling
 from scheduler.what_if.allocation import compare_allocation
-from scheduler.what_if.assessment import describe_shortfall, summarize_damage
-from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.assessment import MAX_DOUBTED, describe_shortfall, explain_shortfall
+from scheduler.what_if.autoscalers import judge_no_node
+from scheduler.what_if.baseline import Baseline, measure_changes
+from scheduler.what_if.headings import name_workloads, summarize_failure
 from scheduler.what_if.pictures import complete_map, list_later_tiles, list_placements
 from scheduler.what_if.profile import measure_side
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import (
+    FAILING,
     UNCHECKED_STARTS,
     Difference,
     ObjectProblem,
@@ -35,12 +39,16 @@ from scheduler.what_if.result import (
     merge_by_owner,
 )
 from scheduler.what_if.shared_launches import align_launches
+from scheduler.what_if.state_changes import list_state_changes
+
+_MAX_CHANGES = 3
 
 
-def compare_states(before: Simulation, after: Simulation, group_by: str = "") -> Result:
+def compare_states(before: Simulation, after: Simulation, group_by: str = "", *, doubts: Iterable[str] = ()) -> Result:
     """Compare two cluster states without simulating, and return the differences as a what-if result.
 
-    The verdict is `unknown` while the second state still has work to do.
+    The verdict is `unknown` while the second state still has work to do. `doubts` are sentences about what is unknown
+    of the changes between the two, and rule out `ok`.
     """
     lost = {node.name for node in list_nodes(after) if is_down(node)}
     old, new = _count(before), _count(after)
@@ -51,6 +59,12 @@ def compare_states(before: Simulation, after: Simulation, group_by: str = "") ->
         if was.ready < was.desired:
             result.existing_problems.append(ObjectProblem(*was.owner, describe_shortfall(before, key, was)))
         result.workloads.append(_judge(after, key, was, new.get(key), is_settled))
+    short = [row for row in result.workloads if row.status in FAILING and row.controller in new]
+    for number, row in enumerate(short):
+        replicas = new[row.controller]
+        no_node = judge_no_node(after, replicas.pending[-1]) if replicas.pending and number < MAX_DOUBTED else None
+        explain_shortfall(after, row.controller, replicas, no_node).copy_to(row)
+    result.add_caveats(*(Caveat.unknown("unknown-edit", text) for text in doubts))
     result.workloads = merge_by_owner(result.workloads)
     if not is_settled:
         text = "The later state has not settled: it has queued pods, or steps yet to be played."
@@ -72,13 +86,26 @@ def compare_states(before: Simulation, after: Simulation, group_by: str = "") ->
     complete_map(result, before)
     text = "The two states are compared as they are. Nothing is simulated."
     result.add_caveats(Caveat.assumption("compared-as-is", text))
-    changed = sum(one.status != "unaffected" for one in result.workloads)
-    result.summary = {
-        "ok": f"No workload runs worse. {count(changed, 'workload')} changed.",
-        "fails": f"The change leaves {summarize_damage(result)}.",
-        "unknown": "The simulation has not finished. Run it on the board, then compare again.",
-    }[result.verdict]
+    if any(placement.node for placement in result.pictures.placements):
+        result.add_caveats(UNCHECKED_STARTS)
+    result.summary = _summarize(result, list_state_changes(before, after, old, new), is_settled)
     return result
+
+
+def _summarize(result: Result, changes: list[str], is_settled: bool) -> str:
+    if not changes and (moved := [row for row in result.workloads if row.status == "recovers"]):
+        changes = [f"the pods of {name_workloads(moved)} differ"]
+    if len(changes) > _MAX_CHANGES + 1:
+        changes = [*changes[:_MAX_CHANGES], f"{len(changes) - _MAX_CHANGES:,} more things differ"]
+    text = f"{join_words(changes)}." if changes else ""
+    text = capitalize(text) if text.startswith(("node ", "the ")) else text  # a name keeps its case
+    if result.verdict == "fails":
+        return join_sentences(summarize_failure(result, "The change"), text)
+    if not is_settled:
+        return join_sentences(text, "The simulation has not finished. Run it on the board, then compare again.")
+    if result.verdict == "unknown":
+        return join_sentences(text, "The outcome is unknown.")
+    return join_sentences(text, "No workload runs worse.")
 
 
 def compare_with_settled(parent: Simulation, branch: Simulation, question: Question | None, max_steps: int) -> Result:
@@ -94,8 +121,10 @@ def compare_with_settled(parent: Simulation, branch: Simulation, question: Quest
         settings = replace(parent.settings, controllers=branch.settings.controllers, autoscaling=autoscaling)
         settled.handle(ChangeProfile(settled.configuration, to_builtins(settings)))
         play_to_end(settled, max_steps)
+    changes = measure_changes(parent, settled)
     launched = align_launches(settled, branch)
     result = compare_states(settled, branch)
+    result.baseline = changes
     text = "Before is the parent once its own Pending pods have been tried, so only the change differs."
     caveats = [Caveat.assumption("settled-first", text), UNCHECKED_STARTS, *([UNCHECKED_CLOUD] if launched else [])]
     result.set_caveats([*select_level(result.caveats, Level.UNKNOWN), *caveats])
@@ -130,7 +159,7 @@ def describe_fix(result: Result, workload: str) -> FixResult | None:
     if found.after < max(found.desired, 1):
         return FixResult("fails", "Not fixed", text)
     if result.verdict == "fails":
-        return FixResult("unknown", "Fixed, with harm", f"{text} {result.summary}")
+        return FixResult("unknown", "Fixed, with harm", f"{text} {summarize_failure(result, 'The change')}")
     return FixResult("ok", "Fixed", f"{text} No workload runs worse.")
 
 
@@ -156,7 +185,7 @@ def _judge(
     result = WorkloadResult.from_summary(new, old.ready, new.ready, desired)
     if desired - new.ready > max(old.desired - old.ready, 0) or len(new.pending) > len(old.pending):
         result.status = ("degraded" if new.ready else "down") if is_settled else "unknown"
-        result.cause = describe_shortfall(state, key, new)
+        result.cause = "" if is_settled else describe_shortfall(state, key, new)
     elif not old.pods and not old.desired:
         result.status = "created"
     elif desired != old.desired and not new.is_node_bound:

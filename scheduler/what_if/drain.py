@@ -5,11 +5,11 @@ Source: kubectl v0.34.1 pkg/drain and pkg/cmd/drain.
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from scheduler.analysis.caveats import Caveat, Mention, Parts
+from scheduler.analysis.caveats import Caveat, Level, Mention, Parts, select_level
 from scheduler.analysis.reported import list_waiting_containers
 from scheduler.analysis.workloads import count_replicas
 from scheduler.engine.clock import SECOND_US, from_rfc3339
-from scheduler.engine.formatting import count, join_sentences, list_some
+from scheduler.engine.formatting import capitalize, count, join_sentences, list_some
 from scheduler.engine.objects import Node, Pod
 from scheduler.engine.objects.base import get_key, read_field
 from scheduler.engine.objects.pods import is_active, is_node_bound
@@ -19,9 +19,10 @@ from scheduler.engine.state.owners import is_orphan
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import KARPENTER_DISRUPTION
 from scheduler.what_if.admission.nodes import judge_drain
-from scheduler.what_if.assessment import Assessment, TaskResult, describe_shortfall, summarize_damage
+from scheduler.what_if.assessment import Assessment, TaskResult, explain_shortfall
 from scheduler.what_if.autoscalers import judge_no_node, judge_surge
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.headings import count_failing, describe_downtime, name_blockers, name_nodes, summarize_failure
 from scheduler.what_if.nodes import add_copies, get_node, select_nodes, set_cordon
 from scheduler.what_if.pictures import mark_nodes
 from scheduler.what_if.question import Question
@@ -82,14 +83,38 @@ def play_drain(assessment: Assessment, question: Question, *, ignore_budgets: bo
     result.nodes_affected = names
     result.nodes_added, result.nodes_removed = result.nodes_added + len(added), [*result.nodes_removed, *removed]
     _mark_drained(result, run.after, names)
-    what = f"{count(len(names), 'node')} can{'' if result.verdict == 'ok' else 'not'} be"
-    what += " replaced" if question.surge else " drained"
-    result.summary = {
-        "ok": f"{what}: {count(len(result.moves), 'pod')} moved.",
-        "fails": f"{what}{'' if result.blockers else ' safely'}: {summarize_damage(result)}.",
-        "unknown": f"Draining {count(len(names), 'node')}: {summarize_damage(result)}.",
-    }[result.verdict]
+    result.summary = _summarize(result, question)
     return outcome
+
+
+def count_drained(result: Result, question: Question) -> int:
+    """Return how many of the question's nodes were emptied or, with a surge, replaced."""
+    names = set(result.nodes_affected)
+    if question.surge:
+        return len(names.intersection(result.nodes_removed))
+    return len(names - result.pictures.undrained.keys() - {blocker.node for blocker in result.blockers})
+
+
+def _summarize(result: Result, question: Question) -> str:
+    nodes, total = name_nodes(question, result.nodes_affected), len(result.nodes_affected)
+    change, done = ("Replacing", "replaced") if question.surge else ("Draining", "drained")
+    if result.verdict == "ok":
+        moves = f"moves {count(len(result.moves), 'pod')}"
+        if downtime := describe_downtime(result):
+            return f"{capitalize(nodes)} can be {done}, but that {downtime}. It {moves}."
+        return f"{capitalize(nodes)} can be {done}, which {moves}."
+    if not result.blockers:
+        return summarize_failure(result, f"{change} {nodes}")
+    left = total - count_drained(result, question)
+    blocked = len({blocker.node for blocker in result.blockers}) if question.surge else left
+    share = f"{blocked:,} of {total:,} nodes" if total > 1 else "it"
+    subject = "The nodes" if nodes == count(total, "node") else capitalize(nodes)
+    obstacles = name_blockers(select_level(result.caveats, Level.BLOCKER))
+    return join_sentences(
+        f"{subject} cannot be {'fully ' if left < total else ''}{done}: {obstacles} {share}.",
+        f"The upgrade stops there, with {count(left - blocked, 'more node')} to go." if left > blocked else "",
+        count_failing(result.workloads),
+    )
 
 
 def _mark_drained(result: Result, state: SimulationState, names: Sequence[str]) -> None:
@@ -227,14 +252,14 @@ def _judge_deadlock(
         elif unready := [one for one in covered if not disruption.is_ready(state, one)]:
             key = assessment.find_controller(unready[0])
             replicas = count_replicas(state, key, unready)
-            cause += f" {describe_shortfall(state, key, replicas)}"
+            no_node = None
             if replicas.pending:
-                refusal, caveat = judge_no_node(state, replicas.pending[0])
-                if caveat := judge_pending_pod(assessment.baseline, state, replicas.pending[0]) or caveat:
+                no_node = judge_no_node(state, replicas.pending[0])
+                if caveat := judge_pending_pod(assessment.baseline, state, replicas.pending[0]) or no_node.caveat:
                     lead = f"PodDisruptionBudget {budget.name} waits for {unready[0].key}. "
                     yield caveat.attribute(get_key(disruption.KIND, budget), lead)
                     continue
-                cause = join_sentences(cause, refusal)
+            cause += f" {explain_shortfall(state, key, replicas, no_node).cause}"
         yield Caveat.blocker("budget", get_key(disruption.KIND, budget), cause, node=pod.node_name)
 
 

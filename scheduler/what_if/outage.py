@@ -16,15 +16,16 @@ from scheduler.analysis.operators import find_pod_operator
 from scheduler.engine.autoscalers.karpenter.labels import ALIASES, is_machine_label
 from scheduler.engine.clock import SECOND_US, to_rfc3339
 from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import age, count, list_some
+from scheduler.engine.formatting import age, count, join_sentences, list_some
 from scheduler.engine.framework.fixes.manifests import HOSTNAME
 from scheduler.engine.framework.fixes.node_models import is_control_plane
 from scheduler.engine.labels.parser import parse
-from scheduler.engine.objects import Node, Pod, Taint
+from scheduler.engine.objects import Node, ObjectKey, Pod, Taint
 from scheduler.engine.objects.base import get_controller, get_key
 from scheduler.engine.objects.karpenter import CAPACITY_TYPE_LABEL
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_active, is_node_bound
+from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.policies import QUOTA_RELEASE_US
@@ -32,13 +33,22 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.taints import NO_EXECUTE, NO_SCHEDULE, tolerates
 from scheduler.engine.volumes.zones import OLD_REGION, REGION, ZONE, get_zone
 from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES, review_outage
-from scheduler.what_if.assessment import Assessment, TaskResult, summarize_damage
+from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
-from scheduler.what_if.budgets import check_budgets
+from scheduler.what_if.budgets import check_budgets, mark_broken_budgets
+from scheduler.what_if.headings import (
+    describe_downtime,
+    format_duration,
+    name_label,
+    name_nodes,
+    name_workloads,
+    summarize_failure,
+)
 from scheduler.what_if.nodes import get_node, select_nodes
 from scheduler.what_if.question import Question
 from scheduler.what_if.recovery import trace_recovery
 from scheduler.what_if.result import (
+    FAILING,
     STATUSES,
     VERDICTS,
     Domain,
@@ -59,7 +69,15 @@ UNHEALTHY_SHARE, LARGE_ZONE_NODES = 0.55, 50  # --unhealthy-zone-threshold, --la
 MAX_WAIT_SECONDS = 30 * 86_400
 MAX_SEPARATE_NODES = 20
 _EXCLUDED = "node.kubernetes.io/exclude-disruption"
-_BUDGETS_HOLD = (" Each stays within its disruption budget, which ", Mention("within_budget"), " accepts.")
+_STATEFUL_REASON = "a stateful pod on a lost node is not replaced"
+_STATEFUL_EXPLANATION = (
+    "A pod with a fixed name is replaced only once it is confirmed gone, which a lost node cannot do."
+)
+_BUDGETS_HOLD = (
+    " Each degraded workload ends within its disruption budget, which ",
+    Mention("within_budget"),
+    " accepts.",
+)
 
 
 @dataclass
@@ -106,7 +124,7 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     assessment.lost = frozenset(names)
     assessment.collect(Caveat.assumption("switchover", text) for text in switchovers)
     assessment.collect([UNCHECKED_POLICIES] if has_doubts else [])
-    _explain_unreplaced(assessment, timetable)
+    stateful = _explain_unreplaced(assessment, timetable)
     assessment.collect(judge_control_plane(assessment, names))
     detection_seconds = run.after.settings.behavior.node_monitor_grace_seconds
     others = "Apart from the autoscaler, nobody" if baseline.is_autoscaled else "Nobody"
@@ -118,7 +136,11 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     assessment.add(Caveat.assumption("lost-nodes", text))
     outcome = assessment.finish()
     outcome.result.nodes_affected = names
+    for row in outcome.result.workloads:
+        if row.status in FAILING and row.controller in stateful:
+            row.reason, row.explanation = _STATEFUL_REASON, _STATEFUL_EXPLANATION
     _time_recoveries(assessment, outcome.result, timetable, start_us)
+    mark_broken_budgets(assessment, outcome.result)
     outcome.result.pictures.recovery = trace_recovery(
         assessment, outcome.result, timetable.evictions, start_us, detection_seconds
     )
@@ -127,7 +149,12 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
         outcome.result.verdict = decide_verdict(outcome.result.caveats)
         outcome.repeat = bool(run.decisions or baseline.run.bound)
     would_pass = outcome.result.budgets_hold and outcome.result.verdict == "fails"
-    outcome.result.set_summary(_summarize(outcome.result), *(_BUDGETS_HOLD if would_pass else ()))
+    if question.each:
+        selector = f"{question.each}={get_node(run.before, names[0]).labels[question.each]}"
+        nodes = name_nodes(Question("outage", selector=selector), names) if name_label(question.each) else selector
+    else:
+        nodes = name_nodes(question, names)
+    outcome.result.set_summary(_summarize(outcome.result, f"Losing {nodes}"), *(_BUDGETS_HOLD if would_pass else ()))
     return outcome
 
 
@@ -282,11 +309,14 @@ def _is_stateful(pod: Pod) -> bool:
     return (owner := get_controller(pod)) is not None and owner.kind == "StatefulSet"
 
 
-def _explain_unreplaced(assessment: Assessment, timetable: _Timetable) -> None:
+def _explain_unreplaced(assessment: Assessment, timetable: _Timetable) -> set[ObjectKey]:
+    """Give the assessment the causes of pods that nothing replaces. Return the workloads that are stateful."""
+    stateful = set()
     for pod in assessment.run.disrupted.values():
         if pod.node_name not in assessment.lost or is_node_bound(pod):
             continue
         if _is_stateful(pod) and (owner := get_controller(pod)):
+            stateful.add(assessment.find_controller(pod))
             cause = (
                 f"{pod.name} is on a lost node, and a {owner.kind} does not replace a pod until it is confirmed gone."
             )
@@ -296,6 +326,7 @@ def _explain_unreplaced(assessment: Assessment, timetable: _Timetable) -> None:
             cause = timetable.stuck.get(pod.key, "")
         if cause:
             assessment.causes.setdefault(assessment.find_controller(pod), cause)
+    return stateful
 
 
 def judge_control_plane(assessment: Assessment, names: list[str]) -> Iterator[Caveat]:
@@ -324,33 +355,39 @@ def _time_recoveries(assessment: Assessment, result: Result, timetable: _Timetab
     run, evicted = assessment.run, defaultdict[tuple[str, str, str], list[int]](list)
     for key, seconds in timetable.evictions.items():
         evicted[assessment.find_controller(run.disrupted[key])].append(seconds)
-    for one in result.workloads:
-        if one.status == "recovers" and one.controller in evicted:
-            bound = (run.bound_us.get(pod.key, start_us) for pod in assessment.counts[one.controller].pods)
-            seconds = max(*evicted[one.controller], (max(bound, default=start_us) - start_us) // SECOND_US)
-            one.recovery_seconds = run.after.settings.behavior.node_monitor_grace_seconds + seconds
-            gap = " No replica runs until the first is." if len(evicted[one.controller]) >= one.before else ""
-            pods = count(len(evicted[one.controller]), "pod")
-            one.cause = f"{pods} replaced within {age(one.recovery_seconds * SECOND_US)}.{gap}"
+    detected = run.after.settings.behavior.node_monitor_grace_seconds
+    for row in (row for row in result.workloads if row.controller in evicted and row.after):
+        evictions, pods = evicted[row.controller], assessment.counts[row.controller].pods
+        bound = [(run.bound_us[pod.key] - start_us) // SECOND_US for pod in pods if pod.key in run.bound_us] or [0]
+        old = assessment.baseline.replicas[row.controller].pods
+        nodes = {pod.node_name for pod in old if is_ready(run.before, pod)}
+        if nodes and nodes.issubset(assessment.lost) and row.status != "unknown":
+            row.down_seconds = detected + max(min(evictions), min(bound))
+        if row.status == "recovers":
+            row.recovery_seconds = detected + max(*evictions, *bound)
+            row.cause = f"{count(len(evictions), 'pod')} replaced within {age(row.recovery_seconds * SECOND_US)}."
+        if row.down_seconds:
+            row.cause += f" No replica runs for {age(row.down_seconds * SECOND_US)}."
 
 
-def _summarize(result: Result) -> str:
-    nodes = count(len(result.nodes_affected), "node")
-    if result.budgets_hold:
-        damage = summarize_damage(result)
-        return {
-            "ok": f"Losing {nodes} is survived: {damage}, and every disruption budget holds.",
-            "fails": f"Losing {nodes}: {damage}.",
-            "unknown": f"Losing {nodes}: {damage} within budget, but something that matters is not simulated.",
-        }[result.verdict]
+def _summarize(result: Result, loss: str) -> str:
     if result.verdict != "ok":
-        return f"Losing {nodes}: {summarize_damage(result)}."
-    times = [one.recovery_seconds for one in merge_by_owner(result.workloads) if one.recovery_seconds is not None]
-    if not times:
-        return f"Losing {nodes} affects no workload."
-    return (
-        f"Losing {nodes} is survived: {count(len(times), 'workload')} recovered within {age(max(times) * SECOND_US)}."
-    )
+        return summarize_failure(result, loss)
+    rows = merge_by_owner(result.workloads)
+    degraded = [row for row in rows if row.status in FAILING]
+    lasting = f"leaves {name_workloads(degraded)} degraded, but within budget" if degraded else ""
+    if downtime := describe_downtime(result):
+        return join_sentences(f"{loss} {downtime}: no replica runs elsewhere.", lasting and f"It {lasting}.")
+    if lasting:
+        return f"{loss} {lasting}."
+    timed = [row for row in rows if row.recovery_seconds is not None]
+    if not timed:
+        return f"{loss} affects no workload."
+    broken = [row for row in timed if row.breaks_budget]
+    time = format_duration(max(row.recovery_seconds or 0 for row in broken or timed))
+    if broken:
+        return f"{loss} breaks the disruption budget of {name_workloads(broken)} for up to {time}."
+    return f"{loss} takes no workload down, and the lost pods of {name_workloads(timed)} are replaced within {time}."
 
 
 def _merge_domains(state: SimulationState, question: Question, parts: Sequence[Part]) -> Part:
@@ -359,9 +396,7 @@ def _merge_domains(state: SimulationState, question: Question, parts: Sequence[P
     """
     if not question.each:
         return parts[0]
-    task, worst = min(
-        parts, key=lambda part: (VERDICTS.index(part[1].verdict), -_count_lost_pods(part[1]), -len(part[1].launches))
-    )
+    task, worst = min(parts, key=lambda part: _rank_domain(part[1]))
     label, result = question.each, msgspec.structs.replace(worst)
     result.pictures.domain = task.target[0]
     result.domains = [_build_domain(one.target[0], part) for one, part in parts]
@@ -379,19 +414,32 @@ def _merge_domains(state: SimulationState, question: Question, parts: Sequence[P
         text = f"These nodes are never lost, because they lack the label {label}: {list_some(others)}."
         result.add_caveats(Caveat.assumption("unlabelled-nodes", text))
     names = [one.name for one in result.domains if one.verdict == result.verdict]
-    share = f"{len(names):,} of {count(len(parts), 'domain')} ({list_some(names)})"
-    summary = {
-        "ok": f"The cluster survives the loss of any one {label} ({count(len(parts), 'domain')}).",
-        "fails": f"Losing one domain leaves workloads down or degraded in {share}.",
+    noun = name_label(label) or "domain"
+    share = f"{len(names):,} of {count(len(parts), noun)} ({list_some(names)})"
+    overall = {
+        "ok": f"That is the worst of {count(len(parts), noun)}.",
+        "fails": f"The loss of one {noun} fails in {len(names):,} of {count(len(parts), 'case')} ({list_some(names)}).",
         "unknown": f"The outcome is unknown for {share}.",
     }[result.verdict]
     damaged = [part.budgets_hold for _, part in parts if part.budgets_hold or part.verdict == "fails"]
     result.budgets_hold = bool(damaged) and all(damaged)
-    accepted = (" Some workloads are degraded, each within its disruption budget.",)
-    result.set_summary(
-        summary, *(() if not result.budgets_hold else accepted if question.within_budget else _BUDGETS_HOLD)
-    )
+    result.set_summary(*worst.list_summary_parts(), f" {overall} Each workload is listed at its worst.")
     return task, result
+
+
+def _rank_domain(result: Result) -> tuple[int, ...]:
+    """Return a sort key that puts the worst outage first."""
+    rows = _list_affected(result)
+    return (
+        VERDICTS.index(result.verdict),
+        result.verdict == "fails" and result.budgets_hold,
+        -sum(row.status == "down" for row in rows),
+        -sum(row.down_seconds is not None for row in rows if result.verdict == "ok"),
+        -sum(row.before - row.after for row in rows),
+        -sum(row.breaks_budget for row in rows),
+        -len(result.launches),
+        not rows,
+    )
 
 
 def _build_domain(name: str, result: Result) -> Domain:
@@ -403,12 +451,9 @@ def _list_affected(result: Result) -> list[WorkloadResult]:
     return [one for one in result.workloads if one.status != "unaffected"]
 
 
-def _count_lost_pods(result: Result) -> int:
-    return sum(one.before - one.after for one in _list_affected(result))
-
-
-def _rank(workload: WorkloadResult) -> tuple[int, int, int]:
-    return STATUSES.index(workload.status), workload.after, -(workload.recovery_seconds or 0)
+def _rank(row: WorkloadResult) -> tuple[int, ...]:
+    times = -(row.down_seconds or 0), not row.breaks_budget, -(row.recovery_seconds or 0)
+    return STATUSES.index(row.status), row.within_budget, row.after, *times
 
 
 def _run_task(baseline: Baseline, question: Question, task: Task, seeds: int) -> TaskResult:

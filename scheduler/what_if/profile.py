@@ -28,8 +28,9 @@ from scheduler.engine.versions import describe_unsupported
 from scheduler.engine.volumes.zones import get_zone
 from scheduler.what_if import unknowns
 from scheduler.what_if.allocation import compare_allocation
-from scheduler.what_if.assessment import TaskResult, describe_shortfall, summarize_damage
+from scheduler.what_if.assessment import TaskResult, explain_shortfall
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.headings import summarize_failure
 from scheduler.what_if.pictures import complete_map, list_later_tiles
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import Difference, Result, Side, WorkloadResult, decide_verdict, sort_workloads
@@ -195,7 +196,9 @@ def _compare_workloads(baseline: Baseline, current: Run, proposed: Run) -> Resul
             own.append(unsupported)
         elif new < min(old, settled.desired) and not is_exhausted:
             one.status = "degraded" if new else "down"
-            one.cause = describe_shortfall(proposed.after, key, after[key]) if key in after else "Preempted."
+            one.cause = "Preempted."
+            if key in after:
+                explain_shortfall(proposed.after, key, after[key]).copy_to(one)
         elif new < min(settled.scheduled, settled.desired):
             stranded.append(one.title)
         if own and one.status == "unaffected":
@@ -243,13 +246,13 @@ def _name_change(old: Simulation, new: Simulation, question: Question) -> str:
 
 def _summarize(result: Result, pods: int, change: str) -> str:
     current, proposed = result.sides
-    damage = "" if result.verdict == "ok" else f": {summarize_damage(result)}"
-    if not result.differences:
-        return f"With {change}, no pod would be placed differently{damage}."
-    return (
-        f"With {change}, {len(result.differences):,} of {count(pods, 'pod')} would be placed differently, on "
-        f"{count(proposed.nodes_used, 'node')} instead of {current.nodes_used:,}{damage}."
-    )
+    moved = f"{len(result.differences):,} of {count(pods, 'pod')}" if result.differences else "no pod"
+    placement = f"{moved} would be placed differently"
+    if proposed.nodes_used != current.nodes_used:
+        placement += f", using {count(proposed.nodes_used, 'node')} instead of {current.nodes_used:,}"
+    if result.verdict == "ok":
+        return f"With {change}, {placement}."
+    return f"{summarize_failure(result, f'Using {change}')} In all, {placement}."
 
 
 SOLVER = Solver(

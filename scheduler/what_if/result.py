@@ -34,6 +34,7 @@ STATUSES: tuple[Status, ...] = (
 FAILING: tuple[Status, ...] = ("down", "degraded")
 NOUNS = ("workload", "bare pod")
 OTHER_NODES = "*"
+NOT_SELECTED = "It is not selected."
 _LEVELS = tuple(Level)
 _OVERRULING = ("depends-on-guess", "search-limit")
 """The codes of the unknowns that make even a failure uncertain."""
@@ -66,6 +67,8 @@ class WorkloadResult(Subject):
     owner is not simulated, `controllers` has the workloads below it, each with a row of its own until `merge_by_owner`
     joins them. `down_seconds` is set if it has no ready pod for a while: the time until a new one has a node, which
     is 0 if only that pod's start remains. `breaks_budget`: until its pods are replaced, it is below its budget.
+    `within_budget`: it ends degraded, but within its budget. For a failure, `reason` is the cause as a phrase, and
+    `explanation` as sentences that workloads which fail alike share.
     """
 
     before: int
@@ -80,6 +83,9 @@ class WorkloadResult(Subject):
     cause_parts: _Wording = UNSET
     down_seconds: int | None = None
     breaks_budget: bool = False
+    within_budget: bool = False
+    reason: str = ""
+    explanation: str = ""
 
     @classmethod
     def from_summary(cls, summary: WorkloadSummary, before: int, after: int, desired: int) -> Self:
@@ -105,7 +111,7 @@ class WorkloadResult(Subject):
 
     def mark_unknown(self, caveat: Caveat) -> Caveat:
         """Make the caveat the cause of an unknown outcome, and return it as one about this workload."""
-        self.status = "unknown"
+        self.status, self.reason, self.explanation = "unknown", "", ""
         self.set_cause(*caveat.list_parts())
         return caveat.attribute(self.key)
 
@@ -352,10 +358,21 @@ class Result(Struct):
     def set_summary(self, *parts: TextPart) -> None:
         self.summary, self.summary_parts = format_parts(parts), keep_parts(*parts)
 
+    def describe_new_nodes(self) -> str:
+        """Return a clause such as "Karpenter adds 3 nodes", or "". Of several outages, the one with most counts."""
+        launches = max([self.launches, *(domain.launches for domain in self.domains)], key=len)
+        return describe_launches(launches, at_most=bool(self.domains))
+
+    def split_summary(self) -> tuple[str, str, str]:
+        """Return the outcome and the cause in the summary's first sentence, and the other sentences."""
+        heading, _, details = self.summary.partition(". ")
+        outcome, _, reason = heading.removesuffix(".").partition(": ")
+        return outcome, reason, details
+
     @property
     def headline(self) -> str:
-        """The verdict with the condition of an `ok`, as in "ok if Karpenter adds 3 nodes", and the summary."""
-        return f"{self.verdict}{f' if {self.condition}' if self.condition else ''}: {self.summary}"
+        """The verdict with the condition of an `ok`, as in "ok if Karpenter adds 3 nodes", and the outcome."""
+        return f"{self.verdict}{f' if {self.condition}' if self.condition else ''}: {self.split_summary()[0]}."
 
     @property
     def caveat(self) -> str:
@@ -438,5 +455,8 @@ def _merge_rows(rows: list[WorkloadResult]) -> WorkloadResult:
         desired=sum(row.desired for row in rows),
         status="degraded" if worst.status == "down" and after else worst.status,
         recovery_seconds=max(seconds) if seconds and worst.status == "recovers" else None,
+        down_seconds=max((row.down_seconds for row in rows if row.down_seconds is not None), default=None),
+        breaks_budget=any(row.breaks_budget for row in rows),
+        within_budget=worst.within_budget and all(row.within_budget for row in rows if row.status in FAILING),
         controllers=[controller for row in rows for controller in row.controllers],
     ).set_cause(*cause)

@@ -92,7 +92,8 @@ class Run(SettlingRun):
     """A dry run for a what-if analysis, which applies changes, runs until the cluster settles, and records its steps.
 
     `disrupted`: pods that were evicted, preempted or lost, as they were. `victims`: the preemptor of each. `bound_us`:
-    when each pod got its node. `shared_claims`: by pod and claim, a pod on another node that may have kept its volume
+    when each pod got its node. `bound_seq` and `deleted_seq`: the event at which each name was first bound, or deleted.
+    `shared_claims`: by pod and claim, a pod on another node that may have kept its volume
     attached when the first was bound; where that is certain, the pod stays unready instead.
     `events` is filled only with `keep_events`. Without `awaits_replicas`, a ReplicaSet's
     pod counts as ready once it is bound, and its controllers are not notified. `stop`: why the run was not
@@ -118,6 +119,8 @@ class Run(SettlingRun):
         self.disrupted: dict[str, Pod] = {}
         self.victims: dict[str, str] = {}
         self.bound_us: dict[str, int] = {}
+        self.bound_seq: dict[str, int] = {}
+        self.deleted_seq: dict[str, int] = {}
         self.shared_claims: dict[tuple[str, str], str] = {}
         self.decide: Decide | None = None
         self.awaits_replicas = True
@@ -344,13 +347,14 @@ class Run(SettlingRun):
         for event in events:
             match payload := event.happening:
                 case CycleFinished() if payload.decision["outcome"] == "bound":
-                    self._note_bound(payload.pod, event.at_us)
+                    self._note_bound(payload.pod, event)
                 case ObjectAdded(object_kind="Pod") if payload.manifest["spec"].get("nodeName"):
                     key = "/".join(key_of("Pod", payload.manifest)[1:])
                     self._pinned.append(key)
-                    self._note_bound(key, event.at_us)
+                    self._note_bound(key, event)
                 case ObjectDeleted(object_kind="Pod"):
                     key = f"{payload.namespace}/{payload.name}"
+                    self.deleted_seq.setdefault(key, event.seq)
                     if pod := self._evicted.pop(key, None) or self._latest.get(key) or self.before.pod(key):
                         self._gone.append((pod, payload.cause))
                         if payload.cause in ("evicted", "preempted") and not pod.is_terminating:
@@ -359,10 +363,11 @@ class Run(SettlingRun):
                             self.victims[key] = payload.by
         super()._record(events)
 
-    def _note_bound(self, key: str, at_us: int) -> None:
+    def _note_bound(self, key: str, event: Event) -> None:
         if (pod := self.after.pod(key)) is None:
             return
-        self._latest[key], self.bound_us[key] = pod, at_us
+        self._latest[key], self.bound_us[key] = pod, event.at_us
+        self.bound_seq.setdefault(key, event.seq)
         if not self.awaits_replicas and (owner := controller_of(pod)) and owner[0] == "ReplicaSet":
             self.after.work.readying.remove(key)
         if pod.spec.volumes:

@@ -9,19 +9,29 @@ import msgspec
 
 from scheduler.analysis.caveats import Caveat
 from scheduler.engine.cluster.pod_groups import has_group
-from scheduler.engine.formatting import count, join_words
+from scheduler.engine.formatting import count, join_sentences, join_words
 from scheduler.engine.framework.reasons import ReasonCode, decode_fit_error
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import CPU, MEMORY, node_allocatable
 from scheduler.engine.volumes.zones import get_zone
-from scheduler.what_if.assessment import Assessment, TaskResult, summarize_damage
+from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.headings import name_workloads, summarize_failure
 from scheduler.what_if.nodes import add_copies, get_node
 from scheduler.what_if.question import Question
 from scheduler.what_if.releases.installation import Installation
 from scheduler.what_if.releases.updates import Guess
-from scheduler.what_if.result import FAILING, VERDICTS, Attempt, Candidate, ObjectProblem, Result, decide_verdict
+from scheduler.what_if.result import (
+    FAILING,
+    VERDICTS,
+    Attempt,
+    Candidate,
+    ObjectProblem,
+    Result,
+    decide_verdict,
+    merge_by_owner,
+)
 from scheduler.what_if.solver import Part, Solver
 
 MAX_NODES = 1_000
@@ -208,13 +218,15 @@ def _bisect(high: int, suffices: Callable[[int], bool]) -> int:
 def _summarize(result: Result, like: dict[str, int], unplaced_with_fewer: int) -> str:
     added = join_words([f"{count(number, 'node')} like {name}" for name, number in like.items() if number])
     if result.verdict == "ok" and not added:
-        return "No node is needed: every pod has a place."
+        return "No node is needed, as every pod has a place."
     if result.verdict == "ok":
-        return f"Add {added}. With one fewer, {count(unplaced_with_fewer, 'pod')} would not be placed."
+        rows = [row for row in merge_by_owner(result.workloads) if row.status != "unaffected"]
+        purpose = f" for {name_workloads(rows)}" if rows else ""
+        return f"Add {added}{purpose}. With one fewer, {count(unplaced_with_fewer, 'pod')} would not be placed."
     if result.verdict == "unknown":
-        return f"{f'Adding {added}' if added else 'Without new nodes'}: {summarize_damage(result)}."
-    helped = f"Adding {added} helps, but no" if added else "No"
-    return f"{helped} number of nodes like {join_words(list(like), 'or')} is enough: {summarize_damage(result)}."
+        return summarize_failure(result, f"Adding {added or 'no node'}")
+    failure = summarize_failure(result, f"Adding any number of nodes like {join_words(list(like), 'or')}")
+    return join_sentences(failure, f"Adding {added} places the pods that can be placed." if added else "")
 
 
 def _choose_candidate(state: SimulationState, question: Question, parts: Sequence[Part]) -> Part:

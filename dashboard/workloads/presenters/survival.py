@@ -60,6 +60,7 @@ def _describe_loss(
     elif loss.broken:
         name, healthy, required = loss.broken[0]
         title, text = "breaks the budget", f"{text} Budget `{name}`: {healthy:,} healthy, {required:,} required."
+        text += " That lasts until the lost pods are replaced."
     elif availability.budgets and all(budget.is_exact and budget.required for budget in availability.budgets):
         tone, title = "ok", "stays within the budget"
     else:  # nothing says how many are enough

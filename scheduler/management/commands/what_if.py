@@ -90,6 +90,7 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
                 "--jobs", type=int, default=0, metavar="N",
                 help="run domains, node types and seeds in at most N processes (default: one per core)",
             )  # fmt: skip
+            one.add_argument("--verbose", action="store_true", help="add every table, command and assumption")
             for flag in ("--no-color", "--force-color", "--traceback"):
                 one.add_argument(flag, action="store_true", default=SUPPRESS, help=SUPPRESS)
 
@@ -151,7 +152,8 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
             ensure_django()
         if options["output"] == "table":  # the warnings are on the terminal already
             result.set_caveats(caveat for caveat in result.caveats if caveat not in warnings)
-            self.print_lines(what_if_text.list_lines(result, on_terminal=self.stdout.isatty()))
+            verbose = bool(options.get("verbose") or question.group_by)
+            self.print_lines(what_if_text.list_lines(result, on_terminal=self.stdout.isatty(), verbose=verbose))
         else:
             self.stdout.write(getattr(what_if_text, f"format_{options['output']}")(result))
 

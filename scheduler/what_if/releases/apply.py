@@ -1,6 +1,5 @@
 """The `apply` question: applies manifests, simulates their rollouts, and counts how many more replicas would fit."""
 
-from collections import Counter
 from collections.abc import Collection
 from contextlib import suppress
 
@@ -8,11 +7,12 @@ from scheduler.analysis.capacity import count_schedulable_replicas
 from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.workloads import build_sample_pod, summarize_workload
 from scheduler.engine.errors import Invalid
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import count, join_sentences, join_words
 from scheduler.engine.objects import ObjectKey, Workload, api_kind, get_kind, select_kinds
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.what_if.assessment import Assessment, TaskResult, summarize_damage
+from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.headings import describe_downtime, name_workloads, summarize_failure
 from scheduler.what_if.question import Question
 from scheduler.what_if.releases.guesses import combine_guesses, plan_guesses
 from scheduler.what_if.releases.installation import Installation
@@ -82,12 +82,17 @@ def _list_pod_makers(state: Simulation, key: ObjectKey) -> list[ObjectKey]:
 
 def _summarize(result: Result) -> str:
     if result.verdict != "ok":
-        outcome = "does not fit" if result.verdict == "fails" else "may not fit"
-        return f"The release {outcome}: {summarize_damage(result)}."
-    statuses = Counter(one.status for one in merge_by_owner(result.workloads))
-    parts = [f"{count(statuses[one], 'workload')} {one}" for one in ("created", "updated", "removed") if statuses[one]]
-    parts += [f"{count(len(result.preempted), 'pod')} preempted and replaced"] if result.preempted else []
-    return f"The release fits: {', '.join(parts) or 'it changes no pods'}."
+        return summarize_failure(result, "The release")
+    rows = merge_by_owner(result.workloads)
+    effects = [
+        f"{verb} {name_workloads(changed)}"
+        for status, verb in (("created", "creates"), ("updated", "updates"), ("removed", "removes"))
+        if (changed := [row for row in rows if row.status == status])
+    ]
+    effects += [f"preempts {count(len(result.preempted), 'pod')}"] if result.preempted else []
+    if downtime := describe_downtime(result):
+        return join_sentences(f"The release fits, but {downtime}.", f"It {join_words(effects)}." if effects else "")
+    return f"The release fits, and {join_words(effects) or 'changes no pods'}."
 
 
 SOLVER = Solver(

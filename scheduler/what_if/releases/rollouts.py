@@ -78,6 +78,7 @@ def explain_self_blocking(assessment: Assessment, result: Result) -> None:
         for pod in assessment.counts[one.controller].pending[:1]:
             for cause in trace_rollout(assessment.run.after, pod):
                 one.cause += f" {strip_markup(cause.text)}"
+                one.explanation += f" {strip_markup(cause.text)}"
 
 
 def get_partition(workload: Manifest) -> tuple[Any, ...]:

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from scheduler.engine.cluster.pod_groups import leave_group
 from scheduler.engine.cluster.state import ClusterState
+from scheduler.engine.explain.pending.conflict import find_blocker
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.state.job_failures import check_job
@@ -94,10 +95,13 @@ class Packer:
     def _place(self, cluster: ClusterState, pod: Pod) -> str:
         self._cycles += 1
         pending = leave_group(replace(pod, spec=replace(pod.spec, node_name=None, preemption_policy="Never")))
-        decision = self._baseline.state.new_cycle(
+        cycle = self._baseline.state.new_cycle(
             pending, snapshot=cluster.snapshot(), number=self._cycles, start_index=self._start_index
-        ).run()
+        )
+        decision = cycle.run()
         if not decision.node:
+            if blocker := find_blocker(cycle):
+                return blocker.summary
             return decision.message.partition(" preemption: ")[0].partition(" no new claims")[0]
         self._start_index = decision.next_start_index
         cluster.add_pod(replace(pod, spec=replace(pod.spec, node_name=decision.node)))

@@ -14,8 +14,9 @@ from scheduler.engine.state import disruption
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import PODS, node_allocatable
-from scheduler.what_if.assessment import TaskResult, summarize_damage
+from scheduler.what_if.assessment import TaskResult
 from scheduler.what_if.baseline import LARGE_PODS, Baseline
+from scheduler.what_if.headings import describe_downtime, summarize_failure
 from scheduler.what_if.nodes import get_node, select_nodes
 from scheduler.what_if.pictures import mark_nodes
 from scheduler.what_if.question import Question
@@ -26,7 +27,7 @@ from scheduler.what_if.removal.harm import needs_room
 from scheduler.what_if.removal.packing import Packer
 from scheduler.what_if.removal.plan import Plan
 from scheduler.what_if.removal.replay import verify_plan
-from scheduler.what_if.result import ObjectProblem, Result
+from scheduler.what_if.result import NOT_SELECTED, ObjectProblem, Result
 from scheduler.what_if.solver import Solver
 
 MARGIN = 0.02
@@ -44,7 +45,7 @@ def simulate_scale_down(baseline: Baseline, question: Question, seeds: int) -> T
     rules = _read_rules(baseline, has_autoscalers)
     plan, selected = Plan(rules.owners), set(select_nodes(state, question))
     nodes = {node.name: node for node in list_nodes(state)}
-    plan.kept = dict.fromkeys(nodes.keys() - selected, "It is not selected.")
+    plan.kept = dict.fromkeys(nodes.keys() - selected, NOT_SELECTED)
     if has_autoscalers and not (question.nodes or question.selector):
         plan.kept |= dict.fromkeys(selected - rules.owners.keys(), _UNMANAGED)
         selected &= rules.owners.keys()
@@ -117,17 +118,20 @@ def _compute_saving(rules: RemovalRules, plan: Plan) -> float | None:
 
 def _summarize(result: Result, plan: Plan) -> str:
     removed, total = len(result.nodes_removed), len(result.nodes_removed) + len(result.nodes_kept)
+    share, names = f"{removed:,} of {count(total, 'node')}", list_some(sorted(result.nodes_removed), 2)
     if result.verdict != "ok":
-        answer = f"Removing {removed:,} of {count(total, 'node')}: {summarize_damage(result)}."
+        answer = summarize_failure(result, f"Removing {names} ({share})" if removed else "Scaling down")
     elif removed:
         saving = "" if result.saving is None else f" and saves {result.saving:.4g} per hour"
-        answer = f"{removed:,} of {count(total, 'node')} can go, which moves {count(len(result.moves), 'pod')}{saving}."
+        downtime = describe_downtime(result)
+        answer = f"{names} can go ({share}). That moves {count(len(result.moves), 'pod')}{saving}"
+        answer += f", and {downtime}." if downtime else "."
     else:
-        answer = "No node can go."
-    bound = "" if result.launches else f"By resources alone, at least {result.lower_bound:,} must stay."
+        selected = [kept.name for kept in result.nodes_kept if kept.cause != NOT_SELECTED]
+        answer = "No node can go." if len(selected) == total else f"{list_some(selected, 2)} cannot go."
     owners = list_some(sorted(plan.owners[name][2] for name in plan.warned))
-    warning = f"Warning: {owners} may remove {list_some(sorted(plan.warned))} anyway, and harm pods." if owners else ""
-    return join_sentences(answer, bound, warning)
+    warning = f"{owners} may remove {list_some(sorted(plan.warned))} anyway, and harm pods." if owners else ""
+    return join_sentences(answer, warning)
 
 
 SOLVER = Solver(

@@ -1,0 +1,244 @@
+"""Runs a stored cluster after a user's edit until it settles, and judges the result as a what-if analysis would."""
+
+from collections.abc import Iterator, Sequence
+from itertools import takewhile
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from scheduler.analysis.caveats import Caveat, Level, select_level
+from scheduler.analysis.coverage import list_input_notices
+from scheduler.analysis.workloads import find_controller, summarize_workloads
+from scheduler.engine.controllers import injection
+from scheduler.engine.events import Event, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated, ProfileChanged
+from scheduler.engine.formatting import capitalize, count, format_name, join_sentences, list_some
+from scheduler.engine.notices import format_omissions
+from scheduler.engine.objects import Node, ObjectKey, Pod, key_of
+from scheduler.engine.objects.base import get_key
+from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.scenario import DRAIN
+from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.evictions import plan_drain
+from scheduler.engine.state.owners import MANAGED, is_orphan
+from scheduler.engine.state.parts import Departures
+from scheduler.engine.state.state import ManifestLoader
+from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
+from scheduler.what_if.assessment import Assessment, TaskResult
+from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.outage import judge_control_plane
+from scheduler.what_if.question import Release
+from scheduler.what_if.releases.rollouts import explain_self_blocking, judge_rollouts
+from scheduler.what_if.result import FAILING, Result, Verdict, WorkloadResult, describe_launches, merge_by_owner
+from scheduler.what_if.run import LARGEST_FIRST, SMALLEST_FIRST, Progress, Run, needs_copy
+
+_TIES = "With other tie-breaks or another order of pods, the result differs."
+
+
+class EditOutcome(Struct, frozen=True, omit_defaults=True):
+    """What came of an edit. `heading` has markup. `workload` is the edited one, if the edit changed exactly one."""
+
+    verdict: Verdict
+    heading: str
+    details: str = ""
+    not_checked: tuple[str, ...] = ()
+    workload: ObjectKey | None = None
+
+    @property
+    def text(self) -> str:
+        return join_sentences(self.heading, self.details)
+
+
+def simulate_edit(
+    before: Simulation, edit: Sequence[Event], load: ManifestLoader, max_steps: int, progress: Progress | None = None
+) -> tuple[list[Event], EditOutcome]:
+    """Return the events that continue the log after `edit` with controllers on, and the outcome.
+
+    `before` is the state before the edit, and `load` gives the stored manifests after it.
+    """
+    inputs = AutoscalerInputs(no_autoscaler=before.settings.get_autoscaling().mode == "off")
+    baseline = Baseline(before, max_steps=max_steps, progress=progress, keep_events=True, inputs=inputs)
+    run = _EditRun(baseline, edit)
+    with run.after.use_manifests(load):
+        task = run.play()
+    result = task.result
+    if result.verdict == "ok" and task.repeat and not baseline.is_large:
+        others = (_EditRun(baseline, edit, seed).play().result for seed in (SMALLEST_FIRST, LARGEST_FIRST))
+        if any(other.verdict != "ok" for other in others):
+            result.verdict = "unknown"
+            result.add_caveats(Caveat.unknown("ties", _TIES))
+    return run.events[len(edit) :], _describe_outcome(run, result)
+
+
+class _EditRun(Run):
+    """A run whose events can be appended to the log: it starts from the stored state, not from the settled baseline."""
+
+    def __init__(self, baseline: Baseline, edit: Sequence[Event], seed: int = 0) -> None:
+        source, steps, progress = baseline.source, baseline.max_steps, baseline.progress
+        super().__init__(source, max_steps=steps, seed=seed, progress=progress, keep_events=True)
+        self.baseline, self.assessment = baseline, Assessment(baseline, self)
+        self._changes = [event.happening for event in edit]
+        self.is_only_run = isinstance(self._changes[0], ProfileChanged)
+        self.after.departures = Departures()  # the stored cluster's pods do end
+        for key, at_us in source.departures.dump().items():
+            self.after.departures.add(key, at_us)
+        for event in edit:
+            self.after.apply(event)
+        self._record(edit)
+
+    def play(self) -> TaskResult:
+        state, prepared = self.after, self.baseline.state.settings
+        settings = replace(state.settings, controllers=True).change_autoscaling(mode=prepared.get_autoscaling().mode)
+        self._prepare()
+        self.configure(replace(settings, cycle_us=prepared.cycle_us))
+        self._note_changes()
+        self.check_demand(summarize_workloads(state).values())
+        self.settle()
+        while not self.is_exhausted and (due := [s.at_us for _, s in state.agenda.steps() if s.action == DRAIN]):
+            self.wait_until(min(due))
+            if state.now_us < min(due):  # the run's time is up
+                break
+            self.settle()
+        if settings.cycle_us != prepared.cycle_us:
+            self.configure(settings)
+        return self._assess()
+
+    def _prepare(self) -> None:
+        """Repeat what the baseline has done so that new pods resemble the real ones."""
+        state, prepared = self.after, self.baseline.state
+        state.ignored_workloads, state.paused_autoscalers = prepared.ignored_workloads, prepared.paused_autoscalers
+        state.unseen_quota_usage = prepared.unseen_quota_usage
+        changes = (event.happening for event in self.baseline.run.events)
+        for change in takewhile(lambda change: not isinstance(change, ProfileChanged), changes):
+            if isinstance(change, ObjectPatched):
+                key = change.object_kind, change.namespace, change.name
+                current = state.cluster.get(*key)
+                if current and (not isinstance(current, Pod) or current.node_name):
+                    self.change("patch", key, change.patch)
+            elif isinstance(change, ObjectAdded) and not state.cluster.get(*(key := _get_key(change))):
+                self.change("add", key, change.manifest)
+
+    def _note_changes(self) -> None:
+        """Require the edited workloads to run, and excuse the deleted ones."""
+        state, assessment = self.after, self.assessment
+        for change in self._changes:
+            if not isinstance(change, ObjectAdded | ObjectUpdated | ObjectDeleted):
+                continue
+            key = _get_key(change)
+            old, new = self.before.cluster.get(*key), state.cluster.get(*key)
+            if isinstance(change, ObjectDeleted):
+                if change.cause != "evicted":
+                    assessment.deleted.add(key)
+                if isinstance(old, Pod) and not (new or change.cause) and needs_copy(state, old):
+                    self.replace_pod(old, old.name)
+            elif key[0] in MANAGED or (isinstance(new, Pod) and is_orphan(new) and not new.is_finished):
+                assessment.required[find_controller(state, key)] = "updated" if old else "created"
+                if key[0] in MANAGED and not old and (sidecars := self.baseline.sidecars.get(key[1])):
+                    self.change("patch", key, {"metadata": {"annotations": {injection.ANNOTATION: sidecars}}})
+
+    def _assess(self) -> TaskResult:
+        assessment = self.assessment
+        assessment.deleted |= {_get_key(end) for end in self.deleted.values() if end.cause == "completed"}
+        written = (change for change in self._changes if isinstance(change, ObjectAdded | ObjectUpdated))
+        release = Release([change.manifest for change in written if _get_key(change) in assessment.required])
+        assessment.collect(caveat for caveat in judge_rollouts(assessment, release) if caveat.code != "validation")
+        assessment.collect(self._judge_nodes())
+        omissions = format_omissions(list_input_notices(self.before, release.objects))
+        assessment.collect(Caveat.unknown("input-omission", text) for text in omissions)
+        task = assessment.finish()
+        explain_self_blocking(assessment, task.result)
+        return task
+
+    def _judge_nodes(self) -> Iterator[Caveat]:
+        state = self.after
+        if deleted := [key[2] for key in self.assessment.deleted if key[0] == "Node"]:
+            yield from judge_control_plane(self.assessment, deleted)
+        drained = {end.by for end in self.deleted.values() if end.cause == "evicted"}
+        for key in (_get_key(change) for change in self._changes if isinstance(change, ObjectUpdated)):
+            old, new = self.before.cluster.get(*key), state.cluster.get(*key)
+            if not (isinstance(old, Node) and isinstance(new, Node)):
+                continue
+            for eviction in plan_drain(state, new.name, ignore_budgets=False) if new.name in drained else ():
+                if eviction.fate != "stays" and not self.is_exhausted:
+                    text = f"It is still on {new.name}. {eviction.why}"
+                    yield Caveat.blocker("eviction", get_key("Pod", eviction.pod), text, node=new.name)
+            pods = (info.pod for info in state.cluster.pods_on(new.name))
+            if evicted := sum(_is_evicted(new, pod) and not _is_evicted(old, pod) for pod in pods):
+                text = f"Kubernetes would evict or lose {count(evicted, 'pod')} of {new.name}, which stay here."
+                yield Caveat.unknown("node-controller", f"{text} Ask What-if about its outage.", subject=key)
+
+
+def _get_key(change: ObjectAdded | ObjectUpdated | ObjectDeleted) -> ObjectKey:
+    if isinstance(change, ObjectDeleted):
+        return change.object_kind, change.namespace, change.name
+    return key_of(change.object_kind, change.manifest)
+
+
+def _is_evicted(node: Node, pod: Pod) -> bool:
+    lasting = [toleration for toleration in pod.spec.tolerations or () if toleration.toleration_seconds is None]
+    return is_down(node) or first_untolerated(node.taints, lasting, (NO_EXECUTE,)) is not None
+
+
+def _describe_outcome(run: _EditRun, result: Result) -> EditOutcome:
+    if run.is_exhausted:
+        reason = "It needs too many pods." if run.stop else "Run the rest on the board."
+        return EditOutcome("unknown", f"The cluster did not settle within {count(run.max_steps, 'step')}.", reason)
+    rows, edited = merge_by_owner(result.workloads), set(map(run.assessment.find_owner, run.assessment.required))
+    own = next((row for row in rows if {row.key} == edited), None)
+    failing = sorted((row for row in rows if row.status in FAILING), key=lambda row: row is not own)
+    if failing:
+        others = list_some(format_name(row.key) for row in failing[1:])
+        heading = f"{_describe_replicas(failing[0])}."
+        details = [failing[0].cause, f"Also short of pods: {others}." if others else ""]
+    elif result.blockers:
+        heading = f"It is blocked by {list_some((blocker.title for blocker in result.blockers), 2)}."
+        details = [result.blockers[0].cause]
+    elif result.verdict == "unknown":
+        lead = f"{_describe_replicas(own)} here, but " if own else ""
+        heading, details = capitalize(f"{lead}the result in a real cluster is unknown."), result.unknowns[:1]
+    else:
+        heading, details = _describe_success(run, result, own), []
+    if result.launches and result.verdict != "ok":
+        details.append(f"{describe_launches(result.launches)}.")
+    details += [caveat.text for caveat in result.caveats if caveat.code == "held-rollout"][:1]
+    details += _list_side_effects(run, result)
+    unchecked = tuple(caveat.text for caveat in select_level(result.caveats, Level.NOT_CHECKED))
+    return EditOutcome(result.verdict, heading, join_sentences(*details), unchecked, own.key if own else None)
+
+
+def _describe_replicas(row: WorkloadResult) -> str:
+    if row.kind == "Pod":
+        return f"`{format_name(row.key)}` {'runs' if row.after else 'does not run'}"
+    if row.status in FAILING and row.after >= row.desired:
+        return f"`{format_name(row.key)}` cannot finish this change"
+    noun = "replica" if row.desired == 1 else "replicas"
+    return f"`{format_name(row.key)}` has **{row.after:,} of {row.desired:,}** {noun} ready"
+
+
+def _describe_success(run: _EditRun, result: Result, own: WorkloadResult | None) -> str:
+    condition = f", if {describe_launches(result.launches)}" if result.launches else ""
+    if own and own.kind == "Pod" and (pod := run.after.pod(format_name(own.key))):
+        return f"`{pod.key}` is on `{pod.node_name}`{condition}."
+    if own and own.after >= own.desired > own.before:
+        fit = f"`{format_name(own.key)}` fits at **{count(own.desired, 'replica')}**"
+        return f"{fit}{condition or ', with no new node'}."
+    if own:
+        return f"{_describe_replicas(own)}{condition}."
+    if moved := sum(bool(move.to) for move in result.moves):
+        return f"{count(moved, 'pod is', 'pods are')} rescheduled{condition}."
+    if gained := len(run.bound.keys() & run.baseline.pending):
+        return f"{count(gained, 'Pending pod is', 'Pending pods are')} scheduled{condition}."
+    if not (run.bound or run.deleted):
+        return "No pod moves."
+    numbers = {"scheduled": len(run.bound), "deleted": len(run.deleted)}
+    parts = (f"{count(number, 'pod is', 'pods are')} {verb}" for verb, number in numbers.items() if number)
+    return f"{' and '.join(parts)}{condition}."
+
+
+def _list_side_effects(run: _EditRun, result: Result) -> Iterator[str]:
+    if result.preempted:
+        yield f"Preempted: {list_some(move.pod for move in result.preempted)}."
+    if not run.is_only_run and (anyway := len(run.baseline.run.bound)):
+        yield f"Without this edit, the simulation would have scheduled {count(anyway, 'pod')}."
+    if waiting := len(run.baseline.pending & {queued.key for queued in run.after.queue}):
+        yield f"{count(waiting, 'pod stays', 'pods stay')} Pending."

@@ -1,0 +1,120 @@
+"""Writes the summaries of results. The first sentence is a heading: the outcome and, after one colon, its cause."""
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Sequence
+
+from scheduler.analysis.caveats import Caveat, Level, format_title, select_level
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.formatting import age, count, format_name, join_sentences, join_words, list_some
+from scheduler.engine.objects.pool_labels import POOL_LABELS
+from scheduler.engine.volumes.zones import ZONE
+from scheduler.what_if.question import Question
+from scheduler.what_if.result import FAILING, NOUNS, Result, WorkloadResult, list_caveats, merge_by_owner
+
+_BLOCKER_NAMES = {
+    "local-data": "emptyDir data",
+    "unmanaged-pod": "a pod without a controller",
+    "unreachable-node": "an unreachable kubelet",
+    "stuck-deletion": "a pod stuck in Terminating",
+    "several-budgets": "a pod with several budgets",
+}
+_MAX_REASON = 110
+
+
+def name_label(label: str) -> str:
+    """Return what the values of a node label are called, such as "zone", or "" if they have no common name."""
+    return "pool" if label in POOL_LABELS else {ZONE: "zone", "kubernetes.io/hostname": "node"}.get(label, "")
+
+
+def name_nodes(question: Question, names: Sequence[str]) -> str:
+    """Name the nodes that a question selects, as in "pool general", "node a" or "21 nodes"."""
+    if (match := re.fullmatch(r"([\w./-]+)==?([\w.-]+)", question.selector)) and name_label(match[1]):
+        return f"{name_label(match[1])} {match[2]}"
+    if 0 < len(names) <= 2:
+        return f"{'node' if len(names) == 1 else 'nodes'} {join_words(names)}"
+    return count(len(names), "node")
+
+
+def name_workloads(rows: Sequence[WorkloadResult]) -> str:
+    """Name one or two workloads, or else the first and the number of the others. Bare pods are counted apart."""
+    names = [format_name(row.key) for row in rows[:2]]
+    if len(rows) <= 2:
+        return join_words(names if len(set(names)) == len(rows) else [row.title for row in rows])
+    others = Counter(row.noun for row in rows[1:])
+    nouns = {noun: f"more {noun}" if noun == rows[0].noun else noun for noun in NOUNS if others[noun]}
+    return join_words([names[0], *(count(others[noun], words) for noun, words in nouns.items())])
+
+
+def format_duration(seconds: int) -> str:
+    """Round a time up to whole minutes, unless it is short."""
+    return age((seconds if seconds < 120 else -(-seconds // 60) * 60) * SECOND_US)
+
+
+def describe_time_down(seconds: int) -> str:
+    return f"down for up to {format_duration(seconds)}" if seconds else "down until a new pod starts"
+
+
+def describe_downtime(result: Result) -> str:
+    """Return a clause such as "takes shop/web down for up to 7m", or "" if every workload keeps a replica."""
+    rows = [row for row in merge_by_owner(result.workloads) if row.down_seconds is not None]
+    longest = max((row.down_seconds or 0 for row in rows), default=0)
+    return f"takes {name_workloads(rows)} {describe_time_down(longest)}" if rows else ""
+
+
+def name_blockers(blockers: Iterable[Caveat]) -> str:
+    """Return the subject and verb of a clause such as "emptyDir data blocks", the most frequent obstacle first."""
+    names = Counter(
+        _BLOCKER_NAMES.get(blocker.code)
+        or f"{'the limit of ' if blocker.code == 'surge-limit' else ''}{format_title(blocker.subject.key)}"
+        for blocker in blockers
+        if blocker.subject
+    )
+    return f"{list_some((name for name, _ in names.most_common()), 2)} {'blocks' if len(names) == 1 else 'block'}"
+
+
+def summarize_failure(result: Result, change: str) -> str:
+    """Return the summary of a result that is not `ok`. `change` is its subject, such as "Losing zone a"."""
+    rows = merge_by_owner(result.workloads)
+    if result.verdict == "unknown":
+        unknown = [row for row in rows if row.status == "unknown"]
+        victims = f" for {name_workloads(unknown)}" if unknown else ""
+        return _write_heading(f"{change} has an unknown outcome{victims}", "the step budget ran out" * result.exhausted)
+    failing = sorted((row for row in rows if row.status in FAILING), key=lambda row: row.within_budget)
+    if blockers := select_level(list_caveats(result), Level.BLOCKER):
+        titles = list_some((blocker.title for blocker in result.blockers), 1)
+        reasons = {_shorten_cause(blocker.text) for blocker in blockers}
+        heading = _write_heading(f"{change} fails at {titles}", reasons.pop() if len(reasons) == 1 else "")
+        return join_sentences(heading, count_failing(failing))
+    reason = _find_reason(failing[0])
+    victims_alike = [row for row in failing if (row.status, _find_reason(row)) == (failing[0].status, reason)]
+    heading = _write_heading(f"{change} leaves {name_workloads(victims_alike)} {failing[0].status}", reason)
+    return join_sentences(heading, count_failing(failing) if len(failing) > len(victims_alike) else "")
+
+
+def count_failing(rows: Iterable[WorkloadResult]) -> str:
+    """Return a sentence that counts the workloads that end down or degraded, or ""."""
+    parts = list_failing_counts(rows)
+    return f"It ends with {join_words(parts)}." if parts else ""
+
+
+def list_failing_counts(rows: Iterable[WorkloadResult]) -> list[str]:
+    numbers = Counter((row.noun, row.status) for row in merge_by_owner(rows))
+    return [f"{count(n, noun)} {status}" for noun in NOUNS for status in FAILING if (n := numbers[noun, status])]
+
+
+def _write_heading(outcome: str, reason: str) -> str:
+    return f"{outcome}: {reason}." if reason else f"{outcome}."
+
+
+def _find_reason(row: WorkloadResult) -> str:
+    return _shorten_cause(row.reason or row.explanation or row.cause)
+
+
+def _shorten_cause(text: str) -> str:
+    """Return the first clause of a cause as it reads after a colon, or "" if that is too long for a heading."""
+    clause = re.split(r"[.:](?: |$)", text, maxsplit=1)[0]
+    clause = clause.rpartition(" (")[0] if clause.count("(") > clause.count(")") else clause
+    if re.match(r"(A|An|The|It|Its|No|Not|Evicted|Preempted|Exceeded)\b", clause):
+        clause = clause[0].lower() + clause[1:]
+    return clause if len(clause) <= _MAX_REASON and " " in clause and "--" not in clause else ""
