@@ -6,6 +6,7 @@ from dashboard.accounts import urls as accounts
 from dashboard.board import urls as board
 from dashboard.clusters import urls as clusters
 from dashboard.cycles import urls as cycles
+from dashboard.edits import urls as edits
 from dashboard.imports import urls as imports
 from dashboard.learn import urls as learn
 from dashboard.metrics import urls as metrics
@@ -25,6 +26,7 @@ cluster_patterns = [
     *board.cluster_patterns,
     *clusters.cluster_patterns,
     *cycles.cluster_patterns,
+    *edits.cluster_patterns,
     *learn.cluster_patterns,
     *mirror.cluster_patterns,
     *nodes.cluster_patterns,

@@ -10,6 +10,7 @@ from django.urls import reverse
 from django.utils.html import format_html
 from django.views.decorators.http import require_http_methods
 
+from dashboard.common.edits import asks_to_settle, render_undo_button, settle_and_redirect
 from dashboard.common.views import PageNotFound, describe_last_seen
 from scheduler import services
 from scheduler.engine.errors import Invalid, Refused
@@ -74,10 +75,20 @@ def apply_and_redirect(
     If the change is invalid or rejected, show the error and redirect to `otherwise`, if given.
     """
     try:
-        announce_change(request, said, do(), cluster)
+        committed = do()
     except (Invalid, Refused) as error:
         messages.error(request, str(error))
         return redirect(otherwise or address)
+    return finish_change(request, cluster, committed, said, address)
+
+
+def finish_change(
+    request: HttpRequest, cluster: Cluster, committed: services.Committed, text: str, address: str
+) -> HttpResponseBase:
+    """Announce a change and redirect to `address`. With `?settle=1`, run the cluster and show the result instead."""
+    if committed.events and asks_to_settle(request):
+        return settle_and_redirect(request, cluster, committed.last_seq, address)
+    announce_change(request, text, committed, cluster)
     return redirect(address)
 
 
@@ -91,8 +102,7 @@ def announce_change(
     if not committed.events:
         messages.info(request, f"{said} No changes were needed.")
         return
-    events = f"{committed.first_seq}-{committed.last_seq}"
-    button = format_html('<button class="button" form="undo" name="range" value="{}">Undo</button>', events)
+    button = render_undo_button(committed.first_seq, committed.last_seq)
     woken = format_requeued_pods(cluster.pk, committed.first_seq, committed.last_seq) if cluster else ""
     seq = committed.last_seq
     moment = (

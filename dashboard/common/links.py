@@ -1,16 +1,18 @@
 """The address of the page that shows an object."""
 
-from urllib.parse import urlencode
+from urllib.parse import unquote, urlencode, urlsplit
 
-from django.urls import NoReverseMatch, reverse
+from django.urls import NoReverseMatch, Resolver404, resolve, reverse
 
+from scheduler import store
 from scheduler.analysis.pools import POOL_KINDS
 from scheduler.engine.objects import KINDS, ObjectKey, get_kind
 from scheduler.models import Cluster
-from scheduler.selectors.inventory import get_workloads
+from scheduler.selectors.inventory import get_pools, get_workloads
 
 NO_NAMESPACE = "-"
 """Stands for the namespace in the address of a cluster-scoped owner."""
+_KINDS_BY_PAGE = {"pod": "Pod", "node": "Node", "uniteddeployment": "UnitedDeployment"}
 
 
 def get_object_url(cluster: Cluster, key: ObjectKey) -> str:
@@ -34,3 +36,23 @@ def get_object_url(cluster: Cluster, key: ObjectKey) -> str:
     except NoReverseMatch:  # a name that no address can hold
         return ""
     return f"{path}?{urlencode(query)}" if query else path
+
+
+def find_surviving_url(cluster: Cluster, address: str) -> str:
+    """Return the address or, if it shows an object that a change has just removed, that of the object's list."""
+    try:
+        match = resolve(unquote(urlsplit(address).path))
+    except Resolver404:
+        return address
+    page, namespace = (match.url_name or "").partition("-")[0], match.kwargs.get("namespace", "")
+    if not (name := match.kwargs.get("name")) or page not in (*_KINDS_BY_PAGE, "workload", "pool"):
+        return address
+    cluster.refresh_from_db()
+    if page == "pool":
+        page, exists = "node", any(pool.key[2] == name for pool in get_pools(cluster))
+    elif page == "workload":
+        exists = (match.kwargs["kind"], namespace.removeprefix(NO_NAMESPACE), name) in get_workloads(cluster)
+    else:
+        with store.reading(cluster.pk, cluster.seq) as state:
+            exists = state.cluster.get(_KINDS_BY_PAGE[page], namespace, name) is not None
+    return address if exists else reverse(f"{page}s", args=(cluster.name,))

@@ -2,7 +2,7 @@
 
 Every template receives `cluster` (the model, or None), `page` (the active navigation entry), `clusters` (names),
 `can_write`, `may_import` (also true for guests, who are asked to log in), `at` (the past event being shown, or None),
-`clock`, `scheduler_names` and `origin` (a branch's parent, or None).
+`clock`, `scheduler_names`, `edit_log` and `origin` (a branch's parent, or None).
 """
 
 from collections.abc import Callable
@@ -15,6 +15,7 @@ from django.db.models import QuerySet
 from django.http import Http404, HttpRequest, HttpResponse, HttpResponseBase, JsonResponse
 from django.shortcuts import render
 from django.urls import reverse
+from django.utils.functional import SimpleLazyObject
 from django.views.decorators.http import require_safe
 
 from dashboard.common.branches import find_origin
@@ -24,6 +25,7 @@ from scheduler import store
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster, Event, Profile
 from scheduler.selectors.clock import sync_clock
+from scheduler.selectors.edits import load_edits
 from scheduler.selectors.past import as_of
 from scheduler.services.access import may_create, may_write
 from scheduler.services.restrictions import get_visible_clusters
@@ -98,6 +100,7 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
         "is_stepping": cluster is not None and page in STEPPING_PAGES,
         "clock": format_clock(cluster.now_us, cluster.start_us) if cluster else "",
         "scheduler_names": scheduler_names(cluster) if cluster else [],
+        "edit_log": SimpleLazyObject(lambda: cluster and load_edits(cluster.pk, at or cluster.seq)),
         "origin": find_origin(cluster, request) if cluster else None,
     }
     return render(request, template, {**context, **more})

@@ -22,6 +22,7 @@ from scheduler.reports.charts.chart import Chart
 from scheduler.reports.node_map import MapLayout
 from scheduler.reports.tables import Name
 from scheduler.selectors.inventory import get_pools
+from scheduler.selectors.past import as_of
 
 register = template.Library()
 SHORT, LONG, LINE, WIDE = 20, 28, 44, 64
@@ -50,12 +51,24 @@ def get_navigation(context: template.Context) -> Navigation:
 
 @register.filter
 def describe_snapshot(cluster: Cluster) -> str:
-    """Say when the cluster's state was taken, and whether a simulation has changed it since."""
+    if taken := _get_snapshot_time(cluster):
+        return f"Snapshot of {taken.day} {taken:%b}" + (
+            f" {taken.year}" if taken.year != datetime.now(UTC).year else ""
+        )
+    return "Demo" if cluster.is_demo else "Snapshot"
+
+
+@register.filter
+def describe_snapshot_time(cluster: Cluster) -> str:
+    return f"{taken.day} {taken:%b %Y, %H:%M} UTC" if (taken := _get_snapshot_time(cluster)) else ""
+
+
+def _get_snapshot_time(cluster: Cluster) -> datetime | None:
     if cluster.is_demo or cluster.start_us < text.WALL_CLOCK_US:
-        return "Demo" if cluster.is_demo else "Snapshot"
-    taken = datetime.fromtimestamp(cluster.start_us // SECOND_US, UTC)
-    simulated = f", then {text.count(cluster.cycle, 'simulated cycle')}" if cluster.cycle else ""
-    return f"Snapshot of {taken.day} {taken:%b %Y %H:%M} UTC{simulated}"
+        return None
+    is_branch = cluster.parent_seq and cluster.snapshot_seq  # that of a mirror is newer than its log's start
+    at_us = as_of(cluster, cluster.snapshot_seq or 0).now_us if is_branch else cluster.start_us
+    return datetime.fromtimestamp(at_us // SECOND_US, UTC)
 
 
 @register.simple_tag

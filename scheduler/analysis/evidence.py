@@ -9,6 +9,7 @@ from typing import Any, TypeVar, cast
 from msgspec import to_builtins
 
 from scheduler.analysis.causes import Link, RootCause, format_key
+from scheduler.analysis.provenance import Provenance
 from scheduler.analysis.reported import Report, ReportIndex, list_conditions
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner, summarize_workloads
 from scheduler.engine.clock import SECOND_US, parse_time
@@ -57,13 +58,17 @@ class Evidence:
     """A read-only view of a state, which must not change meanwhile.
 
     `trace` finds the root cause of an object's own shortfall, if it has one. `observed_us` is when the cluster was last
-    seen, if the state does not show it.
+    seen, if the state does not show it. `provenance` is set if the state has edits.
     """
 
     def __init__(
-        self, state: SimulationState, trace: Callable[[ObjectKey], RootCause | None], observed_us: int = 0
+        self,
+        state: SimulationState,
+        trace: Callable[[ObjectKey], RootCause | None],
+        observed_us: int = 0,
+        provenance: Provenance | None = None,
     ) -> None:
-        self.state, self.reports = state, ReportIndex(state)
+        self.state, self.reports, self.provenance = state, ReportIndex(state), provenance
         self._trace, self._observed_us = trace, observed_us
         self._following: list[ObjectKey] = []
         self._remembered: dict[Hashable, Any] = {}

@@ -62,7 +62,7 @@ def audit_cluster(
     state = finder.simulation
     is_incomplete = any(notice.is_omission for notice in state.settings.get_coverage().list_notices())
     is_incomplete |= not (state.pods or expanded) or not any(state.objects("Node"))
-    findings = group_symptoms(symptoms, evidence.now_us)
+    findings = [replace(found, provenance=evidence.provenance) for found in group_symptoms(symptoms, evidence.now_us)]
     return Audit(problems, findings, count_checked(evidence, namespace), list_lacking(evidence, state), is_incomplete)
 
 

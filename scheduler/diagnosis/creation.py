@@ -296,6 +296,9 @@ def trace_unexplained(evidence: Evidence, summary: WorkloadSummary) -> RootCause
     cause = RootCause(f"{text}.", code="pods-missing", subject=summary.key, title=f"{subject} lacks pods")
     newest_us = max(filter(None, map(get_created_us, (*summary.members.values(), *summary.pods))), default=None)
     is_real = any(member.metadata.generation for member in summary.members.values())
+    if evidence.provenance and (summary.key, cause.code) not in evidence.provenance.symptoms:
+        advice = "Run the simulation with controllers, to see whether the others fit."
+        return replace(cause, advice=advice, progress=Progress.UNEXPLAINED)
     if is_real and evidence.is_recent(newest_us, REACTION_US):
         return replace(cause, progress=Progress.WAITING)
     advice = f"Read its Events, which expire after an hour: {format_kubectl('describe', summary.key)}"

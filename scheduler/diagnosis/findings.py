@@ -10,6 +10,7 @@ from typing import Any, ClassVar, NamedTuple, Self
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import NO_SUBJECT, Link, Progress, Remedy, RootCause, encode_key, format_key
 from scheduler.analysis.evidence import quote
+from scheduler.analysis.provenance import Provenance
 from scheduler.analysis.reported import Report
 from scheduler.analysis.workloads import is_workload
 from scheduler.diagnosis.pods import Outcome
@@ -93,6 +94,7 @@ class Finding:
     title: str
     symptoms: tuple[Symptom, ...]
     age_us: int | None = None
+    provenance: Provenance | None = field(default=None, compare=False, repr=False)
 
     @property
     def cause(self) -> RootCause:
@@ -126,6 +128,10 @@ class Finding:
     @property
     def chain(self) -> tuple[Link, ...]:
         """The links from the worst symptom to the root cause."""
+        links = self._list_links()
+        return tuple(map(self.provenance.label_link, links)) if self.provenance else links
+
+    def _list_links(self) -> tuple[Link, ...]:
         first = self.symptoms[0]
         if not first.affected:
             return self.cause.chain
@@ -164,13 +170,16 @@ class Finding:
 
     def describe_doubt(self) -> str:
         """Return what may make the cause wrong: the cluster's differing report, or a warning. It is usually ""."""
-        problem = self.symptoms[0].problem
-        if problem is None or not self.status.is_problem:
+        if not self.status.is_problem:
             return ""
+        own = ((symptom.subject, symptom.cause.code) for symptom in self.symptoms)
+        new = "It is new since the snapshot." if self.provenance and self.provenance.symptoms.isdisjoint(own) else ""
+        if (problem := self.symptoms[0].problem) is None:
+            return new
         found = problem.diagnosis
         if found.disagreement and found.reported:
-            return f"The cluster reports {quote(found.reported[0])}"
-        return next(iter(found.warnings), "")
+            return f"The {'snapshot' if self.provenance else 'cluster'} reports {quote(found.reported[0])}"
+        return join_sentences(new, *found.warnings[:1])
 
     @property
     def has_pending(self) -> bool:
@@ -272,7 +281,7 @@ def group_symptoms(symptoms: Iterable[Symptom], now_us: int) -> list[Finding]:
         groups[symptom.group or symptom.cause.identity].append(symptom)
     for key, members in list(groups.items()):  # a young cause is a problem once it costs a replica
         stuck = replace(members[0].cause, progress=Progress.STUCK).identity
-        if members[0].cause.progress is Progress.WAITING and members[0].cause.is_node_fault and stuck in groups:
+        if not members[0].cause.progress.is_problem and members[0].cause.is_node_fault and stuck in groups:
             groups[stuck] += groups.pop(key)
     alike: defaultdict[Hashable, list[list[Symptom]]] = defaultdict(list)
     for key, members in groups.items():
@@ -371,6 +380,13 @@ class Audit:
     @property
     def has_pending(self) -> bool:
         return any(problem.diagnosis.is_pending for problem in self.problems)
+
+    @property
+    def awaits_controllers(self) -> bool:
+        """Whether a workload lacks pods for no known reason, so that a run with controllers would create them."""
+        return any(
+            row.diagnosis.outcome is Outcome.NOT_CREATED and not row.diagnosis.root_causes for row in self.problems
+        )
 
     @property
     def has_problems(self) -> bool:

@@ -44,6 +44,7 @@ class _Removal(NamedTuple):
     predicate: str
     since_us: int | None
     is_cordon: bool = False
+    is_edit: bool = False
 
 
 def trace_node(evidence: Evidence, node: Node) -> RootCause | None:
@@ -146,6 +147,9 @@ def _find_removal(evidence: Evidence, node: Node) -> _Removal | None:
             return _Removal(f"is being removed by {source.remover}", at_us or since_us)
         if taint.key == UNSCHEDULABLE_TAINT.key:
             since_us = parse_time(taint.time_added) or since_us
+    if evidence.provenance and (edit := evidence.provenance.cordons.get(node.name)) is not None:
+        predicate = f"is cordoned by edit {edit}" if edit else "is cordoned in the simulation"
+        return _Removal(predicate, None, is_cordon=True, is_edit=True)
     return _Removal("is cordoned", since_us, is_cordon=True) if node.spec.unschedulable else None
 
 
@@ -160,6 +164,11 @@ def _describe_removal(evidence: Evidence, node: Node, removal: _Removal) -> Root
     text = f"{title}{evidence.describe_age(since_us)}, and {left}."
     if not removal.is_cordon:
         return RootCause(text, code="node-removal", subject=key, title=title, since_us=since_us)
+    if removal.is_edit:
+        advice = "The snapshot does not have this cordon. Undo it, or uncordon the node on its page."
+        return RootCause(
+            text, advice, code="node-cordoned", subject=key, title=title, source="simulated", allows_search=False
+        )
     risk, command = "Someone, or an upgrade, cordoned it on purpose. Ask first.", format_kubectl("uncordon", key)
     uncordon = Remedy(f"If its maintenance is over, uncordon `{node.name}`", "low", (risk,), (command,))
     return RootCause(text, code="node-cordoned", subject=key, title=title, remedies=(uncordon,), since_us=since_us)
@@ -169,6 +178,8 @@ def _trace_removal(evidence: Evidence, node: Node) -> RootCause | None:
     if (removal := _find_removal(evidence, node)) is None:
         return _trace_leftover_taint(node)
     cause, pods = _describe_removal(evidence, node, removal), _list_movable(evidence, node)
+    if removal.is_edit:
+        return replace(cause, progress=Progress.NOTE)
     if blocker := _trace_drain(evidence, pods, cause.since_us, is_karpenter=POOL_LABEL in node.labels):
         if blocker.has(Trait.BLOCKS_DRAIN):
             blocker = replace(

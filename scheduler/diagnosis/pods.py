@@ -15,6 +15,7 @@ from scheduler.analysis.blockers import qualify_missing
 from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Progress, Remedy, RootCause
 from scheduler.analysis.evidence import Evidence, find_condition, get_created_us, is_from_cluster
+from scheduler.analysis.provenance import Provenance
 from scheduler.analysis.reported import (
     Report,
     is_pending,
@@ -238,8 +239,8 @@ class Diagnoser:
     `observed_us` is when the cluster was last seen, if that is later than the times in the state.
     """
 
-    def __init__(self, state: SimulationState, observed_us: int = 0) -> None:
-        self.state, self.evidence = state, Evidence(state, self._trace_object, observed_us)
+    def __init__(self, state: SimulationState, observed_us: int = 0, provenance: Provenance | None = None) -> None:
+        self.state, self.evidence = state, Evidence(state, self._trace_object, observed_us, provenance)
         self.reports = self.evidence.reports
         self._by_shape: dict[Hashable, Diagnosis] = {}
 
@@ -274,9 +275,14 @@ class Diagnoser:
             reason = "no controller has created the pods yet"
             simulated = "The missing replicas were not simulated, and may or may not fit."
         cause, causes = traced or trace_unexplained(self.evidence, summary), (traced,) if traced else ()
-        return Diagnosis(
-            Outcome.NOT_CREATED, f"Not created: {reason}", simulated, reported, root_causes=causes, cause=cause
-        )
+        found = Diagnosis(Outcome.NOT_CREATED, f"Not created: {reason}", simulated, reported, root_causes=causes)
+        return self._label_sources(replace(found, cause=cause))
+
+    def _label_sources(self, found: Diagnosis) -> Diagnosis:
+        if (provenance := self.evidence.provenance) is None:
+            return found
+        causes = tuple(map(provenance.label_cause, found.root_causes))
+        return replace(found, root_causes=causes, cause=found.cause and provenance.label_cause(found.cause))
 
     @cached_property
     def _is_cluster_described(self) -> bool:
@@ -285,6 +291,9 @@ class Diagnoser:
 
     def diagnose(self, pod: Pod, cycle: Cycle | None = None) -> Diagnosis:
         """Diagnose a pod that `needs_diagnosis` or that the simulation has bound. `cycle` is its finished attempt."""
+        return self._label_sources(self._diagnose_pod(pod, cycle))
+
+    def _diagnose_pod(self, pod: Pod, cycle: Cycle | None) -> Diagnosis:
         self._snapshot = self.state.cluster.peek_snapshot()  # held, so that all diagnoses share it
         if pod.is_finished or (pod.is_terminating and pod.node_name):
             return self._diagnose_ended(pod)

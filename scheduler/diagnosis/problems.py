@@ -14,6 +14,7 @@ from scheduler.analysis.expansion import (
     settle_workloads,
 )
 from scheduler.analysis.operators import describe_gaps, plan_unapplied
+from scheduler.analysis.provenance import Provenance
 from scheduler.analysis.reported import list_stalled_rollouts
 from scheduler.analysis.workloads import (
     WorkloadSummary,
@@ -76,9 +77,10 @@ class ProblemFinder:
         expand: bool = False,
         focus: Collection[str] = (),
         observed_us: int = 0,
+        provenance: Provenance | None = None,
     ) -> None:
         self.simulation, self._steps, self._focus = simulation, steps, focus
-        self._before = Diagnoser(simulation, observed_us)
+        self._before = Diagnoser(simulation, observed_us, provenance)
         self.evidence = self._before.evidence
         summaries = self.evidence.workloads.values() if expand else ()
         expandable = (summary for summary in summaries if is_expandable(simulation, summary))
@@ -120,7 +122,7 @@ class ProblemFinder:
 
     @cached_property
     def _after(self) -> Diagnoser:
-        return Diagnoser(self.run.after, self.evidence.now_us)
+        return Diagnoser(self.run.after, self.evidence.now_us, self.evidence.provenance)
 
     @cached_property
     def _preempted(self) -> dict[str, str]:

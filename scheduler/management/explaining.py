@@ -125,6 +125,7 @@ class Explainer:
             steps=MAX_ROLLOUT_STEPS,
             expand=workloads and key not in pods,
             observed_us=given.observed_us,
+            provenance=given.load_provenance(),
             focus=[key] if key in pods and not pods[key].is_finished else (),
         )
         if key in pods:

@@ -11,6 +11,7 @@ import msgspec
 
 from scheduler.analysis.expansion import list_unapplied
 from scheduler.analysis.message_reading import PodMessage
+from scheduler.analysis.provenance import Provenance
 from scheduler.engine.admission.admission import admit_all
 from scheduler.engine.admission.new_pods import is_unapplied
 from scheduler.engine.autoscalers.karpenter.instance_types import build_catalog_manifest
@@ -91,6 +92,7 @@ class Input:
     context: str = ""  # the kubeconfig context of a live cluster or a mirror, for suggested commands
     live: Context | None = None  # the live cluster that was read
     observed_us: int = 0  # when a mirror last saw its cluster
+    load_provenance: Callable[[], Provenance | None] = lambda: None  # of a stored cluster with edits
 
     @property
     def may_hide_pods(self) -> bool:
@@ -281,7 +283,7 @@ def read_stored(
     from scheduler import store
     from scheduler.management.running import cluster_named
     from scheduler.manifests.export import cluster_objects
-    from scheduler.selectors.problems import get_observed_us
+    from scheduler.selectors.problems import get_observed_us, load_provenance
     from scheduler.services.coverage import complete_settings
     from scheduler.services.mirrors import get_context
 
@@ -322,6 +324,7 @@ def read_stored(
         stored=stored,
         context=get_context(cluster.pk),
         observed_us=get_observed_us(cluster),
+        load_provenance=lambda: load_provenance(cluster, stored),
     )
 
 

@@ -39,6 +39,9 @@ class Cluster(models.Model):
     )
 
     seq = models.BigIntegerField(default=0, editable=False)
+    snapshot_seq = models.BigIntegerField(
+        null=True, editable=False, help_text="Last event of the snapshot, if that ends after the cluster's creation."
+    )
     now_us = models.BigIntegerField(default=0, editable=False, help_text="Virtual time, µs since the Unix epoch.")
     start_us = models.BigIntegerField(default=0, editable=False)
     cycle = models.BigIntegerField(default=0, editable=False, help_text="Number of the last cycle started.")

@@ -1,10 +1,12 @@
 """Diagnose a stored cluster's problems and pods. The diagnosis is cached until the next event."""
 
 from collections.abc import Collection
+from dataclasses import replace
 from datetime import datetime
 
 from scheduler import store
 from scheduler.analysis.causes import Remedy
+from scheduler.analysis.provenance import Provenance
 from scheduler.diagnosis.audit import audit_cluster
 from scheduler.diagnosis.findings import Audit, Finding
 from scheduler.diagnosis.pods import Diagnosis, needs_diagnosis
@@ -13,15 +15,20 @@ from scheduler.diagnosis.suggestions import suggest_remedies
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.objects import Pod
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.node_copies import STARTING
+from scheduler.engine.state.objects import list_nodes
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.cache import LRUCache
+from scheduler.selectors.edits import load_edits
+from scheduler.selectors.past import as_of
 
 DRY_RUN_STEPS = 3_000
 _SHORT_QUEUE = 50  # pods whose dry run a page waits for
 _OBSERVATION_STEP = 30  # seconds; ages change between events, but need not be exact
 _audits: LRUCache[tuple[int, datetime, int, int], Audit] = LRUCache(8)
 _queues: LRUCache[tuple[int, datetime, int, int], dict[str, Diagnosis]] = LRUCache(8)
+_snapshots: LRUCache[tuple[int, datetime, int], Provenance] = LRUCache(16)
 _counts: LRUCache[tuple[int, datetime, int], int] = LRUCache(256)
 _remedies: LRUCache[tuple[int, datetime, int, str, str], list[Remedy]] = LRUCache(128)
 
@@ -33,12 +40,48 @@ def get_observed_us(cluster: Cluster) -> int:
     return (seconds - seconds % _OBSERVATION_STEP) * SECOND_US
 
 
+def load_provenance(cluster: Cluster, state: Simulation) -> Provenance | None:
+    """Return what tells reports from the effects of edits in the cluster's `state`, or None if it has no edits."""
+    log = load_edits(cluster.pk, cluster.seq)
+    if not log.total:
+        return None
+    key = cluster.pk, cluster.created, log.snapshot_seq
+    snapshot = _snapshots.get_or_create(key, lambda: _diagnose_snapshot(as_of(cluster, log.snapshot_seq)))
+    numbers = {key[2]: edit.number for edit in log.edits if edit.cordons for key in edit.keys}
+    new = (name for name in _list_cordoned(state) if name not in snapshot.cordons)
+    return replace(snapshot, cordons={name: numbers.get(name, 0) for name in new})
+
+
+def _list_cordoned(state: Simulation) -> list[str]:
+    return [node.name for node in list_nodes(state) if node.spec.unschedulable and STARTING not in node.annotations]
+
+
+def _diagnose_snapshot(snapshot: Cluster) -> Provenance:
+    """Return the snapshot's statements, and in `cordons` its own cordoned nodes."""
+    _, state = store.borrow(snapshot.pk, snapshot.seq)
+    audit = _audits.get((snapshot.pk, snapshot.created, snapshot.seq, 0))
+    audit = audit or audit_cluster(ProblemFinder(state, steps=DRY_RUN_STEPS))
+    symptoms = [symptom for finding in audit.findings for symptom in finding.symptoms]
+    chains = [Finding("", (symptom,)).chain for symptom in symptoms]
+    chains += [cause.chain for problem in audit.problems for cause in problem.diagnosis.root_causes]
+    return Provenance(
+        frozenset(link for chain in chains for link in chain),
+        frozenset((symptom.subject, symptom.cause.code) for symptom in symptoms),
+        dict.fromkeys(_list_cordoned(state), 0),
+    )
+
+
+def _create_finder(cluster: Cluster, state: Simulation, observed_us: int) -> ProblemFinder:
+    provenance = load_provenance(cluster, state)
+    return ProblemFinder(state, steps=DRY_RUN_STEPS, observed_us=observed_us, provenance=provenance)
+
+
 def get_audit(cluster: Cluster) -> Audit:
     observed_us = get_observed_us(cluster)
     with store.reading(cluster.pk, cluster.seq) as simulation:
         audit = _audits.get_or_create(
             (cluster.pk, cluster.created, cluster.seq, observed_us),
-            lambda: audit_cluster(ProblemFinder(simulation, steps=DRY_RUN_STEPS, observed_us=observed_us)),
+            lambda: audit_cluster(_create_finder(cluster, simulation, observed_us)),
         )
     _counts.put((cluster.pk, cluster.created, cluster.seq), audit.problem_count)
     return audit
@@ -58,7 +101,7 @@ def get_remedies(cluster: Cluster, finding: Finding) -> list[Remedy]:
 
     def simulate() -> list[Remedy]:
         with store.reading(cluster.pk, cluster.seq) as simulation:
-            finder = ProblemFinder(simulation, steps=DRY_RUN_STEPS, observed_us=get_observed_us(cluster))
+            finder = _create_finder(cluster, simulation, get_observed_us(cluster))
             return suggest_remedies(finder, finding)
 
     return _remedies.get_or_create((cluster.pk, cluster.created, cluster.seq, finding.id, finding.status), simulate)
@@ -72,9 +115,11 @@ def get_diagnoses(
     All pods share one dry run of the queue for each state. Without `wait`, that of a long queue is not started, and
     the pods that depend on it are left out. Call this inside `store.reading`.
     """
+    if not pods:
+        return {}
     observed_us = get_observed_us(cluster)
     key = (cluster.pk, cluster.created, cluster.seq, observed_us)
-    finder = ProblemFinder(simulation, steps=DRY_RUN_STEPS, observed_us=observed_us)
+    finder = _create_finder(cluster, simulation, observed_us)
     queue = _queues.get(key) or {}
     found = {pod.key: queue.get(pod.key) or finder.diagnose_without_run(pod) for pod in pods}
     if not all(found.values()) and (wait or len(simulation.queue) <= _SHORT_QUEUE):

@@ -17,6 +17,7 @@ from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.services.clusters import validate_cluster
 from scheduler.services.commit import write
 from scheduler.services.coverage import complete_settings, list_unlogged_omissions
+from scheduler.services.edit_marks import copy_marks
 from scheduler.services.notifications import publish
 from scheduler.services.past import load_settled_state
 from scheduler.services.projection import Changes, prepare
@@ -66,6 +67,7 @@ def cluster_branch(
         store.checkpoint_save(branch.pk, seq, blob)
         if list_unlogged_omissions(origin, simulation.settings):
             _log_coverage(branch, complete_settings(origin, simulation.settings).get_coverage())
+        copy_marks(origin, branch)
     transaction.on_commit(lambda: publish(branch.pk, seq))
     return branch
 

@@ -23,6 +23,7 @@ from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
 from scheduler.services import log, write_failures
 from scheduler.services.counters import preserve_counters
+from scheduler.services.edit_marks import mark_edit
 from scheduler.services.notifications import publish
 from scheduler.services.projection import Changes, Rows, prepare, prepare_undo_rows
 from scheduler.services.projection.tables import load_manifest
@@ -82,7 +83,7 @@ def write(
     If the cluster is running at a set speed, its virtual clock is first advanced to the present. `by_run` marks the
     runner's own writes, which set the time themselves and yield to other writers. `tell=False` skips notifying
     browsers, for when another write follows at once. `is_step` means that the simulation only advances, so a demo
-    cluster stays marked as a demo. Raises `ReadOnly`, `Busy`.
+    cluster stays marked as a demo, and no edit is recorded. Raises `ReadOnly`, `Busy`.
     """
     if not by_run:  # a mirror is never set to run
         check_writable(cluster_id)
@@ -91,8 +92,7 @@ def write(
         for attempt in count(1):
             try:
                 with _get_write_lock(cluster_id):
-                    present = decide if by_run else _with_clock_advance(cluster_id, decide)
-                    return _write_once(cluster_id, present, actor, by_run, tell, is_step=is_step)
+                    return _write_once(cluster_id, decide, actor, by_run, tell, is_step=is_step)
             except _ConflictError:
                 if attempt >= ATTEMPTS and (by_run or time.monotonic() - began > PATIENCE_SECONDS):
                     break
@@ -124,17 +124,10 @@ def _checkpoint_before_retry(cluster_id: int) -> None:
         store.checkpoint(cluster_id, every=RETRY_CHECKPOINT)
 
 
-def _with_clock_advance(cluster_id: int, decide: Decide) -> Decide:
-    present_us = live_clock.present_us(cluster_id)
-    if present_us is None:
-        return decide
-
-    def advance_and_decide(simulation: Simulation) -> list[Happened]:
-        behind = simulation.now_us < present_us
-        passed = simulation.handle(AdvanceClock(present_us)) if behind else []
-        return [*passed, *decide(simulation)]
-
-    return advance_and_decide
+def _advance_clock(simulation: Simulation, present_us: int | None) -> list[Happened]:
+    if present_us is None or simulation.now_us >= present_us:
+        return []
+    return simulation.handle(AdvanceClock(present_us))
 
 
 def _write_once(
@@ -146,12 +139,14 @@ def _write_once(
     also: Callable[[], None] | None = None,
     is_step: bool = False,
 ) -> Committed:
+    present_us = None if by_run else live_clock.present_us(cluster_id)
     identity, simulation = store.borrow(cluster_id)
     expected = simulation.seq
     simulation.take_changes()
     try:
         with simulation.use_manifests(partial(load_manifest, cluster_id)):
-            events = tuple(decide(simulation))
+            passed = _advance_clock(simulation, present_us)
+            events = (*passed, *decide(simulation))
     except Exception:
         if simulation.seq == expected:
             store.restore(identity, simulation)
@@ -159,6 +154,8 @@ def _write_once(
     if not events:
         store.restore(identity, simulation)
         return Committed(expected + 1, expected)
+    if not (by_run or is_step):
+        also = partial(mark_edit, cluster_id, events[len(passed) :])
     try:
         _append(cluster_id, simulation, expected, events, actor, by_run, also, is_step)
     except DatabaseError as error:

@@ -56,6 +56,7 @@ from scheduler.manifests.warnings import ImportNotices, Names, Notices, overfull
 from scheduler.models import Cluster
 from scheduler.services.clusters import BeforeCommit, cluster_create, validate_cluster
 from scheduler.services.commit import execute
+from scheduler.services.edit_marks import mark_snapshot
 
 MAX_REPEATED_FAILURES = 500
 ONE_CYCLE_A_SECOND = 0.01  # a cycle takes 10 ms of virtual time: the first run can be watched
@@ -162,6 +163,7 @@ def _import(
         report.warnings += _initialize_unapplied(stored, simulation, supply.unapplied, actor)
         if not is_rescheduled:  # otherwise the reports are about another placement
             _repeat_failures(stored, simulation, actor)
+        mark_snapshot(stored)
         if before_commit is not None:
             before_commit(Imported(report, stored))
 

@@ -2,13 +2,14 @@
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from itertools import islice
+from itertools import islice, takewhile
 from typing import Any
 
 from scheduler import store
 from scheduler.engine.errors import Refused
 from scheduler.engine.scenario import DRAIN
 from scheduler.models import Checkpoint, Cluster, Event
+from scheduler.models.edit import Edit
 from scheduler.services.clusters import cluster_reset, describe_undo_conflict
 from scheduler.services.commit import Committed
 
@@ -88,13 +89,18 @@ def _actions(cluster_id: int, head: int) -> Iterator[Undoable]:
     for stretch in reversed(store.lineage(cluster_id, head)):
         rows = _rows(cluster_id, max(stretch.after, born), stretch.last)
         is_cut = len(rows) == MAX_LOOKBACK
+        runs = Edit.objects.filter(cluster_id=cluster_id, first_seq__gt=stretch.after, outcome__isnull=False)
+        starts = dict(runs.values_list("end_seq", "first_seq"))
         while rows:
-            row = _find_action_start(rows)
+            if rows[0].seq in starts:  # an edit and its run are one action
+                row = Event.objects.get(cluster_id=cluster_id, seq=starts[rows[0].seq])
+            else:
+                row = _find_action_start(list(takewhile(lambda row: row.seq not in starts, rows)))  # noqa: B023
             if is_cut and row is rows[-1] and not first:
                 return
             yield Undoable(_describe_action(row, rows), row.seq - 1, head)
             rows, first = [one for one in rows if one.seq < row.seq], False
-        if stretch.after < born:
+        if is_cut or stretch.after < born:
             return
 
 

@@ -44,7 +44,7 @@ def controllers_step(cluster_id: int, actor: str = "") -> Committed:
             raise Refused(NOTHING_DUE)
         return simulation.handle(AdvanceClock(due_us))
 
-    return write(cluster_id, decide, actor=actor)
+    return write(cluster_id, decide, actor=actor, is_step=True)
 
 
 def workloads_scale(cluster_id: int, keys: Iterable[ObjectKey], replicas: int, actor: str = "") -> Committed:

@@ -25,18 +25,18 @@ startFaults();
 startFocus();
 startOrigin();
 startKeyboard();
-for (const menu of document.querySelectorAll('details.menu')) {
-  menu.addEventListener('keydown', (event) => {
-    if (event.key === 'Escape') {
-      menu.open = false;
-      menu.firstElementChild.focus();
-    }
-  });
-  // Who walks on by Tab has done with it, and it may cover what comes next.
-  menu.addEventListener('focusout', ({ relatedTarget: next }) => {
-    if (next && !menu.contains(next)) menu.open = false;
-  });
-}
+document.body.addEventListener('keydown', (event) => {
+  const menu = event.target.closest('details.menu');
+  if (menu && event.key === 'Escape') {
+    menu.open = false;
+    menu.firstElementChild.focus();
+  }
+});
+// Who walks on by Tab has done with it, and it may cover what comes next.
+document.body.addEventListener('focusout', ({ target, relatedTarget: next }) => {
+  const menu = target.closest('details.menu');
+  if (menu && next && !menu.contains(next)) menu.open = false;
+});
 document.addEventListener('keydown', (event) => {
   if (event.key === 'Escape') document.querySelector('dialog[open]:not(:modal)')?.close();
 });

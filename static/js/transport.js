@@ -8,6 +8,7 @@ import { runFlatOut, restoreSpeed } from './flat-out.js';
 import { startAges } from './ages.js';
 import { startWaysBack } from './way-back.js';
 import { startTicking } from './ticking.js';
+import { cordonAndSettle, startEditMenu } from './edits.js';
 import { IDLE } from './until.js';
 import { locateEvent, past as inPast } from './past.js';
 import './elements/cluster-clock.js';
@@ -53,6 +54,7 @@ export function startTransport(
     startTicking(store);
     if (!whole) startAges(store); // on the board the server writes none
     startWaysBack(store);
+    startEditMenu(store);
   }
   paintOn(store, all);
   const give = (command) => () => send(store, base, { command });
@@ -77,8 +79,8 @@ export function startTransport(
     location.href = `${base}time/${past ? `?at=${store.state.cluster.seq}` : ''}#h-undo`;
   });
   bind('⇧B', 'create a branch from here immediately', () => branch(store, base));
-  order('cordon', 'node', (node) => send(store, base, { command: 'cordon', node }));
-  order('uncordon', 'node', (node) => send(store, base, { command: 'uncordon', node }));
+  for (const command of ['cordon', 'uncordon'])
+    order(command, 'node', (node) => cordonAndSettle(command, node) || send(store, base, { command, node }));
   for (const verb of ['drain', 'edit', 'clone', 'delete'])
     order(verb, 'node', (node) => { location.href = `${base}nodes/${node}/${verb}/`; });
   begun({ store, live, base });

@@ -21,6 +21,7 @@ from dashboard.clusters import forms as time_form
 from dashboard.common.actions import get_return_url, require_write_access
 from dashboard.common.branches import announce_branch, list_branches
 from dashboard.common.formatting import format_clock
+from dashboard.common.links import find_surviving_url
 from dashboard.common.views import cluster_or_404, read_at_seq, show
 from scheduler import execution, services, store
 from scheduler.analysis.ignored_fields import IgnoredFields
@@ -297,7 +298,7 @@ def undo_events(request: HttpRequest, cluster: str) -> HttpResponseBase:
         messages.success(request, format_html("{} " + button, template, undone.last_seq))
     except Refused as error:
         messages.error(request, str(error))
-    return redirect(get_return_url(request, row))
+    return redirect(find_surviving_url(row, get_return_url(request, row)))
 
 
 def _redo_change(request: HttpRequest, row: Cluster, head: int) -> HttpResponseBase:

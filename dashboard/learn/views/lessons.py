@@ -34,6 +34,7 @@ from scheduler.selectors.attempts import Attempt
 from scheduler.services.access import may_create
 from scheduler.services.cases import may_change_case
 from scheduler.services.clusters import cluster_create
+from scheduler.services.edit_marks import mark_snapshot
 from scheduler.services.restrictions import Reader, get_visible_cases, inherit_restrictions
 from scheduler.services.scenarios import scenario_load
 
@@ -169,6 +170,8 @@ def lesson_open(request: HttpRequest, slug: str) -> HttpResponse:
     if head.scenario:
         steps = read_scenario(slug, msgspec.json.encode(head.scenario).decode(), strict=False)
         scenario_load(cluster.pk, steps, actor=request.user.get_username())
+        cluster.refresh_from_db()
+        mark_snapshot(cluster)
     message = f"Created cluster {cluster.name} from the lesson “{head.title}”. Step through it to see the result."
     messages.success(request, message)
     return redirect("board", cluster.name)

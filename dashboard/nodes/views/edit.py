@@ -8,8 +8,8 @@ from django.shortcuts import redirect
 from django.urls import reverse
 
 from dashboard.common.actions import (
-    announce_change,
     apply_and_redirect,
+    finish_change,
     form_view,
     get_node_or_404,
     require_write_access,
@@ -77,10 +77,10 @@ def node_edit(request: HttpRequest, cluster: str, name: str) -> HttpResponseBase
     except Refused as error:
         messages.error(request, str(error))
         return redirect("nodes", cluster=row.name)
-    announce_change(request, f"Updated {name}.", committed, row)
+    response = finish_change(request, row, committed, f"Updated {name}.", reverse("node", args=(row.name, name)))
     if committed.events and (over := describe_over_capacity(get_node_or_404(row, name).manifest)):
         messages.warning(request, over)
-    return redirect("node", cluster=row.name, name=name)
+    return response
 
 
 def _render_edit_form(

@@ -1,10 +1,9 @@
-"""The heading, the facts and the pod flow of a workload's page."""
+"""The heading and the facts of a workload's page."""
 
-from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 
 from dashboard.workloads.presenters.replicas import is_healthy
-from scheduler.analysis.availability import CoveringBudget, find_zone
+from scheduler.analysis.availability import CoveringBudget
 from scheduler.analysis.causes import format_key
 from scheduler.analysis.workloads import WorkloadSummary, build_sample_pod
 from scheduler.diagnosis.findings import Audit, Finding
@@ -12,9 +11,6 @@ from scheduler.engine.formatting import count, format_amount, format_name, join_
 from scheduler.engine.objects import ObjectKey, Workload
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.requests import pod_requests
-from scheduler.reports.charts.chart import Chart
-from scheduler.reports.charts.pod_flow import Route, Stop, build_pod_flow
-from scheduler.reports.tables import Name
 
 
 def select_findings(audit: Audit, keys: Collection[ObjectKey]) -> list[Finding]:
@@ -57,15 +53,3 @@ def list_facts(state: SimulationState, workload: WorkloadSummary, budgets: Seque
             yield f"budget `{budget.key[2]}` cannot count its pods"
         elif not budget.is_exact:
             yield f"budget `{budget.key[2]}` requires {budget.required:,} of a different set of pods"
-
-
-def draw_placement(state: SimulationState, workload: WorkloadSummary) -> Chart | None:
-    """Return the flow of its pods over zones to nodes, or None if it has and wants none."""
-    source, routes = Stop("all"), Counter[Route]()
-    for node, pods in Counter(pod.node_name for pod in workload.pods if pod.node_name).items():
-        key = ("Node", "", node)
-        stop = Stop(Name(node, key if state.cluster.get(*key) else None))
-        routes[source, Stop(find_zone(state, node) or "no zone"), stop] = pods
-    routes[source, Stop("Pending", is_problem=True)] = len(workload.pending)
-    routes[source, Stop("not created", is_problem=True)] = workload.missing
-    return build_pod_flow(+routes, ("Replicas", "Zone", "Node")) if routes.total() else None

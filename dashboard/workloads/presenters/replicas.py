@@ -81,9 +81,16 @@ def build_bar(workload: WorkloadSummary) -> ReplicaBar:
 
 
 def build_marked_bar(
-    workload: WorkloadSummary, budgets: Sequence[CoveringBudget], autoscaler: HorizontalPodAutoscaler | None
+    workload: WorkloadSummary,
+    budgets: Sequence[CoveringBudget],
+    autoscaler: HorizontalPodAutoscaler | None,
+    simulated: int = 0,
 ) -> ReplicaBar:
+    """`simulated` is how many of the ready pods are not in the snapshot."""
     bar, labels, usage = build_bar(workload), [], ""
+    if simulated := min(simulated, workload.ready):
+        ready = [("ready", workload.ready - simulated, "from the snapshot"), ("simulated", simulated, "simulated")]
+        bar.counts[:1] = [entry for entry in ready if entry[1]]
     if floor := find_floor(budgets):
         bar.budget = floor
         labels.append((floor, f"disruption budget: min {floor:,}"))
@@ -92,7 +99,11 @@ def build_marked_bar(
         least, most = max(spec.min_replicas, 0), max(spec.max_replicas, spec.min_replicas, 0)
         labels += [(least, f"HPA min {least:,}"), (most, f"HPA max {most:,}")]
         measured = (target for target in list_utilization_targets(autoscaler) if target.current is not None)
-        usage = next((f" ({found.resource} {found.current}%, target {found.percent}%)" for found in measured), "")
+        usage = (
+            ""
+            if simulated
+            else next((f" ({found.resource} {found.current}%, target {found.percent}%)" for found in measured), "")
+        )
     labels.append((workload.desired, f"desired {workload.desired:,}{usage}"))
     bar.max_cells = MAX_WIDE_CELLS
     bar.size = max([bar.size, *(replicas for replicas, _ in labels)])

@@ -9,6 +9,7 @@ from dashboard.common.links import NO_NAMESPACE, get_object_url
 from dashboard.common.manifests import load_yaml
 from dashboard.common.views import PageNotFound, describe_last_seen, past_view, show
 from dashboard.workloads.presenters import page, survival
+from dashboard.workloads.presenters.placement import map_placement
 from dashboard.workloads.presenters.replicas import build_marked_bar
 from dashboard.workloads.presenters.scaling import Scaling
 from scheduler import store
@@ -21,6 +22,7 @@ from scheduler.engine.state.autoscalers import KIND as AUTOSCALER
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.disruption import is_ready
 from scheduler.models import Cluster
+from scheduler.selectors.edits import list_simulated_pods, load_edits
 from scheduler.selectors.evictions import preview_evictions
 from scheduler.selectors.inventory import get_workloads
 from scheduler.selectors.past import is_past
@@ -52,6 +54,9 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
     if (owner != key or kind == "UnitedDeployment") and (address := get_object_url(cluster, owner)):
         return redirect(address)
     workload, audit = get_workload(cluster, key), get_audit(cluster)
+    log = load_edits(cluster.pk, cluster.seq)
+    simulated = list_simulated_pods(cluster, log, workload.pods)
+    outcome = log.outcome if log.outcome and log.outcome.workload == key else None
     with store.reading(cluster.pk, cluster.seq) as simulation:
         availability, autoscaler = assess_availability(simulation, workload), find_autoscaler(simulation, key)
         related = {key, *workload.members, *(budget.key for budget in availability.budgets)}
@@ -66,9 +71,9 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
         controllers, stored = simulation.settings.controllers, find_object(simulation, key)
         context = {
             "facts": list(page.list_facts(simulation, workload, availability.budgets)),
-            "flow": page.draw_placement(simulation, workload),
-            "offers_controllers": is_unsettled and not controllers and not hasattr(cluster, "mirror"),
-            "offers_run": bool(workload.pending and not is_stuck) or (is_unsettled and is_due),
+            "map": map_placement(simulation, workload, simulated, log) if workload.pods or workload.desired else None,
+            "is_unsettled": not log.outcome
+            and (bool(workload.pending and not is_stuck) or (is_unsettled and (is_due or not controllers))),
         }
     return show(
         request,
@@ -78,8 +83,12 @@ def show_workload(request: HttpRequest, cluster: Cluster, kind: str, namespace: 
         workload=workload,
         kind=api_kind(kind),
         here=request.path,
-        heading=page.write_heading(workload, findings),
-        bar=build_marked_bar(workload, availability.budgets, autoscaler),
+        edit_log=log,
+        outcome=outcome,
+        heading=outcome.heading if outcome else page.write_heading(workload, findings),
+        bar=build_marked_bar(
+            workload, availability.budgets, autoscaler, sum(ready for ready, pod, _ in pods if pod in simulated)
+        ),
         losses=survival.describe_losses(workload, availability),
         has_budget=bool(availability.budgets),
         drained=survival.choose_drained_node(workload),

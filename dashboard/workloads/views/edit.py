@@ -10,6 +10,7 @@ from django.views.decorators.http import require_POST
 from msgspec.structs import replace
 
 from dashboard.common import actions
+from dashboard.common.edits import asks_to_settle
 from dashboard.common.links import get_object_url
 from dashboard.common.views import cluster_or_404, show
 from dashboard.workloads.forms import MAX_REPLICAS, DeploymentForm
@@ -49,12 +50,8 @@ def scale_workload(request: HttpRequest, cluster: str, kind: str, namespace: str
         committed = workloads_scale(row.pk, [key], replicas, request.user.get_username())
     except (Invalid, Refused) as error:
         messages.error(request, str(error))
-    else:
-        actions.announce_change(request, f"Scaled {name} to {count(replicas, 'replica')}.", committed, row)
-        _announce_outcome(request, row, key, committed)
-        if scaling.caution:
-            messages.warning(request, scaling.caution)
-    return redirect(get_object_url(row, key))
+        return redirect(get_object_url(row, key))
+    return _finish(request, row, key, committed, f"Scaled {name} to {count(replicas, 'replica')}.", scaling.caution)
 
 
 @actions.form_view
@@ -73,12 +70,22 @@ def add_deployment(request: HttpRequest, cluster: str) -> HttpResponseBase:
         except Refused as error:
             form.add_error(None, str(error))
         else:
-            actions.announce_change(request, f"Created Deployment {key[1]}/{key[2]}.", committed, row)
-            _announce_outcome(request, row, key, committed)
-            return redirect(get_object_url(row, key))
+            return _finish(request, row, key, committed, f"Created Deployment {key[1]}/{key[2]}.")
     selectors = sorted({pool.selector for pool in get_pools(row)} - {""})
     response = show(request, "workloads/add.html", "workloads", row, form=form, selectors=selectors)
     response.status_code = 400 if form.errors else 200
+    return response
+
+
+def _finish(
+    request: HttpRequest, cluster: Cluster, key: ObjectKey, committed: services.Committed, text: str, caution: str = ""
+) -> HttpResponseBase:
+    """End on the workload's page. A request without `?settle=1` runs nothing, and gets the outcome on a copy."""
+    response = actions.finish_change(request, cluster, committed, text, get_object_url(cluster, key))
+    if not asks_to_settle(request):
+        _announce_outcome(request, cluster, key, committed)
+        if caution:
+            messages.warning(request, caution)
     return response
 
 

@@ -10,6 +10,7 @@ from dashboard.common import actions
 from dashboard.common.views import cluster_or_404, paginate_rows, past_view, show
 from dashboard.workloads.presenters.replicas import build_bar, is_healthy
 from scheduler import services, store
+from scheduler.analysis.expansion import is_expandable
 from scheduler.models import Cluster
 from scheduler.selectors.inventory import get_workloads
 from scheduler.services.addresses import sanitize_redirect
@@ -19,7 +20,9 @@ from scheduler.services.addresses import sanitize_redirect
 def list_workloads(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     workloads, wanted = get_workloads(cluster).values(), request.GET.get("q", "").strip().lower()
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        controllers = simulation.settings.controllers
+        is_unsettled = (
+            any(is_expandable(simulation, workload) for workload in workloads) and not simulation.settings.controllers
+        )
     matches = [workload for workload in workloads if wanted in workload.title.lower()]
     matches.sort(key=lambda workload: (is_healthy(workload), is_healthy(workload) or workload.ready > 0))
     page = paginate_rows(request, matches)
@@ -32,7 +35,7 @@ def list_workloads(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         paging=page,
         total=len(workloads),
         incomplete=sum(not is_healthy(workload) for workload in workloads),
-        offers_controllers=bool(workloads) and not controllers,
+        is_unsettled=is_unsettled,
     )
 
 

@@ -85,7 +85,13 @@ exit codes: 0 diagnosed, 1 invalid input, 2 usage error, 3 --fail-on matched"""
         forbidden = {} if options["cluster"] else initialize_unapplied(simulation, given.list_unapplied())
         given = replace(given, manifests=())  # frees their index, a fifth of the memory, for the analysis
         expand = not options["no_workloads"]
-        finder = ProblemFinder(simulation, steps=MAX_ROLLOUT_STEPS, expand=expand, observed_us=given.observed_us)
+        finder = ProblemFinder(
+            simulation,
+            steps=MAX_ROLLOUT_STEPS,
+            expand=expand,
+            observed_us=given.observed_us,
+            provenance=given.load_provenance(),
+        )
         audit = audit_cluster(finder, forbidden, namespace)
         takes_all = options["all"] or options["output"] != "table"
         shown = select_worst(audit.findings, options["fail_on"] or "", takes_all=takes_all)

@@ -34,6 +34,7 @@ class ConnectionChip extends HTMLElement {
     this.since = link.state === 'reconnecting' ? link.since : 0;
     if (key === this.drawn) return;
     this.drawn = key;
+    this.hidden = !stepping && ['paused', 'connecting'].includes(look);
     const [looks, word, title] = LOOKS[look];
     this.word = h('span', {}, word);
     const parts = [

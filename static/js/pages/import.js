@@ -25,6 +25,7 @@ function propose() {
   const stem = source.split('/').at(-1).split('.')[0].toLowerCase();
   const proposed = stem.replace(/[^a-z0-9]+/g, '-').replace(/^-+|-+$/g, '').slice(0, 55) || 'cluster';
   name.placeholder = source ? proposed : unproposed;
+  form.querySelector('[data-import-file]').hidden = !file.files.length;
 }
 
 form.addEventListener('submit', (event) => {
@@ -66,7 +67,8 @@ function shown(loaded, total) {
 function working(on) {
   form.querySelector('[data-upload]').hidden = !on;
   form.querySelector('[data-upload-error]').hidden = true;
-  form.querySelector('[type=submit]').disabled = on;
+  for (const button of form.querySelectorAll('[type=submit]')) button.disabled = on;
+  zone.scrollIntoView({ block: 'nearest' });
 }
 
 function failed(sentence) {

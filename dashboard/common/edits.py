@@ -1,0 +1,61 @@
+"""Ends an edit from a Diagnose page: runs the cluster until it settles, and shows one result."""
+
+from urllib.parse import urlencode, urlsplit
+
+from django.contrib import messages
+from django.http import HttpRequest, HttpResponseBase
+from django.shortcuts import redirect
+from django.template.loader import render_to_string
+from django.urls import reverse
+from django.utils.html import format_html
+from django.utils.safestring import SafeString
+
+from dashboard.common.links import find_surviving_url, get_object_url
+from dashboard.load import SETTLE
+from scheduler import services, store
+from scheduler.engine.errors import PodiumError
+from scheduler.models import Cluster
+from scheduler.selectors.edits import load_edits
+from scheduler.services.edit_runs import RunTooLong, settle_edit
+
+WAIT_SECONDS = 3.0
+"""A longer run starts again on a page that shows its progress."""
+
+
+def asks_to_settle(request: HttpRequest) -> bool:
+    return bool(request.GET.get(SETTLE))
+
+
+def render_undo_button(first: int, last: int) -> SafeString:
+    return format_html('<button class="button" form="undo" name="range" value="{}-{}">Undo</button>', first, last)
+
+
+def settle_and_redirect(request: HttpRequest, cluster: Cluster, head: int, address: str) -> HttpResponseBase:
+    """Run the edit that ends at event `head`, and show its result at `address`."""
+    actor = request.user.get_username()
+    try:
+        if cluster.wanted == Cluster.Wanted.RUNNING:
+            services.controllers_switch(cluster.pk, actor, on=True)
+            messages.success(request, "Saved. The running simulation continues with this edit.")
+        else:
+            settle_edit(cluster.pk, head, actor, WAIT_SECONDS)
+            announce_outcome(request, cluster, address)
+    except RunTooLong:
+        return redirect(f"{reverse('edit-run', args=(cluster.name, head))}?{urlencode({'next': address})}")
+    except PodiumError as error:
+        messages.warning(request, f"The edit is saved, but was not simulated. {error}")
+    return redirect(find_surviving_url(cluster, address))
+
+
+def announce_outcome(request: HttpRequest, cluster: Cluster, address: str) -> None:
+    """Show the last edit's outcome with its Undo, unless the page at `address` has it as its heading."""
+    log = load_edits(cluster.pk, store.identity_of(cluster.pk)[1])
+    edit, outcome = log.last, log.outcome
+    if edit is None or outcome is None:
+        return
+    key = outcome.workload
+    if key and key[0] not in ("Pod", "UnitedDeployment") and get_object_url(cluster, key) == urlsplit(address).path:
+        return
+    context = {"edit": edit, "undo": render_undo_button(edit.first_seq, edit.end_seq)}
+    level = messages.INFO if outcome.verdict == "ok" else messages.WARNING
+    messages.add_message(request, level, render_to_string("edits/_outcome.html", context), extra_tags="neutral")

@@ -1,0 +1,1 @@
+"""A snapshot and its edits: their runs, their list, and Reset."""

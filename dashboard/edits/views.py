@@ -1,0 +1,159 @@
+"""Views that run an edit, follow and cancel a long run, take edits back, and offer a branch of a mirror."""
+
+from django.contrib import messages
+from django.http import HttpRequest, HttpResponse, HttpResponseBase
+from django.shortcuts import redirect
+from django.template.loader import render_to_string
+from django.urls import reverse
+from django.utils.html import format_html
+from django.views.decorators.http import require_POST
+
+from dashboard.common.actions import form_view, require_write_access
+from dashboard.common.edits import announce_outcome, asks_to_settle, render_undo_button, settle_and_redirect
+from dashboard.common.links import find_surviving_url
+from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, show
+from scheduler import services, store
+from scheduler.engine.errors import PodiumError, Refused
+from scheduler.engine.formatting import count
+from scheduler.engine.state.owners import MANAGED
+from scheduler.engine.values.integers import parse_whole_number
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.selectors.edits import load_edits
+from scheduler.services.addresses import sanitize_redirect
+from scheduler.services.edit_runs import request_run, settle_edit
+from scheduler.services.requeued_pods import format_requeued_pods
+
+
+def _get_next_url(request: HttpRequest, cluster: Cluster) -> str:
+    given = request.POST.get("next") or request.GET.get("next", "")
+    return sanitize_redirect(given) or reverse("problems", args=(cluster.name,))
+
+
+def _get_edit(cluster: Cluster, last_seq: int | None) -> Edit:
+    if edit := Edit.objects.filter(cluster=cluster, last_seq=last_seq or 0).first():
+        return edit
+    raise PageNotFound(f"Edit not found in cluster `{cluster.name}`.")
+
+
+@cluster_view
+def show_menu(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """Render the header's list of edits, for a page that follows the cluster."""
+    page = "board" if "stepping" in request.GET else "problems"
+    return show(request, "edits/_menu.html", page, cluster, here=_get_next_url(request, cluster))
+
+
+@require_POST
+def finish_edit(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    """End the edit that the drawer saved up to event `last`. Without `?settle=1`, the stepping is left to the user."""
+    require_write_access(request)
+    row = cluster_or_404(cluster)
+    edit, address = _get_edit(row, parse_whole_number(request.POST.get("last", ""))), _get_next_url(request, row)
+    if asks_to_settle(request):
+        return settle_and_redirect(request, row, edit.last_seq, address)
+    listed = load_edits(row.pk, edit.last_seq).edits[-1]
+    with store.reading(row.pk) as state:
+        needs_controllers = not state.settings.controllers and any(key[0] in MANAGED for key in listed.keys)
+    context = {
+        "edit": listed,
+        "cluster": row,
+        "requeued": format_requeued_pods(row.pk, edit.first_seq, edit.last_seq),
+        "needs_controllers": needs_controllers,
+        "undo": render_undo_button(edit.first_seq, edit.last_seq),
+    }
+    level = messages.WARNING if needs_controllers else messages.SUCCESS
+    messages.add_message(request, level, render_to_string("edits/_saved.html", context))
+    return redirect(address)
+
+
+@require_POST
+def start_run(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    """Run a cluster that has work left, such as an edit from the board or the API."""
+    require_write_access(request)
+    row = cluster_or_404(cluster)
+    try:
+        head = request_run(row.pk, request.user.get_username())
+    except PodiumError as error:
+        messages.error(request, str(error))
+        return redirect(_get_next_url(request, row))
+    return settle_and_redirect(request, row, head, _get_next_url(request, row))
+
+
+@form_view
+def run_edit(request: HttpRequest, cluster: str, head: int) -> HttpResponseBase:
+    """POST runs the edit that ends at event `head`. GET shows its progress, or goes on to its result."""
+    require_write_access(request)
+    row = cluster_or_404(cluster)
+    edit, address, failure = _get_edit(row, head), _get_next_url(request, row), ""
+    if request.method == "POST" and row.seq == head:
+        try:
+            settle_edit(row.pk, head, request.user.get_username())
+        except PodiumError as error:
+            failure = str(error)
+        row.refresh_from_db()
+        edit.refresh_from_db()
+    if not request.accepts("text/html"):
+        return json_response({"error": failure})
+    if row.seq == head:
+        listed = load_edits(row.pk, head).last
+        return show(request, "edits/run.html", "", row, edit=listed, head=head, here=address, failure=failure)
+    if edit.outcome:
+        announce_outcome(request, row, address)
+    else:
+        messages.warning(request, "The cluster changed during the run, so the edit was not simulated.")
+    return redirect(find_surviving_url(row, address))
+
+
+@cluster_view
+def get_progress(request: HttpRequest, cluster: Cluster, head: int) -> HttpResponse:
+    return json_response({"progress": _get_edit(cluster, head).progress, "ended": cluster.seq != head})
+
+
+@require_POST
+def cancel_run(request: HttpRequest, cluster: str, head: int) -> HttpResponseBase:
+    """Take back the edit, which also ends its run. A run that has just finished is taken back with it."""
+    require_write_access(request)
+    row = cluster_or_404(cluster)
+    edit = _get_edit(row, head)
+    try:
+        services.undo_to(row.pk, edit.first_seq - 1, request.user.get_username(), edit.end_seq)
+        messages.success(request, "Cancelled. The edit is undone.")
+    except Refused as error:
+        messages.error(request, str(error))
+    return redirect(find_surviving_url(row, _get_next_url(request, row)))
+
+
+@require_POST
+def restore_state(request: HttpRequest, cluster: str) -> HttpResponseBase:
+    """Go back `to` the "snapshot", the state before the "last" edit, or the one that was just "undone".
+
+    `edit` is the first event of the last edit that the user saw, so that nobody's newer edit is lost unseen.
+    """
+    require_write_access(request)
+    row = cluster_or_404(cluster)
+    log, target = load_edits(row.pk, row.seq), request.POST.get("to")
+    try:
+        if (parse_whole_number(request.POST.get("edit", "")) or 0) != (log.last.first_seq if log.last else 0):
+            raise Refused("The edits have changed since this page was loaded; nothing was undone.")
+        if target == "snapshot" and log.is_changed:
+            seq, text = log.snapshot_seq, "Reset to the snapshot."
+        elif target == "last" and log.last:
+            steps = ", with the steps after it" if log.is_stepped else ""
+            seq, text = log.last.first_seq - 1, f"Edit {log.total:,} is undone{steps}."
+        elif target == "undone" and log.restorable:
+            seq, text = row.seq - 1, f"Restored {count(log.restorable, 'edit')}."
+        else:
+            raise Refused("Nothing to undo.")
+        done = services.undo_to(row.pk, seq, request.user.get_username(), row.seq)
+        messages.success(request, format_html("{} {}", text, render_undo_button(done.first_seq, done.last_seq)))
+    except Refused as error:
+        messages.error(request, str(error))
+    return redirect(find_surviving_url(row, _get_next_url(request, row)))
+
+
+@cluster_view
+def offer_branch(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
+    address = _get_next_url(request, cluster)
+    if not hasattr(cluster, "mirror"):
+        return redirect(address)
+    return show(request, "edits/offer.html", "", cluster, here=address)

@@ -1,0 +1,30 @@
+"""The map of where a workload's pods run, which tells those of the snapshot from simulated ones."""
+
+from collections import Counter
+from collections.abc import Collection
+
+from scheduler.analysis.node_tiles import PodGroup, list_tiles
+from scheduler.analysis.workloads import WorkloadSummary, build_sample_pod
+from scheduler.engine.labels.nodes import RequiredNodeAffinity
+from scheduler.engine.state.objects import list_nodes
+from scheduler.engine.state.state import SimulationState
+from scheduler.reports.node_map import MapLayout, arrange_maps
+from scheduler.selectors.edits import EditLog
+
+
+def map_placement(
+    state: SimulationState, workload: WorkloadSummary, simulated: Collection[str], log: EditLog
+) -> MapLayout:
+    """Draw only the workload's pods, and dim the nodes that its node selector or affinity excludes."""
+    pods = Counter((pod.node_name, pod.key in simulated) for pod in workload.pods)
+    sample = None if workload.is_node_bound else build_sample_pod(state, workload.key)
+    affinity = RequiredNodeAffinity.of(sample) if sample else None
+    excluded = {node.name for node in list_nodes(state) if affinity and not affinity.matches(node.name, node.labels)}
+    tiles = list_tiles(state)
+    for tile in tiles:
+        groups = PodGroup("present", pods[tile.name, False]), PodGroup("new", pods[tile.name, True])
+        tile.groups = [group for group in groups if group.pods]
+        tile.is_dimmed = tile.name in excluded and not tile.groups
+        if edit := log.find_latest(("Node", "", tile.name)):
+            tile.note = ", ".join(filter(None, (tile.note, f"edit {edit.number}")))
+    return arrange_maps(tiles)[0]

@@ -1,0 +1,109 @@
+"""Says what an edit changed, from its events."""
+
+from collections.abc import Iterator
+from functools import reduce
+from typing import Any, NamedTuple, cast
+
+from django.db.models import QuerySet
+
+from scheduler import store
+from scheduler.engine.formatting import count, format_name, join_words
+from scheduler.engine.objects import ObjectKey, api_kind, merge_patch
+from scheduler.models import Event
+from scheduler.services.merge import changed_paths
+
+_VERBS = {"ObjectAdded": "Add", "ObjectUpdated": "Change", "ObjectDeleted": "Delete"}
+_CORDON = "Cordon"
+_MAX_COMPARED = 10
+_FIELDS = {
+    "nodeSelector": "node selector",
+    "topologySpreadConstraints": "spread",
+    "priorityClassName": "priority class",
+    "allocatable": "resources",
+    "capacity": "resources",
+    **{name: name for name in ("labels", "taints", "replicas", "tolerations", "affinity", "containers", "subsets")},
+}
+
+
+class Change(NamedTuple):
+    """`action` is such as "Scale from 5 to 12". `subject` names or counts the objects, and `keys` has the first."""
+
+    action: str
+    subject: str = ""
+    keys: tuple[ObjectKey, ...] = ()
+    cordons: bool = False
+
+
+def describe_change(cluster_id: int, first: int, last: int) -> Change:
+    rows = Event.objects.filter(cluster_id=cluster_id, seq__range=(first, last)).order_by("seq")
+    objects = list(rows.filter(kind__in=_VERBS).values_list("seq", "kind", "object_key", named=True))
+    if not objects:
+        return _describe_settings(rows)
+    lead = objects[0]
+    kind = _split_key(lead.object_key)[0]
+    alike = [row for row in objects if (row.kind, _split_key(row.object_key)[0]) == (lead.kind, kind)]
+    keys = tuple(_split_key(row.object_key) for row in alike[:_MAX_COMPARED])
+    plural = api_kind(kind) + ("es" if kind.endswith("s") else "s")
+    subject = format_name(keys[0]) if len(alike) == 1 else count(len(alike), kind, plural)
+    action = _VERBS[lead.kind]
+    if lead.kind == "ObjectDeleted":
+        is_back = any((row.kind, row.object_key) == ("ObjectAdded", lead.object_key) for row in objects)
+        return Change("Recreate" if is_back else action, subject, keys)
+    if kind == "Node" and lead.kind == "ObjectUpdated" and any(row.kind == "ObjectDeleted" for row in objects):
+        return Change("Drain", subject, keys, cordons=True)
+    if len(alike) < len(objects):
+        return Change(action, f"{subject}, with {count(len(objects) - len(alike), 'other change')}", keys)
+    if lead.kind == "ObjectUpdated" and len(alike) <= _MAX_COMPARED:
+        actions = {_describe_update(rows.get(seq=row.seq)) for row in alike}
+        action = actions.pop() if len(actions) == 1 else action
+    return Change(action, subject, keys, cordons=action == _CORDON)
+
+
+def _split_key(text: str) -> ObjectKey:
+    return cast(ObjectKey, tuple(text.split("/", 2)))
+
+
+def _describe_settings(rows: QuerySet[Event]) -> Change:
+    row = rows.filter(kind__in=("ProfileChanged", "ScenarioLoaded", "ScenarioCancelled")).first()
+    if row is None:  # a branch can end inside an edit
+        return Change("Change")
+    if row.kind != "ProfileChanged":
+        return Change("Load scenario", row.payload["name"]) if "name" in row.payload else Change("Cancel scenario")
+    events = Event.objects.filter(kind__in=("ClusterCreated", "ProfileChanged"))
+    if next(_list_earlier(row, events)).payload.get("configuration", {}) != row.payload["configuration"]:
+        return Change("Change profiles")
+    old: dict[str, Any] = next(
+        filter(None, (event.payload.get("settings") for event in _list_earlier(row, events))), {}
+    )
+    new = row.payload.get("settings") or old
+    if changed_paths(old, new) == ["controllers"]:
+        return Change("Enable controllers" if new.get("controllers") else "Disable controllers")
+    return Change("Change settings" if old != new else "Keep the settings")
+
+
+def _list_earlier(row: Event, events: QuerySet[Event]) -> Iterator[Event]:
+    """Yield those of the events that led to `row`, newest first."""
+    for after, last in reversed(store.lineage(row.cluster_id, row.seq - 1)):
+        yield from events.filter(cluster_id=row.cluster_id, seq__gt=after, seq__lte=last).order_by("-seq").iterator(50)
+
+
+def _load_previous(row: Event) -> dict[str, Any]:
+    patches, kinds = [], ("ObjectAdded", "ObjectUpdated", "ObjectPatched")
+    for event in _list_earlier(row, Event.objects.filter(object_key=row.object_key, kind__in=kinds)):
+        if event.kind != "ObjectPatched":
+            return reduce(merge_patch, reversed(patches), event.payload["manifest"])
+        patches.append(event.payload["patch"])
+    return {}
+
+
+def _describe_update(row: Event) -> str:
+    old, new = _load_previous(row), row.payload["manifest"]
+    was, now = old.get("spec") or {}, new.get("spec") or {}
+    paths = set(changed_paths({**old, "spec": was}, {**new, "spec": now}))
+    paths -= {"metadata.generation", "metadata.resourceVersion"}
+    if paths - {"spec.taints"} == {"spec.unschedulable"}:
+        return _CORDON if now.get("unschedulable") else "Uncordon"
+    if paths == {"spec.replicas"}:
+        return f"Scale from {was.get('replicas', 1)} to {now.get('replicas', 1)}"
+    fields = {next((word for name, word in _FIELDS.items() if f".{name}" in path), "") for path in paths}
+    return f"Change {join_words(sorted(fields))}" if all(fields) and 0 < len(fields) <= 3 else "Change"

@@ -1,0 +1,114 @@
+"""Lists the edits that separate a cluster's state from its snapshot."""
+
+from bisect import bisect_left
+from collections.abc import Collection
+from dataclasses import dataclass
+from datetime import datetime
+
+import msgspec
+
+from scheduler import store
+from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.selectors.cache import LRUCache
+from scheduler.selectors.edit_wording import Change, describe_change
+from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.what_if.edits import EditOutcome
+
+_LISTED = 20
+_changes: LRUCache[tuple[int, datetime, int], Change] = LRUCache(2_000)
+
+
+@dataclass(frozen=True, slots=True)
+class ListedEdit:
+    """The events `first_seq` to `end_seq` are the change and, if it has an `outcome`, its run."""
+
+    number: int
+    action: str
+    subject: str
+    keys: tuple[ObjectKey, ...]
+    cordons: bool
+    first_seq: int
+    end_seq: int
+    outcome: EditOutcome | None
+
+
+@dataclass(frozen=True, slots=True)
+class EditLog:
+    """`edits` are the latest of `total`. `state_seq` is the event that made the state, which an undo does not.
+
+    `restorable` counts the edits that the latest event took back.
+    """
+
+    snapshot_seq: int
+    state_seq: int
+    edits: tuple[ListedEdit, ...] = ()
+    total: int = 0
+    restorable: int = 0
+
+    @property
+    def is_changed(self) -> bool:
+        return self.state_seq > self.snapshot_seq
+
+    @property
+    def last(self) -> ListedEdit | None:
+        return self.edits[-1] if self.edits else None
+
+    @property
+    def is_stepped(self) -> bool:
+        """Whether the simulation went on after the last edit, or after the snapshot."""
+        return self.state_seq > (self.last.end_seq if self.last else self.snapshot_seq)
+
+    @property
+    def outcome(self) -> EditOutcome | None:
+        """The last edit's outcome, if nothing has happened since."""
+        return self.last.outcome if self.last and not self.is_stepped else None
+
+    def find_latest(self, key: ObjectKey) -> ListedEdit | None:
+        return next((edit for edit in reversed(self.edits) if key in edit.keys), None)
+
+
+def load_edits(cluster_id: int, seq: int) -> EditLog:
+    """Return the edits that the state at event `seq` has. A mirror is its own snapshot."""
+    cluster = Cluster.objects.select_related("mirror").get(pk=cluster_id)
+    if hasattr(cluster, "mirror"):
+        return EditLog(seq, seq)
+    if seq <= (snapshot := get_snapshot_seq(cluster)):
+        return EditLog(snapshot, seq)
+    rows, lineage = Edit.objects.filter(cluster_id=cluster_id), store.lineage(cluster_id, seq)
+    starts = list(rows.values_list("first_seq", flat=True))
+    kept = [first for first in starts if _is_kept(lineage, first)]
+    listed = enumerate(rows.filter(first_seq__in=kept[-_LISTED:]), len(kept[:-_LISTED]) + 1)
+    edits = tuple(_build_edit(cluster, number, row, lineage) for number, row in listed)
+    if lineage[-1].after < seq:
+        return EditLog(snapshot, seq, edits, len(kept))
+    earlier = store.lineage(cluster_id, seq - 1)
+    restorable = max(sum(_is_kept(earlier, first) for first in starts) - len(kept), 0)
+    return EditLog(snapshot, lineage[-2].last, edits, len(kept), restorable)
+
+
+def list_simulated_pods(cluster: Cluster, log: EditLog, pods: Collection[Pod]) -> set[str]:
+    """Return the keys of those pods that have a node, but did not have it in the snapshot."""
+    if not log.is_changed:
+        return set()
+    with store.reading(cluster.pk, log.snapshot_seq) as snapshot:
+        given = {(old.uid, old.node_name) for pod in pods if (old := snapshot.pod(pod.key))}
+    return {pod.key for pod in pods if pod.node_name and (pod.uid, pod.node_name) not in given}
+
+
+def _is_kept(lineage: list[store.EventRange], seq: int) -> bool:
+    place = bisect_left(lineage, seq, key=lambda part: part.last)
+    return place < len(lineage) and lineage[place].after < seq
+
+
+def _build_edit(cluster: Cluster, number: int, row: Edit, lineage: list[store.EventRange]) -> ListedEdit:
+    if cluster.applied_fix and row.first_seq == max(cluster.parent_seq, cluster.snapshot_seq or 0) + 1:
+        change = Change(cluster.applied_fix)
+    else:
+        key = cluster.pk, cluster.created, row.first_seq
+        change = _changes.get_or_create(key, lambda: describe_change(cluster.pk, row.first_seq, row.last_seq))
+    if row.outcome and _is_kept(lineage, row.end_seq):
+        change = change if change.keys else Change("Run until settled")
+        return ListedEdit(number, *change, row.first_seq, row.end_seq, msgspec.convert(row.outcome, EditOutcome))
+    return ListedEdit(number, *change, row.first_seq, row.last_seq, None)

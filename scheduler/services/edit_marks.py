@@ -1,0 +1,47 @@
+"""Records which events of a log are the snapshot, and which are edits."""
+
+from collections.abc import Sequence
+
+from scheduler import store
+from scheduler.engine.events import Event
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+
+_CHANGES = frozenset(
+    {"ObjectAdded", "ObjectUpdated", "ObjectDeleted", "ProfileChanged", "ScenarioLoaded", "ScenarioCancelled"}
+)
+
+
+def get_snapshot_seq(cluster: Cluster) -> int:
+    """Return the last event of the import, or of the mirror that the cluster is a branch of."""
+    return cluster.snapshot_seq or store.find_creation_seq(cluster.pk)
+
+
+def mark_edit(cluster_id: int, events: Sequence[Event]) -> None:
+    """Record the events of a user's command as an edit, if they change an object or a setting."""
+    if any(event.kind in _CHANGES for event in events):
+        last = events[-1].seq
+        Edit.objects.create(cluster_id=cluster_id, first_seq=events[0].seq, last_seq=last, end_seq=last)
+
+
+def mark_snapshot(cluster: Cluster) -> None:
+    """Make everything in the log part of the snapshot."""
+    cluster.snapshot_seq = cluster.seq
+    cluster.save(update_fields=["snapshot_seq"])
+    Edit.objects.filter(cluster=cluster).delete()
+
+
+def copy_marks(origin: Cluster, branch: Cluster) -> None:
+    """Give a new branch its parent's snapshot and edits. All that a mirror has seen is the branch's snapshot."""
+    if hasattr(origin, "mirror"):
+        mark_snapshot(branch)
+        return
+    branch.snapshot_seq = min(get_snapshot_seq(origin), branch.seq)
+    branch.save(update_fields=["snapshot_seq"])
+    edits = list(Edit.objects.filter(cluster=origin, first_seq__lte=branch.seq))
+    for edit in edits:
+        edit.pk, edit.cluster = None, branch
+        if edit.end_seq > branch.seq:
+            edit.last_seq = edit.end_seq = min(edit.last_seq, branch.seq)
+            edit.outcome = None
+    Edit.objects.bulk_create(edits, 500)

@@ -1,0 +1,78 @@
+"""Runs a cluster after an edit until it settles, and stores the run and its outcome together."""
+
+import time
+from functools import partial
+
+import msgspec
+from django.db import transaction
+
+from scheduler import store
+from scheduler.engine.commands import ChangeProfile
+from scheduler.engine.errors import Refused
+from scheduler.engine.events import Event
+from scheduler.engine.formatting import count
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models.edit import Edit
+from scheduler.services.commit import check_writable, write
+from scheduler.services.projection.tables import load_manifest
+from scheduler.services.settling import MAX_STEPS
+from scheduler.services.undo import check_paused
+from scheduler.what_if.edits import simulate_edit
+
+_CHANGED = "The cluster changed during the run, so its result was not kept."
+
+
+class RunTooLong(Refused):
+    """Raised when a run outlasts the time that its caller waits. Nothing was written."""
+
+
+def request_run(cluster_id: int, actor: str = "") -> int:
+    """Return the last event of an edit to settle: the latest if nothing follows it, or one that enables controllers."""
+    head = store.identity_of(cluster_id)[1]
+    if Edit.objects.filter(cluster_id=cluster_id, last_seq=head).exists():
+        return head
+
+    def enable(state: Simulation) -> list[Event]:
+        settings = msgspec.to_builtins(state.settings) | {"controllers": True}
+        return state.handle(ChangeProfile(state.configuration, settings))
+
+    return write(cluster_id, enable, actor).last_seq
+
+
+def settle_edit(cluster_id: int, head: int, actor: str = "", seconds: float | None = None) -> None:
+    """Enable controllers and run the cluster from event `head`, as part of the edit that ends there.
+
+    Nothing is written before the end, so any other write, such as an undo, cancels the run. Raises `Refused`.
+    """
+    check_writable(cluster_id)
+    check_paused(cluster_id)
+    pending, began = Edit.objects.filter(cluster_id=cluster_id, last_seq=head), time.monotonic()
+    if (edit := pending.first()) is None:
+        raise Refused(_CHANGED)
+
+    def report(stage: str, done: int, total: int) -> None:
+        _check_head(store.identity_of(cluster_id)[1], head)
+        if seconds is None:
+            pending.update(progress=f"{count(done, 'pod')} scheduled")
+        elif time.monotonic() - began > seconds:
+            raise RunTooLong("The run takes longer.")
+
+    def append(state: Simulation) -> list[Event]:
+        _check_head(state.seq, head)
+        for event in events:
+            state.apply(event)
+        return events
+
+    report("", 0, 0)
+    change = list(store.events_between(cluster_id, edit.first_seq - 1, head))
+    _, before = store.borrow(cluster_id, edit.first_seq - 1)
+    events, outcome = simulate_edit(before, change, partial(load_manifest, cluster_id), MAX_STEPS, report)
+    with transaction.atomic():
+        edit.end_seq = write(cluster_id, append, actor, is_step=True).last_seq
+        edit.outcome, edit.progress = msgspec.to_builtins(outcome), ""
+        edit.save()
+
+
+def _check_head(seq: int, head: int) -> None:
+    if seq != head:
+        raise Refused(_CHANGED)
