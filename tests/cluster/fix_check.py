@@ -140,7 +140,7 @@ class Site:
         return own == ["Running"] * desired and waiting == expected
 
     def is_placed(self, fix):
-        nodes = sorted(pod["spec"].get("nodeName") for pod in self.list("Pod"))
+        nodes = sorted(pod["spec"].get("nodeName", "") for pod in self.list("Pod"))
         return nodes == list(fix.result.nodes or [fix.result.node]) and "b" in nodes
 
     def count_running(self):
