@@ -22,16 +22,18 @@ EXPENSIVE_ROUTES = frozenset(
     {
         "pod-fixes", "pod-answers", "node-drain", "node-delete", "what-if-compare", "list-problems", "list-findings",
         "problem-fix", "problems-report", "workload-eviction", "explain-pod",
-        "list-cycle-nodes", "scheduler_node_delete", "pod-json", "pod-issue", "pods-csv", "pods-json",
+        "list-cycle-nodes", "scheduler_node_delete", "pod-json", "pod-issue", "pods-csv", "pods-json", "fix-result",
     }
 )  # fmt: skip
 SETTLE = "settle"
-"""The query parameter that makes a page wait for the dry run of a long queue."""
+"""The query parameter that makes a page wait for the dry run of a long queue, and an edit run to its result."""
 EXPENSIVE_POST_ROUTES = frozenset(
     {
         "scheduler_node_changelist",
         "scheduler_node_delete",
         "what-if-branch",
+        "what-if-job-replay",
+        "fix-replay",
         "pod-fix",
         "problem-result",
         "workload-scale",
@@ -50,7 +52,8 @@ BUSY = "The server is busy with other simulations. Try again in a few seconds."
 
 def is_expensive(scope: Message) -> bool:
     is_read = scope["method"] in ("GET", "HEAD")
-    if is_read and {"at", SETTLE} & parse_qs(scope["query_string"].decode("latin-1")).keys():
+    query = parse_qs(scope["query_string"].decode("latin-1"))
+    if SETTLE in query or (is_read and "at" in query):
         return True
     try:
         route = resolve(scope["path"]).url_name

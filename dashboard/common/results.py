@@ -1,18 +1,53 @@
-"""Ends an action that made a branch on the page that shows its result."""
+"""Ends an action that made a branch on its board, or on the page that shows its result."""
 
+from collections.abc import Callable
 from urllib.parse import urlencode
 
-from django.http import HttpRequest
+from django.contrib import messages
+from django.core.exceptions import PermissionDenied
+from django.http import HttpRequest, HttpResponseBase
+from django.shortcuts import redirect
 from django.urls import reverse
+from django.utils.html import format_html
 
+from scheduler.engine.errors import PodiumError, Refused
+from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import Cluster
 from scheduler.services.access import may_create, may_write
+from scheduler.services.replays import open_replay
+from scheduler.services.restrictions import may_view_cluster
 from scheduler.services.settling import settle_branch
 
 
 def may_branch(request: HttpRequest) -> bool:
     return may_write(request.user) and may_create(request.user)
+
+
+def redirect_to_replay(
+    request: HttpRequest,
+    cluster: Cluster,
+    identity: tuple[str | int, ...],
+    create_branch: Callable[[], Cluster],
+    way_back: str,
+) -> HttpResponseBase:
+    """Open the board of the branch that replays a result, creating it the first time. An error leads to `way_back`."""
+    if not may_branch(request):
+        raise PermissionDenied("You do not have permission to create branches.")
+    try:
+        replay = open_replay(cluster, identity, create_branch)
+        if not may_view_cluster(request.user, replay.branch.name):
+            raise Refused("The branch that replays this result is restricted to other users.")
+    except PodiumError as error:
+        messages.error(request, strip_markup(str(error)))
+        return redirect(way_back)
+    board = replay.branch.get_absolute_url()
+    if replay.branch.seq == replay.start_seq:
+        messages.success(request, f"This branch has the change. Step or run to replay it. {cluster.name} is unchanged.")
+    else:
+        text = 'This replay was opened before, and is as it was left. <a href="{}?at={}">See its start</a>.'
+        messages.info(request, format_html(text, board, replay.start_seq))
+    return redirect(board)
 
 
 def simulate_branch(request: HttpRequest, branch: Cluster, workload: ObjectKey | None = None, **more: object) -> str:

@@ -79,8 +79,8 @@ def show_fix(request: HttpRequest, cluster: Cluster, finding: str) -> HttpRespon
     """Return a finding's fixes with their simulated results, as a fragment of a page."""
     found = _find_finding(cluster, finding)
     row = found and present_finding(found, get_context(cluster.pk), tried=get_remedies(cluster, found))
-    result_url = f"{reverse('problem-result', args=(cluster.name, finding))}?at={cluster.seq}"
-    return render(request, "problems/fixes.html", {"row": row, "result_url": may_branch(request) and result_url})
+    result_url = f"{reverse('fix-result', args=(cluster.name,))}?event={cluster.seq}&finding={finding}"
+    return render(request, "problems/fixes.html", {"row": row, "result_url": result_url})
 
 
 @require_POST

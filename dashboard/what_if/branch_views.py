@@ -7,26 +7,29 @@ from django.contrib import messages
 from django.core.exceptions import PermissionDenied
 from django.http import HttpRequest, HttpResponseBase
 from django.shortcuts import redirect
+from django.urls import reverse
 from django.views.decorators.http import require_POST
 
 from dashboard.access import may_read_imported
 from dashboard.common import actions
 from dashboard.common.branches import announce_branch
-from dashboard.common.results import may_branch, simulate_branch
+from dashboard.common.results import may_branch, redirect_to_replay, simulate_branch
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, read_number, show
 from dashboard.what_if import presenters
 from dashboard.what_if.views import get_job, read_seq
 from scheduler import store
-from scheduler.analysis.caveats import Level
+from scheduler.analysis.caveats import Caveat, Level
 from scheduler.engine.errors import PodiumError, Refused
+from scheduler.engine.formatting import count, strip_markup
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
+from scheduler.selectors.edits import EditLog, ListedEdit, load_edits
 from scheduler.services import what_if
 from scheduler.services.restrictions import get_visible_clusters
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.undo import undo_to
-from scheduler.what_if.comparison import compare_states, compare_with_settled, describe_fix
+from scheduler.what_if.comparison import compare_states, compare_with_settled
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import VERDICTS, Result, list_caveats
 
@@ -46,13 +49,31 @@ def open_branch(request: HttpRequest, cluster: str, number: int) -> HttpResponse
         return redirect("what-if-job", cluster, number)
     if not plays:
         announce_branch(request, cluster, branch)
+    _warn_of_differences(request, job)
+    return redirect(address)
+
+
+@require_POST
+def replay_job(request: HttpRequest, cluster: str, number: int) -> HttpResponseBase:
+    row = cluster_or_404(cluster)
+    job = get_job(request, row, number)
+
+    def create_branch() -> Cluster:
+        branch = what_if.open_branch(job, actor=request.user.get_username(), named=True)
+        _warn_of_differences(request, job)
+        return branch
+
+    way_back = reverse("what-if-job", args=(cluster, number))
+    return redirect_to_replay(request, row, ("job", job.pk), create_branch, way_back)
+
+
+def _warn_of_differences(request: HttpRequest, job: WhatIfJob) -> None:
     if what_if.has_dropped_values(job):
         messages.warning(request, "The branch has placeholders instead of the release's sensitive values.")
     if job.result["depends_on_ties"]:
         messages.warning(
             request, "This verdict depends on ties. The branch plays the first seed, which may end differently."
         )
-    return redirect(address)
 
 
 @cluster_view
@@ -60,6 +81,7 @@ def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
     """Compare `base` at `base_event` with this cluster at `event`. Redirects to the address that names both events.
 
     `start` marks the result of a branch that was run from that event, for a `workload` or a `job` and its `domain`.
+    With `origin`, `base_event` defaults to where this cluster began instead of to the latest.
     """
     name = request.GET.get("base", "") or cluster.name
     base = None if "\0" in name else get_visible_clusters(request.user).filter(name=name).first()
@@ -67,21 +89,60 @@ def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
         raise PageNotFound(f"Cluster `{name[:63]}` not found.")
     given = request.GET.get("base_event", ""), request.GET.get("event", "")
     base_seq, seq = read_seq(base, given[0]), read_seq(cluster, given[1])
+    if "origin" in request.GET and not given[0]:
+        base_seq = _find_origin_seq(base, cluster)
     if not all(given):
         return redirect(f"{request.path}?base={base.name}&base_event={base_seq}&event={seq}")
     before, after, start = _load_state(base, base_seq), _load_state(cluster, seq), read_number(request, "start", 0)
-    context: dict[str, Any] = {"before": base, "base_seq": base_seq, "seq": seq, "start": start}
+    context: dict[str, Any] = {"seq": seq, "start": start}
     if start:
         job = _find_job(request, base)
         question = msgspec.convert(job.question, Question) if job else None
         result = compare_with_settled(before, after, question, MAX_STEPS)
         if job:
             _keep_verdict(result, msgspec.convert(job.result, Result), request.GET.get("domain", ""))
-        context |= {"job": job, "fix": describe_fix(result, request.GET.get("workload", ""))}
+        url = reverse("what-if-job", args=(base.name, job.pk)) if job else reverse("problems", args=(base.name,))
+        context |= {"title": cluster.applied_fix, "source": (url, base.name)}
+        context |= presenters.present_fix(result, cluster, request.GET.get("workload", ""))
     else:
         result = compare_states(before, after)
-    context |= presenters.present_result(result, cluster)
-    return show(request, "what_if/compare.html", "what-if", cluster, **context)
+        old, new, is_same = load_edits(base.pk, base_seq), load_edits(cluster.pk, seq), base.pk == cluster.pk
+        is_related = is_same or (base.pk, base_seq) == (cluster.parent_id, cluster.parent_seq)
+        edits = [edit for edit in new.edits if is_related and edit.first_seq > old.state_seq]
+        _keep_doubts(result, edits)
+        names = _name_state(old, "" if is_same else base.name), _name_state(new, "" if is_same else cluster.name)
+        context |= {
+            "title": " → ".join(names),
+            "source": (f"{reverse('what-if', args=(cluster.name,))}?question=compare", "Compare"),
+            "compared_edits": edits,
+            "is_outdated": presenters.is_outdated(cluster, seq),
+            **presenters.present_result(result, cluster),
+        }
+    return show(request, "what_if/result.html", "what-if", cluster, **context)
+
+
+def _find_origin_seq(base: Cluster, cluster: Cluster) -> int:
+    if base.pk == cluster.pk:
+        return load_edits(cluster.pk, cluster.seq).snapshot_seq
+    return cluster.parent_seq if base.pk == cluster.parent_id else base.seq
+
+
+def _name_state(log: EditLog, cluster: str) -> str:
+    name = "Snapshot" if log.state_seq >= log.snapshot_seq else "Part of the snapshot"
+    name += f" of {cluster}" if cluster else ""
+    name += f" + {count(log.total, 'edit')}" if log.total else ""
+    return f"{name}, stepped further" if log.is_stepped else name
+
+
+def _keep_doubts(result: Result, edits: list[ListedEdit]) -> None:
+    """Add what the edits' own runs left unknown or unchecked, which the two states do not show."""
+    for number, outcome in ((edit.number, edit.outcome) for edit in edits if edit.outcome):
+        result.add_caveats(*(Caveat.not_checked("edit", text) for text in outcome.not_checked))
+        if outcome.verdict == "unknown":
+            result.add_caveats(Caveat.unknown("edit", f"Edit {number}: {strip_markup(outcome.text)}"))
+            if result.verdict == "ok":
+                result.verdict = "unknown"
+                result.set_summary(f"The outcome of edit {number} is unknown.")
 
 
 def _find_job(request: HttpRequest, base: Cluster) -> WhatIfJob | None:

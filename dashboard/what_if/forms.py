@@ -82,6 +82,8 @@ def fill_form(
         if question.configuration == set_strategy(configuration, strategy, _get_target(question.to_version, behavior)):
             fields["strategy"] = strategy
             del documents["configuration"]
+    if titles := [f"“{amendment.title}”" for amendment in question.amendments if amendment.edits]:
+        documents["amendments"] = ", ".join(titles)
     hidden = ("helm_release",) if question.kind == "apply" else ("helm_release", "tool", "scope")
     carried = {name: fields[name] for name in hidden if name in fields}
     return {"given": {question.kind.replace("-", "_"): fields}, "carried": carried, "documents": documents}

@@ -1,17 +1,21 @@
 """View models for the What-if pages: form suggestions, a question's inputs, and its result."""
 
+from dataclasses import replace
 from typing import Any
 
 from scheduler import store
-from scheduler.engine.formatting import count, list_some
+from scheduler.engine.formatting import count, list_some, strip_markup
 from scheduler.engine.framework.fixes.manifests import HOSTNAME
 from scheduler.engine.framework.fixes.node_models import is_control_plane
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.versions import RECORDED_PATCHES
 from scheduler.models import Cluster
-from scheduler.reports.what_if_page import arrange_answer
+from scheduler.reports.controls import word_for_page
+from scheduler.reports.what_if_page import arrange_result, unlink_absent
+from scheduler.selectors.edits import load_edits
 from scheduler.what_if.allocation import find_group_labels
+from scheduler.what_if.comparison import describe_fix
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import Result
 
@@ -43,12 +47,29 @@ def suggest_answers(simulation: Simulation) -> dict[str, Any]:
 
 
 def present_result(result: Result, cluster: Cluster | None = None) -> dict[str, Any]:
-    """Return the context of what_if/_result.html. Only the objects that `cluster` has now are links."""
-    context = arrange_answer(result, PAGE_ROWS, has_controls=True)
+    """Return the context of what_if/result.html. Only the objects that `cluster` has now are links."""
+    result = word_for_page(result)
+    page = arrange_result(result, PAGE_ROWS)
     if cluster:
         with store.reading(cluster.pk, cluster.seq) as simulation:
-            context["answer"].unlink(lambda key: simulation.cluster.get(*key) is None)
+            maps = [page.map.layout] if page.map else []
+            unlink_absent(page.panels, page.tables, maps, lambda key: simulation.cluster.get(*key) is None)
+    return {"result": result, "answer": page}
+
+
+def present_fix(result: Result, cluster: Cluster, workload: str) -> dict[str, Any]:
+    """Do `present_result`, with a heading that says whether the workload `KIND/NAMESPACE/NAME` is fixed."""
+    context = present_result(result, cluster)
+    if fix := describe_fix(context["result"], workload):
+        page, (outcome, _, details) = context["answer"], strip_markup(fix.text).partition(". ")
+        page.word = fix.word
+        page.short = replace(page.short, verdict=fix.verdict, outcome=outcome.rstrip("."), reason="", details=details)
     return context
+
+
+def is_outdated(cluster: Cluster, seq: int) -> bool:
+    """Return whether the cluster's state is no longer that of event `seq`. An undo can bring that back."""
+    return seq != cluster.seq and load_edits(cluster.pk, seq).state_seq != load_edits(cluster.pk, cluster.seq).state_seq
 
 
 def list_inputs(question: Question) -> list[str]:

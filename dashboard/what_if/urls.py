@@ -2,13 +2,15 @@
 
 from django.urls import path
 
-from dashboard.what_if import branch_views, views
+from dashboard.what_if import branch_views, fix_views, views
 
 cluster_patterns = [
     path("what-if/", views.show_questions, name="what-if"),
     path("what-if/start/", views.start_job, name="what-if-start"),
     path("what-if/compare/", branch_views.compare, name="what-if-compare"),
     path("what-if/replay/", branch_views.replay, name="what-if-replay"),
+    path("what-if/fix/", fix_views.show_fix_result, name="fix-result"),
+    path("what-if/fix/replay/", fix_views.replay_fix, name="fix-replay"),
     path("what-if/<int:number>/", views.show_job, name="what-if-job"),
     path("what-if/<int:number>/progress.json", views.get_progress, name="what-if-progress"),
     path("what-if/<int:number>/result.json", views.get_result, name="what-if-result"),
@@ -16,4 +18,6 @@ cluster_patterns = [
     path("what-if/<int:number>/cancel/", views.cancel_job, name="what-if-cancel"),
     path("what-if/<int:number>/delete/", views.delete_job, name="what-if-delete"),
     path("what-if/<int:number>/branch/", branch_views.open_branch, name="what-if-branch"),
+    path("what-if/<int:number>/rerun/", views.rerun_job, name="what-if-rerun"),
+    path("what-if/<int:number>/replay/", branch_views.replay_job, name="what-if-job-replay"),
 ]

@@ -17,6 +17,7 @@ from dashboard.common.downloads import download
 from dashboard.common.results import may_branch
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, past_view, show
 from dashboard.what_if import forms, presenters
+from dashboard.what_if.picker import build_picker
 from scheduler import store
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.values.integers import parse_whole_number
@@ -24,6 +25,7 @@ from scheduler.manifests.list_writer import yaml_text
 from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
 from scheduler.reports.what_if_report import render_report
+from scheduler.selectors.edits import load_edits
 from scheduler.services import what_if
 from scheduler.services.access import mask_for_user, may_delete, may_write
 from scheduler.services.restrictions import get_visible_clusters
@@ -38,6 +40,7 @@ _FIELD_LABELS = {
     "to": "Configuration",
     "to_version": "Version",
     "max_steps": "Step limit",
+    "seeds": "Runs",
 }
 _PASTED_LINE = re.compile(r"^(?:manifest|configuration):(?:(\d+)(?::\d+)?:)? ", re.MULTILINE)
 
@@ -52,8 +55,9 @@ def _get_edited(request: HttpRequest, cluster: Cluster, number: str) -> WhatIfJo
 
 
 def _render_questions(request: HttpRequest, cluster: Cluster, edited: WhatIfJob | None, **refused: Any) -> HttpResponse:
+    kind = request.POST.get("kind") or (edited.question["kind"] if edited else request.GET.get("question", ""))
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        context = presenters.suggest_answers(simulation)
+        context = presenters.suggest_answers(simulation) | build_picker(simulation, kind)
         if edited:
             context |= forms.fill_form(
                 msgspec.convert(edited.question, Question), simulation.configuration, simulation.settings.behavior
@@ -70,6 +74,7 @@ def _render_questions(request: HttpRequest, cluster: Cluster, edited: WhatIfJob 
         "parent": parent,
         "options": OPTIONS,
     }
+    context["form"] = next(iter(context.get("given", {}).values()), None)
     return show(request, "what_if/questions.html", "what-if", cluster, **context)
 
 
@@ -96,6 +101,19 @@ def start_job(request: HttpRequest, cluster: str) -> HttpResponseBase:
         response.status_code = 400
         return response
     return redirect("what-if-job", row.name, job.pk)
+
+
+@require_POST
+def rerun_job(request: HttpRequest, cluster: str, number: int) -> HttpResponseBase:
+    """Ask the job's question again with the posted `fix`, which is an index, or about the posted `domain`."""
+    if not request.user.is_authenticated:
+        raise PermissionDenied("Log in to run an analysis.")
+    job, fix = get_job(request, cluster_or_404(cluster), number), parse_whole_number(request.POST.get("fix", ""))
+    try:
+        job = what_if.rerun_job(job, request.user, fix, request.POST.get("domain"))
+    except (Invalid, Refused) as error:
+        messages.error(request, _describe(error))
+    return redirect("what-if-job", cluster, job.pk)
 
 
 def _describe(error: Exception) -> str:
@@ -139,12 +157,17 @@ def show_job(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespons
     job = get_job(request, cluster, number)
     context = presenters.present_result(msgspec.convert(job.result, Result), cluster) if job.result else {}
     objects = job.question.get("release", {}).get("objects", [])
+    may_rerun = request.user.is_authenticated and not what_if.has_dropped_values(job)
     return show(
         request,
-        "what_if/job.html",
+        "what_if/result.html",
         "what-if",
         cluster,
         job=job,
+        title=job.title,
+        source=(reverse("what-if", args=(cluster.name,)), "What-if"),
+        edit_count=load_edits(cluster.pk, job.seq).total,
+        is_outdated=presenters.is_outdated(cluster, job.seq),
         inputs=presenters.list_inputs(msgspec.convert(job.question, Question)),
         progress=what_if.get_progress(job),
         manifest="---\n".join(map(yaml_text, mask_for_user(request.user, objects[:SHOWN_OBJECTS]))),
@@ -152,7 +175,8 @@ def show_job(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespons
         may_cancel=_may_cancel(request, job),
         may_delete=_may_delete(request, job),
         has_dropped_values=what_if.has_dropped_values(job),
-        may_branch=may_branch(request),
+        replay_url=may_branch(request) and reverse("what-if-job-replay", args=(cluster.name, number)),
+        rerun_url=may_rerun and reverse("what-if-rerun", args=(cluster.name, number)),
         **context,
     )
 

@@ -62,6 +62,7 @@ class NodeTile(Struct, omit_defaults=True):
         if groups is None:
             plain = self.pods - self.stuck - self.moved
             groups = [PodGroup("stuck", self.stuck), PodGroup("moved", self.moved), PodGroup("plain", plain)]
+            groups = [PodGroup("left", self.pods)] if self.state == "lost" else groups
         drawn = (group for group in groups if group.pods > 0)
         return sorted(drawn, key=lambda group: (get_args(PodState).index(group.state), not group.workload))
 

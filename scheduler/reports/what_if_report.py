@@ -3,7 +3,7 @@
 from django.template.loader import render_to_string
 
 from scheduler.reports.stylesheets import read_stylesheets
-from scheduler.reports.what_if_page import arrange_answer
+from scheduler.reports.what_if_page import arrange_result
 from scheduler.what_if.result import Result
 
 MAX_ROWS = 1_000
@@ -11,5 +11,5 @@ MAX_ROWS = 1_000
 
 def render_report(result: Result) -> str:
     css = read_stylesheets("chip", "data-table", "cluster-map", "chart", "what-if-result")
-    context = arrange_answer(result, MAX_ROWS, has_controls=False) | {"css": css, "cluster": None}
+    context = {"result": result, "answer": arrange_result(result, MAX_ROWS), "css": css, "cluster": None}
     return render_to_string("what_if/report.html", context)

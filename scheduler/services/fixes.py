@@ -1,16 +1,22 @@
-"""Applies a suggested fix for a pending pod to a new branch of the cluster."""
+"""Applies a suggested fix to a fork of the cluster, or to a new branch."""
+
+from dataclasses import replace
 
 from scheduler import store
 from scheduler.analysis.causes import Remedy
+from scheduler.analysis.expansion import play_to_end
+from scheduler.analysis.workloads import find_pod_controller, find_top_owner
 from scheduler.engine.commands import AddObject, Command, UpdateObject
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.framework.fixes.change import Fix
 from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.fixes.execution import apply_edits, apply_plan, enable_autoscalers, enable_controllers
 from scheduler.fixes.plan import Plan, Recreate, Resize, plan_fix
+from scheduler.fixes.report import build_remedy
 from scheduler.fixes.scaling import needs_autoscaler
 from scheduler.fixes.search import Search
 from scheduler.models import Cluster
@@ -18,8 +24,13 @@ from scheduler.services.admit import Admission
 from scheduler.services.branch import cluster_branch
 from scheduler.services.clusters import cluster_delete
 from scheduler.services.commit import write
+from scheduler.services.past import load_settled_state
+from scheduler.services.settling import MAX_STEPS
+from scheduler.what_if.comparison import compare_with_settled
+from scheduler.what_if.result import Result
 
 TITLE_LENGTH = 120
+_OUTDATED = "This fix no longer applies. Reload the pod page."
 
 
 def fix_branch(cluster_id: int, seq: int, pod: str, fix_id: str, actor: str = "", *, named: bool = False) -> Cluster:
@@ -50,21 +61,43 @@ def branch_with_remedy(cluster_id: int, seq: int, remedy: Remedy, actor: str = "
     return branch
 
 
+def simulate_remedy(cluster_id: int, seq: int, remedy: Remedy) -> Result:
+    """Run the remedy on a fork of the state at event `seq`, and return what it changes. Raises `PodiumError`."""
+    before = load_settled_state(cluster_id, seq)
+    plan = plan_fix(before, remedy.pod, remedy.fix.edits, before) if remedy.fix else None
+    after = fork(before, autoscalers=True)
+    _apply_remedy(after, remedy, plan, is_stored=False)
+    play_to_end(after, MAX_STEPS)
+    return compare_with_settled(before, after, None, MAX_STEPS)
+
+
+def find_pod_remedy(simulation: Simulation, pod: str, fix_id: str) -> Remedy:
+    """Return the fix with this id among those that the pod's page lists, with its commands. Raises `Refused`."""
+    search = Search(simulation, pod)
+    places = sorted(enumerate(search.candidates), key=lambda pair: all(fix.id != fix_id for fix in pair[1]))
+    for tried in (search.try_candidate(place) for place, _ in places):
+        if tried.fix.id == fix_id:
+            workload = find_top_owner(simulation, find_pod_controller(simulation, search.pod))
+            return replace(build_remedy(tried), workload=workload, fix=tried.fix, pod=pod)
+    raise Refused(_OUTDATED)
+
+
 def find_fix(simulation: Simulation, pod: str, fix_id: str) -> Fix:
     """Return the pod's candidate fix with this id. Raises `Refused` if there is none."""
     if (fix := Search(simulation, pod).fix(fix_id)) is not None:
         return fix
-    raise Refused("This fix no longer applies. Reload the pod page.")
+    raise Refused(_OUTDATED)
 
 
-def _apply_remedy(state: Simulation, remedy: Remedy, plan: Plan | None) -> list[Happened]:
+def _apply_remedy(state: Simulation, remedy: Remedy, plan: Plan | None, *, is_stored: bool = True) -> list[Happened]:
+    """Only a stored cluster has whole manifests to validate. A fork takes the commands as the fix's trial did."""
     is_scaled = remedy.fix is None or needs_autoscaler(remedy.fix)  # as in the trial
     commands = enable_autoscalers(state) if is_scaled else enable_controllers(state)
     events = [event for command in commands for event in state.handle(command)]
     recreated = {step.key for step in (plan.steps if plan else ()) if isinstance(step, Recreate | Resize)}
 
     def handle(command: Command) -> None:
-        events.extend(state.handle(_admit_command(state, command, recreated)))
+        events.extend(state.handle(_admit_command(state, command, recreated) if is_stored else command))
 
     if plan:
         apply_plan(state, remedy.pod, plan, handle)

@@ -42,10 +42,13 @@ from scheduler.services.what_if_storage import UNREAD_TYPES
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.branch import start_branch
 from scheduler.what_if.question import OPTIONS, Kind, Question
+from scheduler.what_if.rerun import build_rerun
+from scheduler.what_if.result import Result
 from scheduler.what_if.run import Step
 
 MAX_TEXT_BYTES = 2 * MIB
 MAX_UNFINISHED_JOBS, MAX_UNFINISHED_JOBS_PER_USER = 10, 5
+_DROPPED = "The sensitive values of these manifests were dropped. Give the manifests again."
 _Fields = msgspec.defstruct(
     "_Fields",
     [("kind", Kind), *((option.name, option.type, option.type()) for option in OPTIONS.values())],
@@ -117,11 +120,13 @@ def _parse_request(
 def keep_documents(job: WhatIfJob, names: Collection[str]) -> dict[str, Any]:
     """Return the named documents of a job's question, for asking it again. Raises Refused if values were dropped."""
     if "release" in names and has_dropped_values(job):
-        raise Refused("The sensitive values of these manifests were dropped. Give the manifests again.")
+        raise Refused(_DROPPED)
     question = msgspec.convert(job.question, Question)
     if "instance_types" in names and question.instance_types in (None, CatalogSpec()):
         raise Refused("That analysis has not read its instance types. Give them again.")
     kept = {name: getattr(question, name) for name in ("release", "configuration", "instance_types") if name in names}
+    if "amendments" in names:  # the others have become options or manifests, which the form has
+        kept["amendments"] = tuple(amendment for amendment in question.amendments if amendment.edits)
     return kept | ({"unsimulated": question.unsimulated} if "configuration" in kept else {})
 
 
@@ -163,7 +168,9 @@ def start_job(
     _check_unfinished_jobs(cluster, user)
     try:
         with store.reading(cluster.pk, seq) as simulation:
-            omissions = (*question.unsimulated, *list_unlogged_omissions(cluster, simulation.settings))
+            omissions = tuple(
+                dict.fromkeys((*question.unsimulated, *list_unlogged_omissions(cluster, simulation.settings)))
+            )
             question = note_missing_values(replace(question, unsimulated=omissions), simulation)
             tasks = Analysis(simulation, question).plan()
     except LookupError as error:
@@ -184,6 +191,29 @@ def start_job(
         )
         what_if_tasks.add_tasks(job.pk, tasks)
     return job
+
+
+def rerun_job(job: WhatIfJob, user: Any, fix: int | None = None, domain: str | None = None) -> WhatIfJob:
+    """Ask a job's question again on the same state, with the fix of this index, or about one of its domains.
+
+    If the user has asked that since, return that job. Raises Refused or Invalid.
+    """
+    if job.result is None:
+        raise Refused("This analysis has no result.")
+    if has_dropped_values(job):
+        raise Refused(_DROPPED)
+    question, result = msgspec.convert(job.question, Question), msgspec.convert(job.result, Result)
+    if fix is not None and 0 <= fix < len(result.fixes):
+        question = build_rerun(question, result.fixes[fix])
+    elif any(outage.name == domain for outage in result.domains):
+        question = replace(question, each="", selector=f"{question.each}={domain}")
+    else:
+        raise Refused("This result has no such fix or domain.")
+    later = list_jobs(job.cluster).filter(pk__gt=job.pk, seq=job.seq, user=user, title=question.title[:200])
+    for other in later.filter(state__in=(*UNFINISHED, WhatIfState.DONE)):
+        if msgspec.json.encode(other.question) == msgspec.json.encode(question):
+            return other
+    return start_job(job.cluster, question, user, job.seq)
 
 
 def _check_unfinished_jobs(cluster: Cluster, user: Any) -> None:

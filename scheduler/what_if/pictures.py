@@ -5,12 +5,13 @@ A run records only the nodes that it changed. `complete_map` adds the others, on
 
 import math
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable
+from collections.abc import Callable, Collection, Iterable
+from functools import cache
 
 from msgspec.structs import replace
 
-from scheduler.analysis.node_tiles import NodeTile, TileState, list_tiles
-from scheduler.analysis.workloads import WorkloadSummary
+from scheduler.analysis.node_tiles import NodeTile, PodGroup, PodState, TileState, list_tiles
+from scheduler.analysis.workloads import ControllerFinder, WorkloadSummary, find_top_owner
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.objects import list_nodes
@@ -18,7 +19,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.what_if.result import OTHER_NODES, Placement, Result
 
 MAX_ALIKE, MAX_PLACEMENT_NODES, USAGE_SAMPLES = 12, 8, 100
-_ALL_TILES = 60
+_ALL_TILES = 100
 """A map of so few nodes shows each of them."""
 
 
@@ -43,14 +44,34 @@ def list_later_tiles(
     """Return the tiles of the nodes in `names`, or of all, with what became of each. A removed one has only a name."""
     names = {node.name for state in (before, after) for node in list_nodes(state)} if names is None else names
     tiles = list_tiles(after, names)
+    name_old, name_new = _build_namer(before), _build_namer(after, before)
     for tile in tiles:
-        tile.moved = sum(_has_arrived(before, info.pod) for info in after.cluster.pods_on(tile.name))
+        arrived = Counter(map(name_new, _list_arrivals(before, after, tile.name)))
+        left = Counter(map(name_old, () if tile.name in lost else _list_arrivals(after, before, tile.name)))
+        tile.moved, tile.groups = arrived.total(), [*_group_pods("moved", arrived), *_group_pods("left", left)] or None
         if before.cluster.get("Node", "", tile.name) is None:
             tile.state = "added"
         elif tile.name in lost:
             tile.state = "lost"
     removed = set(names) - {tile.name for tile in tiles}
     return [*tiles, *(NodeTile(name, state="removed") for name in sorted(removed))]
+
+
+def _build_namer(state: SimulationState, earlier: SimulationState | None = None) -> Callable[[Pod], str]:
+    """Return a function that gives a pod's top-level owner as `KIND/NAMESPACE/NAME`."""
+    controllers, name_owner = (
+        ControllerFinder(state, earlier),
+        cache(lambda key: "/".join(find_top_owner(state, key, earlier))),
+    )
+    return lambda pod: name_owner(controllers.find(pod))
+
+
+def _group_pods(state: PodState, pods: Counter[str]) -> list[PodGroup]:
+    return [PodGroup(state, number, workload) for workload, number in sorted(pods.items())]
+
+
+def _list_arrivals(before: SimulationState, after: SimulationState, node: str) -> list[Pod]:
+    return [info.pod for info in after.cluster.pods_on(node) if _has_arrived(before, info.pod)]
 
 
 def _has_arrived(before: SimulationState, pod: Pod) -> bool:
@@ -104,6 +125,29 @@ def complete_map(result: Result, before: SimulationState) -> None:
         new[name].detail = causes[name]
     pictures.cpu_by_node = [_sample_usage(side.values(), len(new)) for side in (old, new)]
     (pictures.before, pictures.after), pictures.marks = _fold(old, new), {}
+    _complete_groups(result, before)
+
+
+def _complete_groups(result: Result, before: SimulationState) -> None:
+    """Add the pods that stay to the later tiles, and mark those that block their node or get no replacement."""
+    name_workload = _build_namer(before)
+    blocking = {f"{blocker.namespace}/{blocker.name}" for blocker in result.blockers if blocker.kind == "Pod"}
+    unreplaced = {move.pod for move in (*result.moves, *result.preempted) if not move.to}
+    affected = {"/".join(row.key) for row in result.workloads if row.status != "unaffected"}
+    for tile in result.pictures.after:
+        pods = [info.pod for info in before.cluster.pods_on(tile.name) if not is_node_bound(info.pod)]
+        everyone, groups = Counter(map(name_workload, pods)), tile.groups or []
+        left = Counter({group.workload: group.pods for group in groups if group.state == "left"})
+        left = everyone if tile.state in ("lost", "removed") else left
+        lost = Counter(name_workload(pod) for pod in pods if pod.key in unreplaced) & left
+        held = Counter(name_workload(pod) for pod in pods if pod.key in blocking) & (everyone - left)
+        staying = Counter(name if name in affected else "" for name in (everyone - left - held).elements())
+        tile.groups = [
+            *_group_pods("stuck", lost + held),
+            *(group for group in groups if group.state == "moved"),
+            *_group_pods("left", left - lost),
+            *_group_pods("plain", staying),
+        ]
 
 
 def describe_held_nodes(result: Result) -> dict[str, str]:

@@ -1,5 +1,4 @@
-// What is said of tried changes, and how one becomes a branch.
-import { csrf } from './commands.js';
+// What is said of tried changes.
 import { count, plural } from './format.js';
 import { parts } from './rich.js';
 
@@ -26,18 +25,4 @@ export function summary({ seq, total, as_it_is: asItIs, silent }, found) {
   const all = total === 1 ? 'it helps' : 'all help';
   const some = `${count(useful)} ${useful === 1 ? 'helps' : 'help'}`;
   return [['', `${plural(total, 'change')} evaluated, ${useful === total ? all : some}${when}.`]];
-}
-
-export async function branchWith(address, body) {
-  try {
-    const answer = await fetch(address, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json', 'x-csrftoken': csrf() },
-      body: JSON.stringify(body),
-    });
-    const isJson = answer.headers.get('content-type')?.startsWith('application/json');
-    return isJson ? await answer.json() : { ok: false, error: `The server returned HTTP ${answer.status}. See the server log.` };
-  } catch {
-    return { ok: false, error: 'The server did not respond. Check the list of clusters for the branch.' };
-  }
 }

@@ -75,6 +75,6 @@ def test_the_smallest_of_many_pools_share_a_column():
 def test_a_map_without_nodes_is_empty_and_names_stay_text():
     assert arrange_maps([])[0].zones == []
     (layout,) = arrange_maps([NodeTile("n", "<z>", "<p>", detail="<d>", pods=2, stuck=1)])
-    page = render_to_string("common/_cluster_map.html", {"map": layout})
+    page = render_to_string("common/_cluster_map.html", {"map": layout, "cluster": None})
     assert not any(text in page for text in ("<z>", "<p>", "<d>"))
     assert ("dot-stuck" in page, "dot-moved" in page) == (True, False)

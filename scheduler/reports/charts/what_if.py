@@ -3,18 +3,18 @@
 from collections.abc import Sequence
 
 from scheduler.engine.formatting import count
-from scheduler.engine.values.requests import CPU, MEMORY
 from scheduler.reports.charts.chart import LINE, Box, Chart, Label
 from scheduler.reports.short_names import common_prefix, common_suffix
 from scheduler.reports.tables import Table
-from scheduler.reports.what_if import format_percent, name_briefly, name_subject
-from scheduler.what_if.result import VERDICTS, Allocation, Candidate, Result, WorkloadResult
+from scheduler.reports.what_if import name_briefly, name_subject
+from scheduler.what_if.result import VERDICTS, Candidate, Result, WorkloadResult
 
-MAX_WORKLOADS, MAX_DOMAINS, MAX_GROUPS, MAX_ATTEMPTS = 12, 5, 8, 10
+MAX_WORKLOADS, MAX_DOMAINS, MAX_ATTEMPTS = 12, 5, 10
 _NAMES, _ROW = 46, 26
 _CELLS = {
     "down": ("no", "surface"),
     "degraded": ("no-tint", "no"),
+    "down for a while": ("part-2", "ink"),
     "unknown": ("warn-tint", "warn"),
     "recovers": ("ok-tint", "ok"),
     "unaffected": ("sunken", "ink-3"),
@@ -74,43 +74,9 @@ def build_heatmap(result: Result) -> Chart | None:
 def _read_cell(workload: WorkloadResult, found: WorkloadResult | None) -> tuple[str, str]:
     if found is None:
         return "unaffected", f"{workload.before}/{workload.desired}"
+    if found.status == "recovers" and found.down_seconds is not None:
+        return "down for a while", f"0 → {found.after}/{found.desired}"
     return found.status if found.status in _CELLS else "unknown", f"{found.after}/{found.desired}"
-
-
-def build_replica_bars(workloads: Sequence[WorkloadResult]) -> Chart:
-    """Return a bar of each workload's desired replicas, with those that are ready afterwards."""
-    shown, length = workloads[:MAX_WORKLOADS], (86 if max(row.desired for row in workloads) < 100 else 76) - _NAMES
-    head = ("Workload", "Status", "Before", "After", "Desired")
-    chart = Chart(len(shown) * _ROW, Table("Replicas", head, [], (2, 3, 4), len(workloads) - len(shown)))
-    boxes, labels = [], name_briefly(shown)
-    for row, workload in enumerate(shown):
-        y, counts = (row + 0.5) * _ROW, (workload.before, workload.after, workload.desired)
-        unit, is_sure = length / max(*counts, 1), workload.status != "unknown"
-        parts = (
-            (max(counts), "bar-2"),
-            (workload.desired, "no-mark" if is_sure else "warn-line"),
-            (workload.after, "ok-mark" if is_sure else "warn-line"),
-            (min(workload.before, workload.after), "bar" if is_sure else "warn-line"),
-        )
-        boxes += [Box(_NAMES, y - 7, pods * unit, 14, colour) for pods, colour in parts]
-        if max(counts) <= 20:  # so few can be counted
-            boxes += [Box(_NAMES + pod * unit - 0.2, y - 7, 0.4, 14, "surface") for pod in range(1, max(counts))]
-        chart.labels += [
-            Label(labels[workload.key], 0, _NAMES - 1, y),
-            Label("", 76, 24, y, "end", f"{workload.after:,}/{workload.desired:,}"),
-        ]
-        chart.table.rows.append([name_subject(workload), workload.status, *(f"{number:,}" for number in counts)])
-    chart.add_bars(boxes)
-    meanings = {
-        "bar": ("ready, as before", lambda row: row.before and row.after),
-        "ok-mark": ("added", lambda row: row.after > row.before),
-        "no-mark": ("missing", lambda row: row.after < row.desired),
-        "bar-2": ("removed", lambda row: row.before > max(row.desired, row.after)),
-    }
-    sure = [workload for workload in shown if workload.status != "unknown"]
-    chart.legend = [(colour, text) for colour, (text, applies) in meanings.items() if any(map(applies, sure))]
-    chart.legend += [("warn-line", "unknown")] if len(sure) < len(shown) else []
-    return chart
 
 
 def build_attempts(candidate: Candidate) -> Chart:
@@ -149,26 +115,5 @@ def build_node_usage(cpu_by_node: Sequence[Sequence[int]], names: Sequence[str])
         chart.labels.append(Label("", left, 42, LINE / 2, "middle", name))
         if samples:
             table.rows.append([name, *(f"{samples[index]}%" for index in (0, len(samples) // 2, -1))])
-    chart.add_bars(boxes)
-    return chart
-
-
-def build_allocation(label: str, rows: Sequence[Allocation]) -> Chart:
-    """Return the requested cpu and memory of each zone or pool, before and after. Changed ones are preferred."""
-    shown = sorted(sorted(rows, key=lambda row: row.before == row.after)[:MAX_GROUPS], key=lambda row: row.value)
-    table = Table(f"Requested, by {label}", ("Value", "CPU", "Memory"), [], (1, 2), len(rows) - len(shown))
-    chart, boxes = Chart(LINE + len(shown) * 36, table, legend=[("bar", "before"), ("ok-mark", "after")]), []
-    columns = ((CPU, 27), (MEMORY, 65))
-    chart.labels += [Label(resource, left, 35, LINE / 2, colour="ink-3") for resource, left in columns]
-    for number, row in enumerate(shown):
-        y, cells = LINE + number * 36, [row.value or "(none)"]
-        chart.labels.append(Label(cells[0], 0, 26, y + 14))
-        for resource, left in columns:
-            percents = [side.get_percent(resource) for side in (row.before, row.after)]
-            for top, percent, colour in zip((y + 18, y + 24), percents, ("bar", "ok-mark"), strict=True):
-                boxes += [Box(left, top, 35, 5, "bar-2"), Box(left, top, 0.35 * min(percent or 0, 100), 5, colour)]
-            cells.append(" → ".join(map(format_percent, percents)))
-            chart.labels.append(Label(cells[-1], left, 35, y + 9))
-        table.rows.append(cells)
     chart.add_bars(boxes)
     return chart

@@ -1,7 +1,7 @@
 // What would make a waiting pod fit: changes that were each tried by a simulated run on a copy, the best first.
 // Every request tries a few; the rows grow until all are told.
 import { announce, h, icon, meter, setMeter } from '../dom.js';
-import { better, branchWith, summary } from '../fixes.js';
+import { better, summary } from '../fixes.js';
 import { fetchWithRetry } from '../retry.js';
 import { count } from '../format.js';
 import { then } from '../past.js';
@@ -21,8 +21,7 @@ class FixList extends HTMLElement {
     this.says = h('div', { class: 'fix-says' }, this.words, this.again, this.progress);
     this.rows = h('ol', { class: 'fixes', 'aria-label': 'Evaluated changes' });
     this.more = h('button', { class: 'button button-quiet', type: 'button', hidden: true, onclick: () => this.once(() => this.draw(true)) });
-    this.foot = h('p', { class: 'fix-foot dim', hidden: true });
-    this.replaceChildren(this.says, this.rows, this.more, this.foot);
+    this.replaceChildren(this.says, this.rows, this.more);
     if (!this.dataset.pod) return; // a specimen
     const [namespace, name] = this.dataset.pod.split('/').map(encodeURIComponent);
     this.address = `${document.documentElement.dataset.base}pods/${namespace}/${name}/`;
@@ -56,7 +55,6 @@ class FixList extends HTMLElement {
   // `answer`: Fixes of dashboard/pods/schemas.py.
   take(answer) {
     this.seq = answer.seq;
-    this.canBranch = answer.can_branch;
     this.found = [...(this.found ?? []), ...answer.fixes].sort(better);
     if (answer.next !== null) this.tell({ trying: answer.next, total: answer.total });
     else this.end(answer);
@@ -80,8 +78,6 @@ class FixList extends HTMLElement {
     this.progress.classList.add('hide');
     this.words.replaceChildren(...drawn(summary(answer, this.found)));
     if (this.dataset.pod) announce(this.words.textContent);
-    this.foot.hidden = answer.can_branch || !this.found.some(({ outcome }) => outcome === 'fits');
-    this.foot.textContent = 'Showing a result creates a branch, which requires permission to add and change clusters.';
   }
 
   fail({ error, status }) {
@@ -97,7 +93,7 @@ class FixList extends HTMLElement {
     const useful = this.found.filter(({ outcome }) => outcome === 'fits');
     const useless = this.found.filter(({ outcome }) => outcome !== 'fits');
     const shown = all ? this.found : [...useful.slice(0, SHOWN), ...useless.slice(0, SHOWN_USELESS)];
-    if (!keepRows(this.rows, shown, this.canBranch && ((fix, button) => this.branch(fix, button)))) this.words.focus();
+    if (!keepRows(this.rows, shown, (fix) => this.resultUrl(fix))) this.words.focus();
     this.more.hidden = shown.length === this.found.length || this.dataset.state === 'trying';
     this.more.textContent = `Show all ${count(this.found.length)}`;
   }
@@ -109,19 +105,9 @@ class FixList extends HTMLElement {
     (this.rows.children[before]?.querySelector('summary, a, button') ?? this.words).focus();
   }
 
-  async branch(fix, button) {
-    button.dataset.state = 'busy';
-    button.disabled = true;
-    const answer = await branchWith(`${this.address}fixes/`, { fix: fix.id, seq: this.seq, play: true });
-    if (answer.ok) {
-      location.href = answer.address;
-      return;
-    }
-    delete button.dataset.state;
-    button.disabled = false;
-    button.parentElement.querySelector('.fix-error')?.remove();
-    button.focus();
-    button.before(h('p', { class: 'fix-error field-error', role: 'alert' }, icon('warn'), answer.error));
+  resultUrl(fix) {
+    const query = new URLSearchParams({ event: this.seq, pod: this.dataset.pod, fix: fix.id });
+    return this.dataset.pod ? `${document.documentElement.dataset.base}what-if/fix/?${query}` : '#';
   }
 }
 

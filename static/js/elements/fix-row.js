@@ -10,12 +10,9 @@ const VERDICTS = {
 };
 const ACTIONS = { change: '', add: 'new', delete: 'deleted', restart: 'recreated' };
 
-// `branch(fix, button)`: opens the change as a branch; false where that may not be done.
-export function fixRow(fix, { open, branch }) {
+export function fixRow(fix, { open, url }) {
   const [look, sign, word] = VERDICTS[fix.outcome];
-  const button = fix.outcome === 'fits' && branch
-    ? h('button', { class: 'button', type: 'button', onclick: ({ currentTarget }) => branch(fix, currentTarget) }, icon('branch'), 'Show result')
-    : null;
+  const button = fix.outcome === 'fits' ? h('a', { class: 'button', href: url, rel: 'nofollow' }, 'Show result') : null;
   const links = podLinks(fix, document.documentElement.dataset.base);
   return h(
     'li',

@@ -2,24 +2,25 @@
 // thrown out of one.
 import { fixRow } from './fix-row.js';
 
-// `list`: element of the rows; `branch`: as of fixRow. False if what had the focus is gone.
-export function keepRows(list, shown, branch) {
+// `list`: element of the rows; `resultUrl(fix)`: the address of its result. False if what had the focus is gone.
+export function keepRows(list, shown, resultUrl) {
   const ids = new Set(shown.map(({ id }) => id));
   const gone = [...list.children].filter(({ dataset }) => !ids.has(dataset.fix));
   const isIn = gone.some((row) => row.contains(document.activeElement));
   for (const row of gone) row.remove();
   const had = new Map([...list.children].map((row) => [row.dataset.fix, row]));
   shown.forEach((fix, at) => {
-    const row = renewed(had.get(fix.id), fix, branch);
+    const row = renewed(had.get(fix.id), fix, resultUrl(fix));
     if (list.children[at] !== row) list.insertBefore(row, list.children[at] ?? null);
   });
   return !isIn;
 }
 
-function renewed(was, fix, branch) {
-  const told = JSON.stringify([fix, Boolean(branch)]);
+function renewed(was, fix, url) {
+  const told = JSON.stringify(fix);
+  was?.querySelector('.fix-do a')?.setAttribute('href', url);
   if (was?.told === told) return was;
-  const row = Object.assign(fixRow(fix, { open: was?.querySelector('details')?.open ?? false, branch }), { told });
+  const row = Object.assign(fixRow(fix, { open: was?.querySelector('details')?.open ?? false, url }), { told });
   was?.replaceWith(row);
   return row;
 }

@@ -1,5 +1,5 @@
 // @ts-check
-// The page of a what-if result: follows the job until it ends.
+// The page of a result: follows its job until that ends, and highlights the pods of a chosen workload.
 import { plural } from '../format.js';
 
 const FIRST_MS = 150;
@@ -25,6 +25,31 @@ async function follow(panel, wait) {
   }
   setTimeout(follow, wait, panel, Math.min(wait * 1.5, EVERY_MS));
 }
+
+/**
+ * Highlight a chip's pods and nodes on the map, or nothing if it was pressed already.
+ * @param {HTMLElement} chip
+ */
+function toggleHighlight(chip) {
+  const isOn = chip.ariaPressed !== 'true';
+  for (const other of chips) other.ariaPressed = String(isOn && other === chip);
+  const { highlights, nodes = '' } = chip.dataset;
+  let matches = 0;
+  for (const tile of document.querySelectorAll('.map-tile')) {
+    const name = tile.getAttribute('data-node') ?? '';
+    let isMatch = isOn && (highlights === `Node//${name}` || nodes.split(' ').includes(name));
+    for (const pods of tile.querySelectorAll('[data-workload]')) {
+      if (pods.toggleAttribute('data-highlighted', isOn && pods.getAttribute('data-workload') === highlights)) isMatch = true;
+    }
+    if (tile.toggleAttribute('data-highlighted', isMatch)) matches += 1;
+  }
+  document.querySelector('.cluster-map')?.toggleAttribute('data-highlighting', isOn);
+  const status = document.querySelector('[data-highlight-status]');
+  if (status) status.textContent = isOn ? `${chip.firstChild?.textContent?.trim()}: ${matches ? `${plural(matches, 'node')} highlighted` : 'nothing to highlight on this map'}` : '';
+}
+
+const chips = /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll('[data-highlights]'));
+for (const chip of chips) chip.addEventListener('click', () => toggleHighlight(chip));
 
 const panel = document.querySelector('[data-progress]');
 if (panel instanceof HTMLElement) follow(panel, FIRST_MS);

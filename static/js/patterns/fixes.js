@@ -35,7 +35,6 @@ export function fixSections() {
         list('looking', (one) => one.tell({ trying: 0 })),
         list('trying', (one) => one.take(of([LESS], { total: 4, next: 1 }))),
         list('tried', (one) => one.take(of([LESS, MOVE, SLOW, PRIORITY]))),
-        list('read-only user', (one) => one.take(of([LESS], { can_branch: false }))),
         list('none found', (one) => one.take(of([PRIORITY]))),
         list('no candidates', (one) => one.take(of([]))),
         list('fits without changes', (one) => one.take(of([], { as_it_is: 'Scheduled to `node-069`, one of 3 feasible nodes' }))),
