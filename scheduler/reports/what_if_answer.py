@@ -48,7 +48,7 @@ _FATES = (
 )
 _RELEASED_SETTLING = "The result is compared with the cluster after that."
 """How the stored results of earlier releases, which lack `baseline`, record that the cluster settled first."""
-_BRIEF_CAVEATS = {"pod-starts": "whether new pods start"}
+_BRIEF_CAVEATS = {"pod-starts": "whether new pods start", "no-prices": "replacement by cheaper nodes"}
 _MAX_CAVEATS, _MAX_KEPT = 2, 3
 
 
@@ -164,7 +164,9 @@ def _group_workloads(result: Result) -> Iterator[Group]:
     for row in rows:
         cause = row.explanation or row.cause if row.status in (*FAILING, "unknown") else ""
         groups[_classify_workload(row), row.noun, cause].append(row)
-    for (fate, noun, cause), alike in sorted(groups.items(), key=lambda item: _FATES.index(item[0][0])):
+    for (fate, noun, cause), alike in sorted(
+        groups.items(), key=lambda item: (item[0][1] != NOUNS[0], _FATES.index(item[0][0]), -len(item[1]))
+    ):
         number = f"{len(alike):,}" if noun == NOUNS[0] else count(len(alike), noun)
         words, tone = _describe_fate(fate, alike, result.verdict)
         if fate == "interrupted" and any(map(get_down_seconds, alike)):
@@ -239,5 +241,6 @@ def _describe_before(result: Result, caveats: list[Caveat]) -> str:
         )
         if number
     ]
-    settled = f"Before is not the snapshot. The cluster settled first, which {join_words(steps)}." if steps else ""
+    how = "first, with the fix" if changes.fixes else "first"
+    settled = f"Before is not the snapshot. The cluster settled {how}, which {join_words(steps)}." if steps else ""
     return settled or next((text for text in result.assumptions if text.endswith(_RELEASED_SETTLING)), "")

@@ -50,8 +50,10 @@ def _list_groups(answer: ShortAnswer) -> Iterator[tuple[str, str]]:
     for number, group in enumerate(answer.groups[:_MAX_GROUPS]):
         is_repeated = not number and group.cause.lower() == f"{answer.reason.lower()}."
         yield f"{group.label}: {_name_members(group.members)}", "" if is_repeated else group.cause
-    if rest := [member for group in answer.groups[_MAX_GROUPS:] for member in group.members]:
-        yield f"{count(len(rest), 'other')}: {_name_members(rest)}", ""
+    for is_harmed, label in ((True, " with problems"), (False, "")):
+        groups = (group for group in answer.groups[_MAX_GROUPS:] if (group.tone != "ok") == is_harmed)
+        if rest := [member for group in groups for member in group.members]:
+            yield f"{len(rest):,} more{label}: {_name_members(rest)}", ""
 
 
 def _name_members(members: list[Member]) -> str:
@@ -65,7 +67,7 @@ def _name_member(member: Member) -> str:
 
 
 def _describe_outcome(fix: SuggestedFix) -> str:
-    return join_sentences(fix.result or "Not tried.", f"Risk: {fix.risk}.", *fix.risks[:1])
+    return join_sentences(fix.result or "Not tried.", *([f"Risk: {fix.risk}.", fix.risks[0]] if fix.risks else []))
 
 
 def _list_short_commands(fix: SuggestedFix) -> list[str]:

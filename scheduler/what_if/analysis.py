@@ -20,12 +20,11 @@ from scheduler.engine.validation.pods import drops_restart_policies
 from scheduler.what_if import drain, outage, profile, scale_up
 from scheduler.what_if.assessment import TaskResult, list_existing_problems
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.fixing.search import add_fixes
 from scheduler.what_if.pictures import complete_map
 from scheduler.what_if.question import Kind, Question
 from scheduler.what_if.releases import apply
-from scheduler.what_if.remedies import suggest_drain_fixes
 from scheduler.what_if.removal import scale_down
-from scheduler.what_if.removal.remedies import suggest_removal_fixes
 from scheduler.what_if.result import (
     VERDICTS,
     Result,
@@ -34,7 +33,7 @@ from scheduler.what_if.result import (
     list_caveats,
     merge_by_owner,
 )
-from scheduler.what_if.run import Progress
+from scheduler.what_if.run import Progress, Step
 from scheduler.what_if.solver import Solver, Task
 
 SOLVERS: dict[Kind, Solver] = {
@@ -55,12 +54,25 @@ _ALWAYS_ASSUMED = Caveat.assumption(
 
 
 class Analysis:
-    """Answers one what-if question. `simulation` is not changed, and must not change while this is in use."""
+    """Answers one what-if question. `simulation` is not changed, and must not change while this is in use.
 
-    def __init__(self, simulation: Simulation, question: Question, progress: Progress | None = None) -> None:
+    Without `suggests_fixes`, the answer has no fixes, each of which takes about as long as the answer itself.
+    """
+
+    def __init__(
+        self,
+        simulation: Simulation,
+        question: Question,
+        progress: Progress | None = None,
+        *,
+        suggests_fixes: bool = True,
+    ) -> None:
         self.simulation, self.question, self.progress = simulation, question, progress
         self._solver = SOLVERS[question.kind]
         self._baselines: dict[int, Baseline] = {}
+        self._suggests_fixes = suggests_fixes and question.kind not in ("scale-up", "profile")
+        self._delegate: Delegate | None = None
+        self._failure: tuple[Task, TaskResult] | None = None
 
     def answer(self, delegate: Delegate | None = None) -> Result:
         """Run all tasks and return the combined result. Raise `Invalid` if the question is invalid.
@@ -75,7 +87,7 @@ class Analysis:
                 task = tasks[len(results)]
                 results.append((task, outcome.result))
                 tasks.extend(self.list_repeats(task, outcome))
-        self.progress = progress
+        self.progress, self._delegate = progress, delegate
         return self.combine(results)[0]
 
     def _run_all(self, tasks: Sequence[Task], delegate: Delegate | None) -> Iterator[TaskResult]:
@@ -113,7 +125,11 @@ class Analysis:
             result.set_summary("Nothing was simulated: ", *stop.list_parts())
             result.set_caveats(select_level(baseline.caveats, Level.UNKNOWN))
             return TaskResult(result)
-        return self._solver.run(baseline, question, task, self._count_seeds())
+        outcome = self._solver.run(baseline, question, task, self._count_seeds())
+        if outcome.assessment and self._suggests_fixes and not (baseline.is_large or self._failure):
+            self._failure = task, outcome
+        amended = [Step(0, "amend", body=msgspec.to_builtins(fix)) for fix in question.amendments if fix.edits]
+        return TaskResult(outcome.result, [*amended, *outcome.steps], outcome.repeat)
 
     def list_repeats(self, task: Task, outcome: TaskResult) -> list[Task]:
         """Return copies of the task with other seeds if those may change the verdict. A search varies its own seeds."""
@@ -121,6 +137,8 @@ class Analysis:
             return []
         if task.seed or self._solver.is_search or not (outcome.repeat or self.question.seeds):
             return []
+        if self.question.amendments and outcome.result.verdict == "fails" and not self.question.seeds:
+            return []  # no seed can make it worse, and trials must be cheap
         return [Task(task.target, seed) for seed in range(1, self._count_seeds())]
 
     def combine(self, results: Iterable[tuple[Task, Result]]) -> tuple[Result, tuple[str, ...]]:
@@ -135,12 +153,33 @@ class Analysis:
         else:
             task, result = self._solver.combine(self.simulation, self.question, parts)
         baseline = self._get_baseline(task.seed)
-        if self.question.kind == "drain" and result.verdict == "fails":
-            result.fixes = suggest_drain_fixes(baseline, self.question, result, task.seed)
-        elif self.question.kind == "scale-down" and not baseline.run.stop:
-            result.fixes = suggest_removal_fixes(baseline, self.question, result)
         self._complete(result, baseline)
+        if self._suggests_fixes and not (baseline.run.stop or result.exhausted):
+            runs = sum(len(part.seeds) if part.verdict != "fails" or self.question.seeds else 1 for _, part in parts)
+            add_fixes(
+                baseline,
+                self.question,
+                result,
+                1 if self._solver.is_search else runs,
+                self._ask_again,
+                lambda: self._replay(task),
+            )
+        self._failure = None
         return result, task.target
+
+    def _ask_again(self, question: Question) -> Result:
+        trial = Analysis(self.simulation, question, suggests_fixes=False)
+        if (progress := self.progress) is not None:
+            trial.progress = lambda stage, done, total: progress("Trying a fix, task", done, total)
+        if not question.amendments[-1].edits:
+            trial._baselines = self._baselines
+        return trial.answer(self._delegate)
+
+    def _replay(self, task: Task) -> TaskResult:
+        """Return a task's outcome with its assessment, which is kept only for this process's first failure."""
+        if self._failure and self._failure[0] == task:
+            return self._failure[1]
+        return self._solver.run(self._get_baseline(task.seed), self.question, task, self._count_seeds())
 
     def _count_seeds(self) -> int:
         return self.question.seeds or (LARGE_SEEDS if self._get_baseline(0).is_large else SEEDS)
@@ -156,7 +195,12 @@ class Analysis:
         if seed not in self._baselines:
             steps, inputs = self.question.max_steps, self.question.autoscaler_inputs
             self._baselines[seed] = Baseline(
-                self.simulation, seed=seed, max_steps=steps, progress=self.progress, inputs=inputs
+                self.simulation,
+                seed=seed,
+                max_steps=steps,
+                progress=self.progress,
+                inputs=inputs,
+                amendments=self.question.amendments,
             )
             if self.question.each and not self._baselines[seed].run.stop:  # together, the domains move every pod
                 self._baselines[seed].count_selected_pods()
@@ -180,7 +224,8 @@ class Analysis:
         if not (result.pictures.before or baseline.run.stop):
             complete_map(result, baseline.state)
         result.existing_problems = list_existing_problems(baseline)
-        result.baseline = baseline.changes
+        titles = [amendment.title for amendment in self.question.amendments]
+        result.baseline = msgspec.structs.replace(baseline.changes, fixes=titles)
 
     def _list_caveats(self, result: Result, baseline: Baseline) -> Iterator[Caveat]:
         """Yield the result's caveats among those of the input."""

@@ -66,11 +66,15 @@ _CHEAP_PODS = 300
 
 @dataclass
 class TaskResult:
-    """The result and steps of one what-if run. `repeat` is true if another seed may give another verdict."""
+    """The result and steps of one what-if run. `repeat` is true if another seed may give another verdict.
+
+    A release or an outage that fails keeps its `assessment` for the search for fixes.
+    """
 
     result: Result
     steps: list[Step] = field(default_factory=list)
     repeat: bool = False
+    assessment: "Assessment | None" = field(default=None, compare=False)
 
 
 class Assessment:

@@ -123,7 +123,7 @@ def judge_no_node(state: SimulationState, pod: Pod) -> NoNode:
     if not answer or not answer.refusals:
         return NoNode(text, caveat, text)
     nearest = answer.refusals[0]
-    limit = f"NodePool {nearest.pool} is at its limit" if nearest.code == "limit" else ""
+    limit = f"NodePool {nearest.pool} would exceed its limit" if nearest.code == "limit" else ""
     return NoNode(text, caveat, describe_refusals(state, [nearest]), limit)
 
 

@@ -1,7 +1,7 @@
 """The state that a change is compared with: the cluster with controllers on, after it has settled by itself."""
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import Any
 
@@ -9,6 +9,7 @@ import msgspec
 from msgspec.structs import replace
 
 from scheduler.analysis.autoscaling.detection import detect_autoscalers
+from scheduler.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.analysis.availability import CoveringBudget, measure_budget
 from scheduler.analysis.caveats import Caveat, Level, format_title, list_texts
 from scheduler.analysis.reported import ReportIndex
@@ -24,12 +25,14 @@ from scheduler.analysis.workloads import (
 )
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.cluster.pod_groups import get_group, list_grouped_pods
-from scheduler.engine.commands import CancelScenario
+from scheduler.engine.commands import CancelScenario, UpdateObject
 from scheduler.engine.controllers import injection
+from scheduler.engine.errors import Refused
 from scheduler.engine.explain.unknown import DESCRIBE_OMITS, has_described, is_unsupported
 from scheduler.engine.formatting import count, join_words, list_some
+from scheduler.engine.framework.fixes.change import Clone
 from scheduler.engine.labels import label_selector
-from scheduler.engine.objects import ObjectKey, Pod, Workload, get_kind
+from scheduler.engine.objects import ObjectKey, Pod, Workload, get_kind, merge_patch
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import get_ready_condition, is_active
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs, build_autoscaler_commands
@@ -37,9 +40,13 @@ from scheduler.engine.simulation.dispatch import mark_ready
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import disruption
 from scheduler.engine.state.listing import is_listed
+from scheduler.engine.state.node_copies import build_node_copy
 from scheduler.engine.state.owners import MANAGED, controller_of, is_orphan
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.work import KARPENTER_DISRUPTION
+from scheduler.fixes.edits import build_commands
+from scheduler.what_if.amendment import Amendment, ClusterEdit
+from scheduler.what_if.nodes import add_nodes
 from scheduler.what_if.result import BaselineChanges
 from scheduler.what_if.run import Progress, Run, build_step_caveat
 
@@ -60,6 +67,7 @@ class Baseline:
     to every result, `workload_caveats` if a workload needs new pods, and `budget_doubts` if a budget is checked.
     `sidecars` holds, by namespace, the injection annotation for the containers that a webhook has added to pods there.
     `autoscalers` are those that the input shows; they run if `is_autoscaled`. `changes` is how `state` differs.
+    The edits of `amendments` are made once it has settled, and `amended` has the manifests that they wrote.
     """
 
     def __init__(
@@ -71,6 +79,7 @@ class Baseline:
         progress: Progress | None = None,
         keep_events: bool = False,
         inputs: AutoscalerInputs = NO_AUTOSCALER,
+        amendments: Sequence[Amendment] = (),
     ) -> None:
         self.source, self.progress = source, progress
         self.max_steps = max_steps or BASE_STEPS + STEPS_PER_POD * len(source.pods)
@@ -93,9 +102,14 @@ class Baseline:
         self._prepare(inputs)
         run.check_demand(summarize_workloads(self.state).values())
         run.settle()
+        self._compare_reports()
+        self._placed_anyway = len(run.bound)
+        self.amended: dict[ObjectKey, dict[str, Any]] = {}
+        for amendment in amendments:
+            if amendment.edits and not run.is_exhausted:
+                self._amend(amendment.edits)
         self.changes = measure_changes(source, self.state)
         self.replicas = count_all_replicas(self.state)
-        self._compare_reports()
         self.caveats += self._judge_input()
 
     @property
@@ -179,6 +193,26 @@ class Baseline:
         if len(state.pods) + sum(_get_replicas(one) for one in state.objects("Deployment")) / 2 > LARGE_PODS:
             settings = replace(settings, cycle_us=0)
         run.configure(settings)
+
+    def _amend(self, edits: Sequence[ClusterEdit]) -> None:
+        """Make a fix's edits, and settle again. Raises PodiumError if one does not fit the cluster."""
+        state, run = self.state, self.run
+        for edit in edits:
+            if edit.key[0] != NODE_GROUP and state.cluster.get(*edit.key) is None:
+                raise Refused(f"{format_title(edit.key)}, which the fix needs, does not exist.")
+        for edit in (edit for edit in edits if not isinstance(edit, Clone)):
+            for command in build_commands(state, [edit], self._get_whole_manifest)[0]:
+                run.apply([command])
+                if isinstance(command, UpdateObject):
+                    self.amended[edit.key] = command.manifest
+        clones = (edit for edit in edits if isinstance(edit, Clone))
+        add_nodes(run, (build_node_copy(state, state.get_manifest(clone.key), clone.name) for clone in clones))
+        run.settle()
+
+    def _get_whole_manifest(self, key: ObjectKey) -> dict[str, Any]:
+        """Return an object as it is now, with the fields that only a stored cluster has."""
+        stored = self.amended.get(key) or (self.source.get_manifest(key) if self.source.cluster.get(*key) else {})
+        return merge_patch(stored, self.state.get_manifest(key))
 
     def _restore_priority_classes(self) -> None:
         """Create the PriorityClasses that pods use, unless the input shows that they have been deleted."""
@@ -285,8 +319,8 @@ class Baseline:
             yield Caveat.unknown("described-input", f"{DESCRIBE_OMITS}. Use kubectl get -o json.")
         if groups := list_some(_list_undecided_groups(state, self._reports)):
             yield Caveat.unknown("pod-group", f"Where the Pending pods of the group {groups} go is not simulated.")
-        if run.bound:
-            text = f"{count(len(run.bound), 'pod')} that the input lacks or has as Pending would be scheduled anyway."
+        if placed := self._placed_anyway:
+            text = f"{count(placed, 'pod')} that the input lacks or has as Pending would be scheduled anyway."
             yield Caveat.assumption("settled-first", f"{text} The result is compared with the cluster after that.")
         if not state.pods:
             yield Caveat.assumption("no-pods", "The input has no pods.")

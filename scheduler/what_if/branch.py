@@ -4,11 +4,14 @@ from collections.abc import Sequence
 from itertools import takewhile
 from typing import Any
 
+import msgspec
+
 from scheduler.engine.events import Event, ScenarioLoaded
 from scheduler.engine.objects import ObjectKey, merge_patch
 from scheduler.engine.scenario import ScenarioStep
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.what_if.amendment import Amendment
 from scheduler.what_if.baseline import NO_AUTOSCALER, Baseline
 from scheduler.what_if.run import Run, Step
 
@@ -20,9 +23,11 @@ def start_branch(
 
     A run knows only the fields that the engine reads, so patches are applied to the stored manifests here.
     """
-    baseline = Baseline(state, keep_events=True, inputs=inputs)
+    amendments = [msgspec.convert(step.body, Amendment) for step in steps if step.action == "amend"]
+    steps = steps[len(amendments) :]
+    baseline = Baseline(state, keep_events=True, inputs=inputs, amendments=amendments)
     run = Run(baseline.state, max_steps=baseline.max_steps, keep_events=True)
-    manifests: dict[ObjectKey, dict[str, Any]] = {}
+    manifests: dict[ObjectKey, dict[str, Any]] = dict(baseline.amended)
 
     def load(key: ObjectKey) -> dict[str, Any] | None:
         return manifests.get(key) or (state.get_manifest(key) if state.cluster.get(*key) else None)

@@ -114,7 +114,7 @@ def compare_with_settled(parent: Simulation, branch: Simulation, question: Quest
     `question` is the one that the branch plays, or None for a fix.
     """
     if question:
-        settled = Baseline(parent, inputs=question.autoscaler_inputs).state
+        settled = Baseline(parent, inputs=question.autoscaler_inputs, amendments=question.amendments).state
     else:
         settled = fork(parent, autoscalers=True)
         autoscaling = replace(parent.settings.get_autoscaling(), mode=branch.settings.get_autoscaling().mode)

@@ -80,7 +80,9 @@ def summarize_failure(result: Result, change: str) -> str:
         unknown = [row for row in rows if row.status == "unknown"]
         victims = f" for {name_workloads(unknown)}" if unknown else ""
         return _write_heading(f"{change} has an unknown outcome{victims}", "the step budget ran out" * result.exhausted)
-    failing = sorted((row for row in rows if row.status in FAILING), key=lambda row: row.within_budget)
+    failing = sorted(
+        (row for row in rows if row.status in FAILING), key=lambda row: (row.within_budget, row.kind == "Pod")
+    )
     if blockers := select_level(list_caveats(result), Level.BLOCKER):
         titles = list_some((blocker.title for blocker in result.blockers), 1)
         reasons = {_shorten_cause(blocker.text) for blocker in blockers}

@@ -63,6 +63,8 @@ from scheduler.what_if.solver import Part, Solver, Task
 from scheduler.what_if.switchover import switch_primaries
 
 UNREACHABLE = "node.kubernetes.io/unreachable"
+OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"
+_OUT_OF_SERVICE_SECONDS = 300
 DEFAULT_TOLERATION_SECONDS = 300  # added by admission to pods that state none
 NODE_SECONDS, SLOW_NODE_SECONDS = 10, 100  # --node-eviction-rate and --secondary-node-eviction-rate, inverted
 UNHEALTHY_SHARE, LARGE_ZONE_NODES = 0.55, 50  # --unhealthy-zone-threshold, --large-cluster-size-threshold
@@ -70,9 +72,7 @@ MAX_WAIT_SECONDS = 30 * 86_400
 MAX_SEPARATE_NODES = 20
 _EXCLUDED = "node.kubernetes.io/exclude-disruption"
 _STATEFUL_REASON = "a stateful pod on a lost node is not replaced"
-_STATEFUL_EXPLANATION = (
-    "A pod with a fixed name is replaced only once it is confirmed gone, which a lost node cannot do."
-)
+_STATEFUL_EXPLANATION = "Its pod is replaced only once it is confirmed gone, and a lost node confirms nothing."
 _BUDGETS_HOLD = (
     " Each degraded workload ends within its disruption budget, which ",
     Mention("within_budget"),
@@ -84,12 +84,14 @@ _BUDGETS_HOLD = (
 class _Timetable:
     """When nodes are tainted and pods evicted, in seconds after the nodes are marked unreachable.
 
-    `stuck` holds the reason for each pod that is never evicted.
+    `stuck` holds the reason for each pod that is never evicted. `forced` are the pods that the out-of-service
+    taint deletes.
     """
 
     taints: dict[str, int] = field(default_factory=dict)
     evictions: dict[str, int] = field(default_factory=dict)
     stuck: dict[str, str] = field(default_factory=dict)
+    forced: set[str] = field(default_factory=set)
 
 
 def list_domains(state: SimulationState, question: Question) -> dict[str, list[str]]:
@@ -118,6 +120,8 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     timetable.stuck = refused | timetable.stuck
     timetable.evictions = {key: seconds for key, seconds in timetable.evictions.items() if key not in refused}
     run.disrupted.update({pod.key: pod for name in names for pod in pods[name]})
+    if question.out_of_service:
+        _force_deletions(timetable, (pod for key, pod in run.disrupted.items() if key not in refused))
     removable = _find_removable(baseline, run.disrupted.values()) if baseline.is_large else set()
     _play(run, names, timetable, removable, together=len(names) > MAX_SEPARATE_NODES)
     assessment = Assessment(baseline, run, question.group_by)
@@ -128,16 +132,23 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     assessment.collect(judge_control_plane(assessment, names))
     detection_seconds = run.after.settings.behavior.node_monitor_grace_seconds
     others = "Apart from the autoscaler, nobody" if baseline.is_autoscaled else "Nobody"
+    marks = "" if question.out_of_service else ", marks them out of service"
+    if question.out_of_service:
+        delay = format_duration(_OUT_OF_SERVICE_SECONDS)
+        text = f"The nodes are marked out of service {delay} after their loss is noticed."
+        assessment.add(Caveat.assumption("out-of-service", text))
     text = (
-        f"Lost nodes stay in the cluster, tainted unreachable. {others} deletes them, marks them out of service or "
+        f"Lost nodes stay in the cluster, tainted unreachable. {others} deletes them{marks} or "
         "adds nodes. kube-controller-manager runs with its default flags, and notices the loss after "
         f"{detection_seconds} s."
     )
     assessment.add(Caveat.assumption("lost-nodes", text))
     outcome = assessment.finish()
     outcome.result.nodes_affected = names
-    for row in outcome.result.workloads:
-        if row.status in FAILING and row.controller in stateful:
+    for row in (row for row in outcome.result.workloads if row.status in FAILING and row.kind != "Pod"):
+        is_attaching = any(map(run.explain_attaching, assessment.counts[row.controller].pods))
+        row.awaits_deletion = is_attaching or row.controller in assessment.causes
+        if row.controller in stateful:
             row.reason, row.explanation = _STATEFUL_REASON, _STATEFUL_EXPLANATION
     _time_recoveries(assessment, outcome.result, timetable, start_us)
     mark_broken_budgets(assessment, outcome.result)
@@ -155,6 +166,7 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     else:
         nodes = name_nodes(question, names)
     outcome.result.set_summary(_summarize(outcome.result, f"Losing {nodes}"), *(_BUDGETS_HOLD if would_pass else ()))
+    outcome.assessment = assessment if outcome.result.verdict == "fails" else None
     return outcome
 
 
@@ -204,6 +216,19 @@ def _plan_evictions(state: SimulationState, pods: dict[str, list[Pod]]) -> _Time
             else:
                 timetable.evictions[pod.key] = timetable.taints[name] + max(seconds, 0)
     return timetable
+
+
+def _force_deletions(timetable: _Timetable, pods: Iterable[Pod]) -> None:
+    """Plan the out-of-service taint: it evicts the pods that do not tolerate it, and terminating ones are deleted."""
+    taint = Taint(OUT_OF_SERVICE, value="nodeshutdown", effect=NO_EXECUTE)
+    for pod in pods:
+        if not is_node_bound(pod) and not any(
+            tolerates(toleration, taint) for toleration in pod.spec.tolerations or ()
+        ):
+            timetable.forced.add(pod.key)
+            timetable.stuck.pop(pod.key, None)
+            planned = timetable.evictions.get(pod.key, _OUT_OF_SERVICE_SECONDS)
+            timetable.evictions[pod.key] = min(planned, _OUT_OF_SERVICE_SECONDS)
 
 
 def _get_zone_key(node: Node) -> tuple[str, str]:
@@ -267,7 +292,10 @@ def _play(run: Run, names: list[str], timetable: _Timetable, removable: set[str]
         if taints.get(name):
             moments[taints[name]][0].append(name)
     for key, pod in pods.items():
-        if key in timetable.evictions:
+        if key in timetable.forced:
+            for seconds in {timetable.evictions[key], _OUT_OF_SERVICE_SECONDS}:
+                moments[seconds][1].append(pod)
+        elif key in timetable.evictions:
             seconds = timetable.evictions[key] - timetable.taints[pod.node_name] + taints[pod.node_name]
             moments[seconds][1].append(pod)
         if not together or key not in timetable.evictions:
@@ -283,6 +311,8 @@ def _play(run: Run, names: list[str], timetable: _Timetable, removable: set[str]
                 continue
             if pod.key in removable:
                 run.evict(pod)
+            elif pod.key in timetable.forced and seconds == _OUT_OF_SERVICE_SECONDS:
+                run.evict(pod if _is_stateful(pod) else current)  # any other that is terminating has its replacement
             else:
                 run.change("patch", get_key("Pod", pod), fields)  # no kubelet confirms it, so the pod stays
                 if needs_copy(run.after, pod) and not _is_stateful(pod):
@@ -315,7 +345,7 @@ def _explain_unreplaced(assessment: Assessment, timetable: _Timetable) -> set[Ob
     for pod in assessment.run.disrupted.values():
         if pod.node_name not in assessment.lost or is_node_bound(pod):
             continue
-        if _is_stateful(pod) and (owner := get_controller(pod)):
+        if _is_stateful(pod) and pod.key not in timetable.forced and (owner := get_controller(pod)):
             stateful.add(assessment.find_controller(pod))
             cause = (
                 f"{pod.name} is on a lost node, and a {owner.kind} does not replace a pod until it is confirmed gone."
@@ -371,12 +401,13 @@ def _time_recoveries(assessment: Assessment, result: Result, timetable: _Timetab
 
 
 def _summarize(result: Result, loss: str) -> str:
+    downtime = describe_downtime(result)
     if result.verdict != "ok":
-        return summarize_failure(result, loss)
+        return join_sentences(summarize_failure(result, loss), downtime and f"It also {downtime}.")
     rows = merge_by_owner(result.workloads)
     degraded = [row for row in rows if row.status in FAILING]
     lasting = f"leaves {name_workloads(degraded)} degraded, but within budget" if degraded else ""
-    if downtime := describe_downtime(result):
+    if downtime:
         return join_sentences(f"{loss} {downtime}: no replica runs elsewhere.", lasting and f"It {lasting}.")
     if lasting:
         return f"{loss} {lasting}."

@@ -12,7 +12,8 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import EvictionApi, PodEviction, plan_evictions, plan_replacement
 from scheduler.what_if import drain
 from scheduler.what_if.analysis import Analysis
-from scheduler.what_if.assessment import Assessment, TaskResult, summarize_damage
+from scheduler.what_if.assessment import Assessment, TaskResult
+from scheduler.what_if.headings import summarize_failure
 from scheduler.what_if.outage import judge_control_plane
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import FAILING, VERDICTS, Result, WorkloadResult
@@ -135,11 +136,8 @@ def _play_deletion(assessment: Assessment, names: list[str]) -> TaskResult:
     outcome = assessment.finish()
     result, nodes = outcome.result, count(len(names), "node")
     result.nodes_affected = result.nodes_removed = names
-    result.summary = {
-        "ok": f"{nodes} can be deleted: {count(len(result.moves), 'pod')} moved.",
-        "fails": f"{nodes} cannot be deleted safely: {summarize_damage(result)}.",
-        "unknown": f"Deleting {nodes}: {summarize_damage(result)}.",
-    }[result.verdict]
+    moves = f"{nodes} can be deleted, which moves {count(len(result.moves), 'pod')}."
+    result.summary = moves if result.verdict == "ok" else summarize_failure(result, f"Deleting {nodes}")
     return outcome
 
 

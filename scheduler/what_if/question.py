@@ -126,6 +126,7 @@ class Question(msgspec.Struct, frozen=True, omit_defaults=True):
 
     `unsimulated`: what was left out when the input was read, such as unknown plugins. It rules out `ok`.
     `amendments`: the fixes that it is asked with. The other fields already have their options and manifest edits.
+    `out_of_service`: someone gives an outage's nodes that taint. Only a fix sets it.
     """
 
     kind: Kind
@@ -175,6 +176,7 @@ class Question(msgspec.Struct, frozen=True, omit_defaults=True):
     ] = ()
     no_autoscaler: Annotated[bool, Option("use only today's nodes: no autoscaler adds any")] = False
     amendments: tuple[Amendment, ...] = ()
+    out_of_service: bool = False
 
     @property
     def autoscaler_inputs(self) -> AutoscalerInputs:

@@ -1,45 +1,30 @@
-"""Tries remedies in a what-if run: those for a drain that fails, and those for pods that are not created."""
+"""Tries a diagnosis's remedies in a what-if run: those for a stuck drain, and those for pods that are not created."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from dataclasses import replace
-from itertools import islice
-from typing import cast
-
-import msgspec
 
 from scheduler.analysis.causes import Remedy, RiskLevel
-from scheduler.analysis.caveats import Level, Mention, format_parts, format_title, list_texts, select_level
+from scheduler.analysis.caveats import Level, format_parts, format_title, list_texts
 from scheduler.analysis.workloads import summarize_workloads
 from scheduler.engine.errors import PodiumError
-from scheduler.engine.formatting import count, list_some, strip_markup
-from scheduler.engine.objects import ObjectKey, Pod, PodDisruptionBudget
-from scheduler.engine.objects.base import get_key
+from scheduler.engine.formatting import count, list_some
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_node_bound
-from scheduler.engine.state.disruption import KIND
-from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.state.objects import list_nodes
-from scheduler.fixes.budgets import suggest_eviction_remedies
 from scheduler.fixes.execution import apply_edits
-from scheduler.what_if.assessment import Assessment, summarize_damage
+from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.autoscalers import report_autoscalers
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.drain import play_drain
+from scheduler.what_if.fixing.outcomes import WORKS, describe_verdict
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import (
     FAILING,
-    ObjectProblem,
-    Result,
-    SuggestedFix,
     describe_launches,
-    keep_parts,
     merge_by_owner,
 )
 from scheduler.what_if.run import Run
-
-MAX_BLOCKERS = 3
-_SURGE_TITLE = ("Add a node like each drained one first (", Mention("surge", "1"), ")")
-_SURGE = Remedy(format_parts(_SURGE_TITLE), "medium", ("Needs more capacity meanwhile.",))
 
 
 def _start_run(baseline: Baseline, remedies: Iterable[Remedy], seed: int = 0) -> Run:
@@ -96,72 +81,11 @@ def try_on_drain(
     baseline: Baseline, question: Question, remedy: Remedy, others: Iterable[Remedy] = (), seed: int = 0
 ) -> Remedy:
     """Return the remedy with the outcome of the drain after it and `others`, or unchanged if it cannot be simulated."""
-    fix = _try_on_drain(baseline, question, remedy, others, seed)
-    return replace(remedy, result=fix.result, works=fix.works)
-
-
-def _try_on_drain(
-    baseline: Baseline, question: Question, remedy: Remedy, others: Iterable[Remedy], seed: int
-) -> SuggestedFix:
-    fix = convert_remedy(remedy)
-    if not remedy.edits and remedy is not _SURGE:
-        return fix
+    if not remedy.edits:
+        return remedy
     try:
         run = _start_run(baseline, [remedy, *others], seed)
     except PodiumError:
-        return fix
+        return remedy
     result = play_drain(Assessment(baseline, run), question).result
-    if result.verdict == "unknown":
-        first = select_level(result.caveats, Level.UNKNOWN)[0]
-        parts = "Nothing blocks the drain, but its outcome is unknown: ", *first.list_parts()
-        fix.result, fix.result_parts = format_parts(parts), keep_parts(*parts)
-    elif result.verdict == "fails":
-        fix.result, fix.works = f"The drain still fails: {summarize_damage(result)}.", False
-    else:
-        added = describe_launches(result.launches)
-        fix.result, fix.works = f"The drain finishes{f' if {added}' if added else ''}.", True
-    return fix
-
-
-def suggest_drain_fixes(baseline: Baseline, question: Question, result: Result, seed: int) -> list[SuggestedFix]:
-    """Return fixes for a drain that fails, those that work first.
-
-    Each is tried together with the first fix for every other blocking budget. In a large cluster none is tried.
-    """
-    choices = list(islice(_list_budget_remedies(baseline, result.blockers), MAX_BLOCKERS))
-    if baseline.is_large:
-        tried = [convert_remedy(remedy) for remedies in choices for remedy in remedies]
-    else:
-        tried = [
-            _try_on_drain(baseline, question, remedy, [other[0] for other in choices if other is not remedies], seed)
-            for remedies in choices
-            for remedy in remedies
-        ]
-        is_short = any(workload.status in FAILING for workload in result.workloads)
-        if is_short and not question.surge:
-            surged = _try_on_drain(baseline, msgspec.structs.replace(question, surge=1), _SURGE, (), seed)
-            surged.title_parts = _SURGE_TITLE
-            tried = [surged, *tried] if surged.works else tried
-    return sorted(tried, key=lambda fix: fix.works is False)
-
-
-def _list_budget_remedies(baseline: Baseline, blockers: list[ObjectProblem]) -> Iterator[tuple[Remedy, ...]]:
-    """Yield the alternative remedies for each budget, or set of overlapping budgets, among a drain's blockers."""
-    state, seen = baseline.state, set[tuple[ObjectKey, ...]]()
-    api = EvictionApi(state)
-    for blocker in blockers:
-        pods: list[Pod] = [info.pod for info in state.cluster.pods_on(blocker.node)]
-        for pod in pods:
-            budgets = cast(list[PodDisruptionBudget], list(api.find_budgets(pod).values()))
-            keys = tuple(get_key(KIND, budget) for budget in budgets)
-            is_blocker = blocker.key in keys or (len(keys) > 1 and blocker.key == get_key("Pod", pod))
-            if is_blocker and keys not in seen:
-                seen.add(keys)
-                yield suggest_eviction_remedies(state, pod, budgets)
-
-
-def convert_remedy(remedy: Remedy) -> SuggestedFix:
-    risks = [strip_markup(risk) for risk in remedy.risks]
-    return SuggestedFix(
-        strip_markup(remedy.title), remedy.risk, risks, list(remedy.commands), remedy.result, remedy.works
-    )
+    return replace(remedy, result=format_parts(describe_verdict(question, result)), works=WORKS[result.verdict])

@@ -68,7 +68,8 @@ class WorkloadResult(Subject):
     joins them. `down_seconds` is set if it has no ready pod for a while: the time until a new one has a node, which
     is 0 if only that pod's start remains. `breaks_budget`: until its pods are replaced, it is below its budget.
     `within_budget`: it ends degraded, but within its budget. For a failure, `reason` is the cause as a phrase, and
-    `explanation` as sentences that workloads which fail alike share.
+    `explanation` as sentences that workloads which fail alike share. `awaits_deletion`: a pod that stays on a lost
+    node holds up its replacement.
     """
 
     before: int
@@ -84,6 +85,7 @@ class WorkloadResult(Subject):
     down_seconds: int | None = None
     breaks_budget: bool = False
     within_budget: bool = False
+    awaits_deletion: bool = False
     reason: str = ""
     explanation: str = ""
 

@@ -52,7 +52,7 @@ from scheduler.engine.volumes.claims import iter_claim_names
 
 Progress: TypeAlias = Callable[[str, int, int], None]
 """Called with the stage, the work done and the total (0 if unknown). It may raise to cancel."""
-Action = Literal["add", "update", "patch", "delete", "recreate", "initialize", "configure", "settle", "pause"]
+Action = Literal["add", "update", "patch", "delete", "recreate", "initialize", "configure", "settle", "pause", "amend"]
 
 SMALLEST_FIRST, LARGEST_FIRST = 1, 2
 """The seeds that order pods by size. Higher ones shuffle them, and seed 0 is the plain simulation."""
@@ -64,7 +64,10 @@ _NO_KEY = ("", "", "")
 
 
 class Step(msgspec.Struct, frozen=True, array_like=True):
-    """One change at a virtual time. A branch stops at the first `pause`, and gets the rest as a scenario."""
+    """One change at a virtual time. A branch stops at the first `pause`, and gets the rest as a scenario.
+
+    `amend` comes first and is no change of the run: its body is an `Amendment` of the baseline.
+    """
 
     at_us: int
     action: Action

@@ -21,13 +21,13 @@ def read(manifests):
     return read_release([Source("release.json", content=text.encode())])
 
 
-def ask(objects, kind, manifest=None, config=None, start_us=START_US, **fields):
+def ask(objects, kind, manifest=None, config=None, start_us=START_US, fixes=False, **fields):
     """Tries one seed, unless `seeds` says otherwise. Also checks that the source is not changed."""
     if manifest is not None:
         fields["release"] = read(manifest)
     simulation = load(objects, config, start_us)
     before = simulation.seq, dict(simulation.pods), list(simulation.objects("Node"))
-    result = Analysis(simulation, Question(kind, **{"seeds": 1, **fields})).answer()
+    result = Analysis(simulation, Question(kind, **{"seeds": 1, **fields}), suggests_fixes=fixes).answer()
     assert (simulation.seq, dict(simulation.pods), list(simulation.objects("Node"))) == before
     return result
 

@@ -91,6 +91,7 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
                 help="run domains, node types and seeds in at most N processes (default: one per core)",
             )  # fmt: skip
             one.add_argument("--verbose", action="store_true", help="add every table, command and assumption")
+            one.add_argument("--no-fixes", action="store_true", help="do not search for fixes, which is faster")
             for flag in ("--no-color", "--force-color", "--traceback"):
                 one.add_argument(flag, action="store_true", default=SUPPRESS, help=SUPPRESS)
 
@@ -131,7 +132,7 @@ exit codes: 0 ok, 1 invalid input, 2 usage error, 3 fails or unknown"""
             with show_progress(self.stderr) as progress:
                 if originals:
                     question = _ask_server(given, simulation, question, originals, progress)
-                result = Analysis(simulation, question, progress).answer(
+                result = Analysis(simulation, question, progress, suggests_fixes=not options.get("no_fixes")).answer(
                     partial(run_in_processes, jobs=options["jobs"])
                 )
         except Invalid as error:

@@ -54,6 +54,7 @@ def simulate_apply(baseline: Baseline, question: Question, seed: int, assumed: C
         text = "The room for more replicas is that on the nodes at the end, without further ones."
         result.add_caveats(Caveat.assumption("room-on-present-nodes", text))
     result.summary = _summarize(result)
+    outcome.assessment = assessment if result.verdict == "fails" else None
     return outcome
 
 

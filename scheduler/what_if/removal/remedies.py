@@ -4,8 +4,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import islice
 
-import msgspec
-
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.analysis.causes import Remedy
 from scheduler.analysis.dry_run import DryRun
@@ -18,9 +16,8 @@ from scheduler.fixes.kept_nodes import suggest_removal_remedy
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.nodes import select_nodes
 from scheduler.what_if.question import Question
-from scheduler.what_if.remedies import convert_remedy
 from scheduler.what_if.removal.scale_down import simulate_scale_down
-from scheduler.what_if.result import Result, SuggestedFix
+from scheduler.what_if.result import Result
 
 _MAX_TRIED = 3
 
@@ -46,25 +43,19 @@ def try_on_removal(source: Simulation, question: Question, remedy: Remedy) -> Re
     return replace(remedy, result=f"{node} can then be removed.", works=True)
 
 
-def suggest_removal_fixes(baseline: Baseline, question: Question, result: Result) -> list[SuggestedFix]:
-    """Return fixes that each let one of the emptiest kept nodes go too. In a large cluster none is tried."""
-    fixes: dict[str, Remedy] = {}
-    for name, remedy in islice(_list_remedies(baseline, question, result), _MAX_TRIED):
-        if remedy.edits and not baseline.is_large and remedy.title not in fixes:
-            asked = msgspec.structs.replace(question, nodes=(name, *result.nodes_removed), selector="")
-            remedy = try_on_removal(baseline.source, asked, remedy)
-        if remedy.works is not False:
-            fixes.setdefault(remedy.title, remedy)
-    return list(map(convert_remedy, fixes.values()))
+def list_removal_remedies(baseline: Baseline, question: Question, result: Result) -> list[Remedy]:
+    """Return remedies that may each let one of the emptiest kept nodes go too."""
+    remedies = islice(_iterate_remedies(baseline, question, result), _MAX_TRIED)
+    return list({remedy.title: remedy for remedy in remedies}.values())
 
 
-def _list_remedies(baseline: Baseline, question: Question, result: Result) -> Iterator[tuple[str, Remedy]]:
-    state = baseline.state
-    rules = RemovalRules(state, autoscalers=baseline.is_autoscaled)
+def _iterate_remedies(baseline: Baseline, question: Question, result: Result) -> Iterator[Remedy]:
+    state, has_autoscalers = baseline.state, bool(baseline.autoscalers) and not question.no_autoscaler
+    rules = RemovalRules(state, autoscalers=has_autoscalers)
     names = {kept.name for kept in result.nodes_kept} & set(select_nodes(state, question))
-    if baseline.is_autoscaled and not (question.nodes or question.selector):
+    if has_autoscalers and not (question.nodes or question.selector):
         names &= rules.owners.keys()
     nodes = (node for node in list_nodes(state) if node.name in names and not is_control_plane(node))
     for node in sorted(nodes, key=lambda node: (len(state.cluster.pods_on(node.name)), node.name)):
         if remedy := suggest_removal_remedy(rules, node):
-            yield node.name, remedy
+            yield remedy if remedy.edits else replace(remedy, title=f"{remedy.title}, to free `{node.name}`")

@@ -1,0 +1,87 @@
+"""Proposes fixes that only an outage needs: releasing the lost nodes' pods, and a replica in another domain."""
+
+from collections.abc import Iterator
+
+from scheduler.analysis.causes import Remedy
+from scheduler.engine.framework.fixes.change import Patch, Put
+from scheduler.engine.framework.fixes.manifests import HOSTNAME
+from scheduler.engine.plugins.pod_topology_spread.fixes import TEMPLATE_HASH
+from scheduler.engine.state.autoscalers import find_autoscaler
+from scheduler.engine.state.objects import list_nodes
+from scheduler.engine.volumes.claims import iter_claim_names
+from scheduler.engine.volumes.zones import ZONE
+from scheduler.fixes.kubectl import describe_ownership, write_commands
+from scheduler.fixes.patches import get_path
+from scheduler.fixes.plan import Plan
+from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.fixing.proposals import Variants, build_proposal
+from scheduler.what_if.headings import name_label, name_workloads
+from scheduler.what_if.outage import OUT_OF_SERVICE
+from scheduler.what_if.question import Question
+from scheduler.what_if.result import FAILING, Result, WorkloadResult
+
+_SPREAD = ("spec", "template", "spec", "topologySpreadConstraints")
+
+
+def propose_release_of_pods(baseline: Baseline, question: Question, result: Result) -> Iterator[Variants]:
+    """Yield the out-of-service taint, if a workload waits for a pod that stays on a lost node.
+
+    It has no command, because the nodes still run.
+    """
+    is_waiting = any(row.status in FAILING and row.awaits_deletion for row in result.workloads)
+    if is_waiting and not question.out_of_service and not baseline.state.settings.behavior.is_classic:
+        title = f"Once the lost nodes are powered off, taint them {OUT_OF_SERVICE}"
+        risk = "If a machine still runs, two pods can write to one volume."
+        yield [build_proposal(Remedy(title, "high", (risk,)), out_of_service=True)]
+
+
+def propose_spreading(baseline: Baseline, question: Question, result: Result) -> Iterator[Variants]:
+    """Yield one fix that gives the stateless Deployments which lose every replica one in another domain."""
+    state, label = baseline.state, question.each or _find_domain_label(baseline, result.nodes_affected)
+    if not name_label(label) or name_label(label) == "pool" or state.settings.behavior.is_classic:
+        return
+    interrupted = (row for row in result.workloads if row.down_seconds and row.status == "recovers")
+    patches = [(row, patch) for row in interrupted if (patch := _spread_replicas(baseline, row, label))]
+    if not patches:
+        return
+    rows, edits = [row for row, _ in patches], tuple(patch for _, patch in patches)
+    title, risks = f"Spread {name_workloads(rows)} over {name_label(label)}s", ["The change restarts their pods."]
+    if any(row.desired < 2 for row in rows):
+        title += ", with at least 2 replicas"
+        risks.insert(0, "Each application must be able to run two replicas, which was not checked.")
+    risks += filter(None, (describe_ownership(state, row.key) for row in rows))
+    commands = tuple(write_commands(state, Plan(list(edits))))
+    yield [build_proposal(Remedy(title, "medium", tuple(risks), commands, edits))]
+
+
+def _find_domain_label(baseline: Baseline, lost: list[str]) -> str:
+    """Return the label of which the lost nodes have one value, and other nodes another, or ""."""
+    nodes, names = list_nodes(baseline.state), set(lost)
+    for label in (HOSTNAME, ZONE):
+        values = {node.labels.get(label) for node in nodes if node.name in names}
+        if len(values) == 1 and None not in values and any(node.labels.get(label) not in values for node in nodes):
+            return label
+    return ""
+
+
+def _spread_replicas(baseline: Baseline, row: WorkloadResult, label: str) -> Patch | None:
+    """Return the patch, unless a volume, the Recreate strategy or an autoscaler speaks against it."""
+    state, replicas = baseline.state, baseline.replicas.get(row.key)
+    if row.kind != "Deployment" or replicas is None or state.cluster.get(*row.key) is None:
+        return None
+    manifest = state.get_manifest(row.key)
+    has_claims = any(any(iter_claim_names(pod)) for pod in replicas.pods)
+    if has_claims or get_path(manifest, ("spec", "strategy", "type")) == "Recreate":
+        return None
+    if row.desired < 2 and find_autoscaler(state, row.key):
+        return None
+    rule = {
+        "maxSkew": 1,
+        "topologyKey": label,
+        "whenUnsatisfiable": "DoNotSchedule",
+        "nodeTaintsPolicy": "Honor",
+        "labelSelector": get_path(manifest, ("spec", "selector")),
+        "matchLabelKeys": [TEMPLATE_HASH],
+    }
+    others = [other for other in get_path(manifest, _SPREAD) or () if other.get("topologyKey") != label]
+    return Patch(row.key, (Put(_SPREAD, [*others, rule]), *[Put(("spec", "replicas"), 2)] * (row.desired < 2)))

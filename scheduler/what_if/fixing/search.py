@@ -1,0 +1,93 @@
+"""Tries the proposed fixes of a result within a budget. A trial is the very question that a rerun asks."""
+
+from collections.abc import Callable, Iterator
+from itertools import islice
+
+from msgspec.structs import replace
+
+from scheduler.analysis.caveats import Caveat
+from scheduler.engine.errors import PodiumError
+from scheduler.what_if.assessment import TaskResult
+from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.fixing import drains, outages
+from scheduler.what_if.fixing.outcomes import judge_fix
+from scheduler.what_if.fixing.proposals import Variants, build_proposal
+from scheduler.what_if.question import Question
+from scheduler.what_if.removal.remedies import list_removal_remedies
+from scheduler.what_if.rerun import build_rerun
+from scheduler.what_if.result import FAILING, Result, SuggestedFix
+
+_MAX_FIXES, _MAX_TRIALS = 3, 4
+_BUDGET, _MAX_COST = 3_000, 10_000
+"""What all trials may cost, and what a single one may. A trial costs the cluster's pods times the answer's runs."""
+_UNSEARCHED = Caveat.not_checked("fixes", "fixes, as the question is too large to try them")
+
+
+def add_fixes(
+    baseline: Baseline,
+    question: Question,
+    result: Result,
+    runs: int,
+    ask: Callable[[Question], Result],
+    replay: Callable[[], TaskResult],
+) -> None:
+    """Set the result's fixes, those that work first. `replay` repeats the one of its `runs` that it reports."""
+    cost = max(runs * len(baseline.state.pods), 1)
+    if baseline.is_large or cost > _MAX_COST:
+        untried = (variants[0] for variants in _propose_from_rules(baseline, question, result))
+        result.fixes = [replace(fix, amendment=None) for fix in untried][:_MAX_FIXES]
+        if result.verdict == "fails" and not result.fixes:
+            result.add_caveats(_UNSEARCHED)
+        return
+    trials, fixes = min(max(_BUDGET // cost, 1), _MAX_TRIALS), []
+    for variants in _propose(baseline, question, result, replay):
+        for proposal in variants[:trials]:
+            trials -= proposal.amendment is not None
+            if fix := _try_fix(proposal, question, result, ask) if proposal.amendment else proposal:
+                fixes.append(fix)
+                break
+        if not trials or len(fixes) == _MAX_FIXES:
+            break
+    result.fixes = sorted(fixes, key=lambda fix: fix.works is False)
+
+
+def _try_fix(
+    fix: SuggestedFix, question: Question, result: Result, ask: Callable[[Question], Result]
+) -> SuggestedFix | None:
+    try:
+        rerun = build_rerun(question, fix)
+        return judge_fix(fix, rerun, result, ask(rerun))
+    except PodiumError:
+        return None
+
+
+def _propose_from_rules(baseline: Baseline, question: Question, result: Result) -> Iterator[Variants]:
+    """Yield the fixes that lift a blocking rule, which are worth showing even without a trial."""
+    if question.kind == "drain":
+        yield from drains.propose_unblocking(baseline, question, result)
+    elif question.kind == "scale-down":
+        yield from ([build_proposal(remedy)] for remedy in list_removal_remedies(baseline, question, result))
+
+
+def _propose(
+    baseline: Baseline, question: Question, result: Result, replay: Callable[[], TaskResult]
+) -> Iterator[Variants]:
+    if question.kind == "drain":
+        yield from drains.propose_surge(question, result)
+    yield from _propose_from_rules(baseline, question, result)
+    if question.kind not in ("apply", "outage"):
+        return
+    searched = _search_shortfalls(question, result, replay)
+    yield from islice(searched, 1)
+    if question.kind == "outage":
+        yield from outages.propose_release_of_pods(baseline, question, result)
+        yield from outages.propose_spreading(baseline, question, result)
+    yield from searched
+
+
+def _search_shortfalls(question: Question, result: Result, replay: Callable[[], TaskResult]) -> Iterator[Variants]:
+    if result.verdict == "fails" and any(row.status in FAILING and not row.awaits_deletion for row in result.workloads):
+        from scheduler.what_if.fixing.shortfalls import propose_for_shortfalls  # the search is slow to import
+
+        if (outcome := replay()).assessment:
+            yield from propose_for_shortfalls(outcome.assessment, question, outcome.result)
