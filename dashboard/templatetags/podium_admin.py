@@ -6,17 +6,22 @@ from typing import Any
 
 from django import template
 from django.contrib import admin
+from django.contrib.admin.helpers import Fieldset
 from django.forms import BaseForm
 from django.http import QueryDict
 from django.urls import reverse
 
 from dashboard.clusters.presenters.recent_actions import RecentAction, list_recent_actions
 from scheduler.admin import origin as origins
+from scheduler.admin.summaries import summarize_fields
+from scheduler.models import KubeObject, Node, Pod, UnitedDeployment
+from scheduler.services.access import may_use_admin, may_write
 from scheduler.services.restrictions import Reader, may_use_name
 
 register = template.Library()
 ACCOUNTS = ("user", "group")
 UNLOGGED = ("cluster", "restriction", *ACCOUNTS)
+_MODELS: dict[str, Any] = {"Node": Node, "Pod": Pod, "UnitedDeployment": UnitedDeployment}
 
 
 @register.filter
@@ -52,6 +57,41 @@ def admin_url(context: Any, name: str, *args: Any, back: str = "", **query: Any)
     carried = QueryDict(mutable=True)
     carried.update({**query, origins.NEXT: back or context["request"].get_full_path()})
     return f"{reverse(f'admin:scheduler_{name}', args=args)}?{carried.urlencode(safe='/')}"
+
+
+@register.simple_tag(takes_context=True)
+def locate_form(context: Any, kind: str, namespace: str = "", name: str = "", like: str = "") -> str:
+    """Return the URL of the form that changes an object of the page's cluster, or adds one if there is no `name`.
+
+    Return "" if the user may not use it, the page shows the past, or the object is not stored.
+    """
+    cluster, user, model = context["cluster"], context["request"].user, _MODELS.get(kind, KubeObject)
+    noun, action = model._meta.model_name, "change" if name else "add"
+    if context.get("at") or not (
+        may_write(user) and may_use_admin(user) and user.has_perm(f"scheduler.{action}_{noun}")
+    ):
+        return ""
+    if not name:
+        query = {"cluster": cluster.name, "workload": kind if model is KubeObject else "", "like": like}
+        return admin_url(context, f"{noun}_add", **{key: value for key, value in query.items() if value})
+    identity = {"kind": kind, "namespace": namespace, "name": name}
+    rows = model.objects.filter(
+        cluster=cluster.pk, **{key: value for key, value in identity.items() if hasattr(model, key)}
+    )
+    pk = rows.values_list("pk", flat=True).first()
+    return admin_url(context, f"{noun}_change", pk) if pk else ""
+
+
+@register.inclusion_tag("admin/fold.html")
+def fold_fieldset(fieldset: Any) -> dict[str, Any]:
+    """Render a fieldset folded, with a summary of its values. It is open if a field has an error or was edited."""
+    form, names = fieldset.form, fieldset.fields
+    return {
+        "title": fieldset.name,
+        "summary": summarize_fields(form, names),
+        "is_open": any(name in form.errors or name in form.edited for name in names),
+        "fieldset": Fieldset(form, fields=names, model_admin=fieldset.model_admin),
+    }
 
 
 @register.simple_tag(takes_context=True)

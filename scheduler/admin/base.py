@@ -13,6 +13,7 @@ from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
 from scheduler import store
+from scheduler.admin.drawer import DrawerAdmin, is_in_drawer
 from scheduler.admin.fields import is_editable
 from scheduler.admin.filters import CLUSTER
 from scheduler.admin.history import entries
@@ -125,7 +126,7 @@ class ServiceAdmin(ReturningAdmin):
             return HttpResponseRedirect(request.get_full_path())
 
 
-class ObjectAdmin(ServiceAdmin):
+class ObjectAdmin(ServiceAdmin, DrawerAdmin):
     """Base admin page for the Kubernetes objects of a cluster. Each row holds one manifest."""
 
     list_select_related = ("cluster",)
@@ -154,7 +155,7 @@ class ObjectAdmin(ServiceAdmin):
         cluster_id, actor = obj.cluster_id or form.cleaned_data["cluster"].pk, actor_of(request)
         if not change:
             record_commit(request, cluster_id, object_create(cluster_id, form.result, actor))
-            if kind_of(form.result) in WORKLOAD_KINDS:
+            if kind_of(form.result) in WORKLOAD_KINDS and not is_in_drawer(request):
                 _warn_if_controllers_are_off(request, Cluster.objects.get(pk=cluster_id))
         elif form.result != form.stored:
             record_commit(request, cluster_id, object_replace(cluster_id, form.result, form.stored, actor))
@@ -214,6 +215,12 @@ class ObjectAdmin(ServiceAdmin):
         self, request: HttpRequest, object_id: str | None = None, form_url: str = "", extra_context: Any = None
     ) -> HttpResponse:
         """Handle the change form. If a service rejects the save, redisplay the user's input with the error."""
+        if "_hints" in request.POST:
+            return self.answer_hints(request, object_id)
+        if "_preview" in request.POST:
+            return self.answer_preview(request, object_id)
+        if is_in_drawer(request):
+            self.require_editable(request, object_id)
         obj = self.get_object(request, object_id) if object_id else None
         if obj and self.has_view_or_change_permission(request, obj) and not is_editable(obj.manifest):
             return self._show_oversized(request, obj)

@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from scheduler.admin.paths import list_mappings
 from scheduler.admin.rows import WAS, Column, Row, Rows, RowsField, build_row_error
 from scheduler.engine.values import quantity
 from scheduler.engine.values.integers import parse_whole_number
@@ -35,9 +36,21 @@ class PairRows(RowsField):
         return text.strip()
 
 
+class NodeLabelRows(PairRows):
+    columns = (
+        Column("key", "key", "example.com/pool", suggests="node key"),
+        Column("value", "value", "general", suggests="node value"),
+    )
+
+
+class PodLabelRows(PairRows):
+    columns = (Column("key", "key", "app", suggests="pod key"), Column("value", "value", "web", suggests="pod value"))
+
+
 class SelectorRows(PairRows):
     """Form field for the labels of a selector, captioned differently from the object's own labels."""
 
+    columns = NodeLabelRows.columns
     noun = "selector label"
 
 
@@ -68,12 +81,24 @@ class ListRows(RowsField):
     numbers: tuple[str, ...] = ()
 
     def rows(self, part: Any) -> Rows:
-        return Rows({**self.row(one), WAS: str(place)} for place, one in enumerate(_list(part)))
+        return Rows({**self.row(one), WAS: str(place)} for place, one in enumerate(self.list_entries(part)))
 
     def written(self, rows: Rows, part: Any) -> Any:
-        before = _list(part)
-        made = [self.entry(place, row, _was(row, before)) for place, row in enumerate(rows)]
+        before = self.list_entries(part)
+        made = [self.read_row(place, row, before) for place, row in enumerate(rows)]
+        submitted = {row.get(WAS) for row in rows}
+        for place, entry in enumerate(before):
+            if str(place) not in submitted and not any(self.row(entry).values()):  # no column can show it
+                made.insert(place, entry)
         return part if made == before else made
+
+    def list_entries(self, part: Any) -> list[dict[str, Any]]:
+        return list_mappings(part)
+
+    def read_row(self, place: int, row: Row, entries: list[dict[str, Any]]) -> dict[str, Any]:
+        """Return the entry for a submitted row, which is the original one of `entries` if the row is unchanged."""
+        before = _was(row, entries)
+        return before if before and self.row(before).items() <= row.items() else self.entry(place, row, before)
 
     def row(self, one: dict[str, Any]) -> Row:
         return {column.name: shown(one.get(column.name)) for column in self.columns}
@@ -90,8 +115,8 @@ class ListRows(RowsField):
 
 class TaintRows(ListRows):
     columns = (
-        Column("key", "key", "dedicated"),
-        Column("value", "value", "batch"),
+        Column("key", "key", "dedicated", suggests="taint key", is_wide=True),
+        Column("value", "value", "batch", suggests="taint value"),
         Column("effect", "effect", choices=("", *EFFECTS)),
     )
     noun = "taint"
@@ -99,9 +124,9 @@ class TaintRows(ListRows):
 
 class TolerationRows(ListRows):
     columns = (
-        Column("key", "key", "dedicated"),
+        Column("key", "key", "dedicated", suggests="taint key", is_wide=True),
         Column("operator", "operator", choices=("", "Equal", "Exists", "Gt", "Lt")),
-        Column("value", "value", "batch"),
+        Column("value", "value", "batch", suggests="taint value"),
         Column("effect", "effect", choices=("", *EFFECTS)),
         Column("tolerationSeconds", "seconds", "300"),
     )
@@ -141,10 +166,6 @@ def number(place: int, label: str, text: str) -> int:
 
 def _mapping(part: Any) -> dict[str, Any]:
     return part if isinstance(part, dict) else {}
-
-
-def _list(part: Any) -> list[dict[str, Any]]:
-    return [one for one in part if isinstance(one, dict)] if isinstance(part, list) else []
 
 
 def _was(row: Row, before: list[dict[str, Any]]) -> dict[str, Any]:

@@ -1,6 +1,6 @@
 """Form field that edits the name, image and requests of containers as rows. Other fields are edited in the YAML."""
 
-from typing import Any
+from typing import Any, ClassVar
 
 from scheduler.admin.columns import ListRows, preserve_unchanged, set_or_drop, shown
 from scheduler.admin.rows import Column, Row, build_row_error
@@ -9,7 +9,7 @@ OWN = {"cpu_request": "cpu", "memory_request": "memory"}
 
 
 class ContainerRows(ListRows):
-    columns = (
+    columns: ClassVar[tuple[Column, ...]] = (
         Column("name", "name", "main"),
         Column("image", "image", "registry.example.com/web:1.2"),
         Column("cpu_request", "cpu", "250m", amount_of="cpu"),
@@ -40,6 +40,23 @@ class ContainerRows(ListRows):
         if requests != stored:
             made["resources"] = {**(before.get("resources") or {}), "requests": requests}
         return made
+
+
+class RequestRows(ContainerRows):
+    """Form field for the CPU and memory requests of existing containers."""
+
+    columns = (
+        Column("name", "container"),
+        Column("cpu_request", "CPU request", amount_of="cpu"),
+        Column("memory_request", "Memory request", amount_of="memory"),
+    )
+
+    def __init__(self, **kwargs: Any) -> None:
+        super().__init__(**kwargs)
+        self.widget.template_name = "admin/requests.html"
+
+    def entry(self, place: int, row: Row, before: dict[str, Any]) -> dict[str, Any]:
+        return super().entry(place, self.row(before) | row, before)
 
 
 def requests_of(container: dict[str, Any]) -> dict[str, Any]:

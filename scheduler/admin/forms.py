@@ -9,7 +9,7 @@ restored in `result` last, after the form has been redrawn.
 """
 
 import copy
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
@@ -58,6 +58,7 @@ class ManifestForm(ModelForm):
     parts: dict[str, Path] = {}
     masked = False  # the user may not view sensitive values
     checking = False  # only sync the rows and the YAML; do not save
+    has_preview = False  # the drawer simulates a change before it is saved
     fault = ""  # the error of the preceding save attempt
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
@@ -82,6 +83,23 @@ class ManifestForm(ModelForm):
 
     def is_valid(self) -> bool:
         return super().is_valid() and not self.checking
+
+    def full_clean(self) -> None:
+        """Validate, then fill in the fields that the request left out: shown empty, the next save would erase them."""
+        super().full_clean()
+        if self.is_bound and isinstance(self.data, QueryDict):
+            self._fill_fields(self.shown or {}, [name for name in self.parts if self._is_omitted(name)])
+
+    def _is_omitted(self, name: str) -> bool:
+        return name not in self.fields or self.fields[name].widget.value_omitted_from_data(self.data, self.files, name)
+
+    def read_rows(self, name: str) -> Any:
+        """Return the manifest value of a table field without validating the form. Raises `ValidationError`."""
+        drawn = found(self.shown or {}, self.parts[name])
+        return drawn if self._is_omitted(name) else self._value(name, self[name].data, drawn)[0]
+
+    def read_namespace(self) -> str:
+        return str(found(self.stored, ("metadata", "namespace")) or self.data.get("namespace", "").strip() or "default")
 
     def clean(self) -> dict[str, Any]:
         cleaned = super().clean() or {}
@@ -120,7 +138,7 @@ class ManifestForm(ModelForm):
         """Return the new manifest value of each edited field, by field name."""
         made = {}
         for name, path in self.parts.items():
-            if name not in cleaned or self.fields[name].widget.value_omitted_from_data(self.data, self.files, name):
+            if name not in cleaned or self._is_omitted(name):
                 continue
             try:
                 value, before = self._value(name, cleaned[name], found(self.shown or {}, path))
@@ -215,13 +233,16 @@ class ManifestForm(ModelForm):
 
     def show(self, manifest: dict[str, Any]) -> None:
         """Refill the fields and the YAML from `manifest`. Keep the YAML text if it already parses to `manifest`."""
-        data = QueryDict(mutable=True)
-        data.update(self.data)  # copies every value of multi-valued keys
+        data = self._fill_fields(manifest, self.parts)
         if self.cleaned_data.get("manifest") != manifest:
             data["manifest"] = to_yaml(manifest)
         data["base"], data["drawn"] = packed(self.visible), packed(manifest)
-        for name, path in self.parts.items():
-            field, value = self.fields.get(name), found(manifest, path)
+
+    def _fill_fields(self, manifest: dict[str, Any], names: Iterable[str]) -> QueryDict:
+        data = QueryDict(mutable=True)
+        data.update(self.data)  # copies every value of multi-valued keys
+        for name in names:
+            field, value = self.fields.get(name), found(manifest, self.parts[name])
             if isinstance(field, RowsField):
                 field.widget.write(data, name, field.rows(value))
             elif isinstance(field, forms.BooleanField):
@@ -231,6 +252,7 @@ class ManifestForm(ModelForm):
             elif field is not None:
                 data[name] = "" if value is None else str(value)
         self.data = data
+        return data
 
     @property
     def unread(self) -> str:

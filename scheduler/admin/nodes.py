@@ -13,13 +13,15 @@ from django.utils.safestring import mark_safe
 
 from scheduler import store
 from scheduler.admin.base import YAML
-from scheduler.admin.columns import AnnotationRows, PairRows, QuantityRows, TaintRows
+from scheduler.admin.columns import AnnotationRows, NodeLabelRows, QuantityRows, TaintRows
+from scheduler.admin.drawer import is_in_drawer
 from scheduler.admin.filters import NamedValues
 from scheduler.admin.form_errors import is_below
 from scheduler.admin.forms import ManifestForm
 from scheduler.admin.node_actions import NodeActions, describe_deletion
 from scheduler.admin.packing import packed
 from scheduler.admin.paths import found
+from scheduler.admin.placement import fold_fields
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import format_cpu
 from scheduler.engine.framework.node_labels import HOSTNAME
@@ -49,7 +51,7 @@ class NodeForm(ManifestForm):
     unschedulable = forms.BooleanField(
         required=False, label="Cordoned", help_text="Mark node as unschedulable. Running pods are not affected."
     )
-    labels = PairRows(
+    labels = NodeLabelRows(
         help_text="Used by node selectors, affinity and topology spread. A new node also gets its hostname label."
     )
     taints = TaintRows(
@@ -127,9 +129,16 @@ class NodeAdmin(NodeActions):
         (None, {"fields": ("cluster", "name", "unschedulable")}),
         ("Placement", {"fields": ("labels", "taints")}),
         ("Resources", {"fields": ("allocatable", "capacity")}),
-        ("Annotations", {"fields": ("annotations",), "classes": ("collapse",)}),
+        fold_fields("Annotations", "annotations"),
         YAML,
     )
+
+    def get_object(self, request: HttpRequest, object_id: str, from_field: str | None = None) -> Any:
+        """Find a node by its primary key, or by `CLUSTER:NAME`, which is all that the board knows."""
+        cluster, _, name = str(object_id).partition(":")
+        if not name or not str(object_id).isprintable():
+            return super().get_object(request, object_id, from_field)
+        return self.get_queryset(request).filter(cluster__name=cluster, name=name).first()
 
     def get_changeform_initial_data(self, request: HttpRequest) -> dict[str, Any]:
         """Start from the node that `?like=` names, or from a typical node of the preselected cluster."""
@@ -142,6 +151,8 @@ class NodeAdmin(NodeActions):
 
     def save_model(self, request: HttpRequest, obj: Any, form: Any, change: bool) -> None:
         super().save_model(request, obj, form, change)
+        if is_in_drawer(request):  # the form has shown these warnings beside the resources
+            return
         for warning in filter(None, (describe_over_capacity(form.result), describe_unusable(form.result))):
             messages.warning(request, warning)
 

@@ -1,15 +1,17 @@
-"""Admin page that edits, as YAML, every kind of Kubernetes object that has no page of its own."""
+"""Admin page for every kind that has no page of its own. Workloads have a form, and the rest is edited as YAML."""
 
 from typing import Any
 
 from django.contrib import admin
+from django.http import HttpRequest
 
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, PairRows
 from scheduler.admin.filters import NamedValues
 from scheduler.admin.forms import ManifestForm
 from scheduler.admin.scale_action import ScaleAction
-from scheduler.engine.objects import ObjectKey
+from scheduler.admin.workloads import ADDABLE_KINDS, build_workload_form, has_pod_template, list_workload_fieldsets
+from scheduler.engine.objects import ObjectKey, get_kind
 from scheduler.models import KubeObject
 from scheduler.services.admit import kind_of
 
@@ -38,6 +40,14 @@ class KubeObjectForm(ManifestForm):
             self.add_error("manifest", f"To add a {kind}, use the {OWN_PAGES[kind]} page.")
 
 
+def _find_workload_kind(request: HttpRequest, row: KubeObject | None) -> str:
+    """Return the kind of the workload that is changed, or added with `?workload=KIND`, or "" for any other object."""
+    if row is not None:
+        return row.kind if has_pod_template(row) else ""
+    kind = request.POST.get("workload") or request.GET.get("workload", "")
+    return kind if kind in ADDABLE_KINDS else ""
+
+
 @admin.register(KubeObject)
 class KubeObjectAdmin(ScaleAction):
     form = KubeObjectForm
@@ -47,8 +57,27 @@ class KubeObjectAdmin(ScaleAction):
     list_filter = ("cluster", ("kind", NamedValues), ("namespace", NamedValues))
     search_fields = ("name", "kind", "namespace", "labels")
 
+    def get_form(self, request: HttpRequest, obj: Any = None, change: bool = False, **kwargs: Any) -> Any:
+        if kind := _find_workload_kind(request, obj):
+            kwargs["form"] = build_workload_form(kind, is_new=obj is None)
+        return super().get_form(request, obj, change, **kwargs)
+
+    def render_change_form(self, request: HttpRequest, context: dict[str, Any], *args: Any, **kwargs: Any) -> Any:
+        if kind := _find_workload_kind(request, context["original"]):
+            context |= (
+                {"noun": kind} if context["original"] else {"title": f"Add {kind}", "whole": False, "new_kind": kind}
+            )
+        return super().render_change_form(request, context, *args, **kwargs)
+
+    def page_of(self, obj: KubeObject) -> str:
+        if not get_kind(obj.kind).is_workload:
+            return super().page_of(obj)
+        return f"{obj.cluster.get_absolute_url()}workloads/{obj.kind}/{obj.namespace}/{obj.name}/"
+
     def get_fieldsets(self, request: Any, obj: Any = None) -> Any:
-        """Return the fieldsets. The add form has only the cluster and the YAML, because the kind is not known yet."""
+        """Return the fieldsets. Unless it is for a workload, the add form has only the cluster and the YAML."""
+        if kind := _find_workload_kind(request, obj):
+            return list_workload_fieldsets(kind, is_new=obj is None)
         if obj is None:
             return ((None, {"fields": ("cluster", *YAML[1]["fields"])}),)
         return (("Labels and annotations", {"fields": ("labels", "annotations")}), YAML)

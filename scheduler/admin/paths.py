@@ -14,6 +14,12 @@ def found(manifest: dict[str, Any], path: Iterable[str]) -> Any:
     return value
 
 
+def list_mappings(value: Any, *path: str) -> list[dict[str, Any]]:
+    """Return the mappings in the list at `path`, or [] if there is no list."""
+    items = found(value, path)
+    return [item for item in items if isinstance(item, dict)] if isinstance(items, list) else []
+
+
 def put(manifest: dict[str, Any], path: Path, value: Any) -> None:
     """Set the value at `path` in the manifest, or remove the key if the value is None, False or empty."""
     place = manifest

@@ -10,11 +10,10 @@ from django.http import HttpRequest
 from django.utils.safestring import SafeString
 
 from scheduler.admin.base import YAML
-from scheduler.admin.columns import AnnotationRows, PairRows, SelectorRows, TolerationRows
+from scheduler.admin.columns import AnnotationRows, PodLabelRows
 from scheduler.admin.containers import ContainerRows
 from scheduler.admin.filters import NamedValues
-from scheduler.admin.forms import ManifestForm
-from scheduler.admin.paths import put
+from scheduler.admin.placement import PLACEMENT_FOLDS, PlacementForm, fold_fields, locate_placement
 from scheduler.admin.pod_actions import PodActions, find_top_owners
 from scheduler.admin.redirects import link
 from scheduler.admin.rows import Rows
@@ -25,34 +24,25 @@ CONTAINERS = ("spec", "containers")
 SHOWN = re.compile(r"spec\.containers(\[\d+\](\.(name|image|resources\.requests\b.*))?)?")
 
 
-class PodForm(ManifestForm):
+class PodForm(PlacementForm):
     kind = "Pod"
     parts = {
         "namespace": ("metadata", "namespace"),
         "name": ("metadata", "name"),
         "labels": ("metadata", "labels"),
         "scheduler_name": ("spec", "schedulerName"),
-        "priority_class": ("spec", "priorityClassName"),
         "containers": CONTAINERS,
-        "node_selector": ("spec", "nodeSelector"),
-        "tolerations": ("spec", "tolerations"),
+        **locate_placement(()),
         "annotations": ("metadata", "annotations"),
     }
 
     namespace = forms.CharField(max_length=63, initial="default")
     name = forms.CharField(max_length=253)
-    labels = PairRows()
+    labels = PodLabelRows()
     scheduler_name = forms.CharField(
         required=False, max_length=253, label="Scheduler", help_text="Defaults to default-scheduler."
     )
-    priority_class = forms.CharField(
-        required=False, max_length=253, help_text="The PriorityClass that sets the pod's priority."
-    )
     containers = ContainerRows(help_text="The scheduler uses resource requests. Edit limits and ports in the YAML.")
-    node_selector = SelectorRows(help_text="The node must have all of these labels.")
-    tolerations = TolerationRows(
-        help_text="Taints that the pod tolerates. Exists takes no value; Gt and Lt take an integer."
-    )
     annotations = AnnotationRows()
 
     class Meta:
@@ -64,11 +54,11 @@ class PodForm(ManifestForm):
         if not self.instance.pk:
             self.initial.update(namespace="default", containers=Rows([{"name": "main"}]))
 
-    def assembled(self, cleaned: dict[str, Any], written: dict[str, Any]) -> dict[str, Any]:
-        manifest = super().assembled(cleaned, written)
-        if "priority_class" in written:
-            put(manifest, ("spec", "priority"), None)
-        return manifest
+    def read_pod_labels(self) -> Any:
+        try:
+            return self.read_rows("labels")
+        except forms.ValidationError:
+            return None
 
     def field_of(self, path: str) -> str:
         name = super().field_of(path)
@@ -98,9 +88,10 @@ class PodAdmin(PodActions):
     search_help_text = "Search by name, namespace, node, label (app=web) or direct owner, such as a ReplicaSet."
     fieldsets = (
         (None, {"fields": ("cluster", "namespace", "name")}),
-        ("Scheduling", {"fields": ("containers", "priority_class", "scheduler_name")}),
-        ("Placement", {"fields": ("labels", "node_selector", "tolerations")}),
-        ("Annotations", {"fields": ("annotations",), "classes": ("collapse",)}),
+        (None, {"fields": ("containers", "labels", "node_selector")}),
+        *PLACEMENT_FOLDS,
+        fold_fields("Scheduler", "scheduler_name"),
+        fold_fields("Annotations", "annotations"),
         YAML,
     )
 

@@ -29,6 +29,7 @@ class Column:
     """A column of a table field.
 
     For a quantity column, `amount_of` is the resource name, or the name of the column that holds it.
+    `suggests` is a source of `suggestions.py` and what to offer from it: `key`, `value`, `selector` or `subset`.
     """
 
     name: str
@@ -37,9 +38,13 @@ class Column:
     choices: tuple[str, ...] = ()
     amount_of: str = ""
     long: bool = False
+    suggests: str = ""
+    is_wide: bool = False  # it has a line of its own in a narrow form
 
 
 class RowsWidget(forms.Widget):
+    template_name = "admin/rows.html"
+
     def __init__(self, columns: Sequence[Column], noun: str) -> None:
         super().__init__()
         self.columns, self.noun = tuple(columns), noun
@@ -84,7 +89,7 @@ class RowsWidget(forms.Widget):
         """Render the table with the project's template engine, because the form renderer
         does not find its templates.
         """
-        return render_to_string("admin/rows.html", self.get_context(name, value, attrs))
+        return render_to_string(self.template_name, self.get_context(name, value, attrs))
 
     def format_value(self, value: Any) -> Any:
         return value

@@ -3,6 +3,7 @@
 from typing import Any
 
 from scheduler.admin.columns import ListRows, set_or_drop, shown
+from scheduler.admin.paths import list_mappings
 from scheduler.admin.rows import Column, Row, build_row_error
 from scheduler.engine.values.integers import parse_whole_number
 
@@ -18,7 +19,7 @@ class SubsetRows(ListRows):
         Column("replicas", "replicas", "3 or 20%"),
         Column("minReplicas", "min", "0"),
         Column("maxReplicas", "max", "50%"),
-        Column("nodes", "node labels", "topology.kubernetes.io/zone=a,b"),
+        Column("nodes", "node labels", "topology.kubernetes.io/zone=a,b", suggests="node subset", is_wide=True),
     )
     noun = "subset"
 
@@ -49,9 +50,7 @@ class SubsetRows(ListRows):
 
 
 def _expressions(subset: Subset) -> list[dict[str, Any]]:
-    term = subset.get("nodeSelectorTerm")
-    found = term.get("matchExpressions") if isinstance(term, dict) else None
-    return [one for one in found if isinstance(one, dict)] if isinstance(found, list) else []
+    return list_mappings(subset, "nodeSelectorTerm", "matchExpressions")
 
 
 def _is_in_expression(expression: dict[str, Any]) -> bool:

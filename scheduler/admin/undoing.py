@@ -41,6 +41,11 @@ def has_written(request: HttpRequest) -> bool:
     return bool(_written(request))
 
 
+def get_written_range(request: HttpRequest, cluster_id: int) -> Stretch:
+    """Return the first and last event that this request wrote to the cluster, or (0, 0)."""
+    return _written(request).get(cluster_id, (0, 0))
+
+
 def _button(cluster: Cluster, stretch: Stretch, one_of_many: bool) -> SafeString:
     words = f"Undo in {cluster}" if one_of_many else "Undo"
     return format_html(

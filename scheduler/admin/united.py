@@ -12,8 +12,8 @@ from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, PairRows
 from scheduler.admin.containers import ContainerRows
 from scheduler.admin.filters import NamedValues
-from scheduler.admin.forms import ManifestForm
 from scheduler.admin.paths import Path, found
+from scheduler.admin.placement import PLACEMENT_FOLDS, PlacementForm, fold_fields, locate_placement
 from scheduler.admin.rows import Rows
 from scheduler.admin.scale_action import ScaleAction
 from scheduler.admin.subsets import SubsetRows
@@ -26,7 +26,7 @@ KINDS = {kind.label: kind for kind in (WorkloadKind.CLONE_SET, *WorkloadKind)}
 """Workload kinds by display name, starting with the default, CloneSet."""
 
 
-class UnitedDeploymentForm(ManifestForm):
+class UnitedDeploymentForm(PlacementForm):
     kind = "UnitedDeployment"
     api_version = "apps.kruise.io/v1alpha1"
     parts = {
@@ -50,15 +50,13 @@ class UnitedDeploymentForm(ManifestForm):
     )
     subsets = SubsetRows(
         help_text="Subsets are filled in order. Set replicas (3 or 20%), or min and max; rows without either share "
-        "the remainder. Node labels: zone=a, or zone=a,b for either value. Edit tolerations, patches and "
+        "the remainder. Node labels: key=a, or key=a,b for either value. Edit a subset's tolerations, patch and "
         "other expressions in the YAML."
     )
     workload = forms.ChoiceField(
         required=False, choices=[(name, name) for name in KINDS], help_text="The workload kind created for each subset."
     )
-    containers = ContainerRows(
-        help_text="Applies to the pods of every subset. Edit limits, ports, affinity and other fields in the YAML."
-    )
+    containers = ContainerRows(help_text="Applies to the pods of every subset. Edit limits and ports in the YAML.")
     annotations = AnnotationRows()
 
     class Meta:
@@ -70,7 +68,8 @@ class UnitedDeploymentForm(ManifestForm):
         stored = (instance.manifest if instance is not None and instance.pk else None) or {}
         asked = KINDS.get((given or {}).get("workload", ""), WorkloadKind.CLONE_SET)
         self.template = template_of(stored) or asked
-        self.parts = {**type(self).parts, "containers": containers_of(self.template)}
+        self.pod_path = containers_of(self.template)[:-2]
+        self.parts = {**type(self).parts, "containers": containers_of(self.template), **locate_placement(self.pod_path)}
         super().__init__(*args, **kwargs)
         if not self.instance.pk:
             self.initial.update(namespace="default", replicas=1, containers=Rows([{"name": "main"}]))
@@ -121,9 +120,9 @@ class UnitedDeploymentAdmin(ScaleAction):
         return (
             *new,
             ("Replicas", {"fields": ("replicas", "strategy", "subsets")}),
-            ("Template", {"fields": template}),
-            ("Metadata", {"fields": ("labels",)}),
-            ("Annotations", {"fields": ("annotations",), "classes": ("collapse",)}),
+            ("Template", {"fields": (*template, "node_selector")}),
+            *PLACEMENT_FOLDS,
+            fold_fields("Labels and annotations", "labels", "annotations"),
             YAML,
         )
 

@@ -4,7 +4,7 @@ import { announce, setProp } from './dom.js';
 import { bind } from './keys.js';
 
 /** @param {string} selector */
-const findAll = (selector) => /** @type {HTMLElement[]} */ ([...document.querySelectorAll(selector)]);
+const findAll = (selector) => /** @type {HTMLElement[]} */ ([...document.querySelectorAll(`main :is(${selector})`)]);
 
 /**
  * @param {string} name
@@ -92,7 +92,7 @@ export function startFolds(refresh) {
     const target = /** @type {Element} */ (event.target);
     const button = target.closest('[data-fold]');
     if (button) setFold(button.getAttribute('data-fold') ?? '', button.ariaExpanded !== 'true');
-    const row = target.closest('[data-row]');
+    const row = target.closest('main [data-row]');
     if (row && target.closest('td.n, [aria-controls]')) toggleCalculation(row, refresh);
     followLink(event, refresh);
   });

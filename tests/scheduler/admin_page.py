@@ -9,6 +9,30 @@ from django.urls import reverse
 from scheduler.admin.rows import RowsField
 
 Fields = dict[str, list[str]]
+REQUIRED, PREFERRED = (f"{word}DuringSchedulingIgnoredDuringExecution" for word in ("required", "preferred"))
+ZONE = "topology.kubernetes.io/zone"
+_WEB = {"matchExpressions": [{"key": "app", "operator": "In", "values": ["web"]}]}
+_NAMED = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": ["node-0"]}]}
+PLACEMENT = {
+    "nodeSelector": {"a": "b"},
+    "tolerations": [{"operator": "Exists"}],
+    "topologySpreadConstraints": [
+        {
+            "topologyKey": ZONE,
+            "maxSkew": 1,
+            "whenUnsatisfiable": "DoNotSchedule",
+            "labelSelector": _WEB,
+            "minDomains": 2,
+        },
+        {"topologyKey": "rack", "maxSkew": 2, "whenUnsatisfiable": "ScheduleAnyway"},
+    ],
+    "affinity": {
+        "nodeAffinity": {REQUIRED: {"nodeSelectorTerms": [_NAMED]}, PREFERRED: [{"weight": 5, "preference": _WEB}]},
+        "podAffinity": {PREFERRED: [{"weight": 9, "podAffinityTerm": {"topologyKey": ZONE, "labelSelector": {}}}]},
+        "podAntiAffinity": {REQUIRED: [{"topologyKey": ZONE, "labelSelector": _WEB, "namespaceSelector": {}}]},
+    },
+}
+"""Part of a pod's spec that fills every shared field, and has keys without a column."""
 
 
 def page(model, name="changelist", *args) -> str:

@@ -1,8 +1,11 @@
 // Forms of the admin site: rows that come and go, amounts read aloud, rows and YAML kept in step by the server.
 import { NOT_ONE, parsedAmount } from './amount.js';
+import { startHints } from './hints.js';
 import { startLines } from './lines.js';
 import { startOver } from './over.js';
 import { openTab, startTabs } from './tabs.js';
+
+const content = document.getElementById('content-main');
 
 const amountOf = (input) => {
   const named = input.dataset.amount;
@@ -25,6 +28,7 @@ const addRow = (rows) => {
   rows.querySelector('[data-rows-body]').append(made);
   show(rows);
   number(rows);
+  rows.dispatchEvent(new Event('input', { bubbles: true }));
   rows.querySelector('[data-rows-body]').lastElementChild.querySelector('input, select, textarea').focus();
 };
 
@@ -33,6 +37,7 @@ const dropRow = (row) => {
   const next = row.nextElementSibling ?? row.previousElementSibling;
   row.remove();
   number(rows);
+  rows.dispatchEvent(new Event('input', { bubbles: true }));
   (next?.querySelector('[data-row-drop]') ?? rows.querySelector('[data-rows-add]')).focus();
 };
 
@@ -48,19 +53,20 @@ const show = (root) => {
   for (const button of root.querySelectorAll('[data-rows-add], [data-row-drop]')) button.hidden = false;
 };
 
-const start = () => {
+export const start = () => {
   show(document);
   for (const rows of document.querySelectorAll('[data-rows]')) {
     const last = rows.querySelector('[data-rows-body]').lastElementChild;
-    if (last?.previousElementSibling) last.remove(); // the empty row is for browsers without this script
+    if (last?.previousElementSibling || rows.matches('[id$=_affinity]')) last.remove(); // the empty row is for browsers without this script
   }
   startTabs();
   startOver();
   const form = document.querySelector('#content-main form');
   if (form) startLines(form);
+  if (form) startHints(form);
 };
 
-document.addEventListener('click', (event) => {
+content.addEventListener('click', (event) => {
   const add = event.target.closest('[data-rows-add]');
   const drop = event.target.closest('[data-row-drop]');
   const tab = event.target.closest('[data-tab-of]');
@@ -69,13 +75,13 @@ document.addEventListener('click', (event) => {
   if (tab) openTab(tab.dataset.tabOf, start);
 });
 
-document.addEventListener('input', (event) => {
+content.addEventListener('input', (event) => {
   const row = event.target.closest('[data-row]');
   if (row) tellAmount(row);
 });
 
-document.addEventListener('keydown', (event) => {
-  if (event.key !== 'Enter' || !event.target.matches('[data-row] input')) return;
+content.addEventListener('keydown', (event) => {
+  if (event.key !== 'Enter' || !event.target.matches('[data-rows] input')) return;
   event.preventDefault(); // in a row, Enter goes on to the next one
   const row = event.target.closest('[data-row]');
   const below = row.nextElementSibling?.querySelector('input, select, textarea');
@@ -92,9 +98,9 @@ const meant = (form) => {
 
 start();
 // Where something is wrong one begins there, and else at the first field that is still to be filled in.
-addEventListener('load', () => {
-  const form = document.querySelector('#content-main form');
+export function focusForm(form, isNew) {
   const wrong = meant(form) ?? form?.querySelector('.errors :is(input, select, textarea):not([type=hidden]), [aria-invalid=true]');
-  const empty = document.querySelector('h1.is-deed') && [...form.querySelectorAll('[data-panel] :is(input[type=text], select, textarea.lines)')].find((one) => !one.value && one.offsetWidth);
-  (wrong?.offsetWidth ? wrong : empty)?.focus();
-});
+  const empty = isNew && [...form.querySelectorAll('[data-panel] :is(input[type=text], select, textarea.lines)')].find((one) => !one.value && one.offsetWidth);
+  (wrong?.offsetWidth ? wrong : empty || null)?.focus();
+}
+addEventListener('load', () => focusForm(content.querySelector('form'), document.querySelector('h1.is-deed')));

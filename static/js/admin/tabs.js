@@ -1,12 +1,10 @@
 // Rows and YAML are two panels of one form. Before the other one opens, the server brings it in step (nothing is saved).
+import { postForm, serializeInput } from './requests.js';
+
 const form = () => document.querySelector('#content-main form');
 let sent = '';
 
-const written = () => {
-  const data = new URLSearchParams(new FormData(form()));
-  data.delete('tab');
-  return data.toString();
-};
+const written = () => serializeInput(form());
 
 export function startTabs() {
   const tabs = form()?.querySelector('[data-tabs]');
@@ -26,7 +24,7 @@ export async function openTab(name, restart) {
   if (form().querySelector('[data-tab]').value === name) return;
   const opens = written() === sent || (await inStep(name, restart));
   if (opens) select(name);
-  form().querySelector('[data-tab-of][aria-selected=true]').focus(); // the form may have been drawn anew
+  form()?.querySelector('[data-tab-of][aria-selected=true]').focus(); // the form may have been drawn anew
 }
 
 function select(name) {
@@ -41,21 +39,21 @@ function select(name) {
 
 // Whether the form has been drawn anew. A mistake that keeps one side from being read stays where it is, and is told.
 async function inStep(name, restart) {
-  const data = new FormData(form());
-  data.set('_check', '1');
-  data.set('tab', name);
+  const [asked, input] = [form(), written()];
   const note = form().querySelector('[data-tabs-note]');
   try {
-    const answer = await fetch(location.href, { method: 'POST', body: new URLSearchParams(data), redirect: 'error' });
+    const answer = await postForm(asked, { _check: '1', tab: name });
     const drawn = new DOMParser().parseFromString(await answer.text(), 'text/html').querySelector('#content-main form');
-    if (!drawn) throw new Error(`HTTP ${answer.status}`);
+    if (!drawn) throw new Error('The server sent no form.');
+    if (!asked.isConnected) return false;
+    if (written() !== input) return inStep(name, restart);
     const unread = drawn.querySelector('[data-unread]')?.dataset.unread;
     if (unread) drawn.querySelector('[data-tab]').value = unread;
     form().replaceWith(document.adoptNode(drawn));
     restart();
     return !unread;
   } catch (error) {
-    note.textContent = `The server did not respond (${error.message}). Your edits are kept. Try again.`;
+    note.textContent = `${error.message} Your edits are kept. Try again.`;
     return false;
   }
 }

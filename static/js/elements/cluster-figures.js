@@ -45,7 +45,7 @@ export const noNodes = () =>
     'div',
     { class: 'empty' },
     h('h3', {}, 'This cluster has no nodes'),
-    h('p', {}, mayImport() ? [h('a', { href: `${ROOT}import/` }, 'Import'), ' a cluster, or '] : null, h('a', { href: adding('node') }, mayImport() ? 'add a node' : 'Add a node'), '.'),
+    h('p', {}, mayImport() ? [h('a', { href: `${ROOT}import/` }, 'Import'), ' a cluster, or '] : null, h('a', { href: adding('node'), 'data-opens-drawer': true }, mayImport() ? 'add a node' : 'Add a node'), '.'),
   );
 
 const TILES = ['squares: pods by owner; + means more', 'bars: cpu, then memory or the busiest extended resource', 'yellow with a left edge: nearly full (85% or more requested)'];

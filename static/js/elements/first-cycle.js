@@ -93,7 +93,7 @@ function next(base, { count: size, cards: [first, second] }, { node_count: nodes
   const why = !second ? '' : highest ? `Highest priority (${count(first.priority)}) of ${plural(size, 'pod')} in ActiveQ. ` : `First of ${plural(size, 'pod')} in ActiveQ, sorted by priority and queue time. `;
   const where = nodes
     ? `The cluster has ${nodes === 1 ? '1 node' : `${count(nodes)} nodes`}.`
-    : ['The cluster has no nodes: ', h('a', { href: adding('node') }, 'add one'), ' first.'];
+    : ['The cluster has no nodes: ', h('a', { href: adding('node'), 'data-opens-drawer': true }, 'add one'), ' first.'];
   return [['Next in queue: ', podLink(base, first.key)], [why, where].flat()];
 }
 
@@ -106,7 +106,7 @@ function making([one, ...others]) {
 
 function noPod(base, gated) {
   const file = mayImport() ? [h('a', { href: `${ROOT}import/` }, gated ? 'Import more' : 'Import some'), ', or '] : [];
-  const ways = [...file, h('a', { href: adding('pod') }, file.length ? 'add one' : 'Add one'), '.'];
+  const ways = [...file, h('a', { href: adding('pod'), 'data-opens-drawer': true }, file.length ? 'add one' : 'Add one'), '.'];
   if (!gated) return ['No pods to schedule', ways];
   const pods = h('a', { href: `${base}queue/#lane-gated` }, plural(gated, 'pod'));
   return [[pods, ` ${gated === 1 ? 'is' : 'are'} blocked by scheduling gates.`], ['No other pods are queued. ', ...ways]];

@@ -35,6 +35,8 @@ class NodeGrid extends HTMLElement {
     this.zones = h('div', { class: 'node-zones' });
     this.zones.addEventListener('keydown', (event) => walkTiles(this.zones, event));
     this.zones.addEventListener('focusin', ({ target }) => target.matches('.node-tile') && visit(this.zones, target));
+    const editMenu = document.getElementById('board-edit');
+    editMenu?.removeAttribute('hidden');
     this.append(
       h(
         'header',
@@ -48,6 +50,7 @@ class NodeGrid extends HTMLElement {
           this.views,
           h('a', { href: `${base}nodes/` }, 'Table'),
         ),
+        editMenu,
       ),
       h(
         'div',

@@ -16,7 +16,7 @@ export function nodeTile(tile, base) {
   const sign = h('span', { class: 'node-tile-sign' });
   const node = h(
     'a',
-    { class: 'node-tile', href: `${base}nodes/${tile.name}/`, tabindex: '-1' },
+    { class: 'node-tile', href: `${base}nodes/${tile.name}/`, tabindex: '-1', 'data-node': tile.name },
     h('span', { class: 'node-tile-name' }, h('span', { class: 'clip' })),
     h('span', { class: 'node-tile-middle' }),
     h('span', { class: 'node-tile-bars' }, bars),

@@ -63,7 +63,6 @@ class NodeTiles extends HTMLElement {
     if (!grid) return;
     for (const tile of tiles) {
       const node = nodeTile(tile, base);
-      node.dataset.node = tile.name;
       patchTile(node, tile, this.names);
       if (tile.name === this.chosen) node.setAttribute('aria-current', 'true');
       grid.append(node);

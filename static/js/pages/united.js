@@ -48,7 +48,7 @@ async function loadUntilCurrent() {
 const readHeading = () => document.getElementById('u-sentence')?.textContent ?? '';
 
 /** @param {Document} page */
-const listSubsets = (page) => [...page.querySelectorAll('[data-row]')].map((row) => row.getAttribute('data-row')).join(' ');
+const listSubsets = (page) => [...page.querySelectorAll('main [data-row]')].map((row) => row.getAttribute('data-row')).join(' ');
 
 /** @param {Document} page */
 function swapParts(page) {

@@ -1,0 +1,93 @@
+"""Serve the admin's add and change forms to the dashboard's drawer, and answer the questions of a form being edited.
+
+With `?_drawer=1`, the same views return the form without the page around it, and report a save as JSON.
+"""
+
+from typing import Any
+
+import msgspec
+from django.core.exceptions import PermissionDenied, ValidationError
+from django.http import Http404, HttpRequest, HttpResponse, JsonResponse
+
+from scheduler import store
+from scheduler.admin.forms import ManifestForm
+from scheduler.admin.matches import list_matches
+from scheduler.admin.preview import preview_update
+from scheduler.admin.redirects import ReturningAdmin
+from scheduler.admin.suggestions import list_suggestions
+from scheduler.admin.summaries import summarize_fields
+from scheduler.admin.undoing import get_written_range
+from scheduler.selectors.edits import load_edits
+
+
+def is_in_drawer(request: HttpRequest) -> bool:
+    return "_drawer" in request.GET
+
+
+def _find_cluster(form: ManifestForm) -> Any:
+    """Return the cluster of the form's object, or None if no visible one is chosen."""
+    try:
+        return form.instance.cluster if form.instance.pk else form.fields["cluster"].clean(form["cluster"].value())
+    except ValidationError:
+        return None
+
+
+class DrawerAdmin(ReturningAdmin):
+    """Admin page with a `ManifestForm`."""
+
+    def require_editable(self, request: HttpRequest, object_id: str | None) -> Any:
+        """Return the row to change, or None to add one. Raises `PermissionDenied` and `Http404`."""
+        row = self.get_object(request, object_id) if object_id else None
+        if not (self.has_change_permission(request, row) if object_id else self.has_add_permission(request)):
+            raise PermissionDenied
+        if request.GET.get("at"):
+            raise PermissionDenied("The past is read-only.")
+        if object_id and row is None:
+            raise Http404("This object no longer exists.")
+        return row
+
+    def _bind_form(self, request: HttpRequest, row: Any) -> ManifestForm:
+        form_class: Any = self.get_form(request, row, change=row is not None)
+        form: ManifestForm = form_class(request.POST, instance=row)
+        return form
+
+    def answer_hints(self, request: HttpRequest, object_id: str | None) -> HttpResponse:
+        """Return the summaries and matches of the posted form, and with `_hints=all` its suggestions. Save nothing."""
+        row = self.require_editable(request, object_id)
+        form = self._bind_form(request, row)
+        folds = (item for item in self.get_fieldsets(request, row) if "summarized" in item[1].get("classes", ()))
+        hints: dict[str, Any] = {
+            "summaries": {title: summarize_fields(form, map(str, options["fields"])) for title, options in folds},
+            "matches": {},
+        }
+        if (cluster := _find_cluster(form)) is None:
+            return JsonResponse(hints)
+        with store.reading(cluster.pk) as simulation:
+            hints["matches"] = list_matches(simulation, form)
+            if request.POST["_hints"] == "all":
+                hints["suggestions"] = list_suggestions(simulation, form.read_namespace())
+        return HttpResponse(msgspec.json.encode(hints), content_type="application/json")
+
+    def answer_preview(self, request: HttpRequest, object_id: str | None) -> HttpResponse:
+        """Return what saving the posted form would lead to, or nothing if it is invalid or unchanged."""
+        row = self.require_editable(request, object_id)
+        form = self._bind_form(request, row)
+        is_changed = form.has_preview and form.is_valid() and form.result != form.stored
+        return JsonResponse(preview_update(row.cluster_id, form.result) if is_changed else {})
+
+    def render_change_form(self, request: HttpRequest, context: dict[str, Any], *args: Any, **kwargs: Any) -> Any:
+        response: Any = super().render_change_form(request, context, *args, **kwargs)
+        if is_in_drawer(request):
+            response.template_name = "drawer/form.html"
+            form = context["adminform"].form
+            form.label_suffix = ""
+            if cluster := _find_cluster(form):
+                context["edit_number"] = load_edits(cluster.pk, cluster.seq).total + 1
+        return response
+
+    def _saved(self, request: HttpRequest, obj: Any, done: str) -> HttpResponse | None:
+        if not is_in_drawer(request):
+            return super()._saved(request, obj, done)
+        first, last = get_written_range(request, obj.cluster_id)
+        node = obj.name if self.opts.model_name == "node" else ""
+        return JsonResponse({"first": first, "last": last, "page": self.page_of(obj), "node": node})

@@ -1,0 +1,44 @@
+"""Simulate an unsaved change to a workload, with the run that follows a saved one."""
+
+import time
+from typing import Any
+
+from scheduler import store
+from scheduler.engine.commands import UpdateObject
+from scheduler.engine.errors import PodiumError, Refused
+from scheduler.engine.formatting import strip_markup
+from scheduler.engine.objects import ObjectKey, key_of
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.simulation.fork import fork
+from scheduler.services.admit import Admission
+from scheduler.services.projection.tables import load_manifest
+from scheduler.services.settling import MAX_STEPS
+from scheduler.what_if.edits import EditOutcome, simulate_edit
+
+_MAX_SECONDS = 5.0
+
+
+def preview_update(cluster_id: int, manifest: Manifest) -> dict[str, Any]:
+    """Return the line for the drawer's footer. Nothing is written."""
+    try:
+        outcome = _simulate_update(cluster_id, manifest)
+    except PodiumError as error:
+        return {"text": "No preview.", "note": str(error), "is_warning": False}
+    text, note = (strip_markup(part) for part in (f"If saved: {outcome.heading}", outcome.details))
+    return {"text": text, "note": note, "is_warning": outcome.verdict != "ok"}
+
+
+def _simulate_update(cluster_id: int, manifest: Manifest) -> EditOutcome:
+    deadline = time.monotonic() + _MAX_SECONDS
+
+    def check_time(stage: str, done: int, total: int) -> None:
+        if time.monotonic() > deadline:
+            raise Refused("The simulation takes too long.")
+
+    def load(key: ObjectKey) -> Manifest | None:
+        return admitted if key == key_of(kind, admitted) else load_manifest(cluster_id, key)
+
+    with store.reading(cluster_id) as simulation:
+        kind, admitted, _ = Admission(simulation).apply(manifest)
+        events = fork(simulation, autoscalers=True).handle(UpdateObject(kind, admitted))
+        return simulate_edit(simulation, events, load, MAX_STEPS, check_time)[1]

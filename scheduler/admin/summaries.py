@@ -1,0 +1,29 @@
+"""Summarize the values of a folded group of fields in one phrase."""
+
+from collections.abc import Iterable
+
+from django.forms import BaseForm, BoundField
+
+from scheduler.admin.rows import Row, RowsField
+from scheduler.admin.rule_rows import SpreadRows
+from scheduler.engine.formatting import count
+
+
+def summarize_fields(form: BaseForm, names: Iterable[str]) -> str:
+    return ", ".join(filter(None, (_summarize_field(form[name]) for name in names))) or "none"
+
+
+def _summarize_field(bound: BoundField) -> str:
+    field, value = bound.field, bound.value()
+    if not isinstance(field, RowsField):
+        return str(value or "default")
+    if not value:
+        return ""
+    return _summarize_spread(value) if isinstance(field, SpreadRows) else count(len(value), field.noun)
+
+
+def _summarize_spread(rows: list[Row]) -> str:
+    keys = " and ".join(dict.fromkeys(row["topologyKey"].rpartition("/")[2] or "?" for row in rows))
+    if all(row["whenUnsatisfiable"] == "ScheduleAnyway" for row in rows):
+        return f"by {keys}, preferred"
+    return f"by {keys}, max skew {rows[0]['maxSkew'] or 1}" if len(rows) == 1 else f"by {keys}"

@@ -1,0 +1,54 @@
+// @ts-check
+// Loads and posts an admin form without leaving the page.
+
+/** The server answered, and did not carry out the request. */
+export class Refusal extends Error {}
+export class LoginRequired extends Refusal {}
+
+/** @type {Record<number, string>} */
+const REFUSALS = {
+  400: 'The server refused the form. It may be too large.',
+  403: 'You do not have permission for this change.',
+  404: 'This object no longer exists.',
+  429: 'The server is busy.',
+};
+
+/** @param {HTMLFormElement} form */
+export const readFields = (form) => new URLSearchParams([...new FormData(form)].map(([name, value]) => [name, String(value)]));
+
+/**
+ * Fetch a response, or throw an error whose message is a sentence for the user.
+ * @param {string | URL} url
+ * @param {RequestInit} [options]
+ */
+export async function request(url, options = {}) {
+  const response = await fetch(url, { ...options, redirect: 'manual' }).catch(() => null);
+  if (!response) throw new Error('The server did not respond.');
+  if (response.type === 'opaqueredirect') throw new LoginRequired('Your login has expired, or no longer allows this.');
+  if (response.status in REFUSALS) throw new Refusal(REFUSALS[response.status]);
+  if (!response.ok) throw new Error(`The server failed (HTTP ${response.status}).`);
+  return response;
+}
+
+/**
+ * @param {HTMLFormElement} form
+ * @param {Record<string, string>} [extra] fields to send besides the form's
+ */
+export function postForm(form, extra = {}, url = form.dataset.url ?? location.href) {
+  const body = readFields(form);
+  for (const [name, value] of Object.entries(extra)) body.set(name, value);
+  // A login in another tab replaces the token, for every form of this page.
+  const token = document.cookie.match(/(?:^|; )csrftoken=([^;]+)/)?.[1];
+  if (token) {
+    body.set('csrfmiddlewaretoken', token);
+    for (const field of document.getElementsByName('csrfmiddlewaretoken')) field.setAttribute('value', token);
+  }
+  return request(url, { method: 'POST', body });
+}
+
+/** Return what the user can have changed, for comparison. @param {HTMLFormElement} form */
+export function serializeInput(form) {
+  const fields = readFields(form);
+  for (const name of ['tab', 'csrfmiddlewaretoken']) fields.delete(name);
+  return fields.toString();
+}

@@ -1,0 +1,174 @@
+// @ts-check
+// The drawer: loads an admin form beside the page, saves it, and guards unsaved input.
+import { focusForm, start as startForm } from '../admin/main.js';
+import { LoginRequired, postForm, Refusal, request, serializeInput } from '../admin/requests.js';
+import { announce, h } from '../dom.js';
+import { finishEdit } from '../edits.js';
+import { ROOT } from '../site.js';
+import { outlineNodes, readFacts, rememberEdit, showNodes } from './marks.js';
+import { schedulePreview } from './preview.js';
+
+const [drawer, title, notice, content] = ['edit-drawer', 'edit-drawer-title', 'edit-drawer-notice', 'content-main']
+  .map((id) => /** @type {HTMLElement} */ (document.getElementById(id)));
+const fullScreen = matchMedia('(max-width: 900px)'); // as in edit-drawer.css
+let opener = /** @type {HTMLElement | null} */ (null);
+let pristine = '';
+let isSaving = false;
+let turn = 0; // a form that arrives after the drawer was closed or opened again is dropped
+
+const findForm = () => content.querySelector('form');
+
+function hasUnsavedInput() {
+  const form = findForm();
+  return form !== null && serializeInput(form) !== pristine;
+}
+
+const mayDiscard = () => !isSaving && (!hasUnsavedInput() || confirm('Discard the changes in this form?'));
+
+function coverPage() {
+  const isCovering = !drawer.hidden && fullScreen.matches && !drawer.hasAttribute('data-picking');
+  drawer.ariaModal = String(isCovering);
+  for (const part of document.querySelectorAll('.frame, .skip-link')) part.toggleAttribute('inert', isCovering);
+}
+
+/** @param {boolean} isOpen */
+function resetDrawer(isOpen) {
+  turn += 1;
+  drawer.hidden = !isOpen;
+  document.documentElement.toggleAttribute('data-editing', isOpen);
+  content.replaceChildren();
+  notice.replaceChildren();
+  outlineNodes([]);
+  coverPage();
+}
+
+/**
+ * @param {string} address of an admin form, or "" to ask for a node of the board
+ * @param {HTMLElement} control gets the focus back
+ */
+export async function openDrawer(address, control) {
+  if (!mayDiscard()) return drawer.focus();
+  const menu = control.closest('details.menu');
+  menu?.removeAttribute('open');
+  opener = menu?.querySelector('summary') ?? control;
+  drawer.toggleAttribute('data-picking', !address);
+  resetDrawer(true);
+  showNodes();
+  title.textContent = address ? 'Loading the form…' : 'Select a node on the board';
+  drawer.focus();
+  if (!address) return askForNode();
+  const [url, ownTurn] = [new URL(address, location.href), turn];
+  url.searchParams.set('_drawer', '1');
+  try {
+    const html = await (await request(url)).text();
+    if (ownTurn === turn) pristine = serializeInput(showForm(html));
+  } catch (error) {
+    if (ownTurn !== turn) return;
+    title.textContent = 'The form did not load';
+    showError(error, h('a', { href: address }, 'Open it in the admin'));
+  }
+}
+
+function askForNode() {
+  /** @type {HTMLElement | null} */ (document.querySelector('node-grid [data-view=tiles]'))?.click();
+  announce(title.textContent);
+  requestAnimationFrame(() => requestAnimationFrame(() => /** @type {HTMLElement | null} */ (document.querySelector('.node-tile[tabindex="0"]'))?.focus()));
+}
+
+/** Return a selector that finds the opener after the page was drawn again. */
+function describeOpener() {
+  const path = opener?.getAttribute('href')?.split('?')[0];
+  return path ? `main a[href^="${CSS.escape(path)}"]` : '#board-edit > summary';
+}
+
+function closeDrawer() {
+  resetDrawer(false);
+  const twin = document.querySelector(describeOpener());
+  const target = [opener, twin, document.getElementById('page')].find((element) => element?.checkVisibility());
+  if (target instanceof HTMLElement) target.focus({ preventScroll: true });
+}
+
+/** @param {string} html */
+function showForm(html) {
+  const page = new DOMParser().parseFromString(html, 'text/html');
+  const form = page.querySelector('form[data-url]');
+  if (!(form instanceof HTMLFormElement)) throw new Refusal('This object has no form.');
+  title.replaceChildren(...page.querySelector('h2')?.childNodes ?? []);
+  content.replaceChildren(form);
+  startForm();
+  drawer.focus();
+  focusForm(form, Boolean(form.querySelector('[name=cluster]')));
+  const error = form.querySelector('.errorlist');
+  if (error) announce(`Not saved. ${error.textContent}`);
+  return form;
+}
+
+/**
+ * @param {unknown} error
+ * @param {string | Node} advice
+ */
+function showError(error, advice) {
+  const login = error instanceof LoginRequired ? [' ', h('a', { href: `${ROOT}login/`, target: '_blank' }, 'Log in in a new tab')] : [];
+  notice.replaceChildren(error instanceof Error ? error.message : String(error), ' ', advice, ...login);
+}
+
+/** Post the form. Return what was saved, or null after showing why nothing was. @param {HTMLFormElement} form */
+async function save(form) {
+  const button = /** @type {HTMLElement} */ (form.querySelector('.button-primary'));
+  const label = button.textContent;
+  notice.replaceChildren();
+  schedulePreview(null);
+  drawer.focus();
+  isSaving = form.inert = true; // the answer would overwrite what is typed meanwhile
+  button.textContent = 'Saving…';
+  try {
+    const response = await postForm(form);
+    if (response.headers.get('content-type')?.includes('json')) return await response.json();
+    showForm(await response.text());
+  } catch (error) {
+    showError(error, `${error instanceof Refusal ? 'Nothing was saved.' : 'The edit may not have been saved.'} Your input is kept.`);
+  } finally {
+    isSaving = form.inert = false;
+    button.textContent = label;
+    button.focus();
+  }
+  return null;
+}
+
+drawer.addEventListener('submit', async (event) => {
+  event.preventDefault();
+  const [form, facts] = [findForm(), readFacts()];
+  const saved = form && !isSaving && await save(form);
+  if (!saved) return;
+  if (!saved.last) return notice.replaceChildren('Nothing was changed.');
+  content.replaceChildren();
+  title.textContent = 'Saved. Loading the result…';
+  drawer.focus();
+  rememberEdit(saved, facts, describeOpener());
+  finishEdit({ first: saved.first, last: saved.last });
+});
+
+drawer.addEventListener('click', ({ target }) => {
+  if (!(target instanceof Element)) return;
+  if (target.closest('[data-drawer-cancel]') || (target.closest('[data-drawer-close]') && mayDiscard())) closeDrawer();
+});
+
+drawer.addEventListener('keydown', (event) => {
+  if (event.key === 'Escape' && !event.isComposing && mayDiscard()) closeDrawer();
+  // The page's shortcuts would step or undo behind the form. Only the palette stays in reach.
+  if (!((event.ctrlKey || event.metaKey) && event.key === 'k')) event.stopPropagation();
+});
+
+// On the page, Escape is first for whatever else is open.
+document.addEventListener('keydown', ({ key, target }) => {
+  if (key !== 'Escape' || drawer.hidden || !(target instanceof Element) || drawer.contains(target)) return;
+  if (!target.closest('input, [data-message]') && !document.querySelector('dialog[open], details.menu[open]') && mayDiscard()) closeDrawer();
+}, true);
+
+drawer.addEventListener('input', (event) => {
+  event.stopPropagation(); // the page may have fields of the same names
+  schedulePreview(findForm());
+});
+drawer.addEventListener('matched', (event) => outlineNodes(/** @type {CustomEvent<string[]>} */ (event).detail));
+fullScreen.addEventListener('change', coverPage);
+addEventListener('beforeunload', (event) => hasUnsavedInput() && event.preventDefault());

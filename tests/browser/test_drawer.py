@@ -1,0 +1,128 @@
+"""The admin's forms in the drawer, on the production cluster."""
+
+import re
+from pathlib import Path
+
+from django.contrib.auth.models import Group, User
+from playwright.sync_api import Locator, Page, expect
+
+from scheduler.manifests.sources import Source
+from scheduler.models import Node, Pod, UnitedDeployment
+from scheduler.services.imports import cluster_import
+from scheduler.services.roles import create_roles
+from tests.browser import looks
+from tests.browser.conftest import click_and_load, elsewhere
+from tests.scheduler.admin_page import ZONE
+from tests.scheduler.builders import a_cluster
+
+PRODUCTION = Path(__file__).parents[1] / "data" / "production-cluster.json.gz"
+
+
+def create_users() -> None:
+    create_roles()
+    for role in ("operator", "viewer"):
+        User.objects.create_user(role).groups.add(Group.objects.get(name=role))
+
+
+def find_field(page: Page, name: str) -> Locator:
+    return page.locator(f"#edit-drawer [name={name}]").last
+
+
+def find_save(page: Page) -> Locator:
+    return page.get_by_role("button", name="Add as edit")
+
+
+def choose_on_board(page: Page, action: str) -> None:
+    page.get_by_label("Add or edit").click()
+    page.locator("#board-edit").get_by_text(action).click()
+
+
+def test_an_operator_adds_a_node_a_pod_and_a_uniteddeployment_and_a_viewer_cannot(visit):
+    elsewhere(create_users)
+    elsewhere(cluster_import, "prod", [Source(PRODUCTION.name, PRODUCTION)])
+    visitor = visit().log_in("operator")
+    page = visitor.open("/c/prod/")
+
+    choose_on_board(page, "Add a node")
+    expect(find_field(page, "name")).to_be_focused()
+    find_field(page, "name").fill("zz-new")
+    page.locator(f"[data-row]:has([value='{ZONE}']) [name=labels-value]").fill("zz-last")
+    expect(page.get_by_text("On no node yet", exact=True)).to_be_visible()
+    click_and_load(find_save(page))
+    expect(page.locator("[data-node=zz-new][data-edited]")).to_be_in_viewport()
+    expect(page.locator("[data-message]")).to_have_count(1)
+    expect(page.get_by_label("Add or edit")).to_be_focused()
+
+    choose_on_board(page, "Add a pod")
+    typed = {"name": "probe", "labels-key": "app", "labels-value": "probe", "node_selector-key": ZONE}
+    for name, text in typed.items():
+        find_field(page, name).fill(text)
+    find_field(page, "node_selector-value").fill("zz")
+    page.get_by_role("option", name="zz-last 1 node").click()
+    expect(page.locator("[data-node=zz-new]")).to_have_css("outline-style", "solid")
+    page.locator("summary", has_text="Topology spread").click()
+    find_field(page, "spread-topologyKey").fill("topology.kubernetes.io/z")
+    page.keyboard.press("ArrowDown")
+    page.keyboard.press("Enter")
+    expect(page.get_by_text("by zone, max skew 1")).to_be_visible()
+    looks.keep(page, "drawer beside the board")
+    click_and_load(find_save(page))
+    rule = {"topologyKey": ZONE, "maxSkew": 1, "whenUnsatisfiable": "DoNotSchedule"}
+    spec = elsewhere(lambda: Pod.objects.get(name="probe").manifest["spec"])
+    assert spec["topologySpreadConstraints"] == [rule | {"labelSelector": {"matchLabels": {"app": "probe"}}}]
+
+    visitor.open("/c/prod/uniteddeployments/").get_by_role("link", name="Add", exact=True).click()
+    for name, text in {"name": "zonal", "subsets-name": "a", "subsets-nodes": "zone=a"}.items():
+        find_field(page, name).fill(text)
+    expect(page.get_by_text("Matches no node", exact=True)).to_be_visible()
+    find_field(page, "subsets-nodes").fill(f"{ZONE}=zz-last")
+    expect(page.get_by_text("Matches 1 node", exact=True)).to_be_visible()
+    assert looks.violations_in_both(page) == []
+    click_and_load(find_save(page))
+    expect(page.locator("tr[data-edited]")).to_contain_text("zonal")
+    subsets = elsewhere(lambda: UnitedDeployment.objects.get(name="zonal").manifest["spec"]["topology"]["subsets"])
+    assert subsets[0]["nodeSelectorTerm"]["matchExpressions"][0]["values"] == ["zz-last"]
+
+    address = page.get_by_role("link", name="Add", exact=True).get_attribute("href")
+    visitor.log_in("viewer").open("/c/prod/uniteddeployments/")
+    expect(page.locator("[data-opens-drawer], #edit-drawer")).to_have_count(0)
+    assert page.request.get(f"{visitor.site.url}{address}&_drawer=1").status == 403
+
+
+def test_typed_input_survives_escape_an_error_the_network_and_an_expired_login(visit, writer):
+    elsewhere(lambda: a_cluster(nodes=2, pods=0, bound=0, name="demo"))
+    visitor = visit().log_in()
+    page = visitor.open("/c/demo/")
+    drawer, tile, taint = (
+        page.locator("#edit-drawer"),
+        page.locator("[data-node=node-1]"),
+        find_field(page, "taints-key"),
+    )
+    choose_on_board(page, "Edit a node")
+    expect(drawer).to_contain_text("Select a node")
+    tile.click()
+    taint.press("Escape")
+    expect(drawer).to_be_hidden()
+    expect(tile).to_be_focused()
+
+    visitor.open("/c/demo/nodes/node-1/").locator("[data-opens-drawer]").first.click()
+    taint.fill("dedicated")
+    taint.press("Escape")  # Playwright answers the question with Cancel
+    find_save(page).click()
+    expect(drawer.locator(".field-taints .errorlist")).to_contain_text("effect")
+    find_field(page, "taints-effect").select_option("NoSchedule")
+    page.get_by_role("tab", name="YAML").click()
+    expect(find_field(page, "manifest")).to_have_value(re.compile("key: dedicated"))
+    page.route("**/admin/**", lambda route: route.abort())
+    find_save(page).click()
+    expect(drawer).to_contain_text("The server did not respond")
+    page.unroute("**/admin/**")
+    visitor.context.clear_cookies(name="sessionid")
+    find_save(page).click()
+    expect(drawer).to_contain_text("Your login has expired")
+    visitor.log_in()
+    click_and_load(find_save(page))
+
+    assert elsewhere(lambda: Node.objects.get(name="node-1").taints) == "dedicated:NoSchedule"
+    expect(page.locator("[data-edited]", has_text="dedicated").first).to_be_visible()
+    visitor.complaints[:] = [text for text in visitor.complaints if "ERR_FAILED" not in text]
