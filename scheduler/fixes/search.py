@@ -53,11 +53,14 @@ class Tried:
 class Search:
     """A search for fixes for one pending pod. `simulation` is not changed, and must not change during the search.
 
-    `others` has the keys of further pending pods that a fix must schedule too.
+    `others` has the keys of further pending pods that a fix must schedule too. With `autoscalers`, they run in every
+    trial, and not only in those of fixes that rely on them.
     Equal states give equal candidates in the same order. The constructor raises `Refused` if the pod is not pending.
     """
 
-    def __init__(self, simulation: Simulation, key: str, others: Sequence[str] = ()) -> None:
+    def __init__(
+        self, simulation: Simulation, key: str, others: Sequence[str] = (), *, autoscalers: bool = False
+    ) -> None:
         pod = simulation.pods.get(key)
         if pod is None:
             raise Refused(f'Pod "{key}" not found.')
@@ -71,6 +74,7 @@ class Search:
         found = (simulation.pods.get(other) for other in dict.fromkeys(others) if other != key)
         self.others = [other for other in found if other and not other.node_name and is_active(other)]
         self._tried: dict[int, Tried] = {}
+        self._autoscalers = autoscalers
 
     @cached_property
     def cycle(self) -> Cycle:
@@ -189,7 +193,7 @@ class Search:
             yield fix, result
 
     def _try(self, fix: Fix) -> tuple[Fix, Result]:
-        state, scales = self.simulation, needs_autoscaler(fix)
+        state, scales = self.simulation, self._autoscalers or needs_autoscaler(fix)
         return fix, simulate_fix(state, self.key, fix.edits, self._prepared, self.others, autoscalers=scales)
 
     def fix(self, fix_id: str) -> Fix | None:

@@ -28,6 +28,7 @@ Tone = Literal["no", "warn", "ok"]
 _TONES: tuple[Tone, ...] = ("no", "warn", "ok")
 _DECIDING = (
     "no-pods",
+    "ignored-fields",
     "other-namespace",
     "missing-namespace",
     "manifest-warning",

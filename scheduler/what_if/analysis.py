@@ -11,6 +11,7 @@ import msgspec
 
 from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.analysis.coverage import list_input_notices
+from scheduler.analysis.ignored_fields import IGNORED_FIELDS
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
 from scheduler.engine.notices import format_omissions
@@ -237,7 +238,8 @@ class Analysis:
         yield from (Caveat.assumption("manifest-warning", text) for text in (release.warnings if release else ()))
         yield from list_caveats(result)
         yield from select_level(baseline.caveats, Level.ASSUMPTION)
-        yield from (Caveat.assumption("input-warning", str(notice)) for notice in notices if not notice.is_omission)
+        for notice in (notice for notice in notices if not notice.is_omission):
+            yield Caveat.assumption("ignored-fields" if notice.code == IGNORED_FIELDS else "input-warning", str(notice))
         yield _ALWAYS_ASSUMED
 
 

@@ -102,7 +102,7 @@ def compare_profiles(baseline: Baseline, question: Question, seed: int) -> TaskR
         f"Both sides schedule {count(len(pods), 'pod')} from scratch, in the same order, so neither is the "
         "present placement. DaemonSet pods, static pods and bound volumes stay where they are."
     )
-    ignored = (Caveat.assumption("input-warning", str(notice)) for notice in describe_ignored_fields(proposed.after))
+    ignored = (Caveat.assumption("ignored-fields", str(notice)) for notice in describe_ignored_fields(proposed.after))
     result.add_caveats(Caveat.assumption("from-scratch", text), *ignored)
     result.summary = _summarize(result, len(pods), _name_change(state, proposed.after, question))
     is_close = result.verdict == "fails" or any(side.pending for side in result.sides)

@@ -63,7 +63,7 @@ def test_a_workload_is_named_after_its_top_owner_everywhere(owner, stored, capsy
         (row,) = result["workloads"]
         assert (row["status"], row["before"], row["after"], row["desired"]) == ("degraded", 3, 2, 4), where
         assert sorted(list_names(row["controllers"])) == [("ReplicaSet", "web-abc"), ("ReplicaSet", "web-def")]
-        assert "1 workload degraded" in result["summary"]
+        assert "leaves default/web degraded" in result["summary"]
     assert [row.key[::2] for row in compare_states(load(objects), load(objects)).workloads] == expected
 
 

@@ -42,7 +42,14 @@ def test_every_command_has_the_filter():
 @pytest.mark.parametrize("stream", [io.StringIO, Screen])
 @pytest.mark.parametrize(
     "command",
-    ["diagnose", "diagnose -o markdown", "explain", "simulate", "what_if drain --node a", "import_cluster shop"],
+    [
+        "diagnose",
+        "diagnose -o markdown",
+        "explain",
+        "simulate",
+        "what_if drain --node a --verbose",
+        "import_cluster shop",
+    ],
 )
 def test_controls_are_spelt_out_on_both_streams(files, command, stream):
     both = stream()

@@ -23,7 +23,7 @@ MESSAGE = (
     "0/2 nodes are available: 2 Insufficient cpu. no new claims to deallocate, "
     "preemption: 0/2 nodes are available: 2 Preemption is not helpful for scheduling."
 )
-OUTAGE = ("what_if", "outage", "-l", f"{ZONE}=a")
+OUTAGE = ("what_if", "outage", "-l", f"{ZONE}=a", "--verbose", "--no-fixes")
 
 
 class Screen(io.StringIO):
@@ -144,9 +144,9 @@ def test_an_outage_shows_its_zones_and_its_recovery_and_a_diagnosis_its_replicas
 def test_a_what_if_starts_with_its_verdict_and_its_commands_get_their_own_lines():
     command = f"kubectl scale deployment/{'x' * WIDTH} --replicas=2"
     result = Result("fails", "Down.", fixes=[SuggestedFix("Scale", "low", [], [command, command])])
-    lines = fit(*what_if_text.list_lines(result, on_terminal=True))
+    lines = fit(*what_if_text.list_lines(result, on_terminal=True, verbose=True))
     assert (lines[0], lines[-2:]) == ("fails: Down.", [f"    {command} &&", f"    {command}"])
-    assert what_if_text.format_table(result).endswith(f"Command: {command} && {command}")
+    assert what_if_text.format_table(result, verbose=True).endswith(f"Command: {command} && {command}")
 
 
 def test_a_command_in_a_sentence_stays_on_one_line():

@@ -95,7 +95,7 @@ def test_incomplete_options_are_a_usage_error(ask, arguments):
 def test_a_stored_cluster_is_read_and_not_changed(capsys):
     cluster = services.cluster_create("shop", OBJECTS)
     seq = cluster.seq
-    assert run(capsys, "what_if", "drain", "--cluster", "shop", "--node", "a1").out.startswith("ok: 1 node can be")
+    assert run(capsys, "what_if", "drain", "--cluster", "shop", "--node", "a1").out.startswith("ok: Node a1 can be")
     cluster.refresh_from_db()
     assert cluster.seq == seq
 

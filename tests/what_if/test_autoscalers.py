@@ -73,7 +73,10 @@ def test_the_verdict_names_the_nodes_and_costs_come_only_from_supplied_prices():
     assert format_table(priced).startswith("ok if Karpenter adds 1 node: The release fits")
     assert [(launch.instance_type, launch.pods, launch.price) for launch in priced.launches] == [("m.large", 2, 0.4)]
     assert [(launch.instance_type, launch.price) for launch in unpriced.launches] == [("m.medium", None)]
-    assert ("COST" in format_table(priced), "COST" in format_table(unpriced)) == (True, False)
+    assert ("COST" in format_table(priced, verbose=True), "COST" in format_table(unpriced, verbose=True)) == (
+        True,
+        False,
+    )
     assert "whether the cloud supplies the new nodes" in unpriced.not_checked
     assert "no pods of Karpenter, which is assumed to run" in " ".join(unpriced.assumptions)
 

@@ -77,7 +77,7 @@ def test_a_page_words_every_option_of_a_blocker_and_of_its_node():
 def test_a_page_words_the_options_in_summaries_causes_and_fixes():
     web = running(deployment("web", 3, **apart("web")), "a1", "b1", "c1")
     lost = ask([*zoned_nodes(), *web, budget("web", minAvailable=2)], "outage", each=ZONE)
-    drained = ask([*zoned_nodes(), *web], "drain", nodes=("a1",))
+    drained = ask([*zoned_nodes(), *web], "drain", nodes=("a1",), fixes=True)
     rows = [WorkloadResult(*KEY, 1, 0, 1, "unknown").set_cause("Why. ", instruct("tool"), ".") for _ in range(2)]
     merged = Result("unknown", workloads=merge_by_owner(rows))
 

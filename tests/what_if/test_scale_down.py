@@ -144,9 +144,8 @@ def test_karpenter_replaces_a_node_by_a_cheaper_one_and_a_branch_repeats_that():
     result = ask(objects, "scale-down", instance_types=PRICES, seeds=0)
     (launch,) = result.launches
     assert (result.nodes_removed, launch.instance_type, launch.pods, result.saving) == (["n1"], "m.small", 1, 0.05)
-    assert (
-        result.headline == "ok if Karpenter adds 1 node: 1 of 1 node can go, which moves 1 pod and saves 0.05 per hour."
-    )
+    assert result.headline == "ok if Karpenter adds 1 node: n1 can go (1 of 1 node)."
+    assert "moves 1 pod and saves 0.05 per hour" in result.summary
     state, question = load(objects), Question("scale-down", instance_types=PRICES, seeds=1)
     start_branch(state, Analysis(state, question).run(Task()).steps, "plan", question.autoscaler_inputs)
     Driver(state, wait=lambda state: state.next_timer_us if len(state.agenda) else None).run_until()
@@ -208,7 +207,7 @@ def test_the_node_of_a_pod_without_a_controller_stays_with_a_warning(bare, other
     result = ask(objects, "scale-down")
     assert (result.nodes_removed, result.warnings) == ([other], result.nodes_kept)
     assert f"Karpenter {verb} remove it: Pod default/debug has no controller" in get_cause(result, bare)
-    assert f"Warning: Karpenter may remove {bare}" in result.summary
+    assert f"Karpenter may remove {bare}" in result.summary
 
 
 @pytest.mark.parametrize(

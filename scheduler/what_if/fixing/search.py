@@ -1,7 +1,7 @@
 """Tries the proposed fixes of a result within a budget. A trial is the very question that a rerun asks."""
 
 from collections.abc import Callable, Iterator
-from itertools import islice
+from itertools import chain, islice
 
 from msgspec.structs import replace
 
@@ -17,7 +17,7 @@ from scheduler.what_if.removal.remedies import list_removal_remedies
 from scheduler.what_if.rerun import build_rerun
 from scheduler.what_if.result import FAILING, Result, SuggestedFix
 
-_MAX_FIXES, _MAX_TRIALS = 3, 4
+_MAX_FIXES, _MAX_TRIALS = 3, 3
 _BUDGET, _MAX_COST = 3_000, 10_000
 """What all trials may cost, and what a single one may. A trial costs the cluster's pods times the answer's runs."""
 _UNSEARCHED = Caveat.not_checked("fixes", "fixes, as the question is too large to try them")
@@ -78,9 +78,10 @@ def _propose(
     if question.kind not in ("apply", "outage"):
         return
     searched = _search_shortfalls(question, result, replay)
-    yield from islice(searched, 1)
     if question.kind == "outage":
-        yield from outages.propose_release_of_pods(baseline, question, result)
+        first = [islice(searched, 1), outages.propose_release_of_pods(baseline, question, result)]
+        is_urgent = any(row.status == "down" and row.awaits_deletion for row in result.workloads)
+        yield from chain(*(reversed(first) if is_urgent else first))
         yield from outages.propose_spreading(baseline, question, result)
     yield from searched
 

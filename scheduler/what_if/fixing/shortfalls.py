@@ -77,7 +77,9 @@ class _Proposer:
         if len(pods) > _MAX_PODS:
             return []
         try:
-            search = Search(self._after, pods[-1].key, [pod.key for pod in pods])
+            search = Search(
+                self._after, pods[-1].key, [pod.key for pod in pods], autoscalers=self._baseline.is_autoscaled
+            )
             candidates = sorted(enumerate(search.candidates), key=lambda item: rank_fix(item[1][0], ()))
             places = (place for place, variants in candidates if self._is_plausible(variants[0]))
             useful = dict[int, tuple[Tried, SuggestedFix]]()

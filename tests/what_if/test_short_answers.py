@@ -1,0 +1,105 @@
+"""What a result says: its heading, its groups, and its terminal and Markdown forms."""
+
+import msgspec
+import pytest
+
+from scheduler.analysis.availability import assess_availability
+from scheduler.analysis.workloads import summarize_workload
+from scheduler.reports.what_if_answer import build_short_answer
+from scheduler.reports.what_if_text import format_markdown, format_table
+from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.comparison import compare_states
+from scheduler.what_if.nodes import set_cordon
+from scheduler.what_if.result import Result
+from tests.what_if.asking import ask, find, load
+from tests.what_if.manifests import ZONE, budget, deployment, pod, running, workload, zoned_nodes
+from tests.what_if.test_autoscalers import TYPES, WEB, a_cluster, limited
+
+KEY = ("Deployment", "default", "web")
+SCRATCH = {"volumes": [{"name": "tmp", "emptyDir": {}}]}
+
+
+def list_groups(result):
+    groups = build_short_answer(result).groups
+    return [(group.label, [f"{member.name} {member.note}".strip() for member in group.members]) for group in groups]
+
+
+def test_a_blocked_drain_counts_the_blocked_nodes_and_gives_the_cause_once_before_the_fix():
+    objects = [*zoned_nodes(), *running(deployment("web", 3, **SCRATCH), "a1", "a1", "b1")]
+    result = ask(objects, "drain", selector=ZONE, surge=1, fixes=True)
+    assert format_table(result).splitlines()[:7] == [
+        "fails: The nodes cannot be fully replaced.",
+        "Cause: emptyDir data blocks 2 of 3 nodes.",
+        "",
+        "3 blocking pods: Deployment default/web (3)",
+        "  It has local data in emptyDir tmp (--delete-emptydir-data deletes it).",
+        "",
+        "Fix: Allow deleting emptyDir data.",
+    ]
+    assert ["Assumptions" in format_table(result, verbose=verbose) for verbose in (False, True)] == [False, True]
+    shown, folded = format_markdown(result).split("<details>")
+    assert ("**Fix:**" in shown, "|" in shown, "## Blockers" in folded) == (True, False, True)
+
+
+def test_an_upgrade_that_stops_does_not_count_the_later_nodes_as_blocked():
+    objects = [*zoned_nodes(), *running(deployment("web", 1), "a1"), budget("web", minAvailable=1)]
+    assert ask(objects, "drain", selector=ZONE, surge=1).summary == (
+        "The nodes cannot be replaced: PodDisruptionBudget default/web blocks 1 of 3 nodes. "
+        "The upgrade stops there, with 2 more nodes to go."
+    )
+
+
+def test_an_outage_shows_time_down_and_breaks_the_budget_that_the_survival_check_names():
+    web = [*running(deployment("web", 3), "a1", "a1", "b1"), budget("web", maxUnavailable=1)]
+    objects = [*zoned_nodes(), *web, *running(deployment("solo", 1), "a1")]
+    result, state = ask(objects, "outage", each=ZONE), load(objects)
+    assert result.headline == "ok: Losing zone a takes default/solo down for up to 6m."
+    assert (find(result, "solo").status, find(result, "solo").down_seconds) == ("recovers", 350)
+    assert list_groups(result) == [
+        ("1 down for up to 6m", ["default/solo"]),
+        ("1 below budget for up to 6m", ["default/web"]),
+    ]
+    assert assess_availability(state, summarize_workload(state, KEY)).zone.broken
+    assert "recover" not in format_table(result, verbose=True)
+
+
+def test_a_result_of_an_earlier_release_shows_its_time_down():
+    row = {"kind": "Deployment", "namespace": "shop", "name": "web", "before": 1, "after": 1, "desired": 1}
+    cause = "1 pod replaced within 6m10s. No replica runs until the first is."
+    row |= {"status": "recovers", "recovery_seconds": 370, "cause": cause}
+    result = msgspec.convert({"verdict": "ok", "workloads": [row]}, Result)
+    assert list_groups(result) == [("1 down for up to 7m", ["shop/web"])]
+
+
+@pytest.mark.parametrize(("strategy", "seconds"), [("Recreate", 0), ("RollingUpdate", None)])
+def test_a_rollout_is_down_only_if_it_stops_every_pod_first(strategy, seconds):
+    old, new = (deployment("web", 2, image=image, fields={"strategy": {"type": strategy}}) for image in "ab")
+    assert find(ask([*zoned_nodes(), *running(old, "a1", "b1")], "apply", [new]), "web").down_seconds == seconds
+
+
+def test_the_heading_gives_a_cause_only_for_the_workloads_that_share_it():
+    stateful = [item for name in ("db", "queue") for item in running(workload("StatefulSet", name, 1), "a1")]
+    result = ask([*zoned_nodes(), *stateful, pod("bare", "a1")], "outage", nodes=("a1",))
+    assert result.summary == (
+        "Losing node a1 leaves default/db and default/queue down: a stateful pod on a lost node is not replaced. "
+        "It ends with 2 workloads down and 1 bare pod down."
+    )
+    assert [label for label, _ in list_groups(result)] == ["2 down", "1 bare pod down"]
+
+
+def test_a_pool_limit_is_the_cause_and_what_settled_first_is_said():
+    result = ask([*a_cluster(limited(14)), pod("waiting", cpu="1500m")], "apply", WEB, instance_types=TYPES)
+    answer = build_short_answer(result)
+    assert answer.heading == "The release leaves default/web down: NodePool general would exceed its limit."
+    assert answer.before.endswith("which added 1 node and placed 1 pod.")
+
+
+def test_a_comparison_names_the_changes_and_does_not_reassure_despite_a_doubt():
+    baseline = Baseline(load([*zoned_nodes(), *running(deployment("web", 2), "a1", "b1")]))
+    run = baseline.start_run("")
+    set_cordon(run, "c1", True)
+    run.change("update", KEY, deployment("web", 5))
+    run.settle()
+    changes = "default/web is scaled from 2 to 5 and node c1 is cordoned."
+    assert compare_states(run.before, run.after).summary == f"{changes} No workload runs worse."
+    assert compare_states(run.before, run.after, doubts=["Unsure."]).summary == f"{changes} The outcome is unknown."
