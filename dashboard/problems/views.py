@@ -15,7 +15,6 @@ from dashboard.common.results import may_branch, simulate_branch
 from dashboard.common.views import cluster_or_404, json_response, paginate_rows, past_view, read_at_seq, show
 from scheduler import store
 from scheduler.diagnosis.findings import Extent, Finding
-from scheduler.diagnosis.pods import Outcome
 from scheduler.diagnosis.problem_tiles import mark_findings
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import strip_markup
@@ -41,10 +40,9 @@ def count_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
 def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     audit, context, notices = get_audit(cluster), get_context(cluster.pk), load_input_notices(cluster)
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        controllers, tiles = simulation.settings.controllers, mark_findings(simulation, audit.findings)
+        tiles = mark_findings(simulation, audit.findings)
     text, counter = request.GET.get("q", "").strip().lower(), request.GET.get("show", "")
     page = paginate_rows(request, [pair for pair in enumerate(audit.findings, 1) if _matches(pair[1], text, counter)])
-    lacks_pods = any(problem.diagnosis.outcome is Outcome.NOT_CREATED for problem in audit.problems)
     return show(
         request,
         "problems/list.html",
@@ -58,7 +56,6 @@ def list_problems(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         rows=[present_finding(finding, context, number) for number, finding in page],
         paging=page,
         is_filtered=bool(text) or counter in Extent._fields,
-        offers_controllers=not controllers and lacks_pods,
     )
 
 

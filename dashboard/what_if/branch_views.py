@@ -105,11 +105,10 @@ def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
         context |= {"title": cluster.applied_fix, "source": (url, base.name)}
         context |= presenters.present_fix(result, cluster, request.GET.get("workload", ""))
     else:
-        result = compare_states(before, after)
         old, new, is_same = load_edits(base.pk, base_seq), load_edits(cluster.pk, seq), base.pk == cluster.pk
         is_related = is_same or (base.pk, base_seq) == (cluster.parent_id, cluster.parent_seq)
         edits = [edit for edit in new.edits if is_related and edit.first_seq > old.state_seq]
-        _keep_doubts(result, edits)
+        result = _compare_edited(before, after, edits)
         names = _name_state(old, "" if is_same else base.name), _name_state(new, "" if is_same else cluster.name)
         context |= {
             "title": " → ".join(names),
@@ -134,15 +133,13 @@ def _name_state(log: EditLog, cluster: str) -> str:
     return f"{name}, stepped further" if log.is_stepped else name
 
 
-def _keep_doubts(result: Result, edits: list[ListedEdit]) -> None:
-    """Add what the edits' own runs left unknown or unchecked, which the two states do not show."""
-    for number, outcome in ((edit.number, edit.outcome) for edit in edits if edit.outcome):
-        result.add_caveats(*(Caveat.not_checked("edit", text) for text in outcome.not_checked))
-        if outcome.verdict == "unknown":
-            result.add_caveats(Caveat.unknown("edit", f"Edit {number}: {strip_markup(outcome.text)}"))
-            if result.verdict == "ok":
-                result.verdict = "unknown"
-                result.set_summary(f"The outcome of edit {number} is unknown.")
+def _compare_edited(before: Simulation, after: Simulation, edits: list[ListedEdit]) -> Result:
+    """Keep what the edits' own runs left unknown or unchecked, which the two states do not show."""
+    outcomes = [edit.outcome for edit in edits if edit.outcome]
+    doubts = [strip_markup(outcome.text) for outcome in outcomes if outcome.verdict == "unknown"]
+    result = compare_states(before, after, doubts=doubts)
+    result.add_caveats(*(Caveat.not_checked("edit", text) for outcome in outcomes for text in outcome.not_checked))
+    return result
 
 
 def _find_job(request: HttpRequest, base: Cluster) -> WhatIfJob | None:

@@ -16,7 +16,7 @@ WIDTH = 12
 MAX_TILES, MAX_ZONES, MAX_POOLS = 100, 6, 6
 OTHERS = "others"
 _OTHER_POOLS = "other pools"
-_LETTERS_IN_LINE, _LEAST_WIDTH, _MAX_LINES, _ROOMY_LINES, _TABLE_ROWS = 120, 8, 9, 4, 100
+_LETTERS_IN_LINE, _LEAST_WIDTH, _MAX_LINES, _ROOMY_LINES, _TABLE_ROWS = 120, 8, 8, 3, 100
 _DOTS_IN_LINE, _LARGE_DOTS_IN_LINE = 12, 4
 _DOMAIN = re.compile(r"\.[a-z].*?(?=(-new-\d+)?$)")
 _POD_NAMES = {"stuck": "affected", "present": "there before", "new": "new", "moved": "arrived", "left": "left"}
@@ -114,7 +114,7 @@ def arrange_maps(*sides: Sequence[NodeTile], folds_pools: bool = False) -> list[
     most_lines = 1 if any(tile.nodes > 1 for tile in drawn) or len(drawn) > MAX_TILES else _limit_lines(lines)
     labels = _shorten_names(drawn, _LETTERS_IN_LINE // max(sum(widths.values()), 1))
     most_pods = max((sum(group.pods for group in tile.list_groups()) for tile in drawn), default=0)
-    in_line = _LARGE_DOTS_IN_LINE if most_pods <= _LARGE_DOTS_IN_LINE else _DOTS_IN_LINE
+    in_line = min(max(math.ceil(most_pods / 2), _LARGE_DOTS_IN_LINE), _DOTS_IN_LINE)
     prefix = common_prefix(zone_names)
 
     def build_cell(side: dict[str, NodeTile], zone: str, pool: str) -> Cell:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from scheduler.analysis.node_tiles import NodeTile
 from scheduler.engine.formatting import join_sentences
 from scheduler.reports.fit_errors import explain_fit_errors
-from scheduler.reports.node_map import MapLayout, arrange_maps
+from scheduler.reports.node_map import WIDTH, MapLayout, arrange_maps
 from scheduler.what_if.result import Result
 
 _COPY = re.compile(r"(.+)-new-\d+")
@@ -32,7 +32,9 @@ def build_result_map(result: Result) -> ResultMap | None:
     if not result.pictures.before:
         return None
     tiles = {
-        tile.name: replace(tile, detail=explain_fit_errors(tile.detail), note=_NOTES.get(tile.state, tile.note))
+        tile.name: replace(
+            tile, detail=explain_fit_errors(tile.detail), note=_NOTES.get(tile.state, tile.note), badge=""
+        )
         for tile in result.pictures.after
     }
     _label_new_nodes(result, tiles)
@@ -40,7 +42,7 @@ def build_result_map(result: Result) -> ResultMap | None:
         _merge_replacements(tiles)
     _note_obstacles(result, tiles)
     drawn = list(tiles.values())
-    (layout,) = arrange_maps(drawn, folds_pools=True)
+    (layout,) = arrange_maps(drawn, folds_pools=len(drawn) > WIDTH)
     return ResultMap(_name_map(result), _count_changes(drawn), _build_legend(result, drawn), layout)
 
 
@@ -51,7 +53,8 @@ def _label_new_nodes(result: Result, tiles: dict[str, NodeTile]) -> None:
     new = (t for t in tiles.values() if t.name in launched or (t.state == "added" and _COPY.fullmatch(t.name)))
     for number, tile in enumerate(sorted(new, key=lambda tile: (tile.zone, len(tile.name), tile.name)), 1):
         tile.label = f"new-{number}"
-        tile.note = tile.note or "added before"
+        notes = ["added before" if tile.name in earlier else "", "" if tile.state == "added" else tile.note]
+        tile.note = ", ".join(filter(None, notes))
 
 
 def _merge_replacements(tiles: dict[str, NodeTile]) -> None:
@@ -60,9 +63,7 @@ def _merge_replacements(tiles: dict[str, NodeTile]) -> None:
         old = tiles.get(match[1]) if (match := _COPY.fullmatch(copy.name)) else None
         if old and old.state == "removed":
             note, detail = f"replaced by {copy.label}", join_sentences(f"{copy.label} is {copy.name}.", copy.detail)
-            tiles[old.name] = replace(
-                copy, name=old.name, state="replaced", label="", badge="", note=note, detail=detail
-            )
+            tiles[old.name] = replace(copy, name=old.name, state="replaced", label="", note=note, detail=detail)
             del tiles[copy.name]
 
 

@@ -20,7 +20,7 @@ from scheduler.reports.what_if import build_tables
 from scheduler.reports.what_if_answer import Group, Member, ShortAnswer, build_short_answer
 from scheduler.what_if.result import VERDICTS, Domain, Result, SuggestedFix
 
-_LINE_LETTERS, _CHIP_PADDING, _SEGMENTS, _SHOWN_DOMAINS = 125, 5, 24, 6
+_LINE_LETTERS, _CHIP_PADDING, _SEGMENTS, _SHOWN_DOMAINS = 145, 5, 24, 6
 
 
 @dataclass
@@ -74,6 +74,14 @@ class ResultPage:
     panels: list[Panel]
     tables: list[Table]
 
+    @property
+    def folded_label(self) -> str:
+        """Names the groups after the third, or counts their members if the names would be many or repeat."""
+        groups = self.short.groups[3:]
+        if len({group.label for group in groups}) == len(groups) <= 5:
+            return "Also: " + "; ".join(group.label for group in groups)
+        return f"{len({member.name for group in groups for member in group.members}):,} more are affected"
+
 
 def unlink_absent(
     panels: list[Panel], tables: list[Table], maps: list[MapLayout], is_absent: Callable[[ObjectKey], bool]
@@ -96,7 +104,7 @@ def arrange_result(result: Result, max_rows: int) -> ResultPage:
         result.verdict,
         short,
         build_result_map(result),
-        [_arrange_chips(group, max_rows) for group in short.groups],
+        [_arrange_chips(group, max_rows) for group in short.groups[:max_rows]],
         worst[:_SHOWN_DOMAINS],
         [FixRow(index, fix) for index, fix in enumerate(result.fixes)],
         list(_list_panels(result)),

@@ -15,14 +15,13 @@ export function podLinks({ moved, evicted, also }, base) {
 }
 
 // One sentence about all of them, in parts. `answer`: Fixes of dashboard/pods/schemas.py; `found`: all of its fixes.
-export function summary({ seq, total, as_it_is: asItIs, silent }, found) {
-  const when = ` (event ${count(seq)})`;
-  if (asItIs) return [['lead', 'Fits without changes.'], ['', ' '], ...parts(`${asItIs}. The pod is still queued${when}.`)];
+export function summary({ total, as_it_is: asItIs, silent }, found) {
+  if (asItIs) return [['lead', 'Fits without changes.'], ['', ' '], ...parts(`${asItIs}. The pod is still queued.`)];
   const untried = silent.length ? ` Unsupported: ${silent.join(' and ')}.` : '';
-  if (!total) return [['lead', 'No suggested fixes.'], ['', ` No candidate changes${when}.${untried}`]];
+  if (!total) return [['lead', 'No suggested fixes.'], ['', ` No candidate changes.${untried}`]];
   const useful = found.filter(({ outcome }) => outcome === 'fits').length;
-  if (!useful) return [['lead', 'No suggested fixes.'], ['', ` ${plural(total, 'change')} evaluated; none makes the pod schedulable${when}.${untried}`]];
+  if (!useful) return [['lead', 'No suggested fixes.'], ['', ` ${plural(total, 'change')} evaluated; none makes the pod schedulable.${untried}`]];
   const all = total === 1 ? 'it helps' : 'all help';
   const some = `${count(useful)} ${useful === 1 ? 'helps' : 'help'}`;
-  return [['', `${plural(total, 'change')} evaluated, ${useful === total ? all : some}${when}.`]];
+  return [['', `${plural(total, 'change')} evaluated, ${useful === total ? all : some}.`]];
 }

@@ -26,6 +26,7 @@ LABELS = {
     "to": "Configuration",
     "to_version": "Version",
     "max_steps": "Step limit",
+    "seeds": "Runs",
 }
 
 
@@ -113,11 +114,12 @@ def test_an_option_at_its_limit_gives_one_result(capsys, tmp_path, admin_client,
 
 
 def test_every_question_has_a_usage_a_solver_and_a_form(admin_client, cluster):
-    forms = re.findall(r'name="kind" value="([^"]+)"', admin_client.get("/c/shop/what-if/").text)
+    pages = "".join(admin_client.get("/c/shop/what-if/", {"question": kind}).text for kind in KINDS)
+    forms = re.findall(r'name="kind" value="([^"]+)"', pages)
     assert set(KINDS) == set(USAGES) == set(SOLVERS) == set(forms)
     assert {*COMMON_OPTIONS, *(name for usage in USAGES.values() for name in usage.options)} == set(OPTIONS)
 
 
 def test_the_schema_and_the_form_state_the_limit_that_is_enforced(admin_client, cluster):
     assert api.Question.model_json_schema()["properties"]["surge"]["maximum"] == 1_000
-    assert 'name="surge" type="number" min="0" max="1000"' in admin_client.get("/c/shop/what-if/").text
+    assert 'name="surge" type="number" min="0" max="1000"' in admin_client.get("/c/shop/what-if/?question=drain").text

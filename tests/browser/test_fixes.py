@@ -1,4 +1,4 @@
-"""What would make a pod fit: tried while one looks, opened to see the change, and gone on with on a branch."""
+"""What would make a pod fit: tried while one looks, opened to see the change, and followed to its result."""
 
 from typing import Any
 
@@ -23,7 +23,7 @@ def fragmented(site: Any) -> None:
     elsewhere(services.cycle_step, cluster.pk)
 
 
-def test_a_fix_is_tried_looked_at_and_opened_as_a_branch_by_keys_alone(visit, writer, fragmented):
+def test_a_fix_is_tried_looked_at_and_its_result_opened_by_keys_alone(visit, writer, fragmented):
     page = visit().log_in().open(BIG)
     tried = page.locator("fix-list")
     expect(tried.locator(".fix-says")).to_contain_text("changes evaluated")
@@ -45,11 +45,10 @@ def test_a_fix_is_tried_looked_at_and_opened_as_a_branch_by_keys_alone(visit, wr
     assert "pod_default_big.backup.json) &&\n(error=$(kubectl patch" in page.evaluate("navigator.clipboard.readText()")
     expect(move).to_contain_text("Risk: high.")
     page.keyboard.press("Tab")
-    opens = first.get_by_role("button", name="Show result")
+    opens = first.get_by_role("link", name="Show result")
     expect(opens).to_be_focused()
     page.evaluate("document.querySelector('fix-list').draw(false)")
     expect(opens).to_be_focused()
     page.keyboard.press("Enter")
-    expect(page.locator("h1")).to_have_text("Fixed default/big is scheduled. No workload runs worse.")
-    page.goto(page.url.partition("what-if/")[0] + "pods/?q=big")
-    expect(page.get_by_role("row").filter(has_text="big")).to_contain_text("n1")
+    expect(page.locator("h1")).to_have_text("Fixed default/big is scheduled.")
+    expect(page.locator('[data-node="n1"] .dot-moved')).to_have_attribute("data-workload", "Pod/default/big")

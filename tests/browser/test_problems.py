@@ -16,5 +16,5 @@ def test_the_worst_problem_its_cause_and_its_fix_take_one_action_after_import(vi
     expect(worst.locator(".cause-box").last).to_contain_text("Kubelet stopped posting node status")
     expect(worst.locator(".cause-box").last).to_be_in_viewport()
     expect(worst.locator(".problem-fix")).to_contain_text("works in simulation", timeout=30_000)
-    worst.get_by_role("button", name="Show result").first.click()
+    worst.get_by_role("link", name="Show result").first.click()
     expect(page.locator("h1")).to_contain_text("Fixed 3 of 3 replicas of shop/cache scheduled.", timeout=30_000)

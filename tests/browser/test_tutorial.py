@@ -43,19 +43,20 @@ def test_the_tutorial_leads_from_a_pending_pod_to_a_fix_and_a_what_if(visit, wri
     click_and_load(page.get_by_role("link", name=next(phrases)))
     expect(page.locator(".problem")).to_contain_text(next(phrases))
     expect(page.locator(".remedy").first).to_contain_text(next(phrases))
-    button = page.get_by_role("button", name=next(phrases))
+    button = page.get_by_role("link", name=next(phrases))
     expect(button).to_be_in_viewport()
     save_picture(page, "cause")
 
     click_and_load(button)
     expect(page.locator("h1")).to_contain_text(next(phrases))
     expect(page.locator('.cluster-map [data-state="added"]')).to_be_in_viewport()  # only the one that the fix adds
+    expect(page.locator(".cluster-map")).to_contain_text("added before")
     expect(page.get_by_role("button", name=next(phrases))).to_be_visible()
     save_picture(page, "result")
 
     click_and_load(navigation.get_by_role("link", name=next(phrases)))
     page.get_by_role("form", name=next(phrases)).get_by_role("button", name=next(phrases)).click()
-    expect(page.get_by_role("region", name="Recovery").locator("[data-drawn]")).to_be_visible(timeout=30_000)
+    expect(page.get_by_role("region", name="After losing")).to_be_visible(timeout=30_000)
     save_picture(page, "what-if")
     assert next(phrases, None) is None
 

@@ -1,64 +1,91 @@
-"""Each what-if question is answered within four actions from any page, with its picture on the first screen."""
+"""From the question picker to a short result, its fix and its replay, on a production cluster."""
 
 import json
+from pathlib import Path
 
 from playwright.sync_api import expect
 
-from scheduler import services
+from scheduler.manifests.sources import Source
+from scheduler.models import Cluster
+from scheduler.services.imports import cluster_import
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.looks import DESK, keep, too_wide, violations, violations_in_both
-from tests.what_if.manifests import ZONE, deployment, pod, running, zoned_nodes
+from tests.what_if.manifests import ZONE, deployment
 
-MAX_ACTIONS = 4
-OBJECTS = [*zoned_nodes(), *running(deployment("web", 3), "a1", "b1", "c1"), pod("bare", "b1"), pod("large", cpu="4")]
-MOVES = "Where the pods go"
+PRODUCTION = Path(__file__).parents[1] / "data" / "production-cluster.json.gz"
+POOL, NODE, MAX_HEIGHT = "karpenter.sh/nodepool=general", "ip-10-0-45-151.ec2.internal", 1_300
+RELEASE = json.dumps(deployment("large", 2, cpu="6"))
 QUESTIONS = [
-    ("Will this release fit?", {"Manifests": json.dumps(deployment("web", 5))}, "ok The release fits", "Replicas"),
-    ("Can we drain", {"Nodes to drain": "b1"}, "fails 1 node cannot be drained", MOVES),
-    ("Can we drain", {"Nodes to drain": f"{ZONE}=a", "Surge": "1"}, "ok 1 node can be replaced", MOVES),
-    ("How many nodes", {}, "ok Add 1 node like a1", "Pods without a node"),
-    ("Which nodes can go?", {}, "ok 2 of 3 nodes can go", MOVES),
-    ("What would another profile", {}, "With MostAllocated instead of LeastAllocated", "Requested cpu by node"),
-    ("Do we survive", {"only these nodes": "a1"}, "ok Losing 1 node is survived", "Recovery"),
-    ("Do we survive", {}, "down or degraded in 1 of 3 domains (b)", "Workloads by lost domain"),
+    ("Release", {"Manifests": RELEASE}, "default/large"),
+    ("Add nodes", {"Nodes to copy": NODE, "Manifests": RELEASE}, f"like {NODE}"),
+    ("Remove nodes", {"only these nodes": NODE}, "can go"),
+    ("Scheduler", {}, "MostAllocated"),
+    ("Outage", {"only these nodes": f"{ZONE}=us-east-1c"}, "argocd/argocd-application-controller down"),
 ]
 
 
-def test_each_question_takes_at_most_four_actions_and_its_picture_is_on_the_first_screen(visit, writer):
-    elsewhere(services.cluster_create, "shop", OBJECTS)
+def expect_short_result(page, heading):
+    expect(page.locator("h1:has(.chip)")).to_contain_text(heading, timeout=90_000)
+    page.wait_for_load_state()
+    expect(page.locator(".cluster-map")).to_be_in_viewport(ratio=1)
+    assert page.evaluate("document.documentElement.scrollHeight") <= MAX_HEIGHT, heading
+    assert not any(word in page.locator("body").inner_text() for word in ("Paused", "seed", " event ")), heading
+
+
+def ask_once(page, heading):
+    page.get_by_text("More options").click()
+    page.get_by_label("Runs").fill("1")
+    page.get_by_role("button", name="Run simulation").click()
+    expect_short_result(page, heading)
+
+
+def test_each_question_ends_on_a_short_result_that_can_be_rerun_and_is_replayed_once(visit, writer):
+    elsewhere(cluster_import, "prod", [Source(PRODUCTION.name, PRODUCTION)])
     visitor = visit().log_in()
     visitor.page.set_viewport_size(DESK)
-    page = visitor.open("/c/shop/")
-    for question, inputs, verdict, picture in QUESTIONS:
-        form = page.get_by_role("form", name=question)
-        actions = [
-            lambda: click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="What-if")),
-            *(lambda one=one: form.get_by_label(one[0]).fill(one[1]) for one in inputs.items()),  # noqa: B023
-            form.get_by_role("button").last.click,
-        ]
-        assert len(actions) <= MAX_ACTIONS
-        for action in actions:
-            action()
-        expect(page.get_by_role("heading", level=1)).to_contain_text(verdict)
-        chart = page.get_by_role("region", name=picture).locator("plot-chart[data-drawn]")
-        expect(chart.locator(".main-svg").first).to_be_visible(timeout=15_000)
-        for shown in (page.get_by_role("heading", level=1), chart, *page.locator(".cluster-map").all()):
-            expect(shown).to_be_in_viewport(ratio=1)
-        assert violations(page) == [], question
-
-    expect(page.locator(".cluster-map")).to_have_count(2)
-    keep(page, "what-if result")
+    page = visitor.open("/c/prod/what-if/?question=drain")
+    nodes, picked = page.get_by_label("Nodes to drain"), page.locator('.map-tile[aria-pressed="true"]')
+    page.locator(f'[data-node="{NODE}"]').click()
+    expect(nodes).to_have_value(NODE)
+    page.locator(".cluster-map").focus()
+    for key in ("ArrowRight", "ArrowRight", "Enter"):
+        page.keyboard.press(key)
+    expect(nodes).to_have_value(POOL)
+    for number in (7, 21):
+        page.get_by_role("button", name="Zone us-east-1a").click()
+        expect(picked).to_have_count(number)
+    assert violations(page) == []
+    page.get_by_label("Surge").fill("7")
+    ask_once(page, "emptyDir data blocks 17 of 21 nodes")
+    expect(page.locator(".cluster-map")).to_contain_text("replaced by new-4")
+    page.get_by_role("button", name="shop/reviews 10").click()
+    expect(page.locator(".map-tile[data-highlighted] .dot-stuck[data-highlighted]")).to_have_count(10)
     assert violations_in_both(page) == []
     assert too_wide(page, (390,)) == []
-
     page.set_viewport_size(DESK)
-    click_and_load(page.get_by_role("link", name="Edit and rerun"))
-    page.get_by_label("only these nodes").fill("c1")
-    page.get_by_role("button", name="Run simulation").click()
-    expect(page.get_by_role("heading", level=1)).to_contain_text("ok Losing 1 node is survived")
-    click_and_load(page.get_by_role("button", name="Show result"))
-    expect(page.get_by_role("button", name="Replay step by step")).to_be_visible()
-    click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="What-if"))
-    assert violations_in_both(page) == []
-    click_and_load(page.get_by_role("button", name="Compare", exact=True))
-    expect(page.get_by_text("Before: shop at event")).to_be_visible()
+    keep(page, "what-if result")
+
+    result = page.url
+    page.get_by_role("button", name="Rerun with this").first.click()
+    expect_short_result(page, "can be replaced")
+    page.go_back()
+    assert (page.url, elsewhere(Cluster.objects.count)) == (result, 1)
+    for _ in range(2):
+        page.get_by_role("button", name="Replay on the board").click(timeout=60_000)
+        page.wait_for_url("**/c/prod-drain/")
+        page.goto(result)
+    assert elsewhere(Cluster.objects.count) == 2
+    click_and_load(page.get_by_role("link", name="Edit question"))
+    expect(page.get_by_label("Surge")).to_have_value("7")
+    expect(picked).to_have_count(21)
+
+    for question, inputs, heading in QUESTIONS:
+        visitor.open("/c/prod/what-if/")
+        click_and_load(page.get_by_role("navigation", name="Question").get_by_role("link", name=question))
+        for label, text in inputs.items():
+            page.get_by_label(label).fill(text)
+        ask_once(page, heading)
+    expect(page.get_by_role("group", name="down for up to")).to_be_visible()
+    page.get_by_text("Details", exact=True).click()
+    expect(page.get_by_role("region", name="Recovery").locator("[data-drawn]")).to_be_visible(timeout=15_000)
+    assert violations(page) == []

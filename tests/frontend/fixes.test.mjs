@@ -34,12 +34,12 @@ test('the pods that a change concerns lead to their pages', () => {
 });
 
 test('one sentence tells how many were tried, and says openly that none was found', () => {
-  assert.equal(told(asked(4), [fits, fits, fits, none]), '4 changes evaluated, 3 help (event 1,284).');
-  assert.equal(told(asked(1), [fits]), '1 change evaluated, it helps (event 1,284).');
-  assert.equal(told(asked(2), [none, none]), 'No suggested fixes. 2 changes evaluated; none makes the pod schedulable (event 1,284).');
-  assert.equal(told(asked(0), []), 'No suggested fixes. No candidate changes (event 1,284).');
+  assert.equal(told(asked(4), [fits, fits, fits, none]), '4 changes evaluated, 3 help.');
+  assert.equal(told(asked(1), [fits]), '1 change evaluated, it helps.');
+  assert.equal(told(asked(2), [none, none]), 'No suggested fixes. 2 changes evaluated; none makes the pod schedulable.');
+  assert.equal(told(asked(0), []), 'No suggested fixes. No candidate changes.');
   assert.match(told(asked(1, { silent: ['A', 'B'] }), [none]), / Unsupported: A and B\.$/);
   assert.doesNotMatch(told(asked(1, { silent: ['A'] }), [fits]), /Unsupported/);
   const fine = asked(0, { as_it_is: 'Lands on `n1`' });
-  assert.equal(told(fine, []), 'Fits without changes. Lands on n1. The pod is still queued (event 1,284).');
+  assert.equal(told(fine, []), 'Fits without changes. Lands on n1. The pod is still queued.');
 });

@@ -2,8 +2,10 @@
 
 import msgspec
 
+from scheduler.analysis.node_tiles import PodGroup
+from scheduler.compat.result_page import arrange_answer
 from scheduler.reports.node_map import arrange_maps
-from scheduler.reports.what_if_page import arrange_answer
+from scheduler.reports.result_map import build_result_map
 from scheduler.what_if.pictures import MAX_ALIKE
 from scheduler.what_if.result import Replacements
 from tests.what_if.asking import ask
@@ -22,6 +24,10 @@ def test_an_outage_shows_lost_nodes_and_when_their_pods_are_replaced():
     pictures, (move,) = result.pictures, [move for move in result.moves if move.to]
     assert get_states(pictures.after) == {"a1": "lost", move.to: "receiver"}
     assert (pictures.before[0].moved, pictures.before[0].stuck) == (1, 1)
+    web = "Deployment/default/web"
+    groups = {tile.name: tile.groups for tile in pictures.after}
+    assert groups["a1"] == [PodGroup("stuck", 1, "Pod/default/bare"), PodGroup("left", 1, web)]
+    assert groups[move.to] == [PodGroup("moved", 1, web), PodGroup("plain", 1, web)]
     seconds = next(row.recovery_seconds for row in result.workloads if row.name == "web")
     recovery = pictures.recovery
     assert (recovery.lost, recovery.detected, recovery.evicted) == (2, 50, (350, 350))
@@ -35,7 +41,10 @@ def test_a_blocked_drain_counts_the_pods_that_stay():
 
 
 def test_a_surge_shows_the_old_node_removed_and_its_copy_added():
-    after = get_states(ask(WEB, "drain", nodes=("a1",), surge=1).pictures.after)
+    result = ask(WEB, "drain", nodes=("a1", "b1"), surge=1)
+    notes = [row[3] for row in build_result_map(result).layout.table.rows]
+    assert notes[:2] == ["replaced by new-1", "replaced by new-2"]
+    after = get_states(result.pictures.after)
     assert (after["a1"], after["a1-new-1"]) == ("removed", "added")
 
 

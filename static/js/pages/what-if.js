@@ -1,5 +1,6 @@
 // @ts-check
 // The page of a result: follows its job until that ends, and highlights the pods of a chosen workload.
+import { startCopying } from '../copy.js';
 import { plural } from '../format.js';
 
 const FIRST_MS = 150;
@@ -50,6 +51,7 @@ function toggleHighlight(chip) {
 
 const chips = /** @type {NodeListOf<HTMLElement>} */ (document.querySelectorAll('[data-highlights]'));
 for (const chip of chips) chip.addEventListener('click', () => toggleHighlight(chip));
+startCopying();
 
 const panel = document.querySelector('[data-progress]');
 if (panel instanceof HTMLElement) follow(panel, FIRST_MS);

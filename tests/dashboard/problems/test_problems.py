@@ -59,7 +59,7 @@ def test_page_suggests_the_fix_that_the_command_does(browser, capsys):
     remedy = browser.get(address).context["row"].remedies[0]
     assert (remedy.title, remedy.risk) == (finding["fix"]["title"], finding["fix"]["risk"])
     assert "**2** nodes" in remedy.title
-    assert "Show result" not in browser.get(address).text  # the visitor may not create branches
+    assert "Show result" in browser.get(address).text  # it needs no right to create branches
     assert "This problem has changed" in browser.get("/c/c/problems/gone/fix/").text
 
 
@@ -174,13 +174,11 @@ def test_migration_corrects_pending_pods_stored_as_running():
     assert dict(Pod.objects.values_list("name", "status")) == {"web": "Pending", "runs": "Running"}
 
 
-def test_writer_enables_controllers_from_the_workloads_list(browser, admin_user):
+def test_only_a_writer_enables_controllers(browser, admin_user):
     services.cluster_create("c", [NODE, build_workload(2)])
     browser.post("/c/c/workloads/controllers/")
     browser.force_login(admin_user)
     page = browser.get("/c/c/workloads/").text
     assert "0/2" in page
-    assert "Enable controllers" in page
     page = browser.post("/c/c/workloads/controllers/", follow=True).text
     assert "Controllers enabled" in page
-    assert "Enable controllers" not in page

@@ -47,7 +47,6 @@ def test_the_report_has_the_pictures_and_the_cause_but_loads_nothing(operator):
     job = answer(operator, kind="apply", manifest=json.dumps(deployment("huge", 1, cpu="64")))
     report = operator.get(f"{PAGE}{job.pk}/report.html").getvalue().decode()
     for text in (
-        'class="chart-marks"',
         'class="cluster-map"',
         "It needs 64 cpu. All 3 nodes have at most",
     ):
@@ -60,7 +59,7 @@ def test_a_result_from_before_pictures_still_opens(operator):
     del job.result["pictures"]
     job.save()
     page = operator.get(f"{PAGE}{job.pk}/")
-    assert [panel.title for panel in page.context["answer"].panels] == ["Where the pods go"]
+    assert (page.context["answer"].map, "default/web" in page.text) == (None, True)
     assert operator.get(f"{PAGE}{job.pk}/report.html").status_code == 200
 
 

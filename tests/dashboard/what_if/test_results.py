@@ -56,15 +56,15 @@ def test_after_an_import_the_queues_agree_with_the_problems_and_a_fix_ends_on_it
 def test_an_outage_is_played_to_its_end_and_can_be_replayed(admin_client):
     web = running(deployment("web", 3, "3"), "a1", "b1", "c1")
     response = show_result(admin_client, Question("outage", selector=f"{ZONE}=a"), *web)
-    assert read_heading(response) == "fails The change leaves 1 workload degraded."
+    assert read_heading(response) == "fails The change leaves default/web degraded: Insufficient cpu."
     marks = {name: response.context[key] for name, key in (("start", "start"), ("end", "seq"))}
     assert admin_client.post("/c/shop-outage/what-if/replay/", marks).url == "/c/shop-outage/"
     with store.reading(Cluster.objects.get(name="shop-outage").pk) as state:
         assert (len(state.pods), len(state.agenda) > 0) == (3, True)
-    assert "Replay step by step" not in admin_client.get(response.redirect_chain[-1][0]).text
+    assert "Replay on the board" not in admin_client.get(response.redirect_chain[-1][0]).text
 
 
 def test_a_branch_in_which_nothing_breaks_does_not_hide_that_the_drain_is_blocked(admin_client):
     web = [*running(deployment("web", 1), "a1"), budget("web", minAvailable=1)]
     response = show_result(admin_client, Question("drain", nodes=("a1",)), *web)
-    assert read_heading(response).startswith("fails 1 node cannot be drained: blocked by PodDisruptionBudget")
+    assert read_heading(response).startswith("fails Node a1 cannot be drained: PodDisruptionBudget")

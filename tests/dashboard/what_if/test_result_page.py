@@ -1,0 +1,101 @@
+"""A result opens without a new cluster, can be rerun with a fix, and is replayed in one branch."""
+
+import html
+import json
+import re
+
+import pytest
+
+from scheduler import services
+from scheduler.models import Cluster
+from scheduler.models.what_if import WhatIfJob
+from scheduler.selectors.problems import get_audit
+from scheduler.services.replays import open_replay
+from scheduler.services.what_if_tasks import run_waiting_tasks
+from tests.dashboard.roles import create_user, log_in
+from tests.dashboard.what_if.test_results import read_heading
+from tests.dashboard.what_if.test_what_if_pages import PAGE, answer
+from tests.what_if.manifests import ZONE, deployment, node, pod
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
+
+
+def cordon(cluster, name):
+    services.objects_change(cluster.pk, [("Node", "", name)], lambda old: old | {"spec": {"unschedulable": True}})
+    cluster.refresh_from_db()
+
+
+@pytest.fixture
+def crowded():
+    big = pod("big", cpu="5")
+    big["spec"]["containers"][0]["env"] = [{"name": "TOKEN", "value": "hunter2"}]
+    return services.cluster_create("shop", [node("n1"), big])
+
+
+def test_a_reader_opens_the_result_of_a_fix_and_only_an_operator_replays_it(crowded, operator):
+    viewer = log_in(create_user("vera", "viewer"))
+    fixes = viewer.get(f"/c/shop/problems/{get_audit(crowded).findings[0].id}/fix/").text
+    fix = next(
+        fix for fix in viewer.get("/c/shop/pods/default/big/fixes.json").json()["fixes"] if fix["outcome"] == "fits"
+    )
+    from_problems = html.unescape(re.search(f'href="({PAGE}fix/.*?)"', fixes)[1])
+    for address in (from_problems, f"{PAGE}fix/?pod=default/big&fix={fix['id']}"):
+        page = viewer.get(address)
+        assert read_heading(page) == "Fixed default/big is scheduled."
+        assert ("kubectl" in page.text, "hunter2" in page.text, "Replay on" in page.text) == (True, False, False)
+    replay = operator.get(address).context["replay_url"]
+    assert (viewer.post(replay).status_code, Cluster.objects.get().seq) == (403, crowded.seq)
+    assert operator.post(replay).url == operator.post(replay).url == crowded.branches.get().get_absolute_url()
+
+
+def test_a_fix_that_does_not_exist_has_no_result_and_no_replay(crowded, operator):
+    for query in ("", "finding=x&remedy=y", "pod=%00", "pod=default/big&fix=x", "event=999", "event=1&pod=default/big"):
+        assert operator.get(f"{PAGE}fix/?{query}").status_code == 404, query
+        assert operator.post(f"{PAGE}fix/replay/?{query}").status_code in (302, 404), query
+    assert Cluster.objects.count() == 1
+
+
+def test_a_replay_keeps_what_was_done_in_it_until_it_is_deleted(cluster, operator):
+    address = f"{PAGE}{answer(operator, kind='outage', selector='a1', seeds='1').pk}/replay/"
+    operator.post(address)
+    cordon(branch := cluster.branches.get(), "c1")
+    assert "is as it was left" in operator.post(address, follow=True).text
+    assert cluster.branches.get().seq == branch.seq
+    services.cluster_delete(branch.pk)
+    operator.post(address)
+    assert cluster.branches.get().seq < branch.seq
+
+
+@pytest.mark.database
+def test_overlapping_replays_end_with_one_branch(cluster):
+    def create_late():
+        open_replay(cluster, ("job", 1), lambda: services.cluster_branch(cluster.pk, name="first"))
+        return services.cluster_branch(cluster.pk, name="second")
+
+    assert open_replay(cluster, ("job", 1), create_late).branch.name == cluster.branches.get().name == "first"
+
+
+def test_a_rerun_asks_once_about_the_same_state(cluster, operator):
+    job = answer(operator, kind="apply", manifest=json.dumps(deployment("large", 1, cpu="5")), seeds="1")
+    cordon(cluster, "c1")
+    address = f"{PAGE}{job.pk}/rerun/"
+    for fields in ({}, {"fix": "9"}, {"fix": "-1"}, {"domain": "a"}):
+        assert "no such fix" in operator.post(address, fields, follow=True).text
+    url, rerun = operator.post(address, {"fix": "0"}).url, WhatIfJob.objects.first()
+    run_waiting_tasks(rerun.pk)
+    assert (rerun.seq, len(rerun.question["amendments"])) == (job.seq, 1)
+    assert operator.post(address, {"fix": "0"}).url == url == f"{PAGE}{rerun.pk}/"
+    assert "The cluster has changed since" in operator.get(url).text
+
+
+def test_one_of_several_outages_can_be_shown_alone(cluster, operator):
+    job = answer(operator, kind="outage", each=ZONE, seeds="1")
+    operator.post(f"{PAGE}{job.pk}/rerun/", {"domain": "c"})
+    assert WhatIfJob.objects.first().question == {"kind": "outage", "selector": f"{ZONE}=c", "seeds": 1}
+
+
+def test_a_comparison_with_the_snapshot_names_the_edits(cluster, operator):
+    cordon(cluster, "c1")
+    page = operator.get(f"{PAGE}compare/?origin=1", follow=True).text
+    assert "Snapshot → Snapshot + 1 edit" in page
+    assert '<li value="1">Cordon <code>c1</code></li>' in page
