@@ -240,7 +240,7 @@ class ProblemReport:
         notes = [*(f"{label}: {text}" for label, text in self._list_scope()), *self.notes]
         context = {"summary": self._audit.summarize(), "sections": self._build_sections(), "notes": notes}
         overview = {"counters": list_counters(self._audit), "map": arrange_maps(self.tiles)[0]}
-        css = read_stylesheets("cluster-map", "problems")
+        css = read_stylesheets("data-table", "chart", "cluster-map", "problems")
         return render_to_string("problems/report.html", {**context, **overview, "css": css})
 
 

@@ -177,6 +177,7 @@ def _fold(old: dict[str, NodeTile], new: dict[str, NodeTile]) -> tuple[list[Node
         groups[tile.zone, tile.pool, tile.state, old[name].state if name in old else "added"].append(name)
     kept: dict[str, int] = {}
     for names in groups.values():
+        names.sort(key=lambda name: not (name in old and old[name].stuck))
         shown = names if len(new) <= _ALL_TILES else names[: MAX_ALIKE + 1]
         kept |= dict.fromkeys(shown, 1) | {shown[-1]: len(names) - len(shown) + 1}
     before, after = ([replace(side[name], nodes=kept[name]) for name in kept if name in side] for side in (old, new))
