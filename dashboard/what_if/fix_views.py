@@ -59,7 +59,7 @@ def replay_fix(request: HttpRequest, cluster: str) -> HttpResponseBase:
     def create_branch() -> Cluster:
         return branch_with_remedy(row.pk, seq, _find_remedies(request, row, seq)[0], request.user.get_username())
 
-    identity = ("fix", seq, *(request.GET.get(name, "") for name in ("finding", "remedy", "pod", "fix")))
+    identity = ("fix", str(seq), *(request.GET.get(name, "") for name in ("finding", "remedy", "pod", "fix")))
     return redirect_to_replay(request, row, identity, create_branch, reverse("problems", args=(cluster,)))
 
 

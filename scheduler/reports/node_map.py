@@ -19,6 +19,14 @@ _OTHER_POOLS = "other pools"
 _LETTERS_IN_LINE, _LEAST_WIDTH, _MAX_LINES, _ROOMY_LINES, _TABLE_ROWS = 120, 8, 8, 3, 100
 _DOTS_IN_LINE, _LARGE_DOTS_IN_LINE = 12, 4
 _DOMAIN = re.compile(r"\.[a-z].*?(?=(-new-\d+)?$)")
+_DOT_CLASSES = {
+    "stuck": "dot-stuck",
+    "present": "dot-present",
+    "new": "dot-new",
+    "moved": "dot-moved",
+    "left": "dot-left",
+    "plain": "dot-plain",
+}
 _POD_NAMES = {"stuck": "affected", "present": "there before", "new": "new", "moved": "arrived", "left": "left"}
 _STATE_NAMES = {
     "": "",
@@ -43,7 +51,7 @@ class PlacedTile:
             shape = "h4v4h-4zm1 2h2m-1-1v2" if group.state == "new" else "h4v4h-4z"
             end = min(start + group.pods, 2 * self.dots_in_line)
             places = (divmod(place, self.dots_in_line) for place in range(start, end))
-            paths.append((f"dot-{group.state}", "".join(f"M{5 * x} {5 * y}{shape}" for y, x in places)))
+            paths.append((_DOT_CLASSES[group.state], "".join(f"M{5 * x} {5 * y}{shape}" for y, x in places)))
             start = end
         return paths
 
