@@ -125,7 +125,7 @@ class _Matcher:
         domains = {node.name: node.labels[term.topology_key] for node in self.nodes if term.topology_key in node.labels}
         if not domains:
             return _Match("No node has this topology key", is_warning=True)
-        text = f"{count(len(set(domains.values())), 'domain')} on {count(len(domains), 'node')}"
+        text = f"The key is on {count(len(domains), 'node')}, with {count(len(set(domains.values())), 'value')}"
         if term.namespaces or term.namespace_selector or term.match_label_keys or term.mismatch_label_keys:
             return _Match(text, "more conditions are in the YAML", nodes=list(domains))
         selector = labels.label_selector(term.label_selector)

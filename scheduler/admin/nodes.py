@@ -151,7 +151,7 @@ class NodeAdmin(NodeActions):
 
     def save_model(self, request: HttpRequest, obj: Any, form: Any, change: bool) -> None:
         super().save_model(request, obj, form, change)
-        if is_in_drawer(request):  # the form has shown these warnings beside the resources
+        if is_in_drawer(request) and "manifest" not in form.edited:  # the rows have shown these warnings
             return
         for warning in filter(None, (describe_over_capacity(form.result), describe_unusable(form.result))):
             messages.warning(request, warning)

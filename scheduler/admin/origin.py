@@ -12,7 +12,7 @@ NEXT = "next"
 FILTERS = "_changelist_filters"
 EVERY_ROW = "p=1"  # marks links from an unfiltered list, to distinguish them from links from elsewhere
 PAGES = {"board": "the board", "queue": "the queue", "uniteddeployments": "UnitedDeployments"}
-OBJECTS = ("pod", "node", "uniteddeployment")
+OBJECTS = ("pod", "node", "uniteddeployment", "workload")
 
 
 def origin(request: HttpRequest) -> str:

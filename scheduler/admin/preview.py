@@ -11,6 +11,7 @@ from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.fork import fork
 from scheduler.services.admit import Admission
+from scheduler.services.edit_runs import load_unsimulated
 from scheduler.services.projection.tables import load_manifest
 from scheduler.services.settling import MAX_STEPS
 from scheduler.what_if.edits import EditOutcome, simulate_edit
@@ -38,7 +39,8 @@ def _simulate_update(cluster_id: int, manifest: Manifest) -> EditOutcome:
     def load(key: ObjectKey) -> Manifest | None:
         return admitted if key == key_of(kind, admitted) else load_manifest(cluster_id, key)
 
+    unsimulated = load_unsimulated(cluster_id, check_time)
     with store.reading(cluster_id) as simulation:
         kind, admitted, _ = Admission(simulation).apply(manifest)
         events = fork(simulation, autoscalers=True).handle(UpdateObject(kind, admitted))
-        return simulate_edit(simulation, events, load, MAX_STEPS, check_time)[1]
+        return simulate_edit(simulation, events, load, MAX_STEPS, check_time, unsimulated)[1]

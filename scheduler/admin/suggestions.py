@@ -19,7 +19,7 @@ class _Suggestion(NamedTuple):
 
 
 def list_suggestions(state: SimulationState, namespace: str) -> dict[str, list[_Suggestion]]:
-    """Return the keys of each source that a column's `suggests` can name, the most common first."""
+    """Return the keys of each source that a column's `suggests` can name. Keys with several values come first."""
     nodes = [(node, bool(node.spec.unschedulable)) for node in list_nodes(state)]
     taints = (({(taint.key, taint.value or "") for taint in node.taints}, cordon) for node, cordon in nodes)
     classes = (item for item in state.objects("PriorityClass") if isinstance(item, PriorityClass))
@@ -47,11 +47,15 @@ def _count_pairs(noun: str, owners: Iterable[tuple[Iterable[tuple[str, str]], bo
     def describe(total: int, closed: int) -> str:
         return count(total - closed, noun) + (f" + {closed:,} cordoned" if closed else "")
 
+    def rank(item: tuple[str, Counter[str]]) -> tuple[bool, int, str]:
+        key, values = item
+        return len(values) == 1 or "beta.kubernetes.io/" in key, -values.total(), key
+
     return [
         _Suggestion(
             key,
             describe(values.total(), cordoned[key].total()),
             [(value, describe(total, cordoned[key][value])) for value, total in values.most_common()],
         )
-        for key, values in sorted(totals.items(), key=lambda item: (-item[1].total(), item[0]))
+        for key, values in sorted(totals.items(), key=rank)
     ]

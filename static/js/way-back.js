@@ -4,7 +4,7 @@ import { dismiss } from './messages.js';
 const LAST = /\d+$/; // of the events that the button takes back
 
 export function startWaysBack(store) {
-  const buttons = [...document.querySelectorAll('.frame-messages [form=undo]')];
+  const buttons = [...document.querySelectorAll('.frame-messages [form=undo][value]')];
   if (!buttons.length) return;
   store.addEventListener('change', () => {
     for (const button of buttons.splice(0)) {

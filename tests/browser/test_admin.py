@@ -28,7 +28,8 @@ def row(page: Page, field: str, place: int, column: str) -> Any:
 
 def test_an_edit_by_rows_and_yaml_reaches_an_open_board_and_is_taken_back(visit, cluster):
     watcher = visit().log_in().open("/c/demo/nodes/")
-    page = visit().log_in().open(address(cluster, Node, "node-0"))
+    editor = visit().log_in()
+    page = editor.open(address(cluster, Node, "node-0"))
     page.get_by_role("button", name="Add taint").click()
     row(page, "taints", 0, "key").fill("dedicated")
     row(page, "taints", 0, "effect").select_option("NoSchedule")
@@ -53,7 +54,7 @@ def test_an_edit_by_rows_and_yaml_reaches_an_open_board_and_is_taken_back(visit,
     expect(watcher.locator("main")).to_contain_text("cordoned: 1")
     looks.keep(page, "admin nodes")
 
-    page = visit().log_in().open(address(cluster, Node, "node-0", "history"))
+    editor.open(address(cluster, Node, "node-0", "history"))
     expect(page.locator(".diff-in", has_text="key: shared")).to_be_visible()
     looks.keep(page, "admin history")
     page.get_by_role("button", name="Undo this edit").click()

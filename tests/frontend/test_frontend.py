@@ -20,6 +20,8 @@ NOT_OURS = {
     "admin-lists.css",
     "admin-people.css",
     "admin-parts.css",
+    "admin-fields.css",
+    "edit-drawer.css",
     "plot.css",
 }  # they dress what Django's admin and Plotly make
 SHEETS = [sheet for sheet in sorted(CSS.rglob("*.css")) if sheet.name not in NOT_OURS]

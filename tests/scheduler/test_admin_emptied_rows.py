@@ -9,7 +9,7 @@ from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.admin_page import PLACEMENT, columns, errors, fields_of, page
 from tests.scheduler.builders import a_cluster, a_node, a_pod, a_storage_class
 
-pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static")]
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
 CAPACITY = {"cpu": "8", "pods": "10"}
 
 

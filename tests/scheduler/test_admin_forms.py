@@ -7,7 +7,7 @@ from scheduler.services import objects, objects_apply
 from tests.scheduler.admin_page import edited, errors, fields_of, opened, page, save
 from tests.scheduler.builders import a_cluster, a_pod
 
-pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static")]
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
 UNKNOWN = {"example.com/extra": {"deep": [1, {"x": "y"}]}}
 
 

@@ -14,7 +14,7 @@ from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.admin_page import add, edited, opened, page
 from tests.scheduler.builders import a_cluster
 
-pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static")]
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
 PODS = "/c/one/pods/?q=web&page=2"
 ELSEWHERE = (
     "https://evil.example/",

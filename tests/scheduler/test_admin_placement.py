@@ -125,7 +125,7 @@ def test_an_incomplete_form_says_what_its_labels_match(admin_client):
         ("Incomplete", "node labels: expected zone=a or zone=a,b, got “zone”", True),
     ]
     assert lines["spread"] == [
-        ("4 domains on 4 nodes", "the labels match 1 existing pod in default", False),
+        ("The key is on 4 nodes, with 4 values", "the labels match 1 existing pod in default", False),
         ("No node has this topology key", "", True),
     ]
     assert hints["summaries"]["Topology spread"] == "by zone and rack"

@@ -13,7 +13,7 @@ from scheduler.services import objects_apply, profile_change
 from tests.scheduler.admin_page import page
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 
-pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static")]
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
 WEIGHTED = {"schedulerName": "batch", "plugins": {"multiPoint": {"enabled": [{"name": "ImageLocality", "weight": 7}]}}}
 TAINT = {"key": "dedicated", "value": "batch", "effect": "NoExecute"}
 

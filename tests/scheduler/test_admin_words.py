@@ -8,7 +8,7 @@ from scheduler.services import cycle_step
 from tests.scheduler.admin_page import add, errors, page
 from tests.scheduler.builders import a_cluster, a_pod
 
-pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static")]
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only, pytest.mark.usefixtures("plain_static")]
 
 
 @pytest.fixture

@@ -24,7 +24,7 @@ export function startComboboxes(form, getSuggestions) {
   }
 
   /** @param {EventTarget | null} target */
-  function open(target) {
+  function open(target, isTyped = false) {
     close();
     if (!(target instanceof HTMLInputElement) || !target.dataset.suggests) return;
     field = target;
@@ -33,7 +33,9 @@ export function startComboboxes(form, getSuggestions) {
     rest = ['key', 'value'].includes(mode) ? '' : target.value.slice(target.selectionEnd ?? 0).replace(/^[^\s,=!()]*/, '');
     const text = target.value.slice(0, target.value.length - rest.length);
     options = listCompletions(getSuggestions()[source] ?? [], mode, text, row?.querySelector('input')?.value.trim());
-    if (options.every((option) => option.text === text)) options = [];
+    // Once a value is typed in full, the list gives way to the count of matches under it.
+    const rivals = options.filter((option) => !isTyped || option.text.startsWith(text));
+    if (rivals.length === 1 && rivals[0].text === text) options = [];
     setProps(target, { role: 'combobox', 'aria-autocomplete': 'list', 'aria-expanded': String(options.length > 0) });
     if (!options.length) return;
     list.replaceChildren(...options.map(({ label, note }, index) =>
@@ -64,7 +66,7 @@ export function startComboboxes(form, getSuggestions) {
   }
 
   list.addEventListener('mousedown', (/** @type {Event} */ event) => event.preventDefault()); // the field keeps the focus
-  for (const type of ['focusin', 'input']) form.addEventListener(type, ({ target }) => open(target));
+  for (const type of ['focusin', 'input']) form.addEventListener(type, ({ target }) => open(target, type === 'input'));
   form.addEventListener('focusout', close);
   form.addEventListener('keydown', (event) => {
     if (event.key === 'ArrowDown' && !options.length) open(event.target);
@@ -76,5 +78,5 @@ export function startComboboxes(form, getSuggestions) {
     event.preventDefault();
     event.stopPropagation();
   });
-  return () => open(field);
+  return () => open(field, true);
 }

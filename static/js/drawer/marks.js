@@ -6,7 +6,7 @@
 
 const STORAGE_KEY = 'podium-edited';
 const WATCH_MS = 5000; // scripts draw some parts after the page has loaded
-const FACTS = 'h1, dd, td, li, .chip';
+const FACTS = 'h1, dd, td, ul > li, .chip, .verdict-facts > span';
 const TILE = '[data-node]:not(tr)';
 // A style sheet also reaches tiles that are drawn later.
 const outlines = new CSSStyleSheet();
@@ -24,10 +24,10 @@ export function showNodes() {
     if (button instanceof HTMLElement && button.ariaPressed !== 'true' && button.checkVisibility()) button.click();
 }
 
-const listFacts = () => [...document.querySelectorAll(`main :is(${FACTS})`)].filter((fact) => !fact.querySelector(FACTS) && !fact.closest(`${TILE}, [data-message]`));
+const listFacts = () => [...document.querySelectorAll(`main :is(${FACTS})`)].filter((fact) => !fact.querySelector(`${FACTS}, ${TILE}`) && !fact.closest(`${TILE}, [data-message]`));
 
 /** Return a fact's text without ages, which change by themselves. @param {Element} fact */
-const readFact = (fact) => (fact.textContent ?? '').replace(/\b(\d+[ydhms])+ ago\b|^\s*(\d+[ydhm])*\d+[ydhs]\s*$/g, '').replace(/\s+/g, ' ').trim();
+const readFact = (fact) => (fact.textContent ?? '').replace(/\b(\d+[ydhms])+ ago\b|\bAge:?\s+\w+|^\s*(\d+[ydhm])*\d+[ydhs]\s*$/g, '').replace(/\s+/g, ' ').trim();
 
 export const readFacts = () => listFacts().map(readFact);
 

@@ -142,6 +142,7 @@ drawer.addEventListener('submit', async (event) => {
   if (!saved) return;
   if (!saved.last) return notice.replaceChildren('Nothing was changed.');
   content.replaceChildren();
+  document.documentElement.dataset.editing = 'saved';
   title.textContent = 'Saved. Loading the result…';
   drawer.focus();
   rememberEdit(saved, facts, describeOpener());
@@ -170,5 +171,6 @@ drawer.addEventListener('input', (event) => {
   schedulePreview(findForm());
 });
 drawer.addEventListener('matched', (event) => outlineNodes(/** @type {CustomEvent<string[]>} */ (event).detail));
+new MutationObserver(() => hasUnsavedInput() && schedulePreview(findForm())).observe(content, { childList: true });
 fullScreen.addEventListener('change', coverPage);
 addEventListener('beforeunload', (event) => hasUnsavedInput() && event.preventDefault());

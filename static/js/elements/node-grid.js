@@ -22,7 +22,7 @@ class NodeGrid extends HTMLElement {
 
   start(store, { base }) {
     this.base = base;
-    this.total = h('span', { class: 'dim' });
+    this.total = h('span', { class: 'dim clip' });
     this.note = new VerdictNote(store);
     this.views = VIEWS.map(([map, text]) =>
       h(

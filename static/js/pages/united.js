@@ -36,7 +36,7 @@ async function loadUntilCurrent() {
     const response = await fetch(url, { headers: { accept: 'text/html' } }).catch(() => null);
     if (response?.status === 404) return location.reload(); // it was deleted, which its page explains
     const text = response?.ok ? await response.text().catch(() => '') : '';
-    if (!text) continue;
+    if (!text || document.documentElement.dataset.editing === 'saved') continue; // the drawer is loading its result
     const page = new DOMParser().parseFromString(text, 'text/html');
     if (listSubsets(page) !== listSubsets(document)) return location.reload();
     swapParts(page);
