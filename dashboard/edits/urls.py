@@ -8,9 +8,9 @@ cluster_patterns = [
     path("edits/", views.show_menu, name="edits"),
     path("edits/finish/", views.finish_edit, name="edit-finish"),
     path("edits/run/", views.start_run, name="edit-start"),
-    path("edits/run/<int:head>/", views.run_edit, name="edit-run"),
-    path("edits/run/<int:head>/progress.json", views.get_progress, name="edit-progress"),
-    path("edits/run/<int:head>/cancel/", views.cancel_run, name="edit-cancel"),
+    path("edits/run/<int:number>/", views.run_edit, name="edit-run"),
+    path("edits/run/<int:number>/progress.json", views.get_progress, name="edit-progress"),
+    path("edits/run/<int:number>/cancel/", views.cancel_run, name="edit-cancel"),
     path("edits/restore/", views.restore_state, name="edit-restore"),
     path("edits/branch/", views.offer_branch, name="edit-offer"),
 ]

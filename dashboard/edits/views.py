@@ -22,6 +22,7 @@ from scheduler.models.edit import Edit
 from scheduler.selectors.edits import load_edits
 from scheduler.services.addresses import sanitize_redirect
 from scheduler.services.edit_runs import request_run, settle_edit
+from scheduler.services.projection.rebuild import rebuild
 from scheduler.services.requeued_pods import format_requeued_pods
 
 
@@ -80,23 +81,23 @@ def start_run(request: HttpRequest, cluster: str) -> HttpResponseBase:
 
 
 @form_view
-def run_edit(request: HttpRequest, cluster: str, head: int) -> HttpResponseBase:
-    """POST runs the edit that ends at event `head`. GET shows its progress, or goes on to its result."""
+def run_edit(request: HttpRequest, cluster: str, number: int) -> HttpResponseBase:
+    """POST runs the edit that ends at event `number`. GET shows its progress, or goes on to its result."""
     require_write_access(request)
     row = cluster_or_404(cluster)
-    edit, address, failure = _get_edit(row, head), _get_next_url(request, row), ""
-    if request.method == "POST" and row.seq == head:
+    edit, address, failure = _get_edit(row, number), _get_next_url(request, row), ""
+    if request.method == "POST" and row.seq == number:
         try:
-            settle_edit(row.pk, head, request.user.get_username())
+            settle_edit(row.pk, number, request.user.get_username())
         except PodiumError as error:
             failure = str(error)
         row.refresh_from_db()
         edit.refresh_from_db()
     if not request.accepts("text/html"):
         return json_response({"error": failure})
-    if row.seq == head:
-        listed = load_edits(row.pk, head).last
-        return show(request, "edits/run.html", "", row, edit=listed, head=head, here=address, failure=failure)
+    if row.seq == number:
+        listed = load_edits(row.pk, number).last
+        return show(request, "edits/run.html", "", row, edit=listed, head=number, here=address, failure=failure)
     if edit.outcome:
         announce_outcome(request, row, address)
     else:
@@ -105,16 +106,16 @@ def run_edit(request: HttpRequest, cluster: str, head: int) -> HttpResponseBase:
 
 
 @cluster_view
-def get_progress(request: HttpRequest, cluster: Cluster, head: int) -> HttpResponse:
-    return json_response({"progress": _get_edit(cluster, head).progress, "ended": cluster.seq != head})
+def get_progress(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
+    return json_response({"progress": _get_edit(cluster, number).progress, "ended": cluster.seq != number})
 
 
 @require_POST
-def cancel_run(request: HttpRequest, cluster: str, head: int) -> HttpResponseBase:
+def cancel_run(request: HttpRequest, cluster: str, number: int) -> HttpResponseBase:
     """Take back the edit, which also ends its run. A run that has just finished is taken back with it."""
     require_write_access(request)
     row = cluster_or_404(cluster)
-    edit = _get_edit(row, head)
+    edit = _get_edit(row, number)
     try:
         services.undo_to(row.pk, edit.first_seq - 1, request.user.get_username(), edit.end_seq)
         messages.success(request, "Cancelled. The edit is undone.")
@@ -145,6 +146,8 @@ def restore_state(request: HttpRequest, cluster: str) -> HttpResponseBase:
         else:
             raise Refused("Nothing to undo.")
         done = services.undo_to(row.pk, seq, request.user.get_username(), row.seq)
+        if target == "snapshot":
+            rebuild(row.pk)  # an undo restores the objects, but not their order in an export
         messages.success(request, format_html("{} {}", text, render_undo_button(done.first_seq, done.last_seq)))
     except Refused as error:
         messages.error(request, str(error))

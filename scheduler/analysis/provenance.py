@@ -12,11 +12,13 @@ class Provenance:
     """What the diagnosis of an edited cluster's snapshot says: its `links`, and the `symptoms` by object and code.
 
     `cordons` has the nodes that are cordoned only since, with the number of the edit, or 0 if that is not known.
+    `explained` has the Pending pods whose report Podium confirmed, so that any difference now comes from an edit.
     """
 
     links: frozenset[Link]
     symptoms: frozenset[tuple[ObjectKey, str]]
     cordons: Mapping[str, int]
+    explained: frozenset[str]
 
     def label_link(self, link: Link) -> Link:
         """Return the link as simulated, unless the snapshot makes the same statement."""

@@ -4,9 +4,9 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import islice
-from typing import Any, cast
+from typing import cast
 
-from scheduler.analysis.admission_parties import find_admission_parties, parse_exceeded_quota
+from scheduler.analysis.admission_parties import find_admission_parties
 from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
 from scheduler.analysis.evidence import (
     REACTION_US,
@@ -17,30 +17,26 @@ from scheduler.analysis.evidence import (
 )
 from scheduler.analysis.reasons import Meaning, classify_event
 from scheduler.analysis.reported import Report
-from scheduler.analysis.workloads import Obstacle, WorkloadSummary, build_sample_pod
+from scheduler.analysis.workloads import Obstacle, WorkloadSummary
 from scheduler.diagnosis.components import advise_on_component, find_running_pod
 from scheduler.diagnosis.custom_resources import trace_holders
 from scheduler.diagnosis.reason_lists import list_refused_fields
 from scheduler.diagnosis.rollouts import suggest_no_surge
 from scheduler.diagnosis.suspensions import trace_suspension
-from scheduler.engine.admission.quota import Quota
 from scheduler.engine.admission.rejections import Rejected, RejectionCode, decode_rejection
 from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.controllers.writing import read_status_count, status_of
-from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count, list_names
 from scheduler.engine.framework.failures import Party
-from scheduler.engine.framework.fixes.change import Path
-from scheduler.engine.objects import ObjectKey, Pod, Quantity, Service, Workload
-from scheduler.engine.objects.admission_policies import ResourceQuota
+from scheduler.engine.objects import ObjectKey, Pod, Service, Workload
 from scheduler.engine.objects.base import get_controller, get_key, read_field
 from scheduler.engine.objects.pods import has_failed
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.owners import controller_of
-from scheduler.engine.values.quantity import add, canonical_form, parse, read
 from scheduler.engine.workloads.stateful_set import DesiredStatefulSet
 from scheduler.fixes.kubectl import format_kubectl
-from scheduler.fixes.remedies import build_patch_remedy, build_pod_deletion
+from scheduler.fixes.quotas import suggest_higher_quota
+from scheduler.fixes.remedies import build_pod_deletion
 
 _ADVICE: dict[str, str] = {
     RejectionCode.QUOTA_EXCEEDED: "Raise the quota, or reduce requests or replicas.",
@@ -180,7 +176,8 @@ def trace_rejection(
     predicate = "does not exist" if party.role == "missing" else "refuses pods"
     predicate = "is exhausted" if rejection.code is RejectionCode.QUOTA_EXCEEDED else predicate
     text = " ".join(other.text for other in (party, *(other for other in parties if other not in named)))
-    remedies = _suggest_quota(evidence, key, rejection, pods)
+    members = summary.members if (summary := evidence.workloads.get(key)) else {}
+    remedies = suggest_higher_quota(evidence.state, key, members, str(rejection), pods)
     title, advice = f"{format_key(party.key)} {predicate}", "" if remedies else advice
     return RootCause(
         text, advice, code="refused", subject=party.key, title=title, source=link.source, path=path, remedies=remedies
@@ -200,51 +197,20 @@ def _trace_service(evidence: Evidence, party: Party) -> RootCause | None:
     return None
 
 
-def _suggest_quota(evidence: Evidence, owner: ObjectKey, rejection: Rejected, pods: int) -> tuple[Remedy, ...]:
-    """Return a remedy that raises a ResourceQuota by what `pods` more pods of a workload need.
-
-    The message names only the limits that the next pod exceeds, so a sample pod is measured against the others.
-    """
-    if (exceeded := parse_exceeded_quota(str(rejection))) is None:
-        return ()
-    key, (_, each, used, hard) = ("ResourceQuota", owner[1], exceeded.name), exceeded
-    quota, summary = evidence.state.cluster.get(*key), evidence.workloads.get(owner)
-    samples = (build_sample_pod(evidence.state, member) for member in (summary.members if summary else ()))
-    needs: dict[str, tuple[Quantity, Quantity, Quantity]] = {}
-    if isinstance(quota, ResourceQuota) and (sample := next(filter(None, samples), None)):
-        meter = Quota(quota)
-        meter.charge(sample)
-        needs = {name: (amount, meter.reported.get(name, 0), meter.hard[name]) for name, amount in meter.used.items()}
-    needs |= {name: (amount, used.get(name, 0), hard.get(name, 0)) for name, amount in each.items()}
-    try:
-        totals = {name: (add(use, _multiply(amount, pods)), limit) for name, (amount, use, limit) in needs.items()}
-        raised = {name: total for name, (total, limit) in totals.items() if parse(total) > parse(limit)}
-    except Invalid:
-        return ()
-    if not raised:
-        return ()
-    amounts = ", ".join(f"{name} to {amount}" for name, amount in raised.items())
-    puts: dict[Path, Any] = {("spec", "hard", name): amount for name, amount in raised.items()}
-    risk = "A quota is usually deliberate: ask whoever set it. A rollout's extra pods need room too."
-    return (build_patch_remedy(evidence.state, f"Raise {amounts} in {format_key(key)}", key, puts, "low", risk),)
-
-
-def _multiply(amount: Quantity, factor: int) -> str:
-    return canonical_form(parse(amount) * factor, read(amount).format)
-
-
 def trace_inaction(evidence: Evidence, summary: WorkloadSummary) -> RootCause | None:
     """Return the cause if a real cluster's workload shows that its controller has not acted, or that pods were left
     out of the input.
     """
-    for key, workload in summary.members.items() if not evidence.state.settings.controllers else ():
+    edited = evidence.provenance  # then only the snapshot shows whether a controller was behind
+    for key, workload in summary.members.items() if edited or not evidence.state.settings.controllers else ():
         if not isinstance(workload, Workload) or workload.metadata.generation is None or workload.is_finished:
             continue
         status, created_us = status_of(workload), get_created_us(workload)
         observed = read_status_count(status, "observedGeneration")
         is_behind = observed < workload.metadata.generation if key[0] != "Job" else not status
         if is_behind and created_us is not None and created_us <= evidence.now_us:
-            return _trace_controller(evidence, key, workload, is_new=not observed)
+            cause = _trace_controller(evidence, key, workload, is_new=not observed)
+            return None if cause and edited and (summary.key, cause.code) not in edited.symptoms else cause
     return None
 
 

@@ -135,6 +135,11 @@ class Diagnosis:
         return self.outcome.is_pending
 
     @property
+    def is_confirmed(self) -> bool:
+        """Whether the pod fits on no node, and no report says otherwise."""
+        return self.outcome is Outcome.UNSCHEDULABLE and not self.disagreement
+
+    @property
     def awaits_node(self) -> bool:
         """Whether an autoscaler is adding a node for the pod, or is about to, so that it needs no fix."""
         return self.cause is not None and self.cause.has(Trait.NODE_COMING)
@@ -441,6 +446,8 @@ class Diagnoser:
         reported, outcome = decode_fit_error(failure.message), found.outcome
         if outcome is Outcome.GATED or (outcome is Outcome.UNSCHEDULABLE and _agrees(reported, found)):
             return found
+        if self.evidence.provenance and pod.key in self.evidence.provenance.explained:
+            return replace(found, reported=())  # an edit has outdated them
         summary = ", ".join(dict.fromkeys(one.summary for one in _list_reasons(reported)))
         reason = f"Reported {failure.reason}" + (f": {summary}" if summary else "")
         if outcome is Outcome.UNKNOWN:

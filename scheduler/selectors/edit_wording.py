@@ -13,6 +13,7 @@ from scheduler.models import Event
 from scheduler.services.merge import changed_paths
 
 _VERBS = {"ObjectAdded": "Add", "ObjectUpdated": "Change", "ObjectDeleted": "Delete"}
+_COMPANIONS = ("CSINode", "ResourceSlice", "ResourceClaim")  # of a new node or pod
 _CORDON = "Cordon"
 _MAX_COMPARED = 10
 _FIELDS = {
@@ -51,8 +52,8 @@ def describe_change(cluster_id: int, first: int, last: int) -> Change:
         return Change("Recreate" if is_back else action, subject, keys)
     if kind == "Node" and lead.kind == "ObjectUpdated" and any(row.kind == "ObjectDeleted" for row in objects):
         return Change("Drain", subject, keys, cordons=True)
-    if len(alike) < len(objects):
-        return Change(action, f"{subject}, with {count(len(objects) - len(alike), 'other change')}", keys)
+    if others := sum(_split_key(row.object_key)[0] not in _COMPANIONS for row in set(objects) - set(alike)):
+        return Change(action, f"{subject}, with {count(others, 'other change')}", keys)
     if lead.kind == "ObjectUpdated" and len(alike) <= _MAX_COMPARED:
         actions = {_describe_update(rows.get(seq=row.seq)) for row in alike}
         action = actions.pop() if len(actions) == 1 else action

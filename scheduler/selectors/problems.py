@@ -68,6 +68,7 @@ def _diagnose_snapshot(snapshot: Cluster) -> Provenance:
         frozenset(link for chain in chains for link in chain),
         frozenset((symptom.subject, symptom.cause.code) for symptom in symptoms),
         dict.fromkeys(_list_cordoned(state), 0),
+        frozenset(pod for problem in audit.problems if problem.diagnosis.is_confirmed for pod in problem.pods),
     )
 
 

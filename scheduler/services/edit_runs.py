@@ -1,23 +1,28 @@
 """Runs a cluster after an edit until it settles, and stores the run and its outcome together."""
 
 import time
-from functools import partial
+from datetime import datetime
+from functools import lru_cache, partial
 
 import msgspec
 from django.db import transaction
 
 from scheduler import store
+from scheduler.diagnosis.unsimulated import find_unsimulated
 from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event
 from scheduler.engine.formatting import count
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.services.commit import check_writable, write
+from scheduler.services.edit_marks import get_snapshot_seq
 from scheduler.services.projection.tables import load_manifest
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.undo import check_paused
-from scheduler.what_if.edits import simulate_edit
+from scheduler.what_if.edits import Unsimulated, simulate_edit
+from scheduler.what_if.run import Progress
 
 _CHANGED = "The cluster changed during the run, so its result was not kept."
 
@@ -37,6 +42,19 @@ def request_run(cluster_id: int, actor: str = "") -> int:
         return state.handle(ChangeProfile(state.configuration, settings))
 
     return write(cluster_id, enable, actor).last_seq
+
+
+def load_unsimulated(cluster_id: int, progress: Progress) -> Unsimulated:
+    """Return what every run must leave as it is in the cluster's snapshot."""
+    cluster = Cluster.objects.get(pk=cluster_id)
+    if not (slot := _get_slot(cluster_id, cluster.created)):
+        slot.append(find_unsimulated(store.borrow(cluster_id, get_snapshot_seq(cluster))[1], MAX_STEPS, progress))
+    return slot[0]
+
+
+@lru_cache(maxsize=32)
+def _get_slot(cluster_id: int, created: datetime) -> list[Unsimulated]:
+    return []
 
 
 def settle_edit(cluster_id: int, head: int, actor: str = "", seconds: float | None = None) -> None:
@@ -66,7 +84,8 @@ def settle_edit(cluster_id: int, head: int, actor: str = "", seconds: float | No
     report("", 0, 0)
     change = list(store.events_between(cluster_id, edit.first_seq - 1, head))
     _, before = store.borrow(cluster_id, edit.first_seq - 1)
-    events, outcome = simulate_edit(before, change, partial(load_manifest, cluster_id), MAX_STEPS, report)
+    stuck = load_unsimulated(cluster_id, report)
+    events, outcome = simulate_edit(before, change, partial(load_manifest, cluster_id), MAX_STEPS, report, stuck)
     with transaction.atomic():
         edit.end_seq = write(cluster_id, append, actor, is_step=True).last_seq
         edit.outcome, edit.progress = msgspec.to_builtins(outcome), ""

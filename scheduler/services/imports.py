@@ -246,7 +246,7 @@ def _initialize_unapplied(cluster: Cluster, simulation: Simulation, keys: list[O
         idle.add(workload.title)
     return [
         *refused.notice("Objects that the API server would refuse", "They were not created."),
-        *idle.notice("Workloads without pods", "Controllers are off. Switch them on to create the pods."),
+        *idle.notice("Workloads without pods", "Controllers are off. Simulate them on the Workloads page."),
     ]
 
 

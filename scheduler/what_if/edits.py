@@ -8,18 +8,31 @@ from msgspec.structs import replace
 
 from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.analysis.coverage import list_input_notices
-from scheduler.analysis.workloads import find_controller, summarize_workloads
+from scheduler.analysis.workloads import count_all_replicas, find_controller, summarize_workloads
 from scheduler.engine.controllers import injection
-from scheduler.engine.events import Event, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated, ProfileChanged
+from scheduler.engine.events import (
+    Entry,
+    Event,
+    ObjectAdded,
+    ObjectDeleted,
+    ObjectPatched,
+    ObjectUpdated,
+    PodMoved,
+    ProfileChanged,
+    Reconciled,
+)
 from scheduler.engine.formatting import capitalize, count, format_name, join_sentences, list_some
 from scheduler.engine.notices import format_omissions
-from scheduler.engine.objects import Node, ObjectKey, Pod, key_of
+from scheduler.engine.objects import Node, ObjectKey, Pod, ResourceList, key_of
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.objects.pods import is_node_bound
+from scheduler.engine.queue.entry import UNSCHEDULABLE
 from scheduler.engine.scenario import DRAIN
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.evictions import plan_drain
+from scheduler.engine.state.nodes import evict_from_node
 from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.state.parts import Departures
 from scheduler.engine.state.state import ManifestLoader
@@ -31,6 +44,7 @@ from scheduler.what_if.question import Release
 from scheduler.what_if.releases.rollouts import explain_self_blocking, judge_rollouts
 from scheduler.what_if.result import FAILING, Result, Verdict, WorkloadResult, describe_launches, merge_by_owner
 from scheduler.what_if.run import LARGEST_FIRST, SMALLEST_FIRST, Progress, Run, needs_copy
+from scheduler.what_if.switchover import switch_primaries
 
 _TIES = "With other tie-breaks or another order of pods, the result differs."
 
@@ -49,8 +63,24 @@ class EditOutcome(Struct, frozen=True, omit_defaults=True):
         return join_sentences(self.heading, self.details)
 
 
+class Unsimulated(Struct, frozen=True):
+    """The Pending `pods` and the `workloads` that are stuck for a reason outside the simulation.
+
+    A run leaves them alone, or any edit would seem to fix them. `quota_usage` is that of objects that the input lacks.
+    """
+
+    pods: frozenset[str] = frozenset()
+    workloads: frozenset[ObjectKey] = frozenset()
+    quota_usage: dict[tuple[str, str], ResourceList] = {}
+
+
 def simulate_edit(
-    before: Simulation, edit: Sequence[Event], load: ManifestLoader, max_steps: int, progress: Progress | None = None
+    before: Simulation,
+    edit: Sequence[Event],
+    load: ManifestLoader,
+    max_steps: int,
+    progress: Progress | None = None,
+    stuck: Unsimulated | None = None,
 ) -> tuple[list[Event], EditOutcome]:
     """Return the events that continue the log after `edit` with controllers on, and the outcome.
 
@@ -58,12 +88,17 @@ def simulate_edit(
     """
     inputs = AutoscalerInputs(no_autoscaler=before.settings.get_autoscaling().mode == "off")
     baseline = Baseline(before, max_steps=max_steps, progress=progress, keep_events=True, inputs=inputs)
-    run = _EditRun(baseline, edit)
+    stuck = stuck or Unsimulated()
+    if stuck.pods or stuck.workloads:
+        for key, replicas in count_all_replicas(before).items():
+            if key in stuck.workloads or any(pod.key in stuck.pods for pod in replicas.pending):
+                baseline.replicas[key] = replicas
+    run = _EditRun(baseline, edit, stuck)
     with run.after.use_manifests(load):
         task = run.play()
     result = task.result
     if result.verdict == "ok" and task.repeat and not baseline.is_large:
-        others = (_EditRun(baseline, edit, seed).play().result for seed in (SMALLEST_FIRST, LARGEST_FIRST))
+        others = (_EditRun(baseline, edit, stuck, seed).play().result for seed in (SMALLEST_FIRST, LARGEST_FIRST))
         if any(other.verdict != "ok" for other in others):
             result.verdict = "unknown"
             result.add_caveats(Caveat.unknown("ties", _TIES))
@@ -73,10 +108,10 @@ def simulate_edit(
 class _EditRun(Run):
     """A run whose events can be appended to the log: it starts from the stored state, not from the settled baseline."""
 
-    def __init__(self, baseline: Baseline, edit: Sequence[Event], seed: int = 0) -> None:
+    def __init__(self, baseline: Baseline, edit: Sequence[Event], stuck: Unsimulated, seed: int = 0) -> None:
         source, steps, progress = baseline.source, baseline.max_steps, baseline.progress
         super().__init__(source, max_steps=steps, seed=seed, progress=progress, keep_events=True)
-        self.baseline, self.assessment = baseline, Assessment(baseline, self)
+        self.baseline, self.stuck, self.assessment = baseline, stuck, Assessment(baseline, self)
         self._changes = [event.happening for event in edit]
         self.is_only_run = isinstance(self._changes[0], ProfileChanged)
         self.after.departures = Departures()  # the stored cluster's pods do end
@@ -85,6 +120,7 @@ class _EditRun(Run):
         for event in edit:
             self.after.apply(event)
         self._record(edit)
+        self._drained = {end.by for end in self.deleted.values() if end.cause == "evicted"}
 
     def play(self) -> TaskResult:
         state, prepared = self.after, self.baseline.state.settings
@@ -92,6 +128,9 @@ class _EditRun(Run):
         self._prepare()
         self.configure(replace(settings, cycle_us=prepared.cycle_us))
         self._note_changes()
+        for key in sorted(self.stuck.pods):
+            state.control.remove(key)
+        self._switch_primaries()
         self.check_demand(summarize_workloads(state).values())
         self.settle()
         while not self.is_exhausted and (due := [s.at_us for _, s in state.agenda.steps() if s.action == DRAIN]):
@@ -99,6 +138,7 @@ class _EditRun(Run):
             if state.now_us < min(due):  # the run's time is up
                 break
             self.settle()
+        self._park_stuck()
         if settings.cycle_us != prepared.cycle_us:
             self.configure(settings)
         return self._assess()
@@ -106,8 +146,11 @@ class _EditRun(Run):
     def _prepare(self) -> None:
         """Repeat what the baseline has done so that new pods resemble the real ones."""
         state, prepared = self.after, self.baseline.state
-        state.ignored_workloads, state.paused_autoscalers = prepared.ignored_workloads, prepared.paused_autoscalers
-        state.unseen_quota_usage = prepared.unseen_quota_usage
+        state.ignored_workloads = prepared.ignored_workloads | self.stuck.workloads
+        state.paused_autoscalers = prepared.paused_autoscalers
+        state.unseen_quota_usage = self.stuck.quota_usage or prepared.unseen_quota_usage
+        for key in state.ignored_workloads:
+            state.work.forget(key)
         changes = (event.happening for event in self.baseline.run.events)
         for change in takewhile(lambda change: not isinstance(change, ProfileChanged), changes):
             if isinstance(change, ObjectPatched):
@@ -136,6 +179,30 @@ class _EditRun(Run):
                 if key[0] in MANAGED and not old and (sidecars := self.baseline.sidecars.get(key[1])):
                     self.change("patch", key, {"metadata": {"annotations": {injection.ANNOTATION: sidecars}}})
 
+    def _list_edited_nodes(self) -> Iterator[tuple[Node, Node]]:
+        for key in (_get_key(change) for change in self._changes if isinstance(change, ObjectUpdated)):
+            old, new = self.before.cluster.get(*key), self.after.cluster.get(*key)
+            if isinstance(old, Node) and isinstance(new, Node):
+                yield old, new
+
+    def _switch_primaries(self) -> None:
+        """Let operators move their primaries off a drained node, and evict those that a budget held."""
+        for _, node in self._list_edited_nodes():
+            pods = [info.pod for info in self.after.cluster.pods_on(node.name)]
+            if node.name in self._drained and switch_primaries(self, pods):
+                evict_from_node(self.after, node.name)
+        self.flush()
+
+    def _park_stuck(self) -> None:
+        """Leave the stored cluster no work on what the run left alone."""
+        state = self.after
+        for key in sorted(state.ignored_workloads):
+            state.emit(Reconciled(*key))
+        for pod in filter(None, map(state.pod, sorted(self.stuck.pods))):
+            if not (pod.node_name or state.queued(pod.key)) and self.before.queued(pod.key):
+                state.emit(PodMoved(pod.key, "", UNSCHEDULABLE, "UnschedulablePodAdd", "", Entry(state.now_us)))
+        self.flush()
+
     def _assess(self) -> TaskResult:
         assessment = self.assessment
         assessment.deleted |= {_get_key(end) for end in self.deleted.values() if end.cause == "completed"}
@@ -153,19 +220,15 @@ class _EditRun(Run):
         state = self.after
         if deleted := [key[2] for key in self.assessment.deleted if key[0] == "Node"]:
             yield from judge_control_plane(self.assessment, deleted)
-        drained = {end.by for end in self.deleted.values() if end.cause == "evicted"}
-        for key in (_get_key(change) for change in self._changes if isinstance(change, ObjectUpdated)):
-            old, new = self.before.cluster.get(*key), state.cluster.get(*key)
-            if not (isinstance(old, Node) and isinstance(new, Node)):
-                continue
-            for eviction in plan_drain(state, new.name, ignore_budgets=False) if new.name in drained else ():
+        for old, new in self._list_edited_nodes():
+            for eviction in plan_drain(state, new.name, ignore_budgets=False) if new.name in self._drained else ():
                 if eviction.fate != "stays" and not self.is_exhausted:
-                    text = f"It is still on {new.name}. {eviction.why}"
+                    text = f"It is still on {new.name}{eviction.why and ': '}{eviction.why}."
                     yield Caveat.blocker("eviction", get_key("Pod", eviction.pod), text, node=new.name)
             pods = (info.pod for info in state.cluster.pods_on(new.name))
             if evicted := sum(_is_evicted(new, pod) and not _is_evicted(old, pod) for pod in pods):
                 text = f"Kubernetes would evict or lose {count(evicted, 'pod')} of {new.name}, which stay here."
-                yield Caveat.unknown("node-controller", f"{text} Ask What-if about its outage.", subject=key)
+                yield Caveat.unknown("node-controller", f"{text} Ask What-if about its outage.")
 
 
 def _get_key(change: ObjectAdded | ObjectUpdated | ObjectDeleted) -> ObjectKey:
@@ -184,6 +247,11 @@ def _describe_outcome(run: _EditRun, result: Result) -> EditOutcome:
         reason = "It needs too many pods." if run.stop else "Run the rest on the board."
         return EditOutcome("unknown", f"The cluster did not settle within {count(run.max_steps, 'step')}.", reason)
     rows, edited = merge_by_owner(result.workloads), set(map(run.assessment.find_owner, run.assessment.required))
+    if held := [
+        key for key in run.assessment.required if key in run.stuck.workloads or format_name(key) in run.stuck.pods
+    ]:
+        heading = f"`{format_name(held[0])}` is stuck for a reason that is not simulated, so the result is unknown."
+        return EditOutcome("unknown", heading, workload=run.assessment.find_owner(held[0]))
     own = next((row for row in rows if {row.key} == edited), None)
     failing = sorted((row for row in rows if row.status in FAILING), key=lambda row: row is not own)
     if failing:
@@ -228,17 +296,28 @@ def _describe_success(run: _EditRun, result: Result, own: WorkloadResult | None)
         return f"{count(moved, 'pod is', 'pods are')} rescheduled{condition}."
     if gained := len(run.bound.keys() & run.baseline.pending):
         return f"{count(gained, 'Pending pod is', 'Pending pods are')} scheduled{condition}."
-    if not (run.bound or run.deleted):
-        return "No pod moves."
-    numbers = {"scheduled": len(run.bound), "deleted": len(run.deleted)}
+    scheduled = sum(not is_node_bound(pod) for pod in run.list_placed())
+    if not run.deleted and (not scheduled or scheduled == _count_scheduled_anyway(run)):
+        return (
+            f"No running pod moves, and {describe_launches(result.launches)}." if condition else "No running pod moves."
+        )
+    numbers = {"scheduled": scheduled, "deleted": len(run.deleted)}
     parts = (f"{count(number, 'pod is', 'pods are')} {verb}" for verb, number in numbers.items() if number)
     return f"{' and '.join(parts)}{condition}."
+
+
+def _count_scheduled_anyway(run: _EditRun) -> int:
+    placed = () if run.is_only_run else run.baseline.run.list_placed()
+    free = (pod for pod in placed if pod.key not in run.stuck.pods and not is_node_bound(pod))
+    return sum(find_controller(run.baseline.state, get_key("Pod", pod)) not in run.stuck.workloads for pod in free)
 
 
 def _list_side_effects(run: _EditRun, result: Result) -> Iterator[str]:
     if result.preempted:
         yield f"Preempted: {list_some(move.pod for move in result.preempted)}."
-    if not run.is_only_run and (anyway := len(run.baseline.run.bound)):
-        yield f"Without this edit, the simulation would have scheduled {count(anyway, 'pod')}."
+    if anyway := _count_scheduled_anyway(run):
+        nodes = len(list(run.baseline.state.objects("Node"))) - len(list(run.before.objects("Node")))
+        added = f", with {count(nodes, 'new node')}" if nodes > 0 else ""
+        yield f"The simulation schedules {count(anyway, 'waiting pod')} even without this edit{added}."
     if waiting := len(run.baseline.pending & {queued.key for queued in run.after.queue}):
         yield f"{count(waiting, 'pod stays', 'pods stay')} Pending."

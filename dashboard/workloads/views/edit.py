@@ -98,7 +98,7 @@ def _announce_outcome(request: HttpRequest, cluster: Cluster, key: ObjectKey, co
         question = parse_question({"kind": "apply", "manifest": manifest, "tool": "kubectl", "max_steps": MAX_STEPS})
         with store.reading(cluster.pk, committed.first_seq - 1) as simulation:
             question = replace(question, unsimulated=list_unlogged_omissions(cluster, simulation.settings))
-            result = Analysis(simulation, question, limit_preview(simulation)).answer()
+            result = Analysis(simulation, question, limit_preview(simulation), suggests_fixes=False).answer()
     except PodiumError as error:
         messages.info(request, f"The outcome was not simulated: {error}")
     else:

@@ -35,7 +35,7 @@ def test_a_pod_that_came_with_its_node_is_told_where_it_would_go(browser, cluste
     assert re.search(r"margin −\d+", text)  # its own node stands first, as in the table above, and is behind
     assert re.search(r"points small huge weight", text)
     assert "small current node" in text
-    assert f"Dry run at event {cluster.seq}," in text
+    assert "Dry run, with the pod removed" in text
 
 
 def test_a_pod_of_this_scheduler_is_compared_with_the_next_best_where_it_stays(browser, cluster):

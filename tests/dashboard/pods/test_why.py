@@ -117,7 +117,7 @@ def test_a_cordon_counts_once_and_nodes_that_the_pod_does_not_want_come_last(bro
 def test_figures_say_of_which_attempt_they_are_and_that_the_pod_was_changed_since(browser, cluster):
     popped = cluster.events.filter(kind="CycleStarted").order_by("seq").last().seq
     page = browser.get(POD).content.decode()
-    assert f'; attempt 2, event <a href="?at={popped}">{popped}</a>' in page
+    assert f'; <a href="?at={popped}">attempt 2</a>' in page
     assert "changed after attempt" not in page
     services.objects_apply(cluster.pk, [a_pod("big", cpu="2")], actor="mira")
     assert "The pod changed after attempt 2" in browser.get(POD).content.decode()

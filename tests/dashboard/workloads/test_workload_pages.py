@@ -138,9 +138,9 @@ def test_scaling_ends_on_its_outcome_even_without_controllers(operator, replicas
     assert outcome in read_messages(response)
     assert "Not checked: " in read_messages(response)
     assert f"**1 of {replicas}**" in response.context["heading"]
-    assert "Enable controllers" in response.text
+    assert "/edits/run/" in response.text
     assert operator.post("/c/c/workloads/controllers/", {"next": WEB}).url == WEB
-    assert "Run it on the board" in operator.get(WEB).text
+    assert "/edits/run/" in operator.get(WEB).text
     past = operator.get(f"{WEB}?at={cluster.seq}&yaml=1")
     assert "replicas: 1" in past.context["manifest"]
     assert 'name="replicas"' not in past.text

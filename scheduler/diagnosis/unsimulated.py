@@ -1,0 +1,35 @@
+"""Finds the problems of a snapshot that a simulation would remove by itself, because it does not have their cause."""
+
+from scheduler.analysis.evidence import is_from_cluster
+from scheduler.analysis.expansion import is_expandable
+from scheduler.analysis.workloads import summarize_workloads
+from scheduler.diagnosis.audit import audit_cluster
+from scheduler.diagnosis.problems import ProblemFinder
+from scheduler.engine.objects import ObjectKey
+from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.edits import Unsimulated
+from scheduler.what_if.run import Progress
+
+
+def find_unsimulated(snapshot: Simulation, max_steps: int, progress: Progress | None = None) -> Unsimulated:
+    """Return what a broken webhook, provisioner, controller or cloud holds up, although all work in a simulation."""
+    baseline = Baseline(snapshot, max_steps=max_steps, progress=progress, inputs=AutoscalerInputs())
+    run, quota_usage = baseline.run, baseline.state.unseen_quota_usage
+    if not (run.bound or run.created or run.deleted):
+        return Unsimulated(quota_usage=quota_usage)
+    finder, settled = ProblemFinder(snapshot, steps=max_steps), summarize_workloads(baseline.state)
+    pods, workloads = set[str](), set[ObjectKey]()
+    symptoms = (symptom for finding in audit_cluster(finder).findings for symptom in finding.symptoms)
+    for symptom in (symptom for symptom in symptoms if symptom.status.is_problem):
+        placed = (pod for pod in map(snapshot.pod, symptom.pods) if pod and pod.key in run.bound and not pod.node_name)
+        is_reported = symptom.problem and symptom.problem.diagnosis.reported
+        pods |= {pod.key for pod in placed if is_reported or is_from_cluster(pod)}
+        old, new = finder.evidence.workloads.get(symptom.subject), settled.get(symptom.subject)
+        if old and new and {pod.uid for pod in old.pods} != {pod.uid for pod in new.pods}:
+            is_real = any(member.metadata.generation for member in old.members.values())
+            is_explained = symptom.problem and symptom.problem.diagnosis.root_causes
+            if is_real and (is_explained or not is_expandable(snapshot, old)):
+                workloads |= old.members.keys()
+    return Unsimulated(frozenset(pods), frozenset(workloads), quota_usage)

@@ -1,0 +1,262 @@
+"""A snapshot and its edits: their list, their runs, Undo and Reset, and what diagnosis says about them."""
+
+import html
+import json
+from importlib import import_module
+
+import pytest
+from django.apps import apps
+from django.contrib.auth.models import User
+from django.utils.html import strip_tags
+
+from dashboard.common import edits as edit_flow
+from scheduler import services, store
+from scheduler.engine.errors import Refused
+from scheduler.manifests.export import cluster_objects
+from scheduler.manifests.sources import Source
+from scheduler.models import Cluster, Pod
+from scheduler.models.edit import Edit
+from scheduler.models.mirror import Mirror
+from scheduler.selectors.edits import load_edits
+from scheduler.selectors.problems import get_audit
+from scheduler.services import edit_runs
+from scheduler.services.imports import autoscaled_create, cluster_import
+from scheduler.services.settling import settle_branch
+from scheduler.services.workloads import workloads_scale
+from tests.diagnosis.test_findings import CASES
+from tests.scheduler.builders import a_node, a_pod
+from tests.scheduler.commands import run
+
+pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
+WEB, PAGE = ("Deployment", "default", "web"), "/c/test/workloads/Deployment/default/web/"
+TEMPLATE = {"metadata": {"labels": {"app": "web"}}, "spec": a_pod("web", cpu="1")["spec"]}
+DEPLOYMENT = {
+    "apiVersion": "apps/v1",
+    "kind": "Deployment",
+    "metadata": {"name": "web"},
+    "spec": {"replicas": 0, "selector": {"matchLabels": {"app": "web"}}, "template": TEMPLATE},
+}
+REPORT = {"reason": "Unschedulable", "message": "0/2 nodes are available: 2 Insufficient cpu."}
+LARGE = a_pod("large", cpu="6") | {"status": {"conditions": [{"type": "PodScheduled", "status": "False", **REPORT}]}}
+
+
+def import_objects(folder, objects):
+    path = folder / "dump.json"
+    path.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+    return cluster_import("test", [Source(path.name, path)]).cluster
+
+
+@pytest.fixture
+def cluster(tmp_path, browser):
+    browser.force_login(User.objects.create_superuser("mira"))
+    return import_objects(tmp_path, [a_node("a"), a_node("b"), DEPLOYMENT, LARGE])
+
+
+def read_log(cluster):
+    cluster.refresh_from_db()
+    return load_edits(cluster.pk, cluster.seq)
+
+
+def list_actions(cluster):
+    return [f"{edit.action} {edit.subject}".strip() for edit in read_log(cluster).edits]
+
+
+def list_findings(cluster):
+    cluster.refresh_from_db()
+    return {finding.symptoms[0].subject[2]: finding for finding in get_audit(cluster).findings}
+
+
+def settle(cluster, committed):
+    edit_runs.settle_edit(cluster.pk, committed.last_seq)
+    return read_log(cluster).outcome
+
+
+def list_messages(response):
+    return [" ".join(html.unescape(strip_tags(str(message))).split()) for message in response.context["messages"]]
+
+
+def scale(browser, replicas, query="?settle=1"):
+    return browser.post(f"{PAGE}scale/{query}", {"replicas": replicas}, follow=True)
+
+
+def restore(browser, cluster, target, **fields):
+    last = read_log(cluster).last
+    fields = {"to": target, "edit": last.first_seq if last else "", **fields}
+    return browser.post("/c/test/edits/restore/", fields, follow=True)
+
+
+@pytest.mark.database
+def test_an_edit_runs_to_one_result_and_one_undo_takes_all_of_it_back(cluster, browser):
+    before = list(cluster_objects(cluster))
+    assert not read_log(cluster).is_changed
+    page = scale(browser, 5)
+    assert page.context["heading"] == "`default/web` fits at **5 replicas**, with no new node."
+    assert (list_messages(page), page.context["bar"].counts) == ([], [("simulated", 5, "simulated")])
+    assert list_actions(cluster) == ["Scale from 0 to 5 default/web"]
+    services.undo(cluster.pk)
+    assert (list(cluster_objects(cluster)), list_actions(cluster)) == (before, [])
+    assert not store.state_at(cluster.pk).settings.controllers
+    services.redo(cluster.pk)
+    assert read_log(cluster).outcome.verdict == "ok"
+
+
+def test_a_request_without_the_parameter_runs_nothing_and_the_pages_offer_the_run(cluster, browser):
+    assert "/edits/run/" in scale(browser, 9, query="").text
+    assert (Pod.objects.count(), store.state_at(cluster.pk).settings.controllers) == (1, False)
+    assert list_findings(cluster)["web"].cause.next_step.startswith("Run the simulation")
+    page = browser.post("/c/test/edits/run/", follow=True)
+    (message,) = list_messages(page)
+    assert message.startswith("Scale from 0 to 9 default/web: default/web has 8 of 9 replicas ready.")
+    assert "/edits/run/" not in page.text
+    assert read_log(cluster).total == 1
+
+
+def test_only_what_the_snapshot_says_is_labelled_reported(cluster, browser, capsys):
+    browser.post("/c/test/nodes/a/?settle=1", {"form": "cordon"})
+    cordon = list_findings(cluster)["a"]
+    assert (cordon.title, cordon.status, cordon.cause.remedies) == ("Node `a` is cordoned by edit 1", "note", ())
+    scale(browser, 9)
+    findings = list_findings(cluster)
+    assert findings.pop("large").chain[0].source == "reported"
+    assert {link.source for finding in findings.values() for link in finding.chain} == {"simulated"}
+    printed = json.loads(run(capsys, "diagnose", "--cluster", "test", "-o", "json").out)["findings"]
+    reported = [link["object"]["name"] for found in printed for link in found["chain"] if link["source"] == "reported"]
+    assert reported == ["large"]
+
+
+def test_a_pod_that_an_edit_places_is_no_longer_a_problem(cluster):
+    assert (
+        settle(cluster, services.object_create(cluster.pk, a_node("c", cpu="8"))).text == "1 Pending pod is scheduled."
+    )
+    assert not any(finding.status.is_problem for finding in list_findings(cluster).values())
+
+
+@pytest.mark.parametrize("case", ["no scheduler", "no controller", "webhook without pods"])
+def test_an_unrelated_edit_does_not_fix_what_the_simulation_lacks_the_cause_of(tmp_path, case):
+    objects, _, code, _ = CASES[case]
+    cluster = import_objects(tmp_path, objects)
+    for name in ("first", "second"):
+        settle(cluster, services.object_create(cluster.pk, a_node(name)))
+    assert code in [finding.cause.code for finding in get_audit(cluster).findings]
+    state = store.state_at(cluster.pk)
+    state.validate()
+    assert (state.can_schedule, state.work.next_us()) == (False, None)
+
+
+def test_the_outcome_of_a_taint_that_evicts_is_unknown(cluster):
+    settle(cluster, workloads_scale(cluster.pk, [WEB], 2))
+    taints = {"spec": {"taints": [{"key": "gone", "effect": "NoExecute"}]}}
+    outcome = settle(cluster, services.objects_change(cluster.pk, [("Node", "", "a")], lambda node: node | taints))
+    assert (outcome.verdict, list_actions(cluster)[-1]) == ("unknown", "Change taints a")
+
+
+@pytest.mark.parametrize(("least", "verdict", "left"), [(3, "ok", 0), (4, "fails", 2)])
+def test_a_drain_goes_on_as_far_as_its_budget_allows(cluster, least, verdict, left):
+    spec = {"minAvailable": least, "selector": {"matchLabels": {"app": "web"}}}
+    budget = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "web"}, "spec": spec}
+    services.object_create(cluster.pk, budget)
+    settle(cluster, workloads_scale(cluster.pk, [WEB], 4))
+    if left:
+        services.object_create(cluster.pk, a_pod("bare", nodeName="a"))
+    outcome = settle(cluster, services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False))
+    assert (outcome.verdict, Pod.objects.filter(node_name="a").count()) == (verdict, left)
+
+
+def test_a_run_that_is_too_large_is_unknown(cluster):
+    assert settle(cluster, workloads_scale(cluster.pk, [WEB], 50_000)).verdict == "unknown"
+    assert Pod.objects.count() == 1
+
+
+def test_reset_leaves_the_page_of_a_removed_object_and_can_be_undone(cluster, browser):
+    before = list(cluster_objects(cluster))
+    services.object_create(cluster.pk, a_node("c"))
+    scale(browser, 3)
+    edited = list(cluster_objects(cluster))
+    assert "have changed" in list_messages(restore(browser, cluster, "snapshot", edit="1"))[0]
+    assert restore(browser, cluster, "snapshot", next="/c/test/nodes/c/").request["PATH_INFO"] == "/c/test/nodes/"
+    assert (list(cluster_objects(cluster)), read_log(cluster).restorable) == (before, 2)
+    restore(browser, cluster, "undone")
+    assert list(cluster_objects(cluster)) == edited
+    restore(browser, cluster, "last")
+    assert list_actions(cluster) == ["Add c"]
+
+
+def test_a_long_run_has_a_page_that_runs_or_cancels_it(cluster, browser, monkeypatch):
+    monkeypatch.setattr(edit_flow, "WAIT_SECONDS", -1)
+    address = scale(browser, 5).request["PATH_INFO"]
+    assert browser.get(f"{address}progress.json").json() == {"progress": "", "ended": False}
+    browser.post(f"{address}cancel/")
+    assert not read_log(cluster).is_changed
+    page = browser.post(scale(browser, 4).request["PATH_INFO"], {"next": PAGE}, follow=True)
+    assert page.context["workload"].ready == 4
+
+
+def test_an_undo_ends_a_run_which_has_reported_its_progress(cluster, monkeypatch):
+    simulate = edit_runs.simulate_edit
+
+    def interrupt(before, edit, load, steps, report, stuck):
+        report("", 7, 0)
+        services.undo(cluster.pk)
+        return simulate(before, edit, load, steps, report, stuck)
+
+    monkeypatch.setattr(edit_runs, "simulate_edit", interrupt)
+    with pytest.raises(Refused):
+        settle(cluster, workloads_scale(cluster.pk, [WEB], 5))
+    assert (Edit.objects.get().progress, read_log(cluster).is_changed) == ("7 pods scheduled", False)
+
+
+def test_an_edit_on_the_board_runs_nothing_and_offers_controllers_to_a_workload(cluster, browser):
+    def finish(committed):
+        fields = {"last": committed.last_seq, "next": "/c/test/"}
+        return list_messages(browser.post("/c/test/edits/finish/", fields, follow=True))[0]
+
+    assert "Enable controllers" not in finish(services.nodes_cordon(cluster.pk, ["a"]))
+    assert "Enable controllers" in finish(workloads_scale(cluster.pk, [WEB], 5))
+    assert Pod.objects.count() == 1
+
+
+def test_a_reader_can_neither_run_nor_reset(cluster, browser):
+    head = services.nodes_cordon(cluster.pk, ["a"]).last_seq
+    browser.force_login(User.objects.create_user("reader"))
+    paths = ("finish/", "run/", f"run/{head}/", f"run/{head}/cancel/", "restore/")
+    assert {browser.post(f"/c/test/edits/{path}").status_code for path in paths} == {403}
+
+
+def migrate_again():
+    Edit.objects.all().delete()
+    Cluster.objects.update(snapshot_seq=None)
+    import_module("scheduler.migrations.0022_find_edits").find_edits(apps, None)
+
+
+def test_a_branch_has_its_parents_edits_and_that_of_a_mirror_has_none(cluster, browser):
+    services.nodes_cordon(cluster.pk, ["a"])
+    assert list_actions(services.cluster_branch(cluster.pk)) == ["Cordon a"]
+    Mirror.objects.create(cluster=cluster)
+    assert "/edits/branch/" in browser.get("/c/test/nodes/b/").text
+    assert "/mirror/branch/" in browser.get("/c/test/edits/branch/").text
+    branch = services.cluster_branch(cluster.pk)
+    services.nodes_cordon(branch.pk, ["b"])
+    assert list_actions(branch) == ["Cordon b"]
+    migrate_again()
+    assert list_actions(branch) == ["Cordon b"]
+
+
+@pytest.mark.database
+def test_the_migration_finds_the_snapshot_and_the_edits_in_a_log(cluster):
+    key, snapshot, autoscaled = cluster.pk, read_log(cluster).snapshot_seq, autoscaled_create()
+    settle_branch(autoscaled.pk)
+    services.controllers_switch(key, on=True)
+    workloads_scale(key, [WEB], 3)
+    settle_branch(key)
+    services.nodes_cordon(key, ["a", "b"])
+    services.nodes_cordon(key, ["b"], cordoned=False)
+    services.object_create(key, a_pod("undone"))
+    services.undo(key)
+    services.node_delete(key, "a")
+    settle_branch(key)
+    actions = ["Enable controllers", "Scale from 0 to 3 default/web", "Cordon 2 Nodes", "Uncordon b", "Delete a"]
+    starts = list(Edit.objects.values_list("first_seq", flat=True))
+    migrate_again()
+    assert (list_actions(cluster), read_log(cluster).snapshot_seq) == (actions, snapshot)
+    assert list(Edit.objects.values_list("first_seq", flat=True)) == starts
+    assert snapshot > store.find_creation_seq(key)
