@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from scheduler.analysis.autoscaling.pool_answers import PoolForecast
 from scheduler.analysis.autoscaling.pool_rows import get_pool_key, lift_limits
 from scheduler.analysis.autoscaling.refusals import list_label_conflicts
+from scheduler.analysis.autoscaling.unseen_types import UNSEEN
 from scheduler.engine.autoscalers.karpenter.labels import ALIASES, is_restricted, is_well_known
 from scheduler.engine.autoscalers.karpenter.node_pools import CLASS_NOT_FOUND, list_pools
 from scheduler.engine.autoscalers.karpenter.provisioning import measure_pool_usage, plan_provisioning
@@ -120,6 +121,8 @@ def suggest_wider_requirements(forecast: PoolForecast, pool: NodePool, pod: Pod)
     if not entries or (claim := _plan_without_requirements(forecast, pool, pod)) is None:
         return
     added = min(_list_additions(entries, claim), key=_rate_additions, default={})
+    if UNSEEN in added.values():
+        return
     new = [_admit_value(entry, added.get(ALIASES.get(entry.key, entry.key))) for entry in entries]
     if added:
         title = f"Allow {list_names(f'{key}={value}' for key, value in added.items())} in NodePool `{pool.name}`"

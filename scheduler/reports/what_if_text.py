@@ -47,11 +47,12 @@ def _list_opening(result: Result, answer: ShortAnswer) -> list[str]:
 
 def _list_groups(answer: ShortAnswer) -> Iterator[tuple[str, str]]:
     """Yield a line that names each group's members, with its cause unless that has been given already."""
-    for number, group in enumerate(answer.groups[:_MAX_GROUPS]):
+    shown = _MAX_GROUPS + (len(answer.groups) == _MAX_GROUPS + 1)
+    for number, group in enumerate(answer.groups[:shown]):
         is_repeated = not number and group.cause.lower() == f"{answer.reason.lower()}."
         yield f"{group.label}: {_name_members(group.members)}", "" if is_repeated else group.cause
     for is_harmed, label in ((True, " with problems"), (False, "")):
-        groups = (group for group in answer.groups[_MAX_GROUPS:] if (group.tone != "ok") == is_harmed)
+        groups = (group for group in answer.groups[shown:] if (group.tone != "ok") == is_harmed)
         if rest := [member for group in groups for member in group.members]:
             yield f"{len(rest):,} more{label}: {_name_members(rest)}", ""
 

@@ -467,6 +467,9 @@ def explain_shortfall(
         conflict = qualify_missing(state, conflict)
         reason, text = strip_markup(conflict.summary), strip_markup(conflict.text)
         message = f"{reason}. {text}" if conflict.groups else text
+        nodes = [state.cluster.get("Node", "", name) for name in conflict.nodes]
+        if nodes and all(isinstance(node, Node) and is_down(node) for node in nodes):
+            reason = "only nodes that are down suit its pods"
     lead, message = f"{count(len(replicas.pending), 'pod')} Pending:", message or "SchedulingGated."
     if no_node.limit:
         return Shortfall(join_sentences(lead, no_node.text, capitalize(message)), no_node.limit, no_node.brief)

@@ -121,10 +121,9 @@ def compare_with_settled(parent: Simulation, branch: Simulation, question: Quest
         settings = replace(parent.settings, controllers=branch.settings.controllers, autoscaling=autoscaling)
         settled.handle(ChangeProfile(settled.configuration, to_builtins(settings)))
         play_to_end(settled, max_steps)
-    changes = measure_changes(parent, settled)
     launched = align_launches(settled, branch)
     result = compare_states(settled, branch)
-    result.baseline = changes
+    result.baseline = measure_changes(parent, settled)
     text = "Before is the parent once its own Pending pods have been tried, so only the change differs."
     caveats = [Caveat.assumption("settled-first", text), UNCHECKED_STARTS, *([UNCHECKED_CLOUD] if launched else [])]
     result.set_caveats([*select_level(result.caveats, Level.UNKNOWN), *caveats])

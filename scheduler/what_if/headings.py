@@ -17,6 +17,8 @@ _BLOCKER_NAMES = {
     "unmanaged-pod": "a pod without a controller",
     "unreachable-node": "an unreachable kubelet",
     "stuck-deletion": "a pod stuck in Terminating",
+    "cordon-refused": "a refused cordon",
+    "eviction-refused": "a refused eviction",
     "several-budgets": "a pod with several budgets",
 }
 _MAX_REASON = 110
@@ -117,6 +119,6 @@ def _shorten_cause(text: str) -> str:
     """Return the first clause of a cause as it reads after a colon, or "" if that is too long for a heading."""
     clause = re.split(r"[.:](?: |$)", text, maxsplit=1)[0]
     clause = clause.rpartition(" (")[0] if clause.count("(") > clause.count(")") else clause
-    if re.match(r"(A|An|The|It|Its|No|Not|Evicted|Preempted|Exceeded)\b", clause):
+    if re.match(r"(A|An|The|It|Its|No|Not|Evicted|Preempted|Exceeded|This|Error|Failed|Violates|Zone)\b", clause):
         clause = clause[0].lower() + clause[1:]
     return clause if len(clause) <= _MAX_REASON and " " in clause and "--" not in clause else ""

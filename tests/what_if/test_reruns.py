@@ -9,6 +9,7 @@ from scheduler.what_if.branch import start_branch
 from scheduler.what_if.question import Question
 from scheduler.what_if.rerun import build_rerun
 from scheduler.what_if.solver import Task
+from tests.autoscaler_inputs import TYPE, a_pool, require
 from tests.engine.autoscalers.node_group_world import EKS
 from tests.what_if.asking import ask, find, load, read
 from tests.what_if.manifests import (
@@ -121,6 +122,13 @@ def test_a_fix_that_gains_nothing_is_not_shown():
     database = running(workload("StatefulSet", "db", 1, **mounting("data")), "a1")
     result = ask([*zoned_nodes(), *volume_and_claim("data", "a"), *database], "outage", nodes=("a1",), fixes=True)
     assert (result.verdict, result.fixes) == ("fails", [])
+
+
+def test_no_fix_offers_a_machine_that_the_pool_is_not_known_to_supply():
+    cluster = a_cluster(a_pool(requirements=[require(TYPE, "In", "m.medium")]))
+    result = ask(cluster, "apply", [web(1, "6")], fixes=True)
+    assert result.verdict == "fails"
+    assert [fix.title for fix in result.fixes if fix.amendment.edits] == []
 
 
 def test_a_question_beyond_the_budget_tries_nothing_and_says_so(monkeypatch):

@@ -18,6 +18,8 @@ from scheduler.engine.volumes.zones import ZONE
 _LARGEST = {CPU: 2_000_000, MEMORY: 2**46, EPHEMERAL_STORAGE: 2**48, PODS: 1_000}
 _PROVIDED = (*ACCELERATORS, "vpc.amazonaws.com/", "hugepages-")
 _SIZE_LABELS = {f"{AWS_DOMAIN}/instance-cpu": (CPU, 1000), f"{AWS_DOMAIN}/instance-memory": (MEMORY, 2**20)}
+UNSEEN = "unseen"
+"""The name of the made-up type, which no fix may suggest."""
 
 
 def build_unseen_type(
@@ -43,7 +45,7 @@ def build_unseen_type(
         zones |= wanted.values if (wanted := requirements.get(ZONE)) and not wanted.is_open else set()
     offerings = tuple(Offering(zone, kind) for zone in sorted(zones or {""}) for kind in ("on-demand", "spot"))
     labels = {INSTANCE_TYPE: tuple(unseen)} if unseen else {}
-    return restrict_offerings(state, pool, [InstanceType("unseen", labels, format_units(capacity), {}, offerings)])
+    return restrict_offerings(state, pool, [InstanceType(UNSEEN, labels, format_units(capacity), {}, offerings)])
 
 
 def _find_largest(size: Requirement) -> int | None:

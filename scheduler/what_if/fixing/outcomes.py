@@ -7,13 +7,13 @@ from scheduler.engine.formatting import count, join_sentences, list_some
 from scheduler.engine.framework.fixes.change import Clone
 from scheduler.what_if.assessment import summarize_damage
 from scheduler.what_if.drain import count_drained
-from scheduler.what_if.headings import describe_downtime, name_workloads
+from scheduler.what_if.headings import describe_downtime, describe_time_down, name_workloads
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import FAILING, VERDICTS, Result, SuggestedFix, Tally, keep_parts
 
 WORKS = {"ok": True, "fails": False, "unknown": None}
 _SUCCESSES = {"drain": "The drain finishes", "apply": "The release fits", "outage": "The outage is survived"}
-_SUBJECTS = {"drain": "The drain", "apply": "The release", "outage": "The outage", "scale-down": "The removal"}
+_SUBJECTS = {"drain": "The drain", "apply": "The release", "outage": "The outage"}
 
 
 def judge_fix(fix: SuggestedFix, question: Question, old: Result, new: Result) -> SuggestedFix | None:
@@ -61,6 +61,8 @@ def _measure_gain(question: Question, old: Result, new: Result) -> tuple[str, Ta
     failing = [row for row in old.workloads if row.status in FAILING]
     if restored := [row for row in failing if row.key in whole]:
         gain = f"{name_workloads(restored)} no longer {'fail' if restored[1:] else 'fails'}."
+        if seconds := max(whole[row.key].down_seconds or 0 for row in restored):
+            gain = f"{gain[:-1]}, but {'some are' if restored[1:] else 'is'} {describe_time_down(seconds)}."
         return gain, Tally(len(restored), len(failing), "workloads fixed")
     interrupted = [row for row in old.workloads if row.down_seconds]
     if kept := [row for row in interrupted if row.key in whole and whole[row.key].down_seconds is None]:

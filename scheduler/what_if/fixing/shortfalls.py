@@ -15,7 +15,7 @@ from msgspec.json import encode
 from scheduler.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.analysis.causes import Remedy, RiskLevel
-from scheduler.analysis.workloads import WorkloadSummary, find_obstacle, summarize_workload
+from scheduler.analysis.workloads import WorkloadSummary, find_obstacle, find_top_owner, summarize_workload
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import format_name, list_some
 from scheduler.engine.framework.fixes.change import Aim, Clone, Edit, Fix, Patch, get_aim
@@ -47,7 +47,8 @@ _IMMUTABLE = ("Pod", "Job", "PersistentVolumeClaim", "PersistentVolume")
 
 def propose_for_shortfalls(assessment: Assessment, question: Question, result: Result) -> Iterator[Variants]:
     """Yield the best fixes of the first causes as one fix, and then their alternatives. `result` is the run's own."""
-    proposer, pending, choices = _Proposer(assessment, question), defaultdict[str, list[Pod]](list), []
+    choices: list[list[Variants]] = []
+    proposer, pending = _Proposer(assessment, question), defaultdict[str, list[Pod]](list)
     for row in result.workloads:
         if row.status in FAILING and row.controller not in assessment.causes:
             if pods := assessment.counts[row.controller].pending:
@@ -157,7 +158,7 @@ class _Proposer:
                 sum(risk.level > Level.LOW for risk in risks),
                 Risk(Level.LOW, f"Restarts the pods of {list_some(restarted)}."),
             )
-        if result.plan.manual and any(key not in released | result.plan.unapplied for key in workloads):
+        if any(find_top_owner(self._after, key) != key for key in workloads):
             return None  # an operator would undo it
         level = cast(RiskLevel, max((risk.level for risk in risks), default=Level.LOW).name.lower())
         title = tried.fix.short_title or tried.fix.title
