@@ -19,6 +19,7 @@ from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
 from scheduler.manifests.sensitive import MASK, mask_values
 from scheduler.models import Case, Event, Job, KubeObject, Node, Pod, UnitedDeployment
+from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services import what_if
@@ -117,6 +118,8 @@ def fetch_dashboard(client, case, **query):
     }
     for name, parameters in list_routes(urls.urlpatterns):
         values["number"] = WhatIfJob.objects.get().pk if name.startswith("what-if") else 1
+        if name.startswith("edit-"):
+            values["number"] = Edit.objects.filter(cluster__name="demo").last().last_seq
         own = values | ({"kind": "StatefulSet", "name": "db"} if name.startswith("workload") else {})
         url = reverse(name, kwargs={key: own.get(key, "unknown") for key in parameters})
         yield name, client.get(url, {"node": "app", "q": "app", "present": "", "yaml": "", **query})

@@ -26,5 +26,5 @@ def map_placement(
         tile.groups = [group for group in groups if group.pods]
         tile.is_dimmed = tile.name in excluded and not tile.groups
         if edit := log.find_latest(("Node", "", tile.name)):
-            tile.note = ", ".join(filter(None, (tile.note, f"edit {edit.number}")))
+            tile.note = f"{tile.note} (edit {edit.number})" if tile.note else f"edit {edit.number}"
     return arrange_maps(tiles)[0]

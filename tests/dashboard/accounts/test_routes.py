@@ -19,6 +19,7 @@ from scheduler import services, store
 from scheduler.engine.settings import Settings
 from scheduler.models import Case, Cluster, Job
 from scheduler.models.access import ApiToken
+from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services import what_if
@@ -121,6 +122,8 @@ def build_url(route, user, target):
         values["number"] = target["job"]
     if "what-if" in route.name:
         values["number"] = target["analysis"]
+    if route.name.startswith("edit-"):
+        values["number"] = Edit.objects.last().last_seq
     if route.name == "token-revoke":
         values["number"] = ApiToken.objects.get(user=user).pk
     if {"object_id", "id"} & set(route.parameters):
