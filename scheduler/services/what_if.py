@@ -18,6 +18,7 @@ from scheduler import store
 from scheduler.analysis.caveats import format_title
 from scheduler.engine.config.adapt import adapt_document
 from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.formatting import count
 from scheduler.engine.notices import format_omissions
 from scheduler.engine.objects import KubernetesObject
 from scheduler.engine.objects.base import read_field
@@ -184,13 +185,19 @@ def start_job(
             cluster_id=cluster.pk,
             seq=seq,
             user=user,
-            title=question.title[:200],
+            title=_name_job(question),
             question=msgspec.to_builtins(question) | ({UNREAD_TYPES: msgspec.to_builtins(unread)} if unread else {}),
             is_limited=True,
             drops_values=hasattr(cluster, "mirror") or cluster.ancestors.filter(mirrored=True).exists(),
         )
         what_if_tasks.add_tasks(job.pk, tasks)
     return job
+
+
+def _name_job(question: Question) -> str:
+    """Mention the fixes, so that a list does not show a rerun's verdict as that of the original question."""
+    fixes = f" With {count(len(question.amendments), 'fix', 'fixes')}" if question.amendments else ""
+    return question.title[: 200 - len(fixes)] + fixes
 
 
 def rerun_job(job: WhatIfJob, user: Any, fix: int | None = None, domain: str | None = None) -> WhatIfJob:
@@ -209,7 +216,7 @@ def rerun_job(job: WhatIfJob, user: Any, fix: int | None = None, domain: str | N
         question = replace(question, each="", selector=f"{question.each}={domain}")
     else:
         raise Refused("This result has no such fix or domain.")
-    later = list_jobs(job.cluster).filter(pk__gt=job.pk, seq=job.seq, user=user, title=question.title[:200])
+    later = list_jobs(job.cluster).filter(pk__gt=job.pk, seq=job.seq, user=user, title=_name_job(question))
     for other in later.filter(state__in=(*UNFINISHED, WhatIfState.DONE)):
         if msgspec.json.encode(other.question) == msgspec.json.encode(question):
             return other
