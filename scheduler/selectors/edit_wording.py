@@ -37,7 +37,7 @@ class Change(NamedTuple):
 
 def describe_change(cluster_id: int, first: int, last: int) -> Change:
     rows = Event.objects.filter(cluster_id=cluster_id, seq__range=(first, last)).order_by("seq")
-    objects = list(rows.filter(kind__in=_VERBS).values_list("seq", "kind", "object_key", named=True))
+    objects = list(rows.filter(kind__in=_VERBS).only("seq", "kind", "object_key"))
     if not objects:
         return _describe_settings(rows)
     lead = objects[0]
@@ -89,7 +89,8 @@ def _list_earlier(row: Event, events: QuerySet[Event]) -> Iterator[Event]:
 
 
 def _load_previous(row: Event) -> dict[str, Any]:
-    patches, kinds = [], ("ObjectAdded", "ObjectUpdated", "ObjectPatched")
+    patches: list[dict[str, Any]] = []
+    kinds = ("ObjectAdded", "ObjectUpdated", "ObjectPatched")
     for event in _list_earlier(row, Event.objects.filter(object_key=row.object_key, kind__in=kinds)):
         if event.kind != "ObjectPatched":
             return reduce(merge_patch, reversed(patches), event.payload["manifest"])
