@@ -22,7 +22,7 @@ CUSTOM_SCHEDULER = {
 @pytest.fixture
 def ask(capsys, tmp_path):
     return lambda question, *options: run(
-        capsys, "what_if", question, *written(tmp_path, OBJECTS), "--seeds=1", *options
+        capsys, "what_if", question, *written(tmp_path, OBJECTS), "--seeds=1", "--no-fixes", *options
     )
 
 

@@ -20,7 +20,7 @@ OUTAGE = ("outage", "--each", ZONE, "--seeds=2")
 def ask(capsys, tmp_path, monkeypatch):
     monkeypatch.setattr(threading, "active_count", lambda: 1)  # other tests leave idle threads behind
     files = written(tmp_path, build_cluster(6, 40))
-    return lambda *arguments: run(capsys, "what_if", *arguments, *files, "-o", "json")
+    return lambda *arguments: run(capsys, "what_if", *arguments, *files, "--no-fixes", "-o", "json")
 
 
 @pytest.fixture

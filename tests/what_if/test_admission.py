@@ -156,7 +156,7 @@ DEFINITION = build("CustomResourceDefinition", "servicemonitors.monitoring.coreo
 def test_api_versions_must_be_served(release, served, verdict):
     state = load(NODES)
     state.settings = state.settings.replace_coverage(Coverage(api_versions=served))
-    assert Analysis(state, Question("apply", read(release), seeds=1)).answer().verdict == verdict
+    assert Analysis(state, Question("apply", read(release), seeds=1), suggests_fixes=False).answer().verdict == verdict
 
 
 @pytest.mark.parametrize(
@@ -455,7 +455,9 @@ def test_an_upgrade_does_not_install_crds():
     owner = {"meta.helm.sh/release-name": "shop", "meta.helm.sh/release-namespace": "default"}
     state = load([*NODES, merge_patch(service("web"), {"metadata": {"annotations": owner}})])
     state.settings = state.settings.replace_coverage(Coverage(api_versions=("v1", "apiextensions.k8s.io/v1")))
-    result = Analysis(state, Question("apply", read([MONITOR, DEFINITION, service("web")]), seeds=1)).answer()
+    result = Analysis(
+        state, Question("apply", read([MONITOR, DEFINITION, service("web")]), seeds=1), suggests_fixes=False
+    ).answer()
     assert (result.verdict, "an upgrade skips" in result.unknowns[0]) == ("unknown", True)
 
 
@@ -508,13 +510,13 @@ def test_comments_show_where_a_chart_has_its_crd(folder, verdict):
     state = load(NODES)
     state.settings = state.settings.replace_coverage(Coverage(api_versions=("v1", "apiextensions.k8s.io/v1")))
     release = read_release([Source("release.yaml", content=text.encode())])
-    assert Analysis(state, Question("apply", release, seeds=1)).answer().verdict == verdict
+    assert Analysis(state, Question("apply", release, seeds=1), suggests_fixes=False).answer().verdict == verdict
 
 
 def test_kubectl_refuses_another_namespace_than_its_flag():
     text = json.dumps(build("ConfigMap", "a", namespace="")) + "\n---\n" + json.dumps(build("ConfigMap", "b"))
     release = read_release([Source("release.yaml", content=text.encode())], "shop")
-    result = Analysis(load(NODES), Question("apply", release, seeds=1, tool="kubectl")).answer()
+    result = Analysis(load(NODES), Question("apply", release, seeds=1, tool="kubectl"), suggests_fixes=False).answer()
     assert (result.verdict, "-n shop refuses" in result.unknowns[0]) == ("unknown", True)
 
 
@@ -555,7 +557,7 @@ def test_a_comparing_toleration_needs_its_feature_gate(version, is_in_use, verdi
     objects = [*NODES, pod("old", "n1", tolerations=tolerations if is_in_use else [])]
     simulation = load_simulation(objects, {}, settings=set_version(Settings(), version))
     release = read([deployment("web", 1, tolerations=tolerations)])
-    result = Analysis(simulation, Question("apply", seeds=1, release=release)).answer()
+    result = Analysis(simulation, Question("apply", seeds=1, release=release), suggests_fixes=False).answer()
     assert result.verdict == verdict
     assert any("TaintTolerationComparisonOperators" in text for text in result.not_checked) == is_gate_named
 

@@ -520,4 +520,4 @@ def test_equal_templates_prove_nothing_once_sensitive_values_are_dropped():
     simulation = load([*zoned_nodes(), *running_rollout(old, 3, "a1", "b1", "c1")])
     release = read_release([Source("release.json", content=json.dumps(rollout(3, CANARY)).encode())])
     question = note_missing_values(Question("apply", release, seeds=1), simulation)
-    assert Analysis(simulation, question).answer().verdict == "fails"
+    assert Analysis(simulation, question, suggests_fixes=False).answer().verdict == "fails"

@@ -26,7 +26,7 @@ def redact(objects, key=b"key", keep=()):
 
 def apply(cluster, manifest, **fields):
     release = read_release([Source("new", content=json.dumps(manifest).encode())], secret=b"key")
-    return Analysis(load(cluster), Question("apply", release, seeds=1, **fields)).answer().verdict
+    return Analysis(load(cluster), Question("apply", release, seeds=1, **fields), suggests_fixes=False).answer().verdict
 
 
 def build_web(annotations=None, path="/health", option="a"):

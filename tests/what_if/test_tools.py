@@ -346,7 +346,9 @@ def ask_without_values(drop, old, new):
     assert "canary" not in json.dumps(cluster)
     assert not has_sensitive_values(cluster)
     simulation, release = load(cluster), read_release([Source("new", content=json.dumps(new).encode())], secret=b"key")
-    return Analysis(simulation, note_missing_values(Question("apply", release, seeds=1), simulation)).answer()
+    return Analysis(
+        simulation, note_missing_values(Question("apply", release, seeds=1), simulation), suggests_fixes=False
+    ).answer()
 
 
 @pytest.mark.parametrize("dropping", DROPPING)
