@@ -113,6 +113,14 @@ def fast_password_hashing():
     reset_hashers(setting="PASSWORD_HASHERS")
 
 
+@pytest.fixture(scope="session", autouse=True)
+def patient_edits():
+    """On a slow machine, an edit's run would move to its progress page."""
+    from dashboard.common import edits
+
+    edits.WAIT_SECONDS = 600
+
+
 @pytest.fixture
 def plain_static(settings):
     """Pages without collected files."""

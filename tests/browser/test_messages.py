@@ -27,7 +27,7 @@ def test_messages_go_when_dismissed_or_read_and_the_theme_says_what_is_next(visi
     message = page.locator("[data-message]")
     click_and_load(page.get_by_role("button", name="Cordon"))
     page.clock.run_for(200)
-    expect(page.locator("#live")).to_contain_text(f"Cordoned {node.name}")
+    expect(page.locator("#live")).to_contain_text(f"Cordon {node.name}: No running pod moves.")
     page.locator("h1").click()
     expect(message).to_be_visible()  # nobody has read it in that time
     page.clock.fast_forward(7000)
