@@ -116,13 +116,15 @@ def fetch_dashboard(client, case, **query):
         "lane": "active",
         "slug": case.slug,
     }
+    fix = client.get(reverse("pod-fixes", args=("demo", "default", "app"))).json()["fixes"][0]
     for name, parameters in list_routes(urls.urlpatterns):
+        named = {"pod": "default/app", "fix": fix["id"]} if name == "fix-result" else {}
         values["number"] = WhatIfJob.objects.get().pk if name.startswith("what-if") else 1
         if name.startswith("edit-"):
             values["number"] = Edit.objects.filter(cluster__name="demo").last().last_seq
         own = values | ({"kind": "StatefulSet", "name": "db"} if name.startswith("workload") else {})
         url = reverse(name, kwargs={key: own.get(key, "unknown") for key in parameters})
-        yield name, client.get(url, {"node": "app", "q": "app", "present": "", "yaml": "", **query})
+        yield name, client.get(url, {"node": "app", "q": "app", "present": "", "yaml": "", **named, **query})
 
 
 def list_admin_urls():

@@ -42,7 +42,7 @@ PUBLIC = {
 ANY_USER_WRITES = {
     *("login", "logout", "tokens", "token-revoke", "admin:login", "admin:logout", "admin:password_change"),
     *("what-if-start", "what-if-cancel", "api-v1:start-what-if", "api-v1:cancel-what-if"),
-    *("what-if-delete", "api-v1:delete-what-if"),
+    *("what-if-rerun", "what-if-delete", "api-v1:delete-what-if"),
 }
 ADMINS_ONLY = re.compile(r"admin:(auth_|scheduler_(restriction|apitoken)_)")
 NOBODY = re.compile(r"admin:scheduler_((event|queueentry|checkpoint|job)_(add|change|delete)|apitoken_add)")
