@@ -4,7 +4,7 @@ import re
 from dataclasses import replace
 
 from scheduler.analysis.autoscaling.outlook import NODE_GROUP
-from scheduler.analysis.autoscaling.refusals import describe_limit
+from scheduler.analysis.autoscaling.refusals import describe_limit, summarize_limit
 from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
 from scheduler.analysis.evidence import OPERATION_US, Evidence, get_created_us, quote
 from scheduler.analysis.reasons import classify_event
@@ -197,6 +197,6 @@ def _trace_limit(evidence: Evidence, pod: Pod, pool: NodePool, cause: RootCause)
     if not (limits := [limit for limit in usage if limit.remaining < needed[limit.resource]]):
         return None
     text = f"In {format_key(cause.subject)}, {join_words(list(map(describe_limit, limits)))}."
-    title = f"{format_key(cause.subject)} is at its {limits[0].resource} limit"
+    title = f"{format_key(cause.subject)} {summarize_limit(limits[0])}"
     remedies = tuple(convert_pool_fix(state, pod, fix) for fix in suggest_higher_limits(state, pool, needed))
     return replace(cause, text=text, title=title, remedies=remedies)

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from scheduler.analysis.autoscaling.outlook import Prospect
 from scheduler.analysis.autoscaling.pool_answers import OF_MACHINES
+from scheduler.analysis.autoscaling.refusals import summarize_limit
 from scheduler.analysis.cause_codes import Precedence
 from scheduler.analysis.causes import Progress, RootCause, format_key
 from scheduler.diagnosis.autoscaler_events import CAPACITY_ADVICE
@@ -52,7 +53,7 @@ def _summarize(row: Prospect, refusal: Refusal) -> str:
     last = row.steps[-1] if row.steps and not row.steps[-1].left else None
     match refusal.code:
         case "limit":
-            return f"is at its {refusal.limits[0].resource} limit" if refusal.limits else "is at its limit"
+            return summarize_limit(refusal.limits[0]) if refusal.limits else "is at its limit"
         case "taint":
             return f"has the untolerated taint {list_some(map(format_taint, refusal.taints))}"
         case "requirement":

@@ -5,6 +5,8 @@ import json
 import pytest
 
 from scheduler.analysis.autoscaling import forecast
+from scheduler.analysis.autoscaling.refusals import summarize_limit
+from scheduler.engine.autoscalers.karpenter.results import Limit
 from tests.autoscaler_inputs import POOL, TYPE, ZONE, require
 from tests.diagnosis.autoscaled import ARCH, CORES, EKS, FAMILY, TAINT, Dump
 from tests.diagnosis.objects import assigned, merge
@@ -107,6 +109,12 @@ CAUSES = {
         "scaler is scaled to zero",
     ),
 }
+
+
+@pytest.mark.parametrize(("used", "words"), [(216, "would exceed"), (596, "is at")])
+def test_a_pool_is_not_at_a_limit_that_is_mostly_unused(used, words):
+    assert summarize_limit(Limit("cpu", 600, used)) == f"{words} its cpu limit"
+
 
 FIXES = {
     "limit": (Dump, "is at its cpu limit", "Raise the cpu limit of NodePool general to 16"),

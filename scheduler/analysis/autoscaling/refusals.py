@@ -28,6 +28,11 @@ _NEAREST_FIRST = (
 )  # fmt: skip
 
 
+def summarize_limit(limit: Limit) -> str:
+    """Return what follows the pool's name in a title. A large pod can hit a limit that is mostly unused."""
+    return f"{'would exceed' if 2 * limit.remaining > limit.limit else 'is at'} its {limit.resource} limit"
+
+
 def describe_refusals(state: SimulationState, refusals: Sequence[Refusal]) -> str:
     """Return sentences on why no pool adds a node. The first pools get one each."""
     if not refusals:
