@@ -99,7 +99,7 @@ def summarize_failure(result: Result, change: str) -> str:
 def count_failing(rows: Iterable[WorkloadResult]) -> str:
     """Return a sentence that counts the workloads that end down or degraded, or ""."""
     parts = list_failing_counts(rows)
-    return f"It ends with {join_words(parts)}." if parts else ""
+    return f"In all, it leaves {join_words(parts)}." if parts else ""
 
 
 def list_failing_counts(rows: Iterable[WorkloadResult]) -> list[str]:

@@ -82,7 +82,7 @@ def test_the_heading_gives_a_cause_only_for_the_workloads_that_share_it():
     result = ask([*zoned_nodes(), *stateful, pod("bare", "a1")], "outage", nodes=("a1",))
     assert result.summary == (
         "Losing node a1 leaves default/db and default/queue down: a stateful pod on a lost node is not replaced. "
-        "It ends with 2 workloads down and 1 bare pod down."
+        "In all, it leaves 2 workloads down and 1 bare pod down."
     )
     assert [label for label, _ in list_groups(result)] == ["2 down", "1 bare pod down"]
 

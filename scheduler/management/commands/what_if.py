@@ -52,6 +52,7 @@ from scheduler.what_if.result import ObjectProblem
 
 class Command(OfflineCommand):
     help = "Simulate a change with the real scheduling, preemption and controllers, and give a verdict."
+    is_terse = True
     lesson = """\
 Options follow the question: `%(prog)s outage --help` lists them.
 
