@@ -24,14 +24,15 @@ from scheduler.engine.formatting import count, strip_markup
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models.what_if import WhatIfJob
-from scheduler.selectors.edits import EditLog, ListedEdit, load_edits
+from scheduler.selectors.edits import EditLog, ListedEdit, load_edits, select_warned
 from scheduler.services import what_if
 from scheduler.services.restrictions import get_visible_clusters
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.undo import undo_to
-from scheduler.what_if.comparison import compare_states, compare_with_settled
+from scheduler.what_if.comparison import awaits_controllers, compare_states, compare_with_settled
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import VERDICTS, Result, list_caveats
+from scheduler.what_if.unknowns import judge_node_changes
 
 
 @require_POST
@@ -115,7 +116,7 @@ def compare(request: HttpRequest, cluster: Cluster) -> HttpResponseBase:
             "source": (f"{reverse('what-if', args=(cluster.name,))}?question=compare", "Compare"),
             "compared_edits": edits,
             "is_outdated": presenters.is_outdated(cluster, seq),
-            **presenters.present_result(result, cluster),
+            **presenters.present_answer(result, cluster),
         }
     return show(request, "what_if/result.html", "what-if", cluster, **context)
 
@@ -136,8 +137,10 @@ def _name_state(log: EditLog, cluster: str) -> str:
 def _compare_edited(before: Simulation, after: Simulation, edits: list[ListedEdit]) -> Result:
     """Keep what the edits' own runs left unknown or unchecked, which the two states do not show."""
     outcomes = [edit.outcome for edit in edits if edit.outcome]
-    doubts = [strip_markup(outcome.text) for outcome in outcomes if outcome.verdict == "unknown"]
-    result = compare_states(before, after, doubts=doubts)
+    doubts = [strip_markup(edit.warning) for edit in select_warned(edits)]
+    is_unrun = len(outcomes) < len(edits)
+    doubts += [caveat.text for caveat in judge_node_changes(before, after)] if is_unrun else []
+    result = compare_states(before, after, doubts=doubts, awaits_run=is_unrun and awaits_controllers(before, after))
     result.add_caveats(*(Caveat.not_checked("edit", text) for outcome in outcomes for text in outcome.not_checked))
     return result
 

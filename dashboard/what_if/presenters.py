@@ -46,7 +46,7 @@ def suggest_answers(simulation: Simulation) -> dict[str, Any]:
     }
 
 
-def present_result(result: Result, cluster: Cluster | None = None) -> dict[str, Any]:
+def present_answer(result: Result, cluster: Cluster | None = None) -> dict[str, Any]:
     """Return the context of what_if/result.html. Only the objects that `cluster` has now are links."""
     result = word_for_page(result)
     page = arrange_result(result, PAGE_ROWS)
@@ -58,8 +58,8 @@ def present_result(result: Result, cluster: Cluster | None = None) -> dict[str, 
 
 
 def present_fix(result: Result, cluster: Cluster, workload: str) -> dict[str, Any]:
-    """Do `present_result`, with a heading that says whether the workload `KIND/NAMESPACE/NAME` is fixed."""
-    context = present_result(result, cluster)
+    """Do `present_answer`, with a heading that says whether the workload `KIND/NAMESPACE/NAME` is fixed."""
+    context = present_answer(result, cluster)
     if fix := describe_fix(context["result"], workload):
         page, (outcome, _, details) = context["answer"], strip_markup(fix.text).partition(". ")
         page.word = fix.word

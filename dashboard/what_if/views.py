@@ -155,7 +155,7 @@ def _may_delete(request: HttpRequest, job: WhatIfJob) -> bool:
 @cluster_view
 def show_job(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
     job = get_job(request, cluster, number)
-    context = presenters.present_result(msgspec.convert(job.result, Result), cluster) if job.result else {}
+    context = presenters.present_answer(msgspec.convert(job.result, Result), cluster) if job.result else {}
     objects = job.question.get("release", {}).get("objects", [])
     may_rerun = request.user.is_authenticated and not what_if.has_dropped_values(job)
     return show(

@@ -4,8 +4,11 @@ from scheduler.analysis.evidence import is_from_cluster
 from scheduler.analysis.expansion import is_expandable
 from scheduler.analysis.workloads import summarize_workloads
 from scheduler.diagnosis.audit import audit_cluster
+from scheduler.diagnosis.pods import needs_diagnosis
 from scheduler.diagnosis.problems import ProblemFinder
+from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.pods import is_active
 from scheduler.engine.simulation.autoscaler_inputs import AutoscalerInputs
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.what_if.baseline import Baseline
@@ -17,10 +20,10 @@ def find_unsimulated(snapshot: Simulation, max_steps: int, progress: Progress | 
     """Return what a broken webhook, provisioner, controller or cloud holds up, although all work in a simulation."""
     baseline = Baseline(snapshot, max_steps=max_steps, progress=progress, inputs=AutoscalerInputs())
     run, quota_usage = baseline.run, baseline.state.unseen_quota_usage
-    if not (run.bound or run.created or run.deleted):
+    if not (run.bound or run.created or run.deleted or any(map(needs_diagnosis, snapshot.pods.values()))):
         return Unsimulated(quota_usage=quota_usage)
     finder, settled = ProblemFinder(snapshot, steps=max_steps), summarize_workloads(baseline.state)
-    pods, workloads = set[str](), set[ObjectKey]()
+    pods, workloads, faults = set[str](), set[ObjectKey](), dict[ObjectKey, str]()
     symptoms = (symptom for finding in audit_cluster(finder).findings for symptom in finding.symptoms)
     for symptom in (symptom for symptom in symptoms if symptom.status.is_problem):
         placed = (pod for pod in map(snapshot.pod, symptom.pods) if pod and pod.key in run.bound and not pod.node_name)
@@ -32,4 +35,8 @@ def find_unsimulated(snapshot: Simulation, max_steps: int, progress: Progress | 
             is_explained = symptom.problem and symptom.problem.diagnosis.root_causes
             if is_real and (is_explained or not is_expandable(snapshot, old)):
                 workloads |= old.members.keys()
-    return Unsimulated(frozenset(pods), frozenset(workloads), quota_usage)
+        assigned = (pod for pod in map(snapshot.pod, symptom.pods) if pod and pod.node_name and is_active(pod))
+        is_failing = any(assigned) and not symptom.cause.is_node_fault and run.victims.keys().isdisjoint(symptom.pods)
+        if is_failing or symptom.subject in workloads or not pods.isdisjoint(symptom.pods):
+            faults[symptom.subject] = strip_markup(symptom.cause.title)
+    return Unsimulated(frozenset(pods), frozenset(workloads), quota_usage, faults)

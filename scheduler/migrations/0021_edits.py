@@ -25,6 +25,12 @@ class Migration(migrations.Migration):
             fields=[
                 ("id", models.BigAutoField(auto_created=True, primary_key=True, serialize=False, verbose_name="ID")),
                 ("first_seq", models.BigIntegerField()),
+                (
+                    "is_drain",
+                    models.BooleanField(
+                        default=False, help_text="A drain that evicts nothing has the events of a cordon."
+                    ),
+                ),
                 ("last_seq", models.BigIntegerField(help_text="Last event of the change itself.")),
                 ("end_seq", models.BigIntegerField(help_text="Last event of its run, or else of the change.")),
                 (

@@ -13,6 +13,7 @@ class Edit(models.Model):
     first_seq = models.BigIntegerField()
     last_seq = models.BigIntegerField(help_text="Last event of the change itself.")
     end_seq = models.BigIntegerField(help_text="Last event of its run, or else of the change.")
+    is_drain = models.BooleanField(default=False, help_text="A drain that evicts nothing has the events of a cordon.")
     outcome = OrderedJSONField(null=True, help_text="Result of the run, once it has ended.")
     progress = models.CharField(max_length=200, blank=True, help_text="What a long run has done so far.")
 

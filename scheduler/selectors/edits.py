@@ -1,7 +1,7 @@
 """Lists the edits that separate a cluster's state from its snapshot."""
 
 from bisect import bisect_left
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -32,6 +32,17 @@ class ListedEdit:
     first_seq: int
     end_seq: int
     outcome: EditOutcome | None
+
+    @property
+    def warning(self) -> str:
+        """What its run found that the resulting state does not show, or ""."""
+        return f"After edit {self.number}: {self.outcome.text}" if self.outcome and self.outcome.is_hidden else ""
+
+
+def select_warned(edits: Sequence[ListedEdit]) -> list[ListedEdit]:
+    """Return the edits with a warning. A later run of the same workload replaces an earlier one."""
+    latest = {edit.outcome.workload or edit.number: edit for edit in edits if edit.outcome}
+    return [edit for edit in latest.values() if edit.warning]
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,6 +75,10 @@ class EditLog:
     def outcome(self) -> EditOutcome | None:
         """The last edit's outcome, if nothing has happened since."""
         return self.last.outcome if self.last and not self.is_stepped else None
+
+    @property
+    def warned(self) -> list[ListedEdit]:
+        return select_warned(self.edits)
 
     def find_latest(self, key: ObjectKey) -> ListedEdit | None:
         return next((edit for edit in reversed(self.edits) if key in edit.keys), None)
@@ -108,7 +123,10 @@ def _build_edit(cluster: Cluster, number: int, row: Edit, lineage: list[store.Ev
     else:
         key = cluster.pk, cluster.created, row.first_seq
         change = _changes.get_or_create(key, lambda: describe_change(cluster.pk, row.first_seq, row.last_seq))
+        if row.is_drain:
+            change = change._replace(action="Drain", cordons=True)
+        elif row.outcome and not change.keys:
+            change = Change("Run until settled")
     if row.outcome and _is_kept(lineage, row.end_seq):
-        change = change if change.keys else Change("Run until settled")
         return ListedEdit(number, *change, row.first_seq, row.end_seq, msgspec.convert(row.outcome, EditOutcome))
     return ListedEdit(number, *change, row.first_seq, row.last_seq, None)

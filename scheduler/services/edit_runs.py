@@ -85,7 +85,9 @@ def settle_edit(cluster_id: int, head: int, actor: str = "", seconds: float | No
     change = list(store.events_between(cluster_id, edit.first_seq - 1, head))
     _, before = store.borrow(cluster_id, edit.first_seq - 1)
     stuck = load_unsimulated(cluster_id, report)
-    events, outcome = simulate_edit(before, change, partial(load_manifest, cluster_id), MAX_STEPS, report, stuck)
+    events, outcome = simulate_edit(
+        before, change, partial(load_manifest, cluster_id), MAX_STEPS, report, stuck, is_drain=edit.is_drain
+    )
     with transaction.atomic():
         edit.end_seq = write(cluster_id, append, actor, is_step=True).last_seq
         edit.outcome, edit.progress = msgspec.to_builtins(outcome), ""

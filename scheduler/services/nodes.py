@@ -8,6 +8,7 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.nodes import with_cordon
+from scheduler.models.edit import Edit
 from scheduler.services.commit import Committed, write
 from scheduler.services.objects import objects_change
 
@@ -24,7 +25,10 @@ def nodes_drain(
 
     Raises `Refused`, also if `seen` is given and is no longer the latest event number.
     """
-    return write(cluster_id, _unless_changed(DrainNodes(tuple(names), ignore_budgets), seen), actor=actor)
+    committed = write(cluster_id, _unless_changed(DrainNodes(tuple(names), ignore_budgets), seen), actor=actor)
+    if committed.events:
+        Edit.objects.filter(cluster_id=cluster_id, last_seq=committed.last_seq).update(is_drain=True)
+    return committed
 
 
 def node_delete(cluster_id: int, name: str, actor: str = "", *, seen: int | None = None) -> Committed:

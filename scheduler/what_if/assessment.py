@@ -470,7 +470,9 @@ def explain_shortfall(
         nodes = [state.cluster.get("Node", "", name) for name in conflict.nodes]
         if nodes and all(isinstance(node, Node) and is_down(node) for node in nodes):
             reason = "only nodes that are down suit its pods"
-    lead, message = f"{count(len(replicas.pending), 'pod')} Pending:", message or "SchedulingGated."
+    is_gated = (queued := state.queued(pod.key)) is None or queued.is_gated
+    message = message or ("SchedulingGated." if is_gated else "not tried in the simulation.")
+    lead = f"{count(len(replicas.pending), 'pod')} Pending:"
     if no_node.limit:
         return Shortfall(join_sentences(lead, no_node.text, capitalize(message)), no_node.limit, no_node.brief)
     cause = join_sentences(lead, message, no_node.text)

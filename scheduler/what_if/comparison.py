@@ -13,6 +13,7 @@ from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas, co
 from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.formatting import capitalize, count, join_sentences, join_words
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
@@ -44,16 +45,19 @@ from scheduler.what_if.state_changes import list_state_changes
 _MAX_CHANGES = 3
 
 
-def compare_states(before: Simulation, after: Simulation, group_by: str = "", *, doubts: Iterable[str] = ()) -> Result:
+def compare_states(
+    before: Simulation, after: Simulation, group_by: str = "", *, doubts: Iterable[str] = (), awaits_run: bool = False
+) -> Result:
     """Compare two cluster states without simulating, and return the differences as a what-if result.
 
-    The verdict is `unknown` while the second state still has work to do. `doubts` are sentences about what is unknown
-    of the changes between the two, and rule out `ok`.
+    The verdict is `unknown` while the second state has work to do, or `awaits_run`. `doubts` are sentences
+    about what is unknown of the changes between the two, and rule out `ok`.
     """
     lost = {node.name for node in list_nodes(after) if is_down(node)}
     old, new = _count(before), _count(after)
     result = Result("ok", question="What differs?")
     is_settled = not (after.can_schedule or len(after.agenda) or is_settling(after, after.now_us))
+    is_settled = is_settled and not awaits_run
     for key in {**old, **new}:
         was = old.get(key) or WorkloadSummary(key)
         if was.ready < was.desired:
@@ -67,7 +71,7 @@ def compare_states(before: Simulation, after: Simulation, group_by: str = "", *,
     result.add_caveats(*(Caveat.unknown("unknown-edit", text) for text in doubts))
     result.workloads = merge_by_owner(result.workloads)
     if not is_settled:
-        text = "The later state has not settled: it has queued pods, or steps yet to be played."
+        text = "The later state has not settled: it has queued pods, steps to play or work for controllers."
         result.add_caveats(Caveat.unknown("not-settled", text))
     result.verdict = decide_verdict(result.caveats, result.workloads)
     old_nodes, new_nodes = ({node.name for node in list_nodes(state)} for state in (before, after))
@@ -90,6 +94,15 @@ def compare_states(before: Simulation, after: Simulation, group_by: str = "", *,
         result.add_caveats(UNCHECKED_STARTS)
     result.summary = _summarize(result, list_state_changes(before, after, old, new), is_settled)
     return result
+
+
+def awaits_controllers(before: Simulation, after: Simulation) -> bool:
+    """Return whether a workload was added or changed, and no controller runs to act on that."""
+    for kind in () if after.settings.controllers else MANAGED:
+        for new in after.objects(kind):
+            if getattr(before.cluster.get(*get_key(kind, new)), "spec", None) != getattr(new, "spec", None):
+                return True
+    return False
 
 
 def _summarize(result: Result, changes: list[str], is_settled: bool) -> str:

@@ -20,12 +20,12 @@ from scheduler.engine.events import (
     PodMoved,
     ProfileChanged,
     Reconciled,
+    ScenarioLoaded,
 )
 from scheduler.engine.formatting import capitalize, count, format_name, join_sentences, list_some
 from scheduler.engine.notices import format_omissions
-from scheduler.engine.objects import Node, ObjectKey, Pod, ResourceList, key_of
+from scheduler.engine.objects import ObjectKey, Pod, ResourceList, key_of
 from scheduler.engine.objects.base import get_key
-from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.queue.entry import UNSCHEDULABLE
 from scheduler.engine.scenario import DRAIN
@@ -36,27 +36,43 @@ from scheduler.engine.state.nodes import evict_from_node
 from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.state.parts import Departures
 from scheduler.engine.state.state import ManifestLoader
-from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
+from scheduler.what_if.drain import is_unreachable
+from scheduler.what_if.headings import describe_downtime
+from scheduler.what_if.nodes import get_node
 from scheduler.what_if.outage import judge_control_plane
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.rollouts import explain_self_blocking, judge_rollouts
-from scheduler.what_if.result import FAILING, Result, Verdict, WorkloadResult, describe_launches, merge_by_owner
+from scheduler.what_if.result import (
+    FAILING,
+    Result,
+    Verdict,
+    WorkloadResult,
+    decide_verdict,
+    describe_launches,
+    merge_by_owner,
+)
 from scheduler.what_if.run import LARGEST_FIRST, SMALLEST_FIRST, Progress, Run, needs_copy
 from scheduler.what_if.switchover import switch_primaries
+from scheduler.what_if.unknowns import judge_node_changes
 
 _TIES = "With other tie-breaks or another order of pods, the result differs."
 
 
 class EditOutcome(Struct, frozen=True, omit_defaults=True):
-    """What came of an edit. `heading` has markup. `workload` is the edited one, if the edit changed exactly one."""
+    """What came of an edit. `heading` has markup. `workload` is the edited one, if the edit changed exactly one.
+
+    `is_hidden` says that the resulting state looks better than this outcome, and `doubted` for which workloads.
+    """
 
     verdict: Verdict
     heading: str
     details: str = ""
     not_checked: tuple[str, ...] = ()
     workload: ObjectKey | None = None
+    is_hidden: bool = False
+    doubted: tuple[ObjectKey, ...] = ()
 
     @property
     def text(self) -> str:
@@ -67,11 +83,13 @@ class Unsimulated(Struct, frozen=True):
     """The Pending `pods` and the `workloads` that are stuck for a reason outside the simulation.
 
     A run leaves them alone, or any edit would seem to fix them. `quota_usage` is that of objects that the input lacks.
+    `faults` has the title of each such problem, and of crashes and the like, by top-level owner.
     """
 
     pods: frozenset[str] = frozenset()
     workloads: frozenset[ObjectKey] = frozenset()
     quota_usage: dict[tuple[str, str], ResourceList] = {}
+    faults: dict[ObjectKey, str] = {}
 
 
 def simulate_edit(
@@ -81,6 +99,8 @@ def simulate_edit(
     max_steps: int,
     progress: Progress | None = None,
     stuck: Unsimulated | None = None,
+    *,
+    is_drain: bool = False,
 ) -> tuple[list[Event], EditOutcome]:
     """Return the events that continue the log after `edit` with controllers on, and the outcome.
 
@@ -93,12 +113,14 @@ def simulate_edit(
         for key, replicas in count_all_replicas(before).items():
             if key in stuck.workloads or any(pod.key in stuck.pods for pod in replicas.pending):
                 baseline.replicas[key] = replicas
-    run = _EditRun(baseline, edit, stuck)
+    run = _EditRun(baseline, edit, stuck, is_drain)
     with run.after.use_manifests(load):
         task = run.play()
     result = task.result
     if result.verdict == "ok" and task.repeat and not baseline.is_large:
-        others = (_EditRun(baseline, edit, stuck, seed).play().result for seed in (SMALLEST_FIRST, LARGEST_FIRST))
+        others = (
+            _EditRun(baseline, edit, stuck, is_drain, seed).play().result for seed in (SMALLEST_FIRST, LARGEST_FIRST)
+        )
         if any(other.verdict != "ok" for other in others):
             result.verdict = "unknown"
             result.add_caveats(Caveat.unknown("ties", _TIES))
@@ -108,7 +130,9 @@ def simulate_edit(
 class _EditRun(Run):
     """A run whose events can be appended to the log: it starts from the stored state, not from the settled baseline."""
 
-    def __init__(self, baseline: Baseline, edit: Sequence[Event], stuck: Unsimulated, seed: int = 0) -> None:
+    def __init__(
+        self, baseline: Baseline, edit: Sequence[Event], stuck: Unsimulated, is_drain: bool, seed: int = 0
+    ) -> None:
         source, steps, progress = baseline.source, baseline.max_steps, baseline.progress
         super().__init__(source, max_steps=steps, seed=seed, progress=progress, keep_events=True)
         self.baseline, self.stuck, self.assessment = baseline, stuck, Assessment(baseline, self)
@@ -120,7 +144,10 @@ class _EditRun(Run):
         for event in edit:
             self.after.apply(event)
         self._record(edit)
-        self._drained = {end.by for end in self.deleted.values() if end.cause == "evicted"}
+        updated = (_get_key(change) for change in self._changes if isinstance(change, ObjectUpdated))
+        self._drained = [key[2] for key in updated if is_drain and key[0] == "Node"]
+        self.adds_nodes = any(isinstance(new, ObjectAdded) and new.object_kind == "Node" for new in self._changes)
+        self.has_scenario = any(isinstance(new, ScenarioLoaded) for new in self._changes) and not is_drain
 
     def play(self) -> TaskResult:
         state, prepared = self.after, self.baseline.state.settings
@@ -179,18 +206,11 @@ class _EditRun(Run):
                 if key[0] in MANAGED and not old and (sidecars := self.baseline.sidecars.get(key[1])):
                     self.change("patch", key, {"metadata": {"annotations": {injection.ANNOTATION: sidecars}}})
 
-    def _list_edited_nodes(self) -> Iterator[tuple[Node, Node]]:
-        for key in (_get_key(change) for change in self._changes if isinstance(change, ObjectUpdated)):
-            old, new = self.before.cluster.get(*key), self.after.cluster.get(*key)
-            if isinstance(old, Node) and isinstance(new, Node):
-                yield old, new
-
     def _switch_primaries(self) -> None:
         """Let operators move their primaries off a drained node, and evict those that a budget held."""
-        for _, node in self._list_edited_nodes():
-            pods = [info.pod for info in self.after.cluster.pods_on(node.name)]
-            if node.name in self._drained and switch_primaries(self, pods):
-                evict_from_node(self.after, node.name)
+        for name in self._drained:
+            if switch_primaries(self, [info.pod for info in self.after.cluster.pods_on(name)]):
+                evict_from_node(self.after, name)
         self.flush()
 
     def _park_stuck(self) -> None:
@@ -212,23 +232,37 @@ class _EditRun(Run):
         assessment.collect(self._judge_nodes())
         omissions = format_omissions(list_input_notices(self.before, release.objects))
         assessment.collect(Caveat.unknown("input-omission", text) for text in omissions)
+        for pod in self.baseline.run.list_placed():  # also count the pods that the edit only keeps from a node
+            self.after.changes.objects.add(get_key("Pod", pod))
         task = assessment.finish()
         explain_self_blocking(assessment, task.result)
+        self._doubt_faulty(task.result)
         return task
+
+    def _doubt_faulty(self, result: Result) -> None:
+        """Make the outcome unknown for the touched workloads whose real pods fail, although simulated ones do not."""
+        touched = (row for row in result.workloads if row.status not in ("unaffected", "removed"))
+        rows = (row for row in touched if row.key in self.stuck.faults and self.after.cluster.get(*row.key))
+        text = "The snapshot has a problem that is not simulated, so its pods may not run. {}."
+        doubts = [
+            row.mark_unknown(Caveat.unknown("real-fault", text.format(self.stuck.faults[row.key]))) for row in rows
+        ]
+        result.set_caveats([*doubts, *result.caveats])
+        result.verdict = decide_verdict(result.caveats, result.workloads)
 
     def _judge_nodes(self) -> Iterator[Caveat]:
         state = self.after
         if deleted := [key[2] for key in self.assessment.deleted if key[0] == "Node"]:
             yield from judge_control_plane(self.assessment, deleted)
-        for old, new in self._list_edited_nodes():
-            for eviction in plan_drain(state, new.name, ignore_budgets=False) if new.name in self._drained else ():
-                if eviction.fate != "stays" and not self.is_exhausted:
-                    text = f"It is still on {new.name}{eviction.why and ': '}{eviction.why}."
-                    yield Caveat.blocker("eviction", get_key("Pod", eviction.pod), text, node=new.name)
-            pods = (info.pod for info in state.cluster.pods_on(new.name))
-            if evicted := sum(_is_evicted(new, pod) and not _is_evicted(old, pod) for pod in pods):
-                text = f"Kubernetes would evict or lose {count(evicted, 'pod')} of {new.name}, which stay here."
-                yield Caveat.unknown("node-controller", f"{text} Ask What-if about its outage.")
+        yield from judge_node_changes(self.before, state)
+        for name in self._drained:
+            if is_unreachable(get_node(state, name)) and any(end.by == name for end in self.deleted.values()):
+                text = "Its kubelet is unreachable, so a real drain never finishes. Here, its pods were deleted anyway."
+                yield Caveat.blocker("unreachable-node", ("Node", "", name), text, node=name)
+            for eviction in plan_drain(state, name, ignore_budgets=False):
+                if eviction.fate != "stays":
+                    text = f"It is still on {name}{eviction.why and ': '}{eviction.why}."
+                    yield Caveat.blocker("eviction", get_key("Pod", eviction.pod), text, node=name)
 
 
 def _get_key(change: ObjectAdded | ObjectUpdated | ObjectDeleted) -> ObjectKey:
@@ -237,21 +271,13 @@ def _get_key(change: ObjectAdded | ObjectUpdated | ObjectDeleted) -> ObjectKey:
     return key_of(change.object_kind, change.manifest)
 
 
-def _is_evicted(node: Node, pod: Pod) -> bool:
-    lasting = [toleration for toleration in pod.spec.tolerations or () if toleration.toleration_seconds is None]
-    return is_down(node) or first_untolerated(node.taints, lasting, (NO_EXECUTE,)) is not None
-
-
 def _describe_outcome(run: _EditRun, result: Result) -> EditOutcome:
     if run.is_exhausted:
         reason = "It needs too many pods." if run.stop else "Run the rest on the board."
         return EditOutcome("unknown", f"The cluster did not settle within {count(run.max_steps, 'step')}.", reason)
+    if run.has_scenario:
+        return EditOutcome("unknown", "The edit has later steps, which were not played.", "Run them on the board.")
     rows, edited = merge_by_owner(result.workloads), set(map(run.assessment.find_owner, run.assessment.required))
-    if held := [
-        key for key in run.assessment.required if key in run.stuck.workloads or format_name(key) in run.stuck.pods
-    ]:
-        heading = f"`{format_name(held[0])}` is stuck for a reason that is not simulated, so the result is unknown."
-        return EditOutcome("unknown", heading, workload=run.assessment.find_owner(held[0]))
     own = next((row for row in rows if {row.key} == edited), None)
     failing = sorted((row for row in rows if row.status in FAILING), key=lambda row: row is not own)
     if failing:
@@ -266,12 +292,17 @@ def _describe_outcome(run: _EditRun, result: Result) -> EditOutcome:
         heading, details = capitalize(f"{lead}the result in a real cluster is unknown."), result.unknowns[:1]
     else:
         heading, details = _describe_success(run, result, own), []
+    details += result.unknowns[:1] if result.verdict == "fails" else []
     if result.launches and result.verdict != "ok":
         details.append(f"{describe_launches(result.launches)}.")
     details += [caveat.text for caveat in result.caveats if caveat.code == "held-rollout"][:1]
     details += _list_side_effects(run, result)
     unchecked = tuple(caveat.text for caveat in select_level(result.caveats, Level.NOT_CHECKED))
-    return EditOutcome(result.verdict, heading, join_sentences(*details), unchecked, own.key if own else None)
+    stalled = (row for row in failing if row.after >= row.desired and row.controller in run.assessment.failures)
+    doubted = tuple(row.key for row in (*stalled, *(row for row in rows if row.status == "unknown")))
+    is_hidden = bool(doubted or result.blockers or result.unknowns)
+    text, workload = join_sentences(*details), own.key if own else None
+    return EditOutcome(result.verdict, heading, text, unchecked, workload, is_hidden, doubted)
 
 
 def _describe_replicas(row: WorkloadResult) -> str:
@@ -289,7 +320,7 @@ def _describe_success(run: _EditRun, result: Result, own: WorkloadResult | None)
         return f"`{pod.key}` is on `{pod.node_name}`{condition}."
     if own and own.after >= own.desired > own.before:
         fit = f"`{format_name(own.key)}` fits at **{count(own.desired, 'replica')}**"
-        return f"{fit}{condition or ', with no new node'}."
+        return f"{fit}{condition or ', with no new node' * (not run.adds_nodes)}."
     if own:
         return f"{_describe_replicas(own)}{condition}."
     if moved := sum(bool(move.to) for move in result.moves):
@@ -308,11 +339,13 @@ def _describe_success(run: _EditRun, result: Result, own: WorkloadResult | None)
 
 def _count_scheduled_anyway(run: _EditRun) -> int:
     placed = () if run.is_only_run else run.baseline.run.list_placed()
-    free = (pod for pod in placed if pod.key not in run.stuck.pods and not is_node_bound(pod))
+    free = (pod for pod in placed if not run.after.queued(pod.key) and not is_node_bound(pod))
     return sum(find_controller(run.baseline.state, get_key("Pod", pod)) not in run.stuck.workloads for pod in free)
 
 
 def _list_side_effects(run: _EditRun, result: Result) -> Iterator[str]:
+    if downtime := describe_downtime(result):
+        yield f"The edit {downtime}."
     if result.preempted:
         yield f"Preempted: {list_some(move.pod for move in result.preempted)}."
     if anyway := _count_scheduled_anyway(run):

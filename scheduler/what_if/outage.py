@@ -464,6 +464,7 @@ def _rank_domain(result: Result) -> tuple[int, ...]:
     return (
         VERDICTS.index(result.verdict),
         result.verdict == "fails" and result.budgets_hold,
+        -sum(row.status == "down" and row.kind != "Pod" for row in rows),
         -sum(row.status == "down" for row in rows),
         -sum(row.down_seconds is not None for row in rows if result.verdict == "ok"),
         -sum(row.before - row.after for row in rows),

@@ -10,11 +10,12 @@ from scheduler.analysis.operators import find_pod_operator
 from scheduler.analysis.workloads import Obstacle
 from scheduler.engine.admission.rejections import RejectionCode
 from scheduler.engine.controllers.volumes import get_volume
-from scheduler.engine.formatting import join_words, list_some
+from scheduler.engine.formatting import count, join_words, list_some
 from scheduler.engine.framework.node_labels import NODE_SELECTOR_ANNOTATIONS
 from scheduler.engine.objects import (
     CSIDriver,
     CSINode,
+    Node,
     PersistentVolume,
     PersistentVolumeClaim,
     Pod,
@@ -22,14 +23,16 @@ from scheduler.engine.objects import (
     kind_of,
 )
 from scheduler.engine.objects.base import get_controller, namespace_of
+from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.storage import is_required_on_node
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.attachments import describe_conflict
 from scheduler.engine.state.listing import is_listed
-from scheduler.engine.state.objects import has_matching_profile
+from scheduler.engine.state.objects import has_matching_profile, list_nodes
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.state.webhooks import explain_failing_call, list_webhooks
 from scheduler.engine.values.requests import pod_requests
+from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 from scheduler.engine.volumes.claims import iter_claim_names
 from scheduler.what_if.baseline import RESTORED, Baseline
 from scheduler.what_if.run import Run, needs_copy
@@ -105,6 +108,21 @@ def judge_controller(state: Simulation, pod: Pod) -> Caveat | None:
     lack = "is incomplete in" if state.cluster.get(*(controller_of(pod) or ("", "", ""))) else "is not in"
     text = f"{owner.kind} {owner.name} {lack} the input. Copies of its pods were scheduled instead."
     return Caveat.unknown("missing-controller", text)
+
+
+def judge_node_changes(before: Simulation, after: Simulation) -> Iterator[Caveat]:
+    """Yield the nodes whose new taints or conditions would cost them pods. No node controller is simulated."""
+    for new in list_nodes(after):
+        if isinstance(old := before.cluster.get("Node", "", new.name), Node) and old != new:
+            pods = (info.pod for info in after.cluster.pods_on(new.name))
+            if evicted := sum(_is_evicted(new, pod) and not _is_evicted(old, pod) for pod in pods):
+                text = f"Kubernetes would evict or lose {count(evicted, 'pod')} of {new.name}, which stay here."
+                yield Caveat.unknown("node-controller", f"{text} Ask What-if about its outage.")
+
+
+def _is_evicted(node: Node, pod: Pod) -> bool:
+    lasting = [toleration for toleration in pod.spec.tolerations or () if toleration.toleration_seconds is None]
+    return is_down(node) or first_untolerated(node.taints, lasting, (NO_EXECUTE,)) is not None
 
 
 def judge_placement(run: Run, pod: Pod) -> Iterator[Caveat]:

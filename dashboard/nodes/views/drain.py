@@ -6,7 +6,7 @@ from django.urls import reverse
 from dashboard.common.actions import apply_and_redirect, form_view, get_node_or_404, require_write_access
 from dashboard.common.views import cluster_or_404, show
 from dashboard.nodes.drain_preview import Preview, delete_preview, drain_preview
-from dashboard.what_if.presenters import present_result
+from dashboard.what_if.presenters import present_answer
 from scheduler import services, store
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster, Node
@@ -67,5 +67,5 @@ def _render_preview(
     reasons = preview.rehearsed.list_reasons()
     shown = [explain_fit_errors(reason) for reason in reasons[:_SHOWN_REASONS]]
     context |= {"reasons": shown, "more_reasons": len(reasons[_SHOWN_REASONS:])}
-    context["answer"] = present_result(preview.result, cluster)["answer"]
+    context["answer"] = present_answer(preview.result, cluster)["answer"]
     return show(request, "nodes/drain.html", "nodes", cluster, **context)

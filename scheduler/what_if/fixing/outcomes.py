@@ -41,7 +41,8 @@ def describe_verdict(question: Question, result: Result) -> Parts:
         return "The outcome is then unknown. ", *first.list_parts()
     if result.verdict == "fails":
         verb = "is still" if result.blockers else "still leaves"
-        return (f"{_SUBJECTS[question.kind]} {verb} {summarize_damage(result)}.",)
+        scope = ", counting each workload at its worst" if result.domains else ""
+        return (f"{_SUBJECTS[question.kind]} {verb} {summarize_damage(result)}{scope}.",)
     added, downtime = result.describe_new_nodes(), describe_downtime(result)
     if question.kind not in _SUCCESSES:
         return (added and f"That assumes that {added}.",)

@@ -12,6 +12,7 @@ from django.utils.html import strip_tags
 from dashboard.common import edits as edit_flow
 from scheduler import services, store
 from scheduler.engine.errors import Refused
+from scheduler.engine.objects import merge_patch
 from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster, Pod
@@ -156,10 +157,47 @@ def test_a_drain_goes_on_as_far_as_its_budget_allows(cluster, least, verdict, le
     budget = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "web"}, "spec": spec}
     services.object_create(cluster.pk, budget)
     settle(cluster, workloads_scale(cluster.pk, [WEB], 4))
-    if left:
-        services.object_create(cluster.pk, a_pod("bare", nodeName="a"))
     outcome = settle(cluster, services.nodes_drain(cluster.pk, ["a"], ignore_budgets=False))
     assert (outcome.verdict, Pod.objects.filter(node_name="a").count()) == (verdict, left)
+    assert (list_actions(cluster)[-1], outcome.is_hidden) == ("Drain a", bool(left))
+
+
+def compare(browser):
+    return browser.get("/c/test/what-if/compare/?origin=1", follow=True).context["result"].verdict
+
+
+def test_a_stalled_rollout_is_not_hidden_by_its_ready_replicas(cluster, browser):
+    quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "q"}, "spec": {"hard": {"pods": "3"}}}
+    services.object_create(cluster.pk, quota)
+    committed = workloads_scale(cluster.pk, [WEB], 2)
+    assert compare(browser) == "unknown"
+    assert (settle(cluster, committed).verdict, compare(browser)) == ("ok", "ok")
+    larger = {"spec": {"template": {"spec": a_pod("web", cpu="2")["spec"]}}}
+    outcome = settle(cluster, services.objects_change(cluster.pk, [WEB], lambda old: merge_patch(old, larger)))
+    assert (outcome.verdict, compare(browser)) == ("fails", "unknown")
+    assert "After edit 3" in browser.get("/c/test/problems/").text
+
+
+def test_a_drain_does_not_cure_a_crash(tmp_path):
+    owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "uid": "u", "controller": True}
+    replicas = merge_patch(DEPLOYMENT, {"kind": "ReplicaSet", "metadata": {"uid": "u"}, "spec": {"replicas": 1}})
+    container = {"name": "main", "restartCount": 9, "state": {"waiting": {"reason": "CrashLoopBackOff"}}}
+    status = {
+        "phase": "Running",
+        "conditions": [{"type": "Ready", "status": "False"}],
+        "containerStatuses": [container],
+    }
+    pod = merge_patch(a_pod("web-1", "1", nodeName="a"), {"metadata": {"ownerReferences": [owner]}, "status": status})
+    cluster = import_objects(tmp_path, [a_node("a"), a_node("b"), replicas, pod])
+    assert settle(cluster, services.nodes_cordon(cluster.pk, ["a"])).verdict == "ok"
+    outcome = settle(cluster, services.nodes_drain(cluster.pk, ["a"]))
+    assert (outcome.verdict, outcome.doubted) == ("unknown", (("ReplicaSet", "default", "web"),))
+
+
+def test_an_edit_that_takes_a_waiting_pods_only_node_fails(cluster):
+    services.object_create(cluster.pk, a_pod("pinned", nodeSelector={"kubernetes.io/hostname": "a"}))
+    outcome = settle(cluster, services.node_delete(cluster.pk, "a"))
+    assert (outcome.verdict, outcome.heading) == ("fails", "`default/pinned` does not run.")
 
 
 def test_a_run_that_is_too_large_is_unknown(cluster):
@@ -194,7 +232,7 @@ def test_a_long_run_has_a_page_that_runs_or_cancels_it(cluster, browser, monkeyp
 def test_an_undo_ends_a_run_which_has_reported_its_progress(cluster, monkeypatch):
     simulate = edit_runs.simulate_edit
 
-    def interrupt(before, edit, load, steps, report, stuck):
+    def interrupt(before, edit, load, steps, report, stuck, is_drain):
         report("", 7, 0)
         services.undo(cluster.pk)
         return simulate(before, edit, load, steps, report, stuck)
