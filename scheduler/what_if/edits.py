@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.analysis.coverage import list_input_notices
-from scheduler.analysis.workloads import count_all_replicas, find_controller, summarize_workloads
+from scheduler.analysis.workloads import count_all_replicas, find_controller, summarize_workload, summarize_workloads
 from scheduler.engine.controllers import injection
 from scheduler.engine.events import (
     Entry,
@@ -165,6 +165,7 @@ class _EditRun(Run):
             if state.now_us < min(due):  # the run's time is up
                 break
             self.settle()
+        self._clear_refusals()
         self._park_stuck()
         if settings.cycle_us != prepared.cycle_us:
             self.configure(settings)
@@ -212,6 +213,20 @@ class _EditRun(Run):
             if switch_primaries(self, [info.pod for info in self.after.cluster.pods_on(name)]):
                 evict_from_node(self.after, name)
         self.flush()
+
+    def _clear_refusals(self) -> None:
+        """Drop the reported failures of workloads that have got their pods, as their real controllers would."""
+        state = self.after
+        held = {*state.ignored_workloads, *state.work.failures}
+        for old in summarize_workloads(self.before).values():
+            if not (old.reported_failure and state.cluster.get(*old.key)):
+                continue
+            new = summarize_workload(state, old.key)
+            is_changed = old.missing or {pod.uid for pod in old.pods} != {pod.uid for pod in new.pods}
+            if is_changed and not new.missing and held.isdisjoint(new.members):
+                for key in new.members:
+                    self.change("patch", key, {"status": {"conditions": None}})
+                self.settle()
 
     def _park_stuck(self) -> None:
         """Leave the stored cluster no work on what the run left alone."""

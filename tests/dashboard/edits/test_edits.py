@@ -178,6 +178,17 @@ def test_a_stalled_rollout_is_not_hidden_by_its_ready_replicas(cluster, browser)
     assert "After edit 3" in browser.get("/c/test/problems/").text
 
 
+def test_a_reported_refusal_ends_when_an_edit_removes_its_cause(tmp_path):
+    quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "q"}, "spec": {"hard": {"pods": "0"}}}
+    message = 'pods "web-1" is forbidden: exceeded quota: q, requested: pods=1, used: pods=0, limited: pods=0'
+    status = {"conditions": [{"type": "ReplicaFailure", "status": "True", "message": message}]}
+    refused = merge_patch(DEPLOYMENT, {"spec": {"replicas": 1}, "status": status})
+    cluster = import_objects(tmp_path, [a_node("a"), quota, refused])
+    assert "web" in list_findings(cluster)
+    settle(cluster, services.object_delete(cluster.pk, "ResourceQuota", "default", "q"))
+    assert list_findings(cluster) == {}
+
+
 def test_a_drain_does_not_cure_a_crash(tmp_path):
     owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "uid": "u", "controller": True}
     replicas = merge_patch(DEPLOYMENT, {"kind": "ReplicaSet", "metadata": {"uid": "u"}, "spec": {"replicas": 1}})
