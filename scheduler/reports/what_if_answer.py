@@ -143,7 +143,7 @@ def _group_nodes(result: Result) -> Iterator[Group]:
     """Yield the nodes of a scale-down. Why nodes stay is the answer only if none goes, or if they are few."""
     if result.lower_bound is not None and len(result.nodes_removed) > 2:
         members = [Member(Name(name, ("Node", "", name))) for name in sorted(result.nodes_removed)]
-        yield Group(f"{len(members):,} nodes removed", "ok", "", members)
+        yield Group(f"{count(len(members), 'node')} removed", "ok", "", members)
     warned = {warning.name for warning in result.warnings}
     kept = [node for node in result.nodes_kept if node.cause != NOT_SELECTED and node.name not in warned]
     yield from _group_by_cause(result.warnings, "at risk", "warn")

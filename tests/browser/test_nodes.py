@@ -123,7 +123,7 @@ def test_the_page_follows_the_news_and_finds_what_is_searched_for(visit, cluster
 def test_a_drain_is_shown_before_it_is_done(visit, cluster):
     page = visit().log_in().open("/c/demo/nodes/spot-0/")
     page.get_by_role("link", name="Drain…").click()
-    expect(page.get_by_role("heading", level=1)).to_contain_text("fails 1 node cannot be drained safely")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("fails Draining node spot-0 leaves default/big")
     expect(page.get_by_role("region", name="Reasons")).to_contain_text("default/big")
     expect(page.locator(".plan")).to_contain_text("not managed by a controller")
     page.get_by_role("button", name="Drain spot-0").click()

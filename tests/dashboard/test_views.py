@@ -349,7 +349,8 @@ def test_no_page_holds_one_state_while_it_asks_for_another(browser, cluster, add
 
 @pytest.mark.parametrize("kind", ["node", "pod"])
 def test_who_may_write_is_led_to_add_to_this_cluster(writer, cluster, admin_client, kind):
-    listed = writer.get(f"/c/demo/{kind}s/").content.decode()
+    assert "/add/" not in writer.get(f"/c/demo/{kind}s/").text  # the admin would refuse this user
+    listed = admin_client.get(f"/c/demo/{kind}s/").content.decode()
     link = re.search(rf'href="(/admin/scheduler/{kind}/add/[^"]*)"', listed)[1].replace("&amp;", "&")
     assert f"next=/c/demo/{kind}s/" in link
     assert f'<option value="{cluster.pk}" selected>' in admin_client.get(link).content.decode()

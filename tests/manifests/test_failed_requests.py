@@ -67,12 +67,14 @@ def test_list_that_fails_on_a_later_page_is_left_out(api, fault):
 def test_read_ends_if_the_server_fails_altogether(api):
     api.statuses[EVENTS, 0] = 504
 
-    def fail_nodes(*told):
-        if EVENTS in api.asked:
-            api.statuses[NODES, 0] = 504
+    class FailingLog(list):
+        def append(self, path):
+            if path == EVENTS:
+                api.statuses[NODES, 0] = 504
 
+    api.asked = FailingLog()
     with pytest.raises(Refused, match="504 when asked for events"):
-        read(api, fail_nodes)
+        read(api)
 
 
 @pytest.mark.django_db
