@@ -58,6 +58,8 @@ def ask(checkout: Path, cluster: Path, question: Sequence[str], *, all_cores: bo
     """Run the checkout's command, with its own .venv if it has one."""
     python = own if (own := checkout / ".venv/bin/python").exists() else Path(sys.executable)
     command = [str(python), "manage.py", "what_if", *question, "-f", str(cluster), "-o", "json"]
+    if question[0] == "outage" and (checkout / "scheduler/what_if/fixing").is_dir():  # earlier ones have no fixes
+        command.append("--no-fixes")
     pin = None if all_cores else partial(os.sched_setaffinity, 0, {max(os.sched_getaffinity(0))})
     with tempfile.TemporaryFile() as output, tempfile.TemporaryFile() as errors:
         started = time.perf_counter()
