@@ -139,7 +139,8 @@ def _compare_edited(before: Simulation, after: Simulation, edits: list[ListedEdi
     outcomes = [edit.outcome for edit in edits if edit.outcome]
     doubts = [strip_markup(edit.warning) for edit in select_warned(edits)]
     is_unrun = len(outcomes) < len(edits)
-    doubts += [caveat.text for caveat in judge_node_changes(before, after)] if is_unrun else []
+    if any(key[0] == "Node" for edit in edits if not edit.outcome for key in edit.keys):  # a replay has no keys
+        doubts += [caveat.text for caveat in judge_node_changes(before, after)]
     result = compare_states(before, after, doubts=doubts, awaits_run=is_unrun and awaits_controllers(before, after))
     result.add_caveats(*(Caveat.not_checked("edit", text) for outcome in outcomes for text in outcome.not_checked))
     return result

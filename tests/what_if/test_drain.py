@@ -143,5 +143,5 @@ def test_a_budget_that_waits_for_another_scheduler_is_no_deadlock():
 def test_a_bare_pod_is_counted_apart_from_the_workloads():
     objects = [node("a"), pod("bare", "a"), *running(deployment("web", 1), "a")]
     result = ask(objects, "drain", nodes=("a",), force=True)
-    assert result.summary.endswith("with 1 workload down and 1 bare pod down.")
+    assert result.summary.endswith("leaves 1 workload down and 1 bare pod down.")
     assert list_facts(result)[:2] == ["1 workload affected", "1 bare pod affected"]
