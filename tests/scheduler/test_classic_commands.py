@@ -80,7 +80,7 @@ def test_what_if_names_the_newer_fields_of_a_release(run, tmp_path):
     (release := tmp_path / "release.json").write_text(json.dumps(a_deployment(topologySpreadConstraints=SPREAD)))
     output = run("what_if apply", UNEVEN, "--kube-version", "1.17", "--manifest", str(release))
     assert "\nIgnored in Kubernetes 1.17: topologySpreadConstraints." in output
-    assert "\nok: " in output
+    assert output.startswith("ok: ")
 
 
 def test_what_if_does_not_blame_the_version_for_ties(run):

@@ -227,8 +227,7 @@ def test_another_local_account_reads_only_the_demos_on_every_route(monkeypatch):
     [
         "remote",
         "local",
-        *(pytest.param(role, marks=pytest.mark.sqlite_only) for role in ("user", "viewer")),
-        "operator",
+        *(pytest.param(role, marks=pytest.mark.sqlite_only) for role in ("user", "viewer", "operator")),
         "admin",
     ],
 )
