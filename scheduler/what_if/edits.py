@@ -24,7 +24,7 @@ from scheduler.engine.events import (
 )
 from scheduler.engine.formatting import capitalize, count, format_name, join_sentences, list_some
 from scheduler.engine.notices import format_omissions
-from scheduler.engine.objects import ObjectKey, Pod, ResourceList, key_of
+from scheduler.engine.objects import ObjectKey, Opaque, Pod, ResourceList, key_of
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.queue.entry import UNSCHEDULABLE
@@ -206,6 +206,8 @@ class _EditRun(Run):
                 assessment.required[find_controller(state, key)] = "updated" if old else "created"
                 if key[0] in MANAGED and not old and (sidecars := self.baseline.sidecars.get(key[1])):
                     self.change("patch", key, {"metadata": {"annotations": {injection.ANNOTATION: sidecars}}})
+            elif isinstance(new, Opaque) or (key[0] != "Pod" and key in self.baseline.controllers):
+                assessment.add(Caveat.about("unknown-controller", key, "its controller is not simulated."))
 
     def _switch_primaries(self) -> None:
         """Let operators move their primaries off a drained node, and evict those that a budget held."""

@@ -189,6 +189,16 @@ def test_a_reported_refusal_ends_when_an_edit_removes_its_cause(tmp_path):
     assert list_findings(cluster) == {}
 
 
+def test_an_edit_for_a_controller_that_is_not_simulated_is_unknown(tmp_path):
+    metadata = {"name": "web", "namespace": "default", "uid": "u"}
+    rollout = DEPLOYMENT | {"apiVersion": "argoproj.io/v1alpha1", "kind": "Rollout", "metadata": metadata}
+    owner = {"apiVersion": rollout["apiVersion"], "kind": "Rollout", "name": "web", "uid": "u", "controller": True}
+    pod = merge_patch(a_pod("web-1", nodeName="a"), {"metadata": {"ownerReferences": [owner]}})
+    cluster = import_objects(tmp_path, [a_node("a"), rollout, pod])
+    outcome = settle(cluster, workloads_scale(cluster.pk, [("Rollout", "default", "web")], 5))
+    assert (outcome.verdict, outcome.details) == ("unknown", "Rollout default/web: its controller is not simulated.")
+
+
 def test_a_drain_does_not_cure_a_crash(tmp_path):
     owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "uid": "u", "controller": True}
     replicas = merge_patch(DEPLOYMENT, {"kind": "ReplicaSet", "metadata": {"uid": "u"}, "spec": {"replicas": 1}})
