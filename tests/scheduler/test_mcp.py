@@ -10,6 +10,7 @@ import anyio
 import pytest
 import yaml
 from django.core.management import CommandError
+from mcp import MCPError
 
 from scheduler import services
 from scheduler.management.assistant import questions
@@ -188,11 +189,20 @@ def test_a_change_that_kubectl_would_not_make_gets_a_note(shop, tried, note):
             "loses its image",
         ),
         ("what_if", {"kind": "apply", "manifest": json.dumps(pod("p", image="<masked>"))}, "has placeholders"),
-        ("apply", {}, "unknown tool"),
+        ("try_changes", {"changes": [add(json.loads('{"a":' * 150 + "1" + "}" * 150))]}, "changes: nested too deeply"),
     ],
 )
 def test_an_error_says_what_to_correct(shop, tool, arguments, message):
     assert message in shop.get_error(tool, **arguments)
+
+
+def test_an_unknown_tool_is_a_protocol_error(shop):
+    async def call(client):
+        with pytest.raises(MCPError, match="Unknown tool, expected one of diagnose") as raised:
+            await client.call_tool("apply", {})
+        return raised.value.code
+
+    assert shop.use_client(call) == -32602
 
 
 def test_the_tools_are_read_only_and_the_same_for_every_cluster(shop, real):

@@ -148,6 +148,11 @@ def _list_doubts(before: Simulation, after: Simulation, changed: set[ObjectKey])
             yield f"Nothing shows that the provisioner of {title} exists."
 
 
+def _name_argument(message: str) -> str:
+    """Put the argument's name before an error, which begins with an index if it is about one change."""
+    return f"changes{message}" if message.startswith("[") else f"changes: {message}"
+
+
 def _make_changes(cluster: LoadedCluster, before: Simulation, changes: list[_Change]) -> _Copy:
     text = msgspec.json.encode([{"at": 0, **dict(change)} for change in changes])
     if len(text) > MAX_TEXT_BYTES:
@@ -155,7 +160,7 @@ def _make_changes(cluster: LoadedCluster, before: Simulation, changes: list[_Cha
     try:
         steps = read_scenario("changes", text.decode()).steps
     except ScenarioError as error:
-        raise Invalid("\n".join(f"changes{fault.message}" for fault in error.faults)) from None
+        raise Invalid("\n".join(_name_argument(fault.message) for fault in error.faults)) from None
     refuse_expressions((step.manifest for step in steps), "changes")
     copy = _Copy(cluster, before)
     for step in steps:

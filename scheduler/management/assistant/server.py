@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 import anyio
 from django.core.management.base import CommandError
 from django.db import connections
-from mcp import types
+from mcp import MCPError, types
 from mcp.server import Server, ServerRequestContext
 from mcp.server.stdio import stdio_server
 from pydantic import BaseModel, ValidationError
@@ -67,6 +67,8 @@ class _Calls:
     async def call_tool(
         self, context: ServerRequestContext[Any], params: types.CallToolRequestParams
     ) -> types.CallToolResult:
+        if params.name not in _TOOLS:
+            raise MCPError(types.INVALID_PARAMS, f"Unknown tool, expected one of {', '.join(_TOOLS)}.")
         message = "Working"
 
         def note_progress(stage: str, done: int, total: int) -> None:
@@ -87,8 +89,7 @@ class _Calls:
 
     def _answer_safely(self, params: types.CallToolRequestParams, progress: Progress) -> types.CallToolResult:
         try:
-            if (tool := _TOOLS.get(params.name)) is None:
-                raise Invalid(f"unknown tool, expected one of {', '.join(_TOOLS)}")
+            tool = _TOOLS[params.name]
             return self._answer(tool, _parse_arguments(tool, params.arguments or {}), progress)
         except _EXPECTED_ERRORS as error:
             text = clean_error(str(error))[:_MAX_ERROR]
