@@ -51,6 +51,7 @@ types: $(VENV)/.dev
 
 imports: $(VENV)/.dev
 	$(BIN)/lint-imports
+	$(BIN)/python -m scripts.check_public_names
 
 fmt: $(VENV)/.dev ## format the code
 	$(BIN)/ruff format .

@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from scripts.check_public_names import find_needless_names
+
 MISSING = object()
 LOST = set(Path(__file__).with_name("names-lost.txt").read_text().splitlines()[1:])
 
@@ -50,3 +52,19 @@ def test_the_public_names_of_a_release_still_exist(file):
             breaks.append(f"{name} is gone")
     breaks = [line for line in breaks if line.split()[0] not in LOST]
     assert not breaks, "\n".join(breaks)
+
+
+def test_a_new_name_is_public_only_if_something_else_needs_it(tmp_path):
+    files = {
+        "scheduler/new.py": "released = imported = documented = tested = namesake = _private = urlpatterns = 1\n"
+        "@router.get('/')\ndef operation(): pass",
+        "dashboard/user.py": "from scheduler.new import imported",
+        "dashboard/other.py": "print(namesake)",
+        "docs/page.md": "`documented` is tested.",
+        "tests/release/test_new.py": "from scheduler.new import tested",
+    }
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+    (tmp_path / "tests/release/names-1.json.gz").write_bytes(gzip.compress(b'{"scheduler.new": {"released": null}}'))
+    assert list(find_needless_names(tmp_path)) == ["scheduler/new.py: namesake", "scheduler/new.py: tested"]
