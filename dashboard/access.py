@@ -15,7 +15,9 @@ from dashboard.api import is_api
 from dashboard.peers import is_own_connection
 from dashboard.staticfiles import PLOTLY_STYLE_HASH
 from scheduler.models import Cluster
+from scheduler.services.access import may_view_sensitive
 from scheduler.services.restrictions import DemoVisitor, may_view_cluster
+from scheduler.store.visibility import limit_values
 
 SAFE_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
 # A request that passed a proxy was not made on this machine, whatever address it came from last.
@@ -50,13 +52,14 @@ SECURITY_HEADERS = {
 
 
 class AccessMiddleware:
-    """Requires a login where one is needed, and adds the security headers to every response."""
+    """Requires a login where one is needed, hides what the user may not see, and adds the security headers."""
 
     def __init__(self, get_response: Callable[[HttpRequest], HttpResponse]) -> None:
         self.get_response = get_response
 
     def __call__(self, request: HttpRequest) -> HttpResponse:
-        response = self.get_response(request)
+        with limit_values(lambda: may_view_sensitive(request.user)):  # the API sets the user later
+            response = self.get_response(request)
         for name, value in SECURITY_HEADERS.items():
             response.headers.setdefault(name, value)
         response.headers.setdefault("Cache-Control", "private, no-cache")

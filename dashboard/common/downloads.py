@@ -17,6 +17,7 @@ from django.http import HttpRequest, StreamingHttpResponse
 from dashboard.common.tables import CycleRow, MoveRow, PodRow
 from scheduler.models import Cluster
 from scheduler.selectors.past import is_past
+from scheduler.store.visibility import are_values_hidden, limit_values
 
 _FORMULA = ("=", "+", "-", "@", "\t", "\r")
 
@@ -63,7 +64,13 @@ def iterate_rows(rows: Any) -> Iterator[Any]:
 
 def download(request: HttpRequest, write: Write, name: str, content_type: str) -> StreamingHttpResponse:
     """Return a response that streams the output of `write` as an attachment called `name`."""
-    pieces = _stream_chunks_async(write) if isinstance(request, ASGIRequest) else _stream_chunks(write)
+    is_hidden = are_values_hidden()
+
+    def write_visible(out: TextIO) -> None:
+        with limit_values(lambda: not is_hidden):  # this runs after the middleware has returned
+            write(out)
+
+    pieces = _stream_chunks_async(write_visible) if isinstance(request, ASGIRequest) else _stream_chunks(write_visible)
     response = StreamingHttpResponse(pieces, content_type=content_type)
     response["Content-Disposition"] = f'attachment; filename="{name}"'
     return response

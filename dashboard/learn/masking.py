@@ -4,9 +4,10 @@ from typing import Any
 
 from dashboard.learn.reading import LIMITS, CaseError
 from scheduler.engine.errors import Invalid
+from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.list_writer import yaml_text
-from scheduler.manifests.sensitive import MASK, mask_values, restore_values
+from scheduler.manifests.sensitive import mask_values, restore_values
 from scheduler.manifests.unwrap import unwrap_item
 from scheduler.manifests.yaml_reader import read_yaml
 

@@ -93,6 +93,7 @@ def create_simulation(lesson: Lesson, objects: list[Manifest]) -> Simulation:
     head = lesson.head
     settings = msgspec.convert(head.settings, Settings)
     simulation, _ = Simulation.create(lesson.slug, head.seed, START_US, head.configuration, settings)
+    simulation.is_shared = True
     manifests = {}
     for kind, manifest in admit_all(objects):
         manifests[key_of(kind, manifest)] = manifest

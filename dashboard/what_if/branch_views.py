@@ -29,6 +29,7 @@ from scheduler.services import what_if
 from scheduler.services.restrictions import get_visible_clusters
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.undo import undo_to
+from scheduler.services.withholding import screen_job
 from scheduler.what_if.comparison import awaits_controllers, compare_states, compare_with_settled
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import VERDICTS, Result, list_caveats
@@ -149,7 +150,8 @@ def _compare_edited(before: Simulation, after: Simulation, edits: list[ListedEdi
 
 def _find_job(request: HttpRequest, base: Cluster) -> WhatIfJob | None:
     jobs = WhatIfJob.objects.filter(cluster=base, pk=read_number(request, "job", 0))
-    return job if may_read_imported(request) and (job := jobs.first()) and job.result else None
+    job = jobs.first() if may_read_imported(request) else None
+    return screen_job(job, request.user) if job and job.result else None
 
 
 def _keep_verdict(result: Result, analysis: Result, domain: str) -> None:

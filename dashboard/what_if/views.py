@@ -30,6 +30,7 @@ from scheduler.services import what_if
 from scheduler.services.access import mask_for_user, may_delete, may_write
 from scheduler.services.restrictions import get_visible_clusters
 from scheduler.services.what_if_storage import MAX_STORED_JOBS
+from scheduler.services.withholding import screen_job
 from scheduler.what_if.question import OPTIONS, Question
 from scheduler.what_if.result import Result
 
@@ -68,7 +69,7 @@ def _render_questions(request: HttpRequest, cluster: Cluster, edited: WhatIfJob 
     context |= {
         **refused,
         "edited": edited,
-        "jobs": jobs,
+        "jobs": [screen_job(job, request.user) for job in jobs],
         "deletable": deletable,
         "stored_jobs": MAX_STORED_JOBS,
         "parent": parent,
@@ -92,7 +93,7 @@ def start_job(request: HttpRequest, cluster: str) -> HttpResponseBase:
         uploads = convert_uploads(request.FILES.getlist("instance_types"))
         keep = set(request.POST.getlist("keep")) - ({"release"} if "manifest" in fields else set())
         keep -= {"instance_types"} if uploads or "instance_types" in fields else set()
-        kept = what_if.keep_documents(edited, keep) if edited else None
+        kept = what_if.keep_documents(edited, keep, request.user) if edited else None
         job = what_if.submit_question(row, fields, request.user, seq, uploads, kept)
     except (Invalid, Refused, LookupError) as error:
         kind = request.POST.get("kind", "").replace("-", "_")
@@ -138,7 +139,7 @@ def get_job(request: HttpRequest, cluster: Cluster, number: int) -> WhatIfJob:
     if not may_read_imported(request):  # even on a demo, a job can hold somebody's release
         raise PermissionDenied("Log in to view analyses.")
     try:
-        return what_if.get_job(cluster, number)
+        return screen_job(what_if.get_job(cluster, number), request.user)
     except WhatIfJob.DoesNotExist:
         questions = reverse("what-if", args=(cluster.name,)), "What-if"
         raise PageNotFound(f"Analysis {number} not found in `{cluster.name}`.", questions) from None
@@ -158,6 +159,8 @@ def show_job(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespons
     context = presenters.present_answer(msgspec.convert(job.result, Result), cluster) if job.result else {}
     objects = job.question.get("release", {}).get("objects", [])
     may_rerun = request.user.is_authenticated and not what_if.has_dropped_values(job)
+    may_rerun = may_rerun and what_if.may_reuse_release(job, request.user)
+    may_replay = may_branch(request) and not job.is_withheld
     return show(
         request,
         "what_if/result.html",
@@ -175,7 +178,7 @@ def show_job(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespons
         may_cancel=_may_cancel(request, job),
         may_delete=_may_delete(request, job),
         has_dropped_values=what_if.has_dropped_values(job),
-        replay_url=may_branch(request) and reverse("what-if-job-replay", args=(cluster.name, number)),
+        replay_url=may_replay and reverse("what-if-job-replay", args=(cluster.name, number)),
         rerun_url=may_rerun and reverse("what-if-rerun", args=(cluster.name, number)),
         **context,
     )

@@ -33,6 +33,7 @@ from scheduler.models import Cluster
 from scheduler.services import merge
 from scheduler.services.admit import Admission, InvalidObject, kind_of
 from scheduler.services.workloads import explain_replica_override
+from scheduler.store.visibility import reveal_values
 
 if TYPE_CHECKING:  # Django's class is not subscriptable at runtime
     ModelForm = forms.ModelForm[Any]
@@ -216,7 +217,7 @@ class ManifestForm(ModelForm):
 
     def list_admission_errors(self, cluster: Cluster) -> Sequence[Invalid]:
         try:
-            with store.reading(cluster.pk) as simulation:
+            with reveal_values(), store.reading(cluster.pk) as simulation:  # as the write itself will
                 admission = Admission(simulation)
                 admission.apply(self.result) if self.instance.pk else admission.create(self.result)
         except InvalidObject as error:

@@ -16,6 +16,7 @@ from scheduler.admin.origin import EVERY_ROW, FILTERS, build_preserved_query
 from scheduler.engine.formatting import count
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
+from scheduler.services.access import may_view_sensitive
 from scheduler.services.restrictions import get_hidden_clusters, get_visible_clusters
 
 if TYPE_CHECKING:  # Django's class is not subscriptable at runtime
@@ -24,6 +25,7 @@ else:
     ModelAdmin = admin.ModelAdmin
 
 NO_SUCH_ROW = "Invalid selection. Select the rows again."
+_UNMASKED_COLUMNS = ("manifest", "payload", "blob", "arguments", "result")
 _DIGITS = 18  # the longest integer that every database accepts
 
 
@@ -40,6 +42,12 @@ class ListAdmin(ModelAdmin):
         if not hasattr(self.model, "cluster"):
             return rows
         return rows.exclude(cluster__in=get_hidden_clusters(request.user).values("pk"))
+
+    def lookup_allowed(self, lookup: str, value: str, request: Any = None) -> bool:
+        """Django filters by any column that the address names, which would search inside masked values."""
+        if lookup.partition("__")[0] in _UNMASKED_COLUMNS and not (request and may_view_sensitive(request.user)):
+            return False
+        return super().lookup_allowed(lookup, value, request)
 
     def get_list_filter(self, request: HttpRequest) -> list[Any]:
         return [("cluster", VisibleClusters) if one == "cluster" else one for one in super().get_list_filter(request)]

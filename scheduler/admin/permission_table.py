@@ -12,7 +12,7 @@ from django.template.loader import render_to_string
 from django.utils.safestring import SafeString
 
 from scheduler.admin.base import ReadOnlyAdmin
-from scheduler.services.access import VIEW_SENSITIVE
+from scheduler.engine.objects.placeholders import VIEW_SENSITIVE
 
 ACTIONS = ("view", "change", "add", "delete")
 ORDER = (

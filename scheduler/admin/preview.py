@@ -10,10 +10,13 @@ from scheduler.engine.formatting import strip_markup
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.masking import Masker
 from scheduler.services.admit import Admission
 from scheduler.services.edit_runs import load_unsimulated
 from scheduler.services.projection.tables import load_manifest
 from scheduler.services.settling import MAX_STEPS
+from scheduler.services.withholding import WITHHELD_OUTCOME, outcome_reads_values
+from scheduler.store.visibility import are_values_hidden, reveal_values
 from scheduler.what_if.edit_outcome import EditOutcome, describe_edit
 from scheduler.what_if.edits import simulate_edit
 
@@ -40,8 +43,13 @@ def _simulate_update(cluster_id: int, manifest: Manifest) -> EditOutcome:
     def load(key: ObjectKey) -> Manifest | None:
         return admitted if key == key_of(kind, admitted) else load_manifest(cluster_id, key)
 
+    is_screened = are_values_hidden()
     unsimulated = load_unsimulated(cluster_id, check_time)
-    with store.reading(cluster_id) as simulation:
+    with reveal_values(), store.reading(cluster_id) as simulation:
         kind, admitted, _ = Admission(simulation).apply(manifest)
         events = fork(simulation, autoscalers=True).handle(UpdateObject(kind, admitted))
-        return describe_edit(*simulate_edit(simulation, events, load, MAX_STEPS, check_time, unsimulated))
+        run, result = simulate_edit(simulation, events, load, MAX_STEPS, check_time, unsimulated)
+        outcome = describe_edit(run, result)
+        if is_screened and outcome_reads_values(Masker().mask_state(run.after), outcome):
+            return WITHHELD_OUTCOME
+    return outcome

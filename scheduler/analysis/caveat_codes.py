@@ -14,6 +14,7 @@ CAVEAT_GROUPS: dict[str, dict[str, tuple[set[Level], str]]] = {
         "ignored-fields": ({_ASSUMED}, "The simulated Kubernetes version ignores fields that the input uses."),
         "input-omission": ({_UNKNOWN}, "Part of the input is missing, was skipped or is not simulated."),
         "input-warning": ({_ASSUMED}, "Reading the input gave a warning."),
+        "masked-value": ({_UNKNOWN, _ASSUMED, _UNCHECKED}, "The answer reads a value that is masked for this user."),
         "no-limits": ({_ASSUMED}, "The input lacks a kind that could limit the change, such as ResourceQuota."),
         "no-pods": ({_ASSUMED}, "The input has no pods."),
         "no-scenario": ({_ASSUMED}, "The cluster's scenario and unfinished drains are not played."),

@@ -1,5 +1,12 @@
 """Deprecated what-if names, kept so that imports from earlier releases still work."""
 
+from collections.abc import Iterable
+
+import msgspec
+
+from scheduler.engine.errors import Invalid
+from scheduler.engine.objects import get_kind
+from scheduler.engine.objects.base import Manifest
 from scheduler.engine.versions import DEFAULT_BEHAVIOR
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.baseline import Baseline
@@ -12,3 +19,10 @@ DETECTION_SECONDS = DEFAULT_BEHAVIOR.node_monitor_grace_seconds
 
 def suggest_drain_fixes(baseline: Baseline, question: Question, result: Result, seed: int) -> list[SuggestedFix]:
     return Analysis(baseline.source, question, baseline.progress).answer().fixes
+
+
+def refuse_expressions(manifests: Iterable[Manifest], path: str) -> None:
+    """Raise Invalid for an admission rule with an expression, whose result could reveal a hidden value bit by bit."""
+    for manifest in manifests:
+        if get_kind(manifest["kind"]).is_for_admission and b'"expression"' in msgspec.json.encode(manifest):
+            raise Invalid(f"leave out the {manifest['kind']}: its expressions could read hidden values", path)

@@ -14,7 +14,8 @@ from django.core.exceptions import ImproperlyConfigured
 from scheduler.engine.objects import copy_without_nulls, kind_of
 from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, read_field
 from scheduler.engine.objects.field_sets import LAST_APPLIED
-from scheduler.engine.objects.kinds import SPEC_DIGESTS_ANNOTATION
+from scheduler.engine.objects.kinds import SENSITIVE_SPEC_ANNOTATION, SPEC_DIGESTS_ANNOTATION
+from scheduler.engine.objects.sensitive_values import has_sensitive_values
 from scheduler.engine.operators.demand import get_render_command, list_read_fields
 from scheduler.engine.operators.expressions import Field, match_keys
 from scheduler.manifests.check import validate_manifest
@@ -139,6 +140,8 @@ def reduce_custom_resource(manifest: Manifest, *, keeps_templates: bool = False)
     lacks_spec = REDUCED_ANNOTATION in given and not keeps_templates
     digests = given.get(SPEC_DIGESTS_ANNOTATION) if lacks_spec else _compute_digests(manifest, fields)
     marks = {REDUCED_ANNOTATION: "true", **({SPEC_DIGESTS_ANNOTATION: str(digests)} if digests else {})}
+    if keeps_templates and has_sensitive_values(manifest.get("spec")):
+        marks[SENSITIVE_SPEC_ANNOTATION] = "true"
     if get_render_command(manifest):  # these show whether an upgrade removes it
         marks |= {name: given[name] for name in _HELM_ANNOTATIONS if isinstance(given.get(name), str)}
     return reduced | {"metadata": metadata | {"annotations": read_field(metadata.get("annotations"), dict, {}) | marks}}

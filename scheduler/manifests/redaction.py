@@ -13,9 +13,10 @@ from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest
 from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, Digests, list_values
 from scheduler.engine.objects.field_sets import read_managers, write_managers
 from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.objects.sensitive_values import has_sensitive_values
 from scheduler.engine.state.state import SimulationState
 from scheduler.manifests.messages import redact_status
-from scheduler.manifests.sensitive import has_sensitive_values, locate_values, remove_values
+from scheduler.manifests.sensitive import locate_values, remove_values
 from scheduler.manifests.unread_values import READ_ANNOTATIONS, UNREAD_FIELDS, find_unread_values, replace_unread_values
 from scheduler.what_if.question import Question
 

@@ -8,9 +8,10 @@ from scheduler.analysis.ignored_fields import IgnoredFields
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.notices import MinorNotice, Notice
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.sensitive_values import MASK, has_sensitive_values
 from scheduler.engine.values.requests import is_extended_resource
 from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
-from scheduler.manifests.sensitive import MASK, has_sensitive_values, is_masked
+from scheduler.manifests.sensitive import is_masked
 
 HOSTNAME = "kubernetes.io/hostname"
 ZONE = "topology.kubernetes.io/zone"

@@ -23,7 +23,8 @@ class WhatIfJob(models.Model):
 
     `question` may hold sensitive values; `result` does not. With `drops_values`, they are replaced when the job ends.
     `is_limited` is false for jobs stored before per-user limits existed, which are never counted, trimmed or evicted.
-    `last_turn` is when one of the job's tasks last started.
+    `last_turn` is when one of the job's tasks last started. With `is_masked`, it runs without the cluster's sensitive
+    values. `reads_values` says whether its result may depend on any, and is None until a worker has decided that.
     """
 
     cluster = models.ForeignKey(Cluster, on_delete=models.CASCADE, related_name="what_if_jobs")
@@ -41,6 +42,10 @@ class WhatIfJob(models.Model):
     drops_values = models.BooleanField(default=False, db_default=False)
     stored_bytes = models.BigIntegerField(default=0, db_default=0)
     last_turn = models.DateTimeField(null=True)
+    is_masked = models.BooleanField(default=False, db_default=False)
+    reads_values = models.BooleanField(null=True)
+
+    is_withheld = False  # true only for the copy that `screen_job` makes
 
     class Meta:
         ordering = ["-pk"]

@@ -5,14 +5,13 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
-import msgspec
-
 from scheduler import store
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.selectors.edit_wording import Change, describe_change
 from scheduler.services.edit_marks import get_snapshot_seq
+from scheduler.services.withholding import screen_outcome
 from scheduler.store.cache import LRUCache
 from scheduler.what_if.edit_outcome import EditOutcome
 
@@ -98,10 +97,14 @@ def load_edits(cluster_id: int, seq: int) -> EditLog:
     kept = [first for first in starts if _is_kept(lineage, first)]
     numbers = {first: number for number, first in enumerate(kept, 1)}
     listed = rows.filter(first_seq__in=kept[-_LISTED:])
-    edits = tuple(_build_edit(numbers[row.first_seq], _describe_edit(cluster, row), row, lineage) for row in listed)
+    edits = tuple(
+        _build_edit(cluster, numbers[row.first_seq], _describe_edit(cluster, row), row, lineage) for row in listed
+    )
     runs = rows.filter(first_seq__lt=kept[-_LISTED], outcome__isnull=False) if kept[_LISTED:] else ()
     earlier = tuple(
-        _build_edit(numbers[row.first_seq], Change(""), row, lineage) for row in runs if row.first_seq in numbers
+        _build_edit(cluster, numbers[row.first_seq], Change(""), row, lineage)
+        for row in runs
+        if row.first_seq in numbers
     )
     if lineage[-1].after < seq:
         return EditLog(snapshot, seq, edits, len(kept), 0, earlier)
@@ -134,7 +137,9 @@ def _describe_edit(cluster: Cluster, row: Edit) -> Change:
     return Change("Run until settled") if row.outcome and not change.keys else change
 
 
-def _build_edit(number: int, change: Change, row: Edit, lineage: list[store.EventRange]) -> ListedEdit:
+def _build_edit(
+    cluster: Cluster, number: int, change: Change, row: Edit, lineage: list[store.EventRange]
+) -> ListedEdit:
     if row.outcome and _is_kept(lineage, row.end_seq):
-        return ListedEdit(number, *change, row.first_seq, row.end_seq, msgspec.convert(row.outcome, EditOutcome))
+        return ListedEdit(number, *change, row.first_seq, row.end_seq, screen_outcome(cluster, row))
     return ListedEdit(number, *change, row.first_seq, row.last_seq, None)

@@ -22,6 +22,7 @@ from scheduler.models.mirror import Mirror
 from scheduler.selectors.edits import load_edits
 from scheduler.selectors.past import as_of
 from scheduler.store.cache import LRUCache
+from scheduler.store.visibility import select_visible
 
 DRY_RUN_STEPS = 3_000
 _SHORT_QUEUE = 50  # pods whose dry run a page waits for
@@ -58,7 +59,7 @@ def _list_cordoned(state: Simulation) -> list[str]:
 
 def _diagnose_snapshot(snapshot: Cluster) -> Provenance:
     """Return the snapshot's statements, and in `cordons` its own cordoned nodes."""
-    _, state = store.borrow(snapshot.pk, snapshot.seq)
+    state = select_visible(store.borrow(snapshot.pk, snapshot.seq)[1])
     audit = _audits.get((snapshot.pk, snapshot.created, snapshot.seq, 0))
     audit = audit or audit_cluster(ProblemFinder(state, steps=DRY_RUN_STEPS))
     symptoms = [symptom for finding in audit.findings for symptom in finding.symptoms]

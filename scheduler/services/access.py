@@ -2,9 +2,9 @@
 
 from django.contrib.auth.models import AbstractUser, AnonymousUser
 
+from scheduler.engine.objects.placeholders import VIEW_SENSITIVE
 from scheduler.manifests.sensitive import Data, mask_values
 
-VIEW_SENSITIVE = "scheduler.view_sensitive_values"
 WRITE = "scheduler.change_cluster"
 IMPORT = "scheduler.add_cluster"
 REPLACE = "scheduler.delete_cluster"

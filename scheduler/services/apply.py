@@ -8,12 +8,13 @@ from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import ObjectKey, merge_patch
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.field_sets import LAST_APPLIED
+from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.manifests.limits import MIB, Limits
 from scheduler.manifests.order import rank_of
 from scheduler.manifests.reading import Reader, about
-from scheduler.manifests.sensitive import MASK, restore_values
+from scheduler.manifests.sensitive import restore_values
 from scheduler.manifests.sources import Source
 from scheduler.services.admit import InvalidObject
 from scheduler.services.objects import objects_apply

@@ -16,6 +16,9 @@ from scheduler import store
 from scheduler.engine.commands import AdvanceClock, Command
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
+from scheduler.engine.events import ObjectUpdated
+from scheduler.engine.objects import get_kind
+from scheduler.engine.objects.placeholders import has_placeholders
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.execution import live_clock
 from scheduler.execution.precedence import Precedence
@@ -155,6 +158,7 @@ def _write_once(
         store.restore(identity, simulation)
         return Committed(expected + 1, expected)
     if not (by_run or is_step):
+        _refuse_placeholders(events)
         also = partial(mark_edit, cluster_id, events[len(passed) :])
     try:
         _append(cluster_id, simulation, expected, events, actor, by_run, also, is_step)
@@ -164,6 +168,15 @@ def _write_once(
         raise
     transaction.on_commit(lambda: _after_commit(identity, simulation, tell))
     return Committed(events[0].seq, events[-1].seq, events)
+
+
+def _refuse_placeholders(events: Sequence[Happened]) -> None:
+    """Keep a workload that was read from a masked state from overwriting its real values."""
+    for event in events:
+        change = event.happening
+        is_workload = isinstance(change, ObjectUpdated) and get_kind(change.object_kind).is_workload
+        if is_workload and has_placeholders(change):
+            raise Refused("This change would store a placeholder instead of a masked value; nothing was done.")
 
 
 def _append(

@@ -22,6 +22,7 @@ from scheduler.services.projection.tables import load_manifest
 from scheduler.services.settling import MAX_STEPS
 from scheduler.services.undo import check_paused
 from scheduler.store.cache import LRUCache
+from scheduler.store.visibility import select_visible
 from scheduler.what_if.edit_outcome import describe_edit
 from scheduler.what_if.edits import Unsimulated, simulate_edit
 from scheduler.what_if.run import Progress
@@ -52,7 +53,9 @@ def load_unsimulated(cluster_id: int, progress: Progress) -> Unsimulated:
     cluster = Cluster.objects.get(pk=cluster_id)
     return _unsimulated.get_or_create(
         (cluster_id, cluster.created),
-        lambda: find_unsimulated(store.borrow(cluster_id, get_snapshot_seq(cluster))[1], MAX_STEPS, progress),
+        lambda: find_unsimulated(
+            select_visible(store.borrow(cluster_id, get_snapshot_seq(cluster))[1]), MAX_STEPS, progress
+        ),
     )
 
 

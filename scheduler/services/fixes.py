@@ -26,6 +26,7 @@ from scheduler.services.clusters import cluster_delete
 from scheduler.services.commit import write
 from scheduler.services.past import load_settled_state
 from scheduler.services.settling import MAX_STEPS
+from scheduler.store.visibility import reveal_values, select_visible
 from scheduler.what_if.comparison import compare_with_settled
 from scheduler.what_if.result import Result
 
@@ -46,7 +47,7 @@ def fix_branch(cluster_id: int, seq: int, pod: str, fix_id: str, actor: str = ""
 
 def branch_with_remedy(cluster_id: int, seq: int, remedy: Remedy, actor: str = "", *, named: bool = True) -> Cluster:
     """Create a branch at event `seq` and apply the remedy's fix or edits to it. Raises `Refused` or `Invalid`."""
-    with store.reading(cluster_id, seq) as simulation:
+    with reveal_values(), store.reading(cluster_id, seq) as simulation:
         plan = plan_fix(simulation, remedy.pod, remedy.fix.edits, simulation) if remedy.fix else None
     title = strip_markup(remedy.title)[:TITLE_LENGTH]
     branch = cluster_branch(cluster_id, seq, actor=actor, change=title if named else "")
@@ -63,7 +64,7 @@ def branch_with_remedy(cluster_id: int, seq: int, remedy: Remedy, actor: str = "
 
 def simulate_remedy(cluster_id: int, seq: int, remedy: Remedy) -> Result:
     """Run the remedy on a fork of the state at event `seq`, and return what it changes. Raises `PodiumError`."""
-    before = load_settled_state(cluster_id, seq)
+    before = select_visible(load_settled_state(cluster_id, seq))
     plan = plan_fix(before, remedy.pod, remedy.fix.edits, before) if remedy.fix else None
     after = fork(before, autoscalers=True)
     _apply_remedy(after, remedy, plan, is_stored=False)

@@ -19,6 +19,7 @@ from scheduler.engine.notices import Notice, build_omission
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.digests import has_redacted_values
+from scheduler.engine.objects.sensitive_values import has_sensitive_values
 from scheduler.engine.profile import Profiles
 from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.settings import Settings, set_version
@@ -50,7 +51,6 @@ from scheduler.manifests.reading import PROGRESS_EVERY, Progress, Reader
 from scheduler.manifests.redaction import get_digest_secret, list_kept_annotations, redact_manifest
 from scheduler.manifests.report import Report
 from scheduler.manifests.reschedule import reschedule_pods
-from scheduler.manifests.sensitive import has_sensitive_values
 from scheduler.manifests.sources import Source
 from scheduler.manifests.warnings import ImportNotices, Names, Notices, overfull
 from scheduler.models import Cluster

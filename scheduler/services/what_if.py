@@ -20,9 +20,13 @@ from scheduler.engine.config.adapt import adapt_document
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count
 from scheduler.engine.notices import format_omissions
-from scheduler.engine.objects import KubernetesObject
+from scheduler.engine.objects import KubernetesObject, merge_patch
 from scheduler.engine.objects.base import read_field
+from scheduler.engine.objects.digests import DIGESTS_ANNOTATION, read_digests
 from scheduler.engine.objects.karpenter import CatalogSpec
+from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.objects.placeholders import NEEDS_PERMISSION, fill_placeholders, mask_placeholders
+from scheduler.engine.objects.sensitive_values import MASK, has_sensitive_values
 from scheduler.manifests.configuration import configuration_document, find_configurations
 from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.instance_types.catalog import ListObjects, build_catalog
@@ -30,19 +34,22 @@ from scheduler.manifests.instance_types.files import TypeFiles, receive_type_inp
 from scheduler.manifests.limits import MIB
 from scheduler.manifests.redaction import get_digest_secret, note_missing_values
 from scheduler.manifests.release import read_release
-from scheduler.manifests.sensitive import MASK, has_sensitive_values, is_masked, mask_values
+from scheduler.manifests.sensitive import is_masked, mask_values
 from scheduler.manifests.sources import Source
 from scheduler.models import Cluster
 from scheduler.models.what_if import UNFINISHED, WhatIfJob, WhatIfState
 from scheduler.services import what_if_tasks
+from scheduler.services.access import may_view_sensitive
 from scheduler.services.branch import cluster_branch
 from scheduler.services.clusters import cluster_delete
 from scheduler.services.commit import write
 from scheduler.services.coverage import list_unlogged_omissions
 from scheduler.services.what_if_storage import UNREAD_TYPES
+from scheduler.services.withholding import WITHHELD
+from scheduler.store.visibility import limit_values, reveal_values
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.branch import start_branch
-from scheduler.what_if.question import OPTIONS, Kind, Question
+from scheduler.what_if.question import OPTIONS, Kind, Question, Release
 from scheduler.what_if.rerun import build_rerun
 from scheduler.what_if.result import Result
 from scheduler.what_if.run import Step
@@ -118,10 +125,10 @@ def _parse_request(
     return question, type_files
 
 
-def keep_documents(job: WhatIfJob, names: Collection[str]) -> dict[str, Any]:
-    """Return the named documents of a job's question, for asking it again. Raises Refused if values were dropped."""
-    if "release" in names and has_dropped_values(job):
-        raise Refused(_DROPPED)
+def keep_documents(job: WhatIfJob, names: Collection[str], user: Any = None) -> dict[str, Any]:
+    """Return the named documents of a job's question, for asking it again. Raises Refused."""
+    if "release" in names:
+        _check_release_access(job, user)
     question = msgspec.convert(job.question, Question)
     if "instance_types" in names and question.instance_types in (None, CatalogSpec()):
         raise Refused("That analysis has not read its instance types. Give them again.")
@@ -164,11 +171,12 @@ def start_job(
     cluster or the user has too many unfinished jobs. The job replaces the question's instance types by `unread`.
     """
     seq = store.identity_of(cluster.pk)[1] if seq is None else seq
+    hides_values = _hides_values(user)
     user = user if user is not None and user.is_authenticated else None
     what_if_tasks.restart_all_lost_tasks()  # without a worker, jobs that nobody polls would count for ever
     _check_unfinished_jobs(cluster, user)
     try:
-        with store.reading(cluster.pk, seq) as simulation:
+        with limit_values(lambda: not hides_values), store.reading(cluster.pk, seq) as simulation:
             omissions = tuple(
                 dict.fromkeys((*question.unsimulated, *list_unlogged_omissions(cluster, simulation.settings)))
             )
@@ -188,10 +196,31 @@ def start_job(
             title=_name_job(question),
             question=msgspec.to_builtins(question) | ({UNREAD_TYPES: msgspec.to_builtins(unread)} if unread else {}),
             is_limited=True,
+            is_masked=hides_values,
             drops_values=hasattr(cluster, "mirror") or cluster.ancestors.filter(mirrored=True).exists(),
         )
         what_if_tasks.add_tasks(job.pk, tasks)
     return job
+
+
+def _hides_values(user: Any) -> bool:
+    """Without a user, the caller is a program that can read the database anyway."""
+    return user is not None and not may_view_sensitive(user)
+
+
+def _check_release_access(job: WhatIfJob, user: Any) -> None:
+    """Raise Refused if the job's manifests have lost their sensitive values, or have some that the user may not see."""
+    if has_dropped_values(job):
+        raise Refused(_DROPPED)
+    if not may_reuse_release(job, user):
+        raise Refused(f"These manifests have another user's masked values. Give them again. {NEEDS_PERMISSION}")
+
+
+def may_reuse_release(job: WhatIfJob, user: Any) -> bool:
+    """Return whether the user may see, or has submitted, the sensitive values in the job's manifests."""
+    if not _hides_values(user) or (job.is_masked and job.user_id == user.pk):
+        return True
+    return not has_sensitive_values(job.question.get("release"))
 
 
 def _name_job(question: Question) -> str:
@@ -207,8 +236,7 @@ def rerun_job(job: WhatIfJob, user: Any, fix: int | None = None, domain: str | N
     """
     if job.result is None:
         raise Refused("This analysis has no result.")
-    if has_dropped_values(job):
-        raise Refused(_DROPPED)
+    _check_release_access(job, user)
     question, result = msgspec.convert(job.question, Question), msgspec.convert(job.result, Result)
     if fix is not None and 0 <= fix < len(result.fixes):
         question = build_rerun(question, result.fixes[fix])
@@ -217,7 +245,7 @@ def rerun_job(job: WhatIfJob, user: Any, fix: int | None = None, domain: str | N
     else:
         raise Refused("This result has no such fix or domain.")
     later = list_jobs(job.cluster).filter(pk__gt=job.pk, seq=job.seq, user=user, title=_name_job(question))
-    for other in later.filter(state__in=(*UNFINISHED, WhatIfState.DONE)):
+    for other in later.filter(state__in=(*UNFINISHED, WhatIfState.DONE), is_masked=_hides_values(user)):
         if msgspec.json.encode(other.question) == msgspec.json.encode(question):
             return other
     return start_job(job.cluster, question, user, job.seq)
@@ -268,6 +296,8 @@ def get_progress(job: WhatIfJob) -> dict[str, Any]:
     """Return the job's finished and total task counts and its stage. The total grows if runs with more seeds
     are added.
     """
+    if job.is_withheld:
+        return {"done": int(job.is_finished), "total": 1, "stage": ""}
     tasks = list(job.tasks.values_list("state", "stage"))
     stage = next(
         (stage or "Starting" for state, stage in tasks if state == WhatIfState.RUNNING), "Waiting for a worker"
@@ -288,11 +318,18 @@ def describe_job(job: WhatIfJob, *, reveal: bool = False) -> dict[str, Any]:
         "state": job.state,
         "created": job.created.isoformat(),
         "user": job.user.get_username() if job.user else "",
-        "question": question if reveal else mask_values(question),
+        "question": question if reveal else _mask_question(question),
         "progress": get_progress(job),
         "error": job.error,
         "result": job.result,
     }
+
+
+def _mask_question(question: dict[str, Any]) -> dict[str, Any]:
+    if release := question.get("release"):
+        derived = {"digests": {}, "compressed_bytes": 0}  # both follow from the values
+        question = question | {"release": {name: derived.get(name, value) for name, value in release.items()}}
+    return mask_values(question)
 
 
 def open_branch(job: WhatIfJob, target: str = "", actor: str = "", *, named: bool = False) -> Cluster:
@@ -301,6 +338,8 @@ def open_branch(job: WhatIfJob, target: str = "", actor: str = "", *, named: boo
     `target` selects one of the analyzed failure domains, such as a zone. With `named`, the branch is named after the
     question. Raises Refused.
     """
+    if job.is_withheld:
+        raise Refused(WITHHELD)
     tasks = job.tasks.filter(target=[target], seed=0) if target else job.tasks.filter(is_main=True)
     task = tasks.first() if job.state == WhatIfState.DONE else None
     if task is None:
@@ -312,6 +351,8 @@ def open_branch(job: WhatIfJob, target: str = "", actor: str = "", *, named: boo
         _check_placeholders(job, steps)
     title = f"{job.title} ({target})" if target else job.title
     question = msgspec.convert(job.question, Question)
+    if job.is_masked:
+        steps = _unmask_steps(job, question, steps)
     inputs, change = question.autoscaler_inputs, f"{question.kind} {target}" if named else ""
     branch = cluster_branch(job.cluster_id, job.seq, actor=actor, change=change)
     try:
@@ -322,6 +363,22 @@ def open_branch(job: WhatIfJob, target: str = "", actor: str = "", *, named: boo
     branch.description, branch.applied_fix = f"{branch.description}: {title}"[:200], f"What-if: {title}"[:120]
     Cluster.objects.filter(pk=branch.pk).update(description=branch.description, applied_fix=branch.applied_fix)
     return branch
+
+
+def _unmask_steps(job: WhatIfJob, question: Question, steps: list[Step]) -> list[Step]:
+    """Give the steps of a masked run the release's values and, where it has none, the cluster's."""
+    released = {identify_manifest(manifest): manifest for manifest in (question.release or Release()).objects}
+    unmasked = []
+    with reveal_values(), store.reading(job.cluster_id, job.seq) as state:
+        for step in steps:
+            body, _ = fill_placeholders(step.body, released.get(step.key, {}))
+            if stored := state.cluster.get(*step.key):
+                body, _ = fill_placeholders(body, state.get_manifest(step.key))
+                if "metadata" in body and read_digests(body):
+                    digests = {DIGESTS_ANNOTATION: stored.annotations.get(DIGESTS_ANNOTATION)}
+                    body = merge_patch(body, {"metadata": {"annotations": digests}})
+            unmasked.append(replace(step, body=mask_placeholders(body)))
+    return unmasked
 
 
 def _check_placeholders(job: WhatIfJob, steps: list[Step]) -> None:

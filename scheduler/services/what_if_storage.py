@@ -30,11 +30,11 @@ def trim_job(job_id: int) -> None:
         documents = ("release", "configuration", "instance_types")
         question = {name: value for name, value in question.items() if name not in documents}
     if job.drops_values:
-        question = mask_values(question)
+        question = mask_values(question, keeps_digests=True)
         for task_id in list(job.tasks.exclude(steps=None).values_list("pk", flat=True)):
             task = job.tasks.filter(pk=task_id)
             steps = task.values_list("steps", flat=True).get()
-            if (masked := mask_values(steps)) is not steps:
+            if (masked := mask_values(steps, keeps_digests=True)) is not steps:
                 task.update(steps=masked)
     step_bytes = job.tasks.aggregate(size=Sum(Length("steps")))["size"] or 0
     jobs.update(question=question, stored_bytes=len(msgspec.json.encode([question, job.result])) + step_bytes)

@@ -22,6 +22,7 @@ from scheduler import store
 from scheduler.analysis.kubectl_context import add_context
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import count
+from scheduler.engine.simulation.masking import Masker
 from scheduler.execution.jobs import Unsendable
 from scheduler.execution.presence import alive
 from scheduler.execution.redis import Unavailable, client
@@ -30,6 +31,7 @@ from scheduler.manifests.instance_types.files import TypeFiles
 from scheduler.models.what_if import UNFINISHED, WhatIfJob, WhatIfState, WhatIfTask
 from scheduler.services.mirrors import get_context
 from scheduler.services.what_if_storage import UNREAD_TYPES, evict_old_jobs, trim_job
+from scheduler.services.withholding import job_reads_values
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import Result
@@ -230,11 +232,17 @@ def _get_analysis(job: WhatIfJob) -> Analysis:
         if len(_analyses) >= CACHED_ANALYSES:
             _analyses.popitem()  # jobs take turns, so dropping the oldest would always drop the one that is due
         simulation = store.borrow(job.cluster_id, job.seq)[1]
+        masked = Masker().mask_state(simulation)
+        if job.is_masked:
+            simulation = masked
         if unread := job.question.pop(UNREAD_TYPES, None):
             catalog = build_catalog(msgspec.convert(unread, TypeFiles), simulation.objects)
             job.question["instance_types"] = msgspec.to_builtins(catalog)
             _get_unfinished(job.pk).update(question=job.question)
-        _analyses[key] = Analysis(simulation, msgspec.convert(job.question, Question))
+        question = msgspec.convert(job.question, Question)
+        if job.reads_values is None:
+            _get_unfinished(job.pk).update(reads_values=job_reads_values(job, question, masked))
+        _analyses[key] = Analysis(simulation, question)
     return _analyses[key]
 
 

@@ -37,6 +37,7 @@ from scheduler.store.replay import (
     repair_checkpoint,
     save_checkpoint_if_due,
 )
+from scheduler.store.visibility import are_values_hidden, select_visible
 
 __all__ = [
     "CHECKPOINT_EVERY",
@@ -77,7 +78,7 @@ SHARED_STATES = 4
 READERS = 4  # states of one cluster that may be lent for reading at a time
 
 _pool = Pool(POOL_OBJECTS, lambda simulation: replay.count_objects(simulation))
-_shared: OrderedDict[tuple[Identity, int], Simulation] = OrderedDict()
+_shared: OrderedDict[tuple[Identity, int, bool], Simulation] = OrderedDict()
 _places = ReaderSlots(READERS)
 _mutex = threading.Lock()
 
@@ -85,7 +86,7 @@ _mutex = threading.Lock()
 def borrow(cluster_id: int, seq: int | None = None) -> tuple[Identity, Simulation]:
     """Return the cluster's identity and its state at event `seq` (None for the latest), for the caller's exclusive use.
 
-    Pass both to `restore` afterwards so that the state can be reused, or discard them.
+    Pass both to `restore` afterwards so that the state can be reused, or discard them. It is never masked.
     """
     identity, head = identity_of(cluster_id)
     seq = head if seq is None else seq
@@ -109,27 +110,29 @@ def restore(identity: Identity, simulation: Simulation) -> None:
 def reading(cluster_id: int, seq: int | None = None) -> Iterator[Simulation]:
     """Lend this thread the state at event `seq` (None for the latest) for reading.
 
-    Raises `LookupError` if there is no such event.
+    If the current request may not see sensitive values, the state has placeholders for them, so write nothing back
+    from it. Raises `LookupError` if there is no such event.
     """
     with _places.hold(cluster_id):
         identity, simulation = borrow(cluster_id, seq)
-        lent = replay.get_change_marker(simulation)
+        visible = select_visible(simulation)
+        lent = replay.get_change_marker(visible)
         try:
-            yield simulation
+            yield visible
         finally:
-            if replay.get_change_marker(simulation) == lent:
+            if replay.get_change_marker(visible) == lent:
                 restore(identity, simulation)
 
 
 def state_at(cluster_id: int, seq: int | None = None) -> Simulation:
     """Return a shared, cached state at event `seq` (None for the latest). Callers must not modify it."""
     identity, head = identity_of(cluster_id)
-    key = (identity, head if seq is None else seq)
+    key = (identity, head if seq is None else seq, are_values_hidden())
     with _mutex:
         if key in _shared:
             _shared.move_to_end(key)
             return _shared[key]
-    _, simulation = borrow(cluster_id, key[1])
+    simulation = select_visible(borrow(cluster_id, key[1])[1])
     with _mutex:
         _shared[key] = simulation
         while len(_shared) > SHARED_STATES:

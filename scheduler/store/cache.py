@@ -5,29 +5,36 @@ from collections.abc import Callable, Hashable
 from threading import Lock
 from typing import Generic, TypeVar
 
+from scheduler.store.visibility import are_values_hidden
+
 Key = TypeVar("Key", bound=Hashable)
 Value = TypeVar("Value")
 
 
 class LRUCache(Generic[Key, Value]):
-    """A thread-safe cache of the `most` most recently used values. Values are shared, so do not modify them."""
+    """A thread-safe cache of the `most` most recently used values. Values are shared, so do not modify them.
+
+    Requests that may not see sensitive values have entries of their own.
+    """
 
     def __init__(self, most: int) -> None:
         self._most = most
-        self._values: OrderedDict[Key, Value] = OrderedDict()
+        self._values: OrderedDict[tuple[Key, bool], Value] = OrderedDict()
         self._mutex = Lock()
 
     def get(self, key: Key) -> Value | None:
+        entry = key, are_values_hidden()
         with self._mutex:
-            if key not in self._values:
+            if entry not in self._values:
                 return None
-            self._values.move_to_end(key)
-            return self._values[key]
+            self._values.move_to_end(entry)
+            return self._values[entry]
 
     def put(self, key: Key, value: Value) -> Value:
+        entry = key, are_values_hidden()
         with self._mutex:
-            self._values[key] = value
-            self._values.move_to_end(key)
+            self._values[entry] = value
+            self._values.move_to_end(entry)
             while len(self._values) > self._most:
                 self._values.popitem(last=False)
         return value

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from scheduler.analysis.autoscaling.group_doubts import GroupChoices
+from scheduler.analysis.autoscaling.masked_options import judge_masked_flags
 from scheduler.analysis.autoscaling.pool_answers import ask_karpenter
 from scheduler.analysis.autoscaling.provider_nodes import ProviderNodes
 from scheduler.analysis.autoscaling.refusals import describe_refusals
@@ -80,6 +81,7 @@ def _judge_run(state: SimulationState, owners: dict[str, str]) -> Iterator[Cavea
             text = f"{autoscaler} removes these nodes after they have been empty for {delay}: {names}."
             yield Caveat.assumption("empty-nodes-removed", text)
     if CLUSTER_AUTOSCALER[2] in owners.values():
+        yield from judge_masked_flags(state)
         for name in Flags(state).list_variables("scale-down"):
             text = f"cluster-autoscaler's --{name} comes from a variable, and may keep the nodes that have to go."
             yield Caveat.unknown("autoscaler-flag", text, subject=CLUSTER_AUTOSCALER)

@@ -15,6 +15,7 @@ from scheduler.engine.formatting import capitalize, count, join_sentences, join_
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.objects.placeholders import has_placeholders
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import list_nodes
@@ -100,8 +101,11 @@ def awaits_controllers(before: Simulation, after: Simulation) -> bool:
     """Return whether a workload was added or changed, and no controller runs to act on that."""
     for kind in () if after.settings.controllers else MANAGED:
         for new in after.objects(kind):
-            if getattr(before.cluster.get(*get_key(kind, new)), "spec", None) != getattr(new, "spec", None):
+            old = before.cluster.get(*get_key(kind, new))
+            if old is None or getattr(old, "spec", None) != getattr(new, "spec", None):
                 return True
+            if old.metadata.generation != new.metadata.generation and has_placeholders(new):
+                return True  # the placeholders of two states do not show whether their values are equal
     return False
 
 

@@ -11,6 +11,7 @@ from scheduler.analysis.caveats import Caveat
 from scheduler.analysis.operators import find_pod_operator
 from scheduler.analysis.workloads import Obstacle
 from scheduler.engine.admission.rejections import RejectionCode
+from scheduler.engine.admission.value_reads import may_read_values
 from scheduler.engine.controllers.volumes import get_volume
 from scheduler.engine.formatting import count, join_words, list_some
 from scheduler.engine.framework.node_labels import NODE_SELECTOR_ANNOTATIONS
@@ -26,6 +27,7 @@ from scheduler.engine.objects import (
 )
 from scheduler.engine.objects.base import get_controller, namespace_of
 from scheduler.engine.objects.nodes import is_down
+from scheduler.engine.objects.placeholders import NEEDS_PERMISSION
 from scheduler.engine.objects.storage import is_required_on_node
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.attachments import describe_conflict
@@ -98,7 +100,10 @@ def judge_features(state: Simulation, pod: Pod) -> Caveat | None:
 def judge_obstacle(state: Simulation, obstacle: Obstacle | None) -> Caveat | None:
     """Return why pods that cannot be created here may well be created in the cluster, or None."""
     if obstacle and obstacle.code is RejectionCode.WEBHOOK_MAY_MATCH:
-        return Caveat.unknown("webhook-may-match", f"Its pods are refused {obstacle.cause}.")
+        text = f"Its pods are refused {obstacle.cause}."
+        if state.is_masked and any(may_read_values(webhook) for _, webhook in list_webhooks(state)):
+            text += f" {NEEDS_PERMISSION}"
+        return Caveat.unknown("webhook-may-match", text)
     if obstacle is None or obstacle.code is not RejectionCode.NO_PRIORITY_CLASS or is_listed(state, "PriorityClass"):
         return None
     if any(RESTORED not in found.annotations for found in state.objects("PriorityClass")):

@@ -15,9 +15,10 @@ from dashboard.board.presenters.delta import encode_update
 from dashboard.pods.presenters import fixes
 from scheduler import services
 from scheduler.admin.packing import unpacked
+from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.settings import Settings
 from scheduler.manifests.scenario import read_scenario
-from scheduler.manifests.sensitive import MASK, mask_values
+from scheduler.manifests.sensitive import mask_values
 from scheduler.models import Case, Event, Job, KubeObject, Node, Pod, UnitedDeployment
 from scheduler.models.edit import Edit
 from scheduler.models.mirror import Mirror

@@ -7,14 +7,8 @@ import pytest
 from django.core.management import call_command
 
 from scheduler.engine.errors import Invalid
-from scheduler.manifests.sensitive import (
-    MASK,
-    has_sensitive_values,
-    is_masked,
-    mask_values,
-    remove_values,
-    restore_values,
-)
+from scheduler.engine.objects.sensitive_values import MASK, has_sensitive_values
+from scheduler.manifests.sensitive import is_masked, mask_values, remove_values, restore_values
 from scheduler.models import Event, Pod
 from tests.sensitive import CANARY, build_objects, build_pod
 

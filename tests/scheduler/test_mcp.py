@@ -16,12 +16,14 @@ from scheduler import services
 from scheduler.management.assistant import questions
 from scheduler.management.commands import mcp as command
 from scheduler.models import Event
+from tests import twins
 from tests.manifests.api_server import PODS, api  # noqa: F401
 from tests.scheduler.assistant_client import Assistant
 from tests.scheduler.commands import run, written
 from tests.sensitive import CANARY, build_container, build_objects
 from tests.services import ROOT
 from tests.what_if.manifests import deployment, node, pod, pod_spec, priority_class, quota, running, workload
+from tests.what_if.test_admission import policy
 from tests.what_if.test_dips import an_autoscaler
 
 DUMP = ROOT / "tests/data/real-1.36/all.json.gz"
@@ -266,16 +268,29 @@ def test_an_object_that_is_sent_back_keeps_its_hidden_values(tmp_path):
     assert try_changes(assistant, {"action": "update", "object": shown}) == ("no improvement", {"web": "changed"})
 
 
-def test_a_policy_cannot_be_used_to_read_hidden_values(shop):
-    rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["*"], "resources": ["pods"]}
-    policy = {
-        "apiVersion": "admissionregistration.k8s.io/v1",
-        "kind": "ValidatingAdmissionPolicy",
-        "metadata": {"name": "probe"},
-        "spec": {"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": "true"}]},
-    }
-    assert "hidden values" in shop.get_error("try_changes", changes=[add(policy)])
-    assert "hidden values" in shop.get_error("what_if", kind="apply", manifest=json.dumps(policy))
+def test_no_tool_tells_apart_two_clusters_that_differ_only_in_hidden_values(tmp_path):
+    def ask_every_tool(secret):
+        annotated = running(deployment("notes", 1, annotations={"example.com/token": secret}), "a")
+        assistant = Assistant(*written(tmp_path, [*twins.build_cluster(secret), *annotated]))
+        reads_annotation = policy(f"object.metadata.annotations['example.com/token'] == '{twins.FIRST}'", "pods")
+        calls = [
+            ("try_changes", {"changes": [*map(add, twins.PROBE), change("patch", "Deployment", "web", replicas=2)]}),
+            ("try_changes", {"changes": [*map(add, reads_annotation), change("delete", "Pod", "notes-0")]}),
+            ("what_if", {"kind": "apply", "manifest": yaml.safe_dump_all(twins.RELEASES["policy"])}),
+            ("what_if", {"kind": "apply", "manifest": yaml.safe_dump_all(twins.RELEASES["guess"])}),
+            ("try_changes", {"changes": [{"action": "update", "object": twins.build_web(twins.FIRST)}]}),
+            ("get_objects", {"kind": "deploy", "verbose": True}),
+            ("get_objects", {"kind": "pods", "contains": twins.FIRST}),
+            ("explain", {"name": "deploy/web", "fixes": True}),
+            ("diagnose", {"verbose": True}),
+        ]
+        answers = [assistant.ask(tool, **arguments) for tool, arguments in calls]
+        return [(answer.get("verdict"), answer["text"], answer["items"]) for answer in answers]
+
+    answers = ask_every_tool(twins.FIRST)
+    assert answers == ask_every_tool(twins.SECOND)
+    assert [verdict for verdict, _, _ in answers[:4]] == ["unknown"] * 4
+    assert "taken to differ" in answers[4][1]
 
 
 def test_aliases_are_arguments_and_outlast_a_new_read(tmp_path):

@@ -15,6 +15,7 @@ from scheduler.models.what_if import WhatIfJob
 from scheduler.services import what_if
 from scheduler.services.access import REPLACE, WRITE, may_view_sensitive
 from scheduler.services.what_if_fields import OPTION_FIELDS
+from scheduler.services.withholding import screen_job
 from scheduler.what_if.question import Kind
 
 router = Router(tags=["What-if jobs"])
@@ -55,6 +56,7 @@ def _summarize_job(job: WhatIfJob) -> dict[str, Any]:
 
 
 def _describe_job(request: HttpRequest, job: WhatIfJob) -> dict[str, Any]:
+    job = screen_job(job, request.user)
     described = what_if.describe_job(job, reveal=may_view_sensitive(request.user))
     return {**described, "title": job.title, "state": str(job.state)}
 

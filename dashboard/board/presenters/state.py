@@ -21,6 +21,7 @@ from scheduler.models import Cluster
 from scheduler.runner.pace import is_watchable, waiting_rate
 from scheduler.selectors.clock import present_us
 from scheduler.store.cache import LRUCache
+from scheduler.store.visibility import reveal_values
 
 SCHEDULERS = 5  # limit on the schedulers listed, and on the pods listed for each
 
@@ -55,14 +56,16 @@ _past: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(
 
 def build_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False) -> BoardSnapshot:
     """Return the board's snapshot at event `seq`, cached. Raise `LookupError` if the event is not in the log."""
-    if found := get_cached_snapshot(cluster, seq):
-        return found
-    cycle = load_latest_cycle(cluster, seq)  # load this first: replaying forward is cheap, going back is not
-    with store.reading(cluster.pk, seq) as simulation:
-        found = _assemble_snapshot(
-            simulation, cluster.pk, cycle.view if cycle else None, cycle.marks if cycle else Marks()
-        )
-    return (_past if is_past else _cache).put((cluster.pk, cluster.created, seq), found)
+    # All users and sockets share it. It has queues, nodes and scores, none of which reads a sensitive value.
+    with reveal_values():
+        if found := get_cached_snapshot(cluster, seq):
+            return found
+        cycle = load_latest_cycle(cluster, seq)  # load this first: replaying forward is cheap, going back is not
+        with store.reading(cluster.pk, seq) as simulation:
+            found = _assemble_snapshot(
+                simulation, cluster.pk, cycle.view if cycle else None, cycle.marks if cycle else Marks()
+            )
+        return (_past if is_past else _cache).put((cluster.pk, cluster.created, seq), found)
 
 
 def get_cached_snapshot(cluster: Cluster, seq: int) -> BoardSnapshot | None:

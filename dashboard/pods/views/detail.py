@@ -44,11 +44,13 @@ from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.framework.reasons import decode_fit_error
 from scheduler.engine.objects import Pod as TypedPod
 from scheduler.engine.objects import decode
+from scheduler.manifests.sensitive import mask_values
 from scheduler.models import Cluster, Event, Pod
 from scheduler.selectors.attempts import preview_attempt
 from scheduler.selectors.cycles import CycleRecord, build_lineage_filter, cycle_records, find_finished_record
 from scheduler.selectors.past import is_past, rows_of
 from scheduler.services.access import mask_for_user
+from scheduler.store.visibility import are_values_hidden
 
 ATTEMPTS = 50
 CHOICES = 50
@@ -110,9 +112,9 @@ def _compute_reload_key(one: PodPage) -> str:
     """Return a key that changes when an open pod page must reload its attempt details, not just its queue status."""
     row, last = one.row, one.chosen
     attempt = (last.number, last.phase, last.finished_seq) if last is not None else ()
-    # Keyed, because a plain checksum would let a reader test guesses of masked values.
     preview = (one.found.funnel, one.found.resources) if one.found is not None and last is None else None
-    digest = salted_hmac("pod spec", json.dumps([row.manifest.get("spec"), preview], sort_keys=True)).hexdigest()[:12]
+    spec = mask_values(row.manifest.get("spec")) if are_values_hidden() else row.manifest.get("spec")
+    digest = salted_hmac("pod spec", json.dumps([spec, preview], sort_keys=True)).hexdigest()[:12]
     shown = (*attempt, len(one.records), one.is_last, row.node_name, bool(row.queue), row.queue == "gated", digest)
     return "-".join(map(str, shown))
 

@@ -20,6 +20,7 @@ from scheduler import services, store
 from scheduler.engine.errors import Invalid, PodiumError, Refused
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey
+from scheduler.engine.objects.placeholders import Placeholders
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
@@ -29,6 +30,7 @@ from scheduler.services.coverage import list_unlogged_omissions
 from scheduler.services.objects import manifest_of
 from scheduler.services.what_if import parse_question
 from scheduler.services.workloads import workloads_scale
+from scheduler.store.visibility import are_values_hidden
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.preview import MAX_STEPS
 
@@ -94,7 +96,10 @@ def _announce_outcome(request: HttpRequest, cluster: Cluster, key: ObjectKey, co
     if not committed.events:
         return
     try:
-        manifest = json.dumps(_strip_server_fields(manifest_of(cluster.pk, key)))
+        changed = _strip_server_fields(manifest_of(cluster.pk, key))
+        if are_values_hidden():
+            changed = Placeholders().hide_values(changed)
+        manifest = json.dumps(changed)
         question = parse_question({"kind": "apply", "manifest": manifest, "tool": "kubectl", "max_steps": MAX_STEPS})
         with store.reading(cluster.pk, committed.first_seq - 1) as simulation:
             question = replace(question, unsimulated=list_unlogged_omissions(cluster, simulation.settings))

@@ -6,6 +6,7 @@ from functools import cached_property
 
 from msgspec.structs import replace
 
+from scheduler.analysis.autoscaling.masked_options import judge_masked_flags
 from scheduler.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.analysis.caveats import Caveat
 from scheduler.engine.autoscalers.accelerators import ACCELERATORS
@@ -32,6 +33,7 @@ _MAX_TRIED = 100  # kinds of pods
 def judge_flags(state: SimulationState, nodes: Sequence[Node], pods: Sequence[Pod]) -> Iterator[Caveat]:
     """Yield the flags that are not simulated, or not known, and might deny these pods such new nodes."""
     flags = Flags(state)
+    yield from judge_masked_flags(state)
     schedulers = ",".join(flags.list_values("allowed-scheduler-names"))
     applies = {
         "gpu-total": any(node_allocatable(node).get(name) for node in nodes for name in ACCELERATORS),

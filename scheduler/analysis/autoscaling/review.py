@@ -7,6 +7,7 @@ from msgspec import Struct
 
 from scheduler.analysis.autoscaling.detection import doubt_group_labels, doubt_growth
 from scheduler.analysis.autoscaling.group_doubts import GroupChoices, judge_flags
+from scheduler.analysis.autoscaling.masked_options import judge_masked_options
 from scheduler.analysis.autoscaling.outlook import NODE_GROUP
 from scheduler.analysis.caveats import Caveat, Mention, instruct
 from scheduler.analysis.evidence import OPERATION_US, get_created_us
@@ -150,6 +151,7 @@ def assume_ready(pools: Iterable[NodePool]) -> Iterator[Caveat]:
 
 def _list_pool_assumptions(state: SimulationState, pools: Sequence[NodePool]) -> Iterator[Caveat]:
     yield from assume_ready(pools)
+    yield from judge_masked_options(state)
     if catalog := find_catalog(state):
         text = "Each new node is Karpenter's cheapest candidate. The cloud may choose another."
         yield Caveat.assumption("cheapest-type", text)
@@ -169,7 +171,10 @@ def _review_groups(state: SimulationState, names: set[str]) -> Iterator[Caveat]:
     pods = [info.pod for name in names for info in state.cluster.pods_on(name) if not is_node_bound(info.pod)]
     yield from judge_flags(state, [node for node in list_nodes(state) if node.name in names], pods)
     yield from GroupChoices(state, names).judge_success()
-    if not (flags := Flags(state)).given:
+    flags = Flags(state)
+    if flags.are_masked:
+        return
+    if not flags.given:
         text = "The input lacks cluster-autoscaler's flags, so the defaults and no total limit are assumed."
         yield Caveat.assumption("no-total-limit", text)
     if flags.are_hidden:

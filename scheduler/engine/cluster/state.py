@@ -91,6 +91,10 @@ class ClusterState:
         """Replace an object with its new version, and return the stored instance."""
         return self.update_pod(new) if isinstance(new, Pod) else self.add(kind, new)
 
+    def substitute(self, kind: str, new: KubernetesObject) -> None:
+        """Replace an object with a version that schedules alike. Unlike an update, this reorders nothing."""
+        self._put(kind, new)
+
     def delete(self, kind: str, namespace: str, name: str) -> None:
         """Delete an object. Raise KeyError if it does not exist."""
         key = object_key(kind, namespace, name)

@@ -34,7 +34,9 @@ def sync_updated_revision(
     known = list_revisions(state, owner)
     if (imported := _find_imported_revision(state, owner, workload, template, known)) is not None:
         return imported
-    name = _name(state, owner, workload, template, {one.name for one in known})
+    # As upstream, an equal revision is reused whatever its hash.
+    equal = (revision.name for revision in known if not revision.is_imported and revision.template == template)
+    name = next(equal, None) or _name(state, owner, workload, template, {one.name for one in known})
     newest = known[-1].revision if known else 0
     same = next((one for one in known if one.name == name), None)
     if same is None:

@@ -48,12 +48,20 @@ def list_values(value: Any, prefix: str = "") -> Iterator[tuple[str, Any, str | 
             yield from list_values(value[key], f"{prefix}{step}/")
 
 
+def follow_path(value: Any, steps: list[str]) -> Any:
+    """Return the part of a value that the steps of a path lead to, or None."""
+    for step in steps:
+        key = dict(list_steps(value)).get(step)
+        value = None if key is None else value[key]
+    return value
+
+
 def has_redacted_values(value: Any) -> bool:
     return f'"{REDACTED_VALUE}"'.encode() in msgspec.json.encode(value)
 
 
 def read_digests(manifest: Manifest) -> Digests | None:
-    with suppress(msgspec.DecodeError):
+    with suppress(msgspec.DecodeError, TypeError):
         text = (manifest["metadata"].get("annotations") or {}).get(DIGESTS_ANNOTATION, "")
         return msgspec.json.decode(text, type=Digests)
     return None

@@ -65,6 +65,8 @@ from scheduler.engine.objects.workloads import (
 
 SPEC_DIGESTS_ANNOTATION = "podium.dev/spec-digests"
 """Has keyed digests of the spec that a reduced custom resource had, by which a release is known to change nothing."""
+SENSITIVE_SPEC_ANNOTATION = "podium.dev/sensitive-spec"
+"""Marks a custom resource of a release whose digests cover a sensitive value."""
 
 
 @dataclass(frozen=True, slots=True)

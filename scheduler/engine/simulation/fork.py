@@ -40,6 +40,7 @@ def fork(of: Simulation, *, autoscalers: bool = False) -> Simulation:
     copy.paused_autoscalers = frozenset() if autoscalers else _ALL_AUTOSCALERS
     copy.ignored_workloads, copy.unseen_quota_usage = of.ignored_workloads, dict(of.unseen_quota_usage)
     copy.defaulting_namespaces = of.defaulting_namespaces
+    copy.is_masked, copy.is_shared = of.is_masked, of.is_shared
     copy.open_cycle = None if of.open_cycle is None else replace(of.open_cycle)
     copy.take_changes()
     return copy

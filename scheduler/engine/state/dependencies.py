@@ -4,6 +4,7 @@ from scheduler.engine.admission.rejections import Rejected, RejectionCode
 from scheduler.engine.admission.requests import Request
 from scheduler.engine.objects import PriorityClass
 from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.placeholders import Placeholders
 from scheduler.engine.state.listing import is_listed, is_missing
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.webhooks import (
@@ -36,6 +37,8 @@ def check_dependencies(state: SimulationState, pod: Manifest) -> None:
     labels, doubted = get_namespace_labels(state, request.namespace), ""
     for _, webhook in find_webhooks(state, request, labels):
         if error := explain_failing_call(state, webhook):
+            if state.is_shared:  # whether the pod is created must not reveal a value
+                request = Request(Placeholders().hide_values(request.manifest))
             if is_called := meets_conditions(webhook, request, labels):
                 raise Rejected(f"Internal error occurred: {error}", code=RejectionCode.WEBHOOK_DOWN, detail=error)
             doubted = error if is_called is None else doubted

@@ -17,6 +17,7 @@ from scheduler.engine.errors import NotSimulated
 from scheduler.engine.objects.admission_policies import Expression
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.digests import REDACTED_VALUE
+from scheduler.engine.objects.placeholders import is_placeholder
 
 Answer = Literal["true", "false", "error", "undecided"]
 MAX_COST = 5_000
@@ -35,6 +36,19 @@ class _Unsure(celtypes.MapType):
 
 class _Partial(_Unsure):
     """One that may also have more keys than Podium knows."""
+
+
+class _Masked(celtypes.MapType):
+    """A map with a masked value. Its keys are known, but it cannot be compared."""
+
+    def __eq__(self, other: object) -> NoReturn:
+        raise NotSimulated("a masked value")
+
+    __ne__ = __eq__
+
+
+class _MaskedError(CELEvalError):
+    """Stands for a masked value. Only `has()` can be decided about it."""
 
 
 @dataclass
@@ -95,12 +109,20 @@ class Evaluation:
 
 
 def _convert(data: Any) -> Any:
+    if _is_masked(data):
+        return _MaskedError("masked")
     if isinstance(data, list):
         return celtypes.ListType(map(_convert, data))
     if not isinstance(data, dict):
         return json_to_cel(data)
     build = _Partial if UNSURE in data else _Unsure if UNSURE in data.values() else celtypes.MapType
+    if build is celtypes.MapType and any(map(_is_masked, data.values())):
+        build = _Masked
     return build({celtypes.StringType(key): _convert(value) for key, value in data.items()})
+
+
+def _is_masked(value: Any) -> bool:
+    return any(map(is_placeholder, value)) if isinstance(value, list) else is_placeholder(value)
 
 
 def _convert_partial(manifest: Manifest) -> _Partial:
@@ -142,7 +164,10 @@ class _Evaluator(BoundedEvaluator):
     def macro_has_eval(self, exprlist: Any) -> Any:
         while exprlist.data != "member_dot":
             (exprlist,) = exprlist.children
-        found = self._select_optional(self.visit(exprlist.children[0]), str(exprlist.children[1]))
+        holder, key = self.visit(exprlist.children[0]), str(exprlist.children[1])
+        if isinstance(holder, dict) and isinstance(dict.get(holder, key), _MaskedError):
+            return celtypes.BoolType(True)
+        found = self._select_optional(holder, key)
         return celtypes.BoolType(found.value is not None) if isinstance(found, OptionalValue) else found
 
     def member_dot_arg(self, tree: Any) -> Any:
@@ -169,7 +194,8 @@ class _Evaluator(BoundedEvaluator):
         may_lack_key = isinstance(holder, _Partial) or key in self._doubt.unknown_fields
         if isinstance(holder, dict) and (key in holder or not may_lack_key):
             value = dict.get(holder, key)
-            if not (isinstance(value, str) and str(value) in (REDACTED_VALUE, UNSURE)):
+            is_lost = isinstance(value, str) and str(value) in (REDACTED_VALUE, UNSURE)
+            if not (is_lost or isinstance(value, _MaskedError)):
                 return value if isinstance(value, CELEvalError) else OptionalValue(value)
         self._doubt.is_raised = True
         return CELEvalError("not known")

@@ -68,6 +68,8 @@ class SimulationState(ABC):
         self.unseen_quota_usage: dict[tuple[str, str], ResourceList] = {}
         self.defaulting_namespaces: frozenset[str] | None = None
         self.paused_autoscalers: frozenset[ObjectKey] = frozenset()  # only in dry runs
+        self.is_masked = False  # whether placeholders stand for the sensitive values
+        self.is_shared = False  # whether every reader will see the events that it makes now
         self._load_manifest: ManifestLoader | None = None
         self.settings = Settings()
         self.queue = SchedulingQueue(self.settings, Backoff())
@@ -138,12 +140,16 @@ class SimulationState(ABC):
 
     @contextmanager
     def use_manifests(self, load: ManifestLoader) -> Iterator[None]:
-        """Make `get_manifest` use `load` within the block, so that objects that commands rewrite keep all fields."""
-        self._load_manifest = load
+        """Make `get_manifest` use `load` within the block, so that objects that commands rewrite keep all fields.
+
+        Events are made this way in order to be stored, so the state is shared meanwhile.
+        """
+        was_shared = self.is_shared
+        self._load_manifest, self.is_shared = load, True
         try:
             yield
         finally:
-            self._load_manifest = None
+            self._load_manifest, self.is_shared = None, was_shared
 
     def get_manifest(self, key: ObjectKey) -> dict[str, Any]:
         """Return an object's manifest. Outside `use_manifests` it has only the fields that the engine reads."""

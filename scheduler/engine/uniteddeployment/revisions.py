@@ -11,6 +11,7 @@ import msgspec
 
 from scheduler.engine import labels
 from scheduler.engine.objects import LabelSelector
+from scheduler.engine.objects.placeholders import is_placeholder
 from scheduler.engine.objects.uniteddeployment import REVISION_LABEL, UnitedDeployment, WorkloadKind
 from scheduler.engine.uniteddeployment.crash import ControllerCrash
 
@@ -93,6 +94,9 @@ def _get_or_create_revision(
     if equal:
         newest = equal[-1] if equal[-1] is listed[-1] else msgspec.structs.replace(equal[-1], number=number)
         return newest, collisions
+    for unlisted in kept.values():  # OpenKruise finds it by its hash, which a masked template no longer has
+        if unlisted.data == data and is_placeholder(data):
+            return unlisted, collisions
     while True:
         digest = _digest(data, collisions)
         name = f"{ud.name}-{digest}"

@@ -16,6 +16,7 @@ from scheduler.engine.events import Event
 from scheduler.engine.formatting import join_sentences, list_some, strip_markup
 from scheduler.engine.objects import ObjectKey, ReplicaSet, decode, get_kind, key_of
 from scheduler.engine.objects.base import Manifest, get_key
+from scheduler.engine.objects.placeholders import fill_placeholders
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import find_autoscaler
@@ -23,7 +24,7 @@ from scheduler.engine.validation.creation import validate_new_object
 from scheduler.engine.validation.immutable import find_forbidden_changes, find_pod_changes
 from scheduler.management.assistant.answers import Answer, Arguments, Row, join_lines
 from scheduler.management.assistant.cluster import LoadedCluster, hide_values
-from scheduler.management.assistant.questions import Workload, refuse_expressions
+from scheduler.management.assistant.questions import Workload
 from scheduler.manifests.limits import MIB
 from scheduler.manifests.reading import Progress
 from scheduler.manifests.scenario import ScenarioError, Step, read_scenario
@@ -90,6 +91,10 @@ class _Copy:
             if old:
                 new = restore_values(step.change_manifest(shown := hide_values(old)), old, shown)
                 self.notes += _list_dropped(key, old, new)
+                if fill_placeholders(old, new)[1]:
+                    self.notes.append(
+                        f"The values given for {format_title(key)} are taken to differ from the masked ones."
+                    )
                 if key[0] in _STRICT_KINDS and old.get("spec") != new.get("spec"):
                     self.notes.append(f"{format_title(key)}: most of its spec is immutable, so it may need recreating.")
             events = apply_manifests(state, [new])
@@ -161,7 +166,6 @@ def _make_changes(cluster: LoadedCluster, before: Simulation, changes: list[_Cha
         steps = read_scenario("changes", text.decode()).steps
     except ScenarioError as error:
         raise Invalid("\n".join(_name_argument(fault.message) for fault in error.faults)) from None
-    refuse_expressions((step.manifest for step in steps), "changes")
     copy = _Copy(cluster, before)
     for step in steps:
         try:

@@ -3,7 +3,8 @@
 import time
 from collections.abc import Callable
 from copy import deepcopy
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from functools import partial
 
 import msgspec
 
@@ -13,6 +14,7 @@ from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.batch import START_US
 from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.masking import Masker
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.management.diagnosing import anonymise_given
 from scheduler.management.offline import Input
@@ -21,7 +23,7 @@ from scheduler.manifests.anonymize.names import Names
 from scheduler.manifests.messages import redact_status
 from scheduler.manifests.redaction import list_kept_annotations
 from scheduler.manifests.sensitive import mask_values
-from scheduler.manifests.unread_values import replace_unread_values
+from scheduler.manifests.unread_values import find_unread_values, replace_unread_values
 
 _MAX_AGE_SECONDS = 60
 
@@ -38,6 +40,7 @@ class LoadedCluster(Input):
     unapplied: list[ObjectKey]
     origin: str
     read_at: float
+    masker: Masker = field(default_factory=Masker)
 
     @property
     def age_seconds(self) -> int:
@@ -50,7 +53,10 @@ class LoadedCluster(Input):
         return self.unapplied
 
     def load_manifest(self, key: ObjectKey) -> Manifest | None:
-        return msgspec.json.decode(self.encoded[key], type=Manifest) if key in self.encoded else None
+        """Return an object's whole manifest, with the placeholders that it has in the simulation."""
+        if key not in self.encoded:
+            return None
+        return self.masker.mask_manifest(self.loaded, key, msgspec.json.decode(self.encoded[key], type=Manifest))
 
 
 def hide_values(manifest: Manifest) -> Manifest:
@@ -91,7 +97,7 @@ class ClusterSource:
 
 
 def _keep_input(given: Input, read_at: float) -> LoadedCluster:
-    """Load the input, without the values that its status messages quote."""
+    """Load the input with placeholders for what redaction drops, and without what its status messages quote."""
     loaded, encoded = given.load_simulation(), {}
     for kind, manifest in given.admit_objects():
         key, status = key_of(kind, manifest), msgspec.json.encode(manifest.get("status"))
@@ -100,7 +106,10 @@ def _keep_input(given: Input, read_at: float) -> LoadedCluster:
             for state in filter(None, (loaded, given.stored)):
                 state.handle(UpdateObject(kind, manifest))
         encoded[key] = msgspec.json.encode(manifest)
-    fields = vars(given) | {"manifests": (), "notices": []}
+    masker = Masker(partial(find_unread_values, keep=list_kept_annotations()))
+    loaded = masker.mask_state(loaded)
+    stored = given.stored and masker.mask_state(given.stored)
+    fields = vars(given) | {"manifests": (), "notices": [], "stored": stored, "masker": masker}
     origin, unapplied = _describe_origin(given), given.list_unapplied()
     return LoadedCluster(**fields, loaded=loaded, encoded=encoded, unapplied=unapplied, origin=origin, read_at=read_at)
 

@@ -1,6 +1,5 @@
 """The tools that give the answers of `podium diagnose`, `explain` and `what-if`."""
 
-from collections.abc import Iterable
 from itertools import pairwise
 from typing import Any, Self
 
@@ -11,9 +10,8 @@ from scheduler.analysis.caveats import format_title
 from scheduler.analysis.kubectl_context import add_context
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import join_sentences
-from scheduler.engine.objects import get_kind
-from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.digests import REDACTED_VALUE
+from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.management.assistant.answers import Answer, Arguments, Row, join_lines
 from scheduler.management.assistant.cluster import LoadedCluster
 from scheduler.management.diagnosing import build_report
@@ -22,7 +20,6 @@ from scheduler.management.explaining import Explainer
 from scheduler.management.targets import parse_target
 from scheduler.manifests.reading import Progress
 from scheduler.manifests.redaction import note_missing_values
-from scheduler.manifests.sensitive import MASK
 from scheduler.reports import what_if_text
 from scheduler.reports.text import Heading
 from scheduler.services.what_if import parse_question
@@ -128,13 +125,6 @@ class Workload(ObjectName):
         return Row(join_sentences(text, self.cause), self, is_repeated=True)
 
 
-def refuse_expressions(manifests: Iterable[Manifest], path: str) -> None:
-    """Raise Invalid for an admission rule with an expression, whose result could reveal a hidden value bit by bit."""
-    for manifest in manifests:
-        if get_kind(manifest["kind"]).is_for_admission and b'"expression"' in msgspec.json.encode(manifest):
-            raise Invalid(f"leave out the {manifest['kind']}: its expressions could read hidden values", path)
-
-
 def what_if(cluster: LoadedCluster, asked: WhatIfArguments, progress: Progress) -> Answer:
     """Simulate a release, an outage, a drain, more or fewer nodes, or another scheduler configuration.
 
@@ -146,8 +136,6 @@ def what_if(cluster: LoadedCluster, asked: WhatIfArguments, progress: Progress) 
     if MASK in data["manifest"] or REDACTED_VALUE in data["manifest"]:
         raise Invalid("has placeholders, which only try_changes replaces with the hidden values", "manifest")
     question = parse_question(data | {"namespace": data["namespace"] or cluster.namespace}, state.objects)
-    if question.release:
-        refuse_expressions([*question.release.objects, *question.release.others], "manifest")
     question = note_missing_values(question, state) if cluster.stored else question
     result = Analysis(state, question, progress, suggests_fixes=asked.fixes).answer()
     result.existing_problems += [ObjectProblem(*key, error) for key, error in forbidden.items()]

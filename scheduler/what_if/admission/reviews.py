@@ -9,6 +9,7 @@ import msgspec
 
 from scheduler.analysis.workloads import find_controller
 from scheduler.engine.admission.requests import Request
+from scheduler.engine.admission.value_reads import may_read_values
 from scheduler.engine.objects import ObjectKey, api_kind, get_kind, merge_patch
 from scheduler.engine.objects.admission_policies import (
     Expression,
@@ -20,6 +21,7 @@ from scheduler.engine.objects.admission_policies import (
 )
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.digests import read_digests
+from scheduler.engine.objects.placeholders import NEEDS_PERMISSION, has_placeholders
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.webhooks import (
     MUTATING,
@@ -65,6 +67,7 @@ def review_request(run: Run, request: Request, *, is_retried: bool = False, lost
             review.refusal = error
         elif is_called is None:
             review.doubt = f"It is refused if the webhook's matchConditions hold: {error}."
+            review.doubt += _explain_masked(request, webhook)
     mutator = next((webhook.name for key, webhook in registrations if key[0] == MUTATING), "")
     if mutation := doubt_mutation(state, request, labels):
         review.doubt, review.is_mutated = mutation, True
@@ -73,6 +76,8 @@ def review_request(run: Run, request: Request, *, is_retried: bool = False, lost
         outcome, detail = _evaluate_policy(spec, request, labels)
         if outcome == "undecided":
             review.doubt = f"{POLICY} {name} may deny it, and Podium cannot evaluate: {detail}"
+            if explanation := _explain_masked(request, spec):
+                review.doubt += f".{explanation}"
         elif outcome == "deny" and mutator:
             review.doubt = f"{POLICY} {name} denies it, unless the webhook {mutator} changes it first: {detail}"
         elif outcome == "deny" and _may_object_to_token(request, labels, spec):
@@ -80,6 +85,13 @@ def review_request(run: Run, request: Request, *, is_retried: bool = False, lost
         elif outcome == "deny":
             review.refusal = f"{POLICY} '{name}' denied request: {detail}"
     return review
+
+
+def _explain_masked(request: Request, rule: Webhook | PolicySpec) -> str:
+    """Return a sentence to append if a masked value may be why a rule is undecided, or else ""."""
+    if has_placeholders(request.manifest) and may_read_values(rule):
+        return f" {NEEDS_PERMISSION}"
+    return ""
 
 
 def _may_object_to_token(request: Request, labels: dict[str, str], spec: PolicySpec) -> bool:
@@ -122,7 +134,8 @@ def doubt_mutation(state: SimulationState, request: Request, labels: dict[str, s
     for name, spec in () if is_exempt else _find_policies(state, request, labels, *MUTATING_POLICY_KINDS):
         if meets_conditions(Webhook(match_conditions=spec.match_conditions), request, labels) is not False:
             subject = "its pods" if request.manifest["kind"] == "Pod" else "it"
-            return f"MutatingAdmissionPolicy {name} may change {subject}, which only a server dry run shows."
+            text = f"MutatingAdmissionPolicy {name} may change {subject}, which only a server dry run shows."
+            return text + _explain_masked(request, spec)
     return ""
 
 

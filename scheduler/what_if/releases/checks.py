@@ -20,6 +20,7 @@ from scheduler.engine.objects.hooks import (
     list_hooks,
     list_sync_hooks,
 )
+from scheduler.engine.objects.placeholders import NEEDS_PERMISSION, is_placeholder
 from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.policies import CONSUMERS, Policies
 from scheduler.engine.uniteddeployment.validation import validate_update
@@ -156,3 +157,6 @@ def _check_unchanged(assessment: Assessment, key: ObjectKey, old: Manifest, new:
         assessment.add(Caveat.unknown("update-not-simulated", text, subject=key))
     elif key[0] == "Pod" and LAST_APPLIED not in old["metadata"].get("annotations", ()):
         assessment.add(Caveat.not_checked("pod-commands", "changes to the commands and variables of existing Pods"))
+    elif key[0] == "Pod" and is_placeholder(assessment.run.after.pods["/".join(key[1:])].annotations[LAST_APPLIED]):
+        text = f"{format_title(key)} exists, and is refused if its commands or variables change. {NEEDS_PERMISSION}"
+        assessment.add(Caveat.unknown("masked-value", text, subject=key))

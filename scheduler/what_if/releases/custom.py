@@ -18,13 +18,17 @@ from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.autoscaling import list_scaled, predict_replicas
 from scheduler.what_if.releases.checks import check_namespace, refuse
+from scheduler.what_if.releases.masked_values import changes_visible_fields, is_uncompared
 from scheduler.what_if.releases.stand_ins import Rollout
 
 
-def apply_custom_resources(assessment: Assessment, release: Release) -> None:
-    """Do what the operators of the release's custom resources would. Call it after the other objects are applied."""
+def apply_custom_resources(assessment: Assessment, release: Release, *, keeps_values: bool = False) -> None:
+    """Do what the operators of the release's custom resources would. Call it after the other objects are applied.
+
+    With `keeps_values`, masked values are taken to equal those of the release.
+    """
     run = assessment.run
-    rollouts = _Resources(assessment, release).plan()
+    rollouts = _Resources(assessment, release, keeps_values).plan()
     for rollout in rollouts:
         rollout.start()
     run.check_demand(summarize_workload(run.after, key) for key in assessment.required if key[0] in MANAGED)
@@ -44,7 +48,8 @@ def judge_removed_resources(assessment: Assessment) -> Iterator[Caveat]:
 class _Resources:
     """The custom resources of a release, and those in the cluster that it affects."""
 
-    def __init__(self, assessment: Assessment, release: Release) -> None:
+    def __init__(self, assessment: Assessment, release: Release, keeps_values: bool) -> None:
+        self._keeps_values = keeps_values
         self._assessment, self._release, self._state = assessment, release, assessment.run.after
         self._live = {identify_manifest(found): found for found in operators.list_resources(self._state)}
         self._resources = [
@@ -91,7 +96,10 @@ class _Resources:
                 operators.get_resource(state, key) or {} for state in (self._assessment.run.before, self._state)
             )
             return bool(old.get("spec", {}).get("template") != new.get("spec", {}).get("template"))
-        digests = _get_digests(resource or self._released.get(key))
+        released = resource or self._released.get(key)
+        if released and key in self._released and key in self._live and is_uncompared(self._state, released):
+            return not self._keeps_values or changes_visible_fields(self._live[key], released)
+        digests = _get_digests(released)
         return key in self._released and digests.isdisjoint(_get_digests(self._live.get(key)))
 
     def _read_demand(self, key: ObjectKey, resource: Manifest) -> Demand:
@@ -140,7 +148,14 @@ class _Resources:
             old = next((old for old in earlier if old.name == group.name), None)
             rollouts.append(
                 Rollout(
-                    assessment, resource, replace(group, replicas=replicas), old, found, is_changed, self._is_redacted
+                    assessment,
+                    resource,
+                    replace(group, replicas=replicas),
+                    old,
+                    found,
+                    is_changed,
+                    self._is_redacted,
+                    self._keeps_values,
                 )
             )
         return rollouts

@@ -1,7 +1,6 @@
 """Compares a release with an object whose sensitive values were dropped, through keyed digests of those values."""
 
 from copy import deepcopy
-from typing import Any
 from urllib.parse import unquote
 
 from scheduler.engine.objects.base import Manifest
@@ -9,8 +8,8 @@ from scheduler.engine.objects.digests import (
     DIGESTS_ANNOTATION,
     REDACTED_VALUE,
     Digests,
+    follow_path,
     has_redacted_values,
-    list_steps,
     list_values,
 )
 from scheduler.engine.objects.workloads import find_templates
@@ -25,7 +24,7 @@ def restore_dropped(live: Manifest, stored: Digests, new: Manifest, wanted: Dige
     restored = deepcopy(live)
     for path, digest in stored.values.items():
         *steps, last = path.split("/")
-        holder, source, field = _follow(restored, steps), _follow(new, steps), unquote(last)
+        holder, source, field = follow_path(restored, steps), follow_path(new, steps), unquote(last)
         if isinstance(holder, dict) and field not in holder:
             is_equal = wanted.values.get(path) == digest and isinstance(source, dict) and field in source
             mask = [_OTHER_VALUE] if field in ("command", "args") else _OTHER_VALUE
@@ -45,7 +44,7 @@ def restore_replaced(
         return live, []
     restored, undecided = deepcopy(live), []
     for path, holder, key in list_values(restored):
-        if holder[key] != REDACTED_VALUE or (value := _follow(new, path.split("/"))) in (None, REDACTED_VALUE):
+        if holder[key] != REDACTED_VALUE or (value := follow_path(new, path.split("/"))) in (None, REDACTED_VALUE):
             continue
         if stored.key and stored.key == wanted.key and path in stored.replaced:
             holder[key] = value if stored.replaced[path] == wanted.replaced.get(path) else _OTHER_VALUE
@@ -57,13 +56,6 @@ def restore_replaced(
 
 def is_in_template(path: str) -> bool:
     return path.startswith(tuple(f"spec/{name}/" for name in _TEMPLATES))
-
-
-def _follow(value: Any, steps: list[str]) -> Any:
-    for step in steps:
-        key = dict(list_steps(value)).get(step)
-        value = None if key is None else value[key]
-    return value
 
 
 def conform_templates(live: Manifest, merged: Manifest, *, is_changed: bool) -> Manifest:

@@ -73,7 +73,7 @@ class Installation:
             return
         self._apply_all(regular)
         apply_autoscalers(assessment, release)
-        apply_custom_resources(assessment, release)
+        apply_custom_resources(assessment, release, keeps_values=Guess.CHANGED_VALUES not in self._assumed)
         if Guess.WHOLE_RELEASE in self._assumed:
             self._remove_missing()
         self._run.check_demand(

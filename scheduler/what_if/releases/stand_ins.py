@@ -17,6 +17,7 @@ from scheduler.engine.objects import ObjectKey, Pod, Workload
 from scheduler.engine.objects.base import Manifest, get_key
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.patch import reset_pod
+from scheduler.engine.objects.placeholders import fill_placeholders
 from scheduler.engine.operators.groups import CONTAINER_LISTS, PodGroup, patch_template
 from scheduler.engine.operators.table import Update
 from scheduler.engine.state.policies import Policies
@@ -32,6 +33,7 @@ class Rollout:
     """The change from `old` to `group`, whose pods so far are `running`. Without `is_changed`, it is only scaled.
 
     `is_redacted`: the cluster's templates may lack their sensitive values, so equal ones prove nothing.
+    `keeps_values`: masked values are taken to equal those of the release.
     """
 
     assessment: Assessment
@@ -41,6 +43,7 @@ class Rollout:
     running: operators.Running
     is_changed: bool
     is_redacted: bool
+    keeps_values: bool = False
     _replaces_pods: bool = False
     _canary: ObjectKey | None = None
 
@@ -165,6 +168,8 @@ class Rollout:
         if len(self.running.workloads) != 1 or self.running.pods:
             return False
         live = next(iter(self.running.workloads.values())).spec.template or {}
+        if self.keeps_values:
+            live, _ = fill_placeholders(live, self.group.template)
         metadata = live.get("metadata") or {}
         labels = {
             name: value

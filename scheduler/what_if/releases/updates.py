@@ -11,6 +11,7 @@ from scheduler.engine.objects import ObjectKey, api_kind, get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.digests import Digests, has_redacted_values, read_digests
 from scheduler.engine.objects.field_sets import MANAGERS_ANNOTATION, list_fields
+from scheduler.engine.objects.placeholders import fill_placeholders
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.what_if.question import Release
@@ -73,6 +74,11 @@ def plan_update(
     wanted, assumes_change = release.digests.get(format_title(key), Digests()), Guess.CHANGED_VALUES in assumed
     own = read_digests(live)
     old, undecided = restore_replaced(live, own or Digests(), manifest, wanted, assumes_equal=not assumes_change)
+    unmasked, masked = fill_placeholders(old, manifest)
+    masked = [path for path in masked if not path.startswith("metadata/")]
+    undecided += masked
+    if not assumes_change:
+        old = unmasked
     new, stored, guesses = manifest, manifest, set[Guess]()
     answer = release.server_answers.get(format_title(key))
     if answer and answer.spec is not None:
@@ -93,18 +99,29 @@ def plan_update(
             is_changed = assumes_change
         undecided = [path for path in undecided if not is_in_template(path)]
         stored = new if digests is None else conform_templates(live, new, is_changed=is_changed)
+        if masked and not is_changed:
+            stored = conform_templates(live, new, is_changed=False)
         new = stored if is_blind and is_changed else new
     elif key[0] == "Service" and ownership and not answer:
         new = add_kept_ports(live, manifest, ownership)
     guesses |= {Guess.CHANGED_VALUES} if undecided else set()
-    found = [
-        (manager.name, path, is_certain)
-        for manager in (ownership.others if ownership and ownership.is_server_side and not ownership.is_forced else ())
-        for path, is_certain in list_conflicts(old, manifest, manager.fields)
-    ]
+    found = _list_conflicts(old, manifest, ownership)
+    if masked and found != _list_conflicts(live, manifest, ownership):
+        guesses.add(Guess.CHANGED_VALUES)
     certain = [(manager, path) for manager, path, is_certain in found if is_certain]
     possible = [(manager, path) for manager, path, is_certain in found if not (is_certain or answer)]
     return Update(old, new, stored, method, ownership is not None, certain, possible, frozenset(guesses))
+
+
+def _list_conflicts(old: Manifest, manifest: Manifest, ownership: Ownership | None) -> list[tuple[str, str, bool]]:
+    """Return the manager and the path of each field that a server-side apply contests, and whether that is certain."""
+    if ownership is None or not ownership.is_server_side or ownership.is_forced:
+        return []
+    return [
+        (manager.name, path, is_certain)
+        for manager in ownership.others
+        for path, is_certain in list_conflicts(old, manifest, manager.fields)
+    ]
 
 
 def _lacks_values(state: SimulationState, live: Manifest, release: Release) -> bool:

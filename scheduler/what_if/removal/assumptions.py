@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterator, Sequence
 
+from scheduler.analysis.autoscaling.masked_options import judge_masked_flags, judge_masked_options
 from scheduler.analysis.autoscaling.removal_rules import RemovalRules
 from scheduler.analysis.autoscaling.review import assume_ready, assume_running
 from scheduler.analysis.caveats import Caveat, Mention
@@ -20,7 +21,9 @@ def list_rule_assumptions(rules: RemovalRules, selected: Collection[str]) -> Ite
     """`selected` are the nodes that were considered."""
     if machines := [machine for name, machine in rules.machines.items() if name in selected]:
         yield from _list_karpenter_assumptions(rules, machines)
+        yield from judge_masked_options(rules.state, removes_nodes=True)
     if groups := [group for name, group in rules.groups.items() if name in selected]:
+        yield from judge_masked_flags(rules.state)
         read = Flags(rules.state)
         defaults = f"the default flags of {read.host.name}" if read.host else "its default flags"
         flags = "the flags in its Deployment" if read.given else defaults

@@ -8,7 +8,7 @@ from django.contrib.auth.models import Permission
 from django.db import OperationalError
 
 from scheduler import execution, services
-from scheduler.manifests.sensitive import MASK
+from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.models import Cluster, Event, KubeObject, Pod
 from scheduler.models.mirror import Mirror
 from scheduler.services import import_jobs

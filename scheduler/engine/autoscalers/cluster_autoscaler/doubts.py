@@ -15,12 +15,15 @@ from scheduler.engine.autoscalers.presence import is_unavailable
 from scheduler.engine.cluster.pod_groups import leave_group
 from scheduler.engine.framework.node_labels import HOSTNAME
 from scheduler.engine.objects import Pod
+from scheduler.engine.objects.placeholders import NEEDS_PERMISSION
 from scheduler.engine.objects.pool_labels import INSTANCE_TYPE, PER_ZONE_LABELS, PROVIDER_LABELS
 from scheduler.engine.runtime.filtering import filter_all_nodes
 from scheduler.engine.state.state import SimulationState
 
 _VOLUME_FILTERS = ("VolumeBinding", "VolumeZone")
 _ZONAL_FILTERS = (*_VOLUME_FILTERS, "PodTopologySpread", "InterPodAffinity")
+
+_MASKED = f"cluster-autoscaler's flags are masked, and might let it add a node. {NEEDS_PERMISSION}"
 
 
 def doubt_refusal(state: SimulationState, pod: Pod, plan: GroupPlan | None = None) -> str:
@@ -31,10 +34,13 @@ def doubt_refusal(state: SimulationState, pod: Pod, plan: GroupPlan | None = Non
     autoscaling = state.settings.get_autoscaling()
     if autoscaling.mode == "off" or not (autoscaling.node_groups or detect_cluster_autoscaler(state)):
         return ""
+    flags = Flags(state)
+    if flags.are_masked and pod.priority < flags.cutoff:
+        return _MASKED
     plan = plan or plan_scale_up(state, [pod])
     if (verdict := plan.verdicts.get(pod.key)) and verdict.code != "refused":
         return ""
-    if explain_ignored(pod, Flags(state).cutoff) or find_standstill(state) or is_beyond_help(state, pod):
+    if explain_ignored(pod, flags.cutoff) or find_standstill(state) or is_beyond_help(state, pod):
         return ""
     selector = pod.spec.node_selector or {}
     chosen = [
@@ -50,7 +56,9 @@ def doubt_refusal(state: SimulationState, pod: Pod, plan: GroupPlan | None = Non
     for group in list_blocked_groups([verdict] if verdict else ()):
         if group.min_size is None and any(list_idle_nodes(state, group)):
             return f"The minimum size of node group {group.key} is unknown, so its idle node might go and make room."
-    if not chosen and Flags(state).read_switch("node-autoprovisioning-enabled"):
+    if not chosen and flags.are_masked:
+        return _MASKED
+    if not chosen and flags.read_switch("node-autoprovisioning-enabled"):
         return "With --node-autoprovisioning-enabled, which is not simulated, a new group might take it."
     if chosen or are_all_groups_listed(state):
         return ""

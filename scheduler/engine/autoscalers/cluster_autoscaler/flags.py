@@ -7,6 +7,7 @@ from functools import cached_property
 from scheduler.engine.autoscalers.presence import list_own_containers, list_own_pods
 from scheduler.engine.clock import duration_us
 from scheduler.engine.objects.base import read_field
+from scheduler.engine.objects.placeholders import is_placeholder
 from scheduler.engine.objects.providers import Provider, identify_host
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
@@ -36,6 +37,11 @@ class Flags:
     def are_hidden(self) -> bool:
         """Whether the input has the Deployment without its arguments, as after redaction."""
         return bool(self._containers) and not self.given
+
+    @property
+    def are_masked(self) -> bool:
+        """Whether they are hidden only from the user who asks."""
+        return is_placeholder(self.command_line)
 
     @cached_property
     def host(self) -> Provider | None:

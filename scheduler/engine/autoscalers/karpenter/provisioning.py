@@ -21,12 +21,15 @@ from scheduler.engine.cycle.schedule_one import NO_NODES
 from scheduler.engine.objects import Pod, PodCondition
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.karpenter import InstanceType, NodePool
+from scheduler.engine.objects.placeholders import is_placeholder
 from scheduler.engine.objects.pods import is_active, is_static
 from scheduler.engine.queue.entry import BACKOFF, UNSCHEDULABLE
 from scheduler.engine.state.disruption import PodIndex
 from scheduler.engine.state.evictions import EvictionApi
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import KARPENTER
+
+_OPTION_VARIABLES = ("PREFERENCE_POLICY", "MIN_VALUES_POLICY", "FEATURE_GATES")
 
 
 def plan_provisioning(
@@ -89,6 +92,17 @@ def read_options(state: SimulationState) -> Options:
     return Options(
         "preference-policy=ignore" in text, "min-values-policy=besteffort" in text, spot_to_spot=spot_to_spot
     )
+
+
+def list_masked_options(state: SimulationState) -> set[str]:
+    """Return the variables of the options that `read_options` cannot see in a masked state."""
+    names = set[str]()
+    for _, container in list_own_containers(state, KARPENTER):
+        if is_placeholder(container.get("args")):
+            return set(_OPTION_VARIABLES)
+        variables = read_field(container.get("env"), list[Manifest], [])
+        names.update(str(variable.get("name")) for variable in variables if is_placeholder(variable.get("value")))
+    return names.intersection(_OPTION_VARIABLES)
 
 
 def measure_pool_usage(state: SimulationState, pool: NodePool) -> list[Limit]:

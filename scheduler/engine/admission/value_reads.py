@@ -1,0 +1,29 @@
+"""Tells from the text of an admission rule whether its expressions could read a sensitive value."""
+
+import re
+from typing import Any
+
+import msgspec
+
+from scheduler.engine.objects.digests import list_values
+from scheduler.engine.objects.sensitive_values import SENSITIVE_KEYS
+
+_FIELD = re.compile(rf"\b(?:{'|'.join(SENSITIVE_KEYS)}|annotations)\b")
+_HOLDER = re.compile(r"\b(?:\w+Probe|lifecycle)\b")  # comparing two of these compares their commands
+_PRESENCE_TEST = re.compile(r"\bhas\([\w.]+\)")
+_LITERAL_INDEX = re.compile(r"""\[\??(?:[0-9]+|'[\w./-]*'|"[\w./-]*")\]""")
+_LIST_OPERAND = re.compile(r"\sin\s*\[")
+# A computed index, a map, a comment or a macro with two variables can reach a field without naming it.
+_INDIRECT = re.compile(r"[\w)\]]\s*\[|\{|//|_optional|\(\s*\w+\s*,\s*\w+\s*,")
+
+
+def may_read_values(rule: Any) -> bool:
+    """Return whether an expression in a policy, a webhook or a part of one might read such a value. It errs to yes."""
+    for _, holder, key in list_values(msgspec.json.decode(msgspec.json.encode(rule))):
+        if key != "expression":
+            continue
+        text = _PRESENCE_TEST.sub("true", str(holder[key]))
+        without_literals = _LIST_OPERAND.sub(" in (", _LITERAL_INDEX.sub(".item", text))
+        if _FIELD.search(text) or _HOLDER.search(text) or _INDIRECT.search(without_literals):
+            return True
+    return False

@@ -1,0 +1,120 @@
+"""Makes the copy of a simulation on which questions are answered for those who may not see sensitive values."""
+
+from collections import defaultdict
+from typing import NamedTuple
+
+import msgspec
+
+from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Pod, api_kind
+from scheduler.engine.objects.base import Manifest, get_controller, get_key
+from scheduler.engine.objects.kinds import kind_of
+from scheduler.engine.objects.placeholders import FindPlaces, Placeholders
+from scheduler.engine.objects.sensitive_values import may_need_masking
+from scheduler.engine.scenario import Agenda
+from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.simulation import Simulation
+
+_Members = list[tuple[str, KubernetesObject]]
+
+
+class _Family(NamedTuple):
+    """An object and those that it owns, each with its kind: as they are, and with placeholders."""
+
+    members: _Members
+    hidden: _Members
+    placeholders: Placeholders
+
+
+class Masker:
+    """Masks the successive states of one simulation, and repeats the work only for the objects that have changed."""
+
+    def __init__(self, find_more: FindPlaces | None = None) -> None:
+        self._find_more = find_more
+        self._harmless: dict[str, dict[str, KubernetesObject]] = {}
+        self._families: dict[ObjectKey, _Family] = {}
+
+    def mask_state(self, state: Simulation) -> Simulation:
+        """Return a fork with placeholders instead of sensitive values, or `state` itself if it has none."""
+        self._families = {root: self._hide_family(root, members) for root, members in self._group(state).items()}
+        planned = [step for _, step in state.agenda.steps() if step.manifest]
+        if not self._families and not may_need_masking(planned):
+            return state
+        masked = fork(state, autoscalers=True)
+        masked.is_masked = True
+        for family in self._families.values():
+            for kind, hidden in family.hidden:
+                masked.cluster.substitute(kind, hidden)
+        masked.agenda = self._mask_agenda(state)
+        return masked
+
+    def mask_manifest(self, state: Simulation, key: ObjectKey, manifest: Manifest) -> Manifest:
+        """Return an object's whole manifest with the placeholders that `mask_state` has given it."""
+        family = self._families.get(_find_root(state, key))
+        placeholders = family.placeholders if family else Placeholders(self._find_more)
+        return placeholders.hide_values(manifest)
+
+    def _mask_agenda(self, state: Simulation) -> Agenda:
+        agenda = Agenda()
+        for number, step in state.agenda.steps():
+            if step.manifest and may_need_masking(step.manifest):
+                key = step.kind, step.namespace, step.name
+                step = msgspec.structs.replace(step, manifest=self.mask_manifest(state, key, step.manifest))
+            agenda.add(step, number)
+        agenda.planned = state.agenda.planned
+        return agenda
+
+    def _group(self, state: Simulation) -> dict[ObjectKey, _Members]:
+        """Group the objects that may need masking by their top owner, which comes first."""
+        families = defaultdict[ObjectKey, _Members](list)
+        for kind, objects in state.cluster.objects.items():
+            for member in self._select_suspects(kind, objects):
+                key = get_key(kind, member)
+                root = _find_root(state, key)
+                if key == root:
+                    families[root].insert(0, (kind, member))
+                else:
+                    families[root].append((kind, member))
+        return families
+
+    def _select_suspects(self, kind: str, objects: dict[str, KubernetesObject]) -> list[KubernetesObject]:
+        known, harmless, suspects = self._harmless.get(kind, {}), {}, []
+        for name, stored in objects.items():
+            if isinstance(stored, Pod | Node) and not stored.metadata.annotations:
+                continue
+            if known.get(name) is stored or not (self._find_more or may_need_masking(_select_fields(stored))):
+                harmless[name] = stored
+            else:
+                suspects.append(stored)
+        self._harmless[kind] = harmless
+        return suspects
+
+    def _hide_family(self, root: ObjectKey, members: _Members) -> _Family:
+        known = self._families.get(root)
+        if known and known.members == members:
+            return known
+        placeholders = Placeholders(self._find_more)
+        hidden = [(kind, _hide_object(kind, member, placeholders)) for kind, member in members]
+        return _Family(members, hidden, placeholders)
+
+
+def _select_fields(stored: KubernetesObject) -> KubernetesObject:
+    """The engine keeps no command or variable of a pod, so only its annotations can be sensitive, like a node's."""
+    return KubernetesObject(stored.metadata) if isinstance(stored, Pod | Node) else stored
+
+
+def _hide_object(kind: str, stored: KubernetesObject, placeholders: Placeholders) -> KubernetesObject:
+    fields = _select_fields(stored)
+    manifest = placeholders.hide_values({"kind": api_kind(kind), **msgspec.to_builtins(fields)})
+    hidden = msgspec.convert(manifest, type(fields))
+    return hidden if fields is stored else msgspec.structs.replace(stored, metadata=hidden.metadata)
+
+
+def _find_root(state: Simulation, key: ObjectKey) -> ObjectKey:
+    """Return the key of an object's top owner. A pod stands alone, because no controller compares its values."""
+    visited = set()
+    while key[0] != "Pod" and key not in visited:
+        visited.add(key)
+        stored = state.cluster.get(*key)
+        if stored is not None and (owner := get_controller(stored)):
+            key = kind_of(owner.api_version, owner.kind), key[1], owner.name
+    return key

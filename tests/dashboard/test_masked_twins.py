@@ -1,0 +1,224 @@
+"""A user without the permission cannot tell apart two clusters that differ only in sensitive values."""
+
+import json
+import re
+
+import pytest
+import yaml
+from django.db import transaction
+from django.test import Client
+
+from scheduler import services, store
+from scheduler.engine.commands import Schedule, UpdateObject
+from scheduler.engine.errors import Refused
+from scheduler.engine.settings import Settings
+from scheduler.manifests.export import cluster_objects
+from scheduler.models import Checkpoint, Cluster, Event, Job, KubeObject, Node, Pod, UnitedDeployment
+from scheduler.models.what_if import WhatIfJob
+from scheduler.services.cases import case_create
+from scheduler.services.commit import execute
+from scheduler.services.edit_runs import request_run, settle_edit
+from scheduler.services.tokens import create_api_token
+from scheduler.services.what_if_tasks import run_waiting_tasks
+from scheduler.store.visibility import limit_values
+from tests import sensitive, twins
+from tests.dashboard.accounts import test_routes as routes
+from tests.dashboard.roles import create_user
+from tests.scheduler.admin_page import edited, opened, page
+from tests.scheduler.builders import a_cluster
+from tests.twins import FIRST, PERMISSION, SECOND
+from tests.what_if.custom_resources import rollout, stored
+from tests.what_if.manifests import deployment, pod
+from tests.what_if.test_node_groups import autoscaler, group
+from tests.what_if.test_redacted import redact
+
+pytestmark = pytest.mark.django_db
+JOBS = "/api/v1/clusters/demo/what-if"
+SCALE = "/c/demo/workloads/Deployment/default/web/scale/"
+DRAIN = {"kind": "drain", "nodes": ["a"]}
+# CSRF tokens, times of day and measured durations
+VOLATILE = re.compile(
+    r"\b[a-zA-Z0-9]{64}\b|[\d-]{10}[T ]\d\d:\d\d[\d:.]*|\d+\xa0minutes?|[\d.]+ ?[mµ]s\b|_(?:ms|seconds)\": ?[\d.e-]+"
+)
+
+
+def connect(name, *roles):
+    user = create_user(name, *roles)
+    client = Client(SERVER_NAME="localhost", headers={"Authorization": f"Bearer {create_api_token(user, 'a')[1]}"})
+    client.force_login(user)
+    client.user = user
+    return client
+
+
+@pytest.fixture
+def reader():
+    return connect("reader")
+
+
+@pytest.fixture
+def operator():
+    return connect("operator", "operator")
+
+
+@pytest.fixture
+def administrator():
+    return connect("administrator", "admin")
+
+
+def create_cluster(objects):
+    return a_cluster(0, 0, 0, "demo", more=objects, seed=1, settings=Settings(controllers=True))
+
+
+def observe_twins(build, observe):
+    """Each twin gets the same name and, on SQLite, the same row numbers."""
+    observations = []
+    for secret in (FIRST, SECOND):
+        with transaction.atomic():
+            observations.append(observe(create_cluster(build(secret))))
+            transaction.set_rollback(True)
+        store.forget()
+    return observations
+
+
+def release(manifests):
+    return {"kind": "apply", "manifest": yaml.safe_dump_all(manifests)}
+
+
+def ask(client, question):
+    response = client.post(JOBS, question | {"seeds": 1}, "application/json")
+    run_waiting_tasks(number := response.json()["id"])
+    return number
+
+
+def read_result(client, number):
+    return client.get(f"{JOBS}/{number}").json()["result"]
+
+
+def export_settled_cluster():
+    """Both twins are made from this text, so that their template hashes are equal too."""
+    with transaction.atomic():
+        cluster = create_cluster([*twins.build_cluster(sensitive.CANARY), *sensitive.build_objects()])
+        settle_edit(cluster.pk, request_run(cluster.pk))
+        text = json.dumps(list(cluster_objects(cluster)))
+        transaction.set_rollback(True)
+    store.forget()
+    return text
+
+
+@pytest.mark.sqlite_only
+def test_every_page_and_api_operation_is_the_same_for_both_twins(reader, administrator, monkeypatch):
+    monkeypatch.setattr("dashboard.pods.presenters.fixes.BUDGET_SECONDS", 600)
+    exported = export_settled_cluster()
+    lesson = routes.read_lesson_text(next(iter(routes.load_library())))
+
+    def build(secret):
+        return [
+            *json.loads(exported.replace(sensitive.CANARY, secret)),
+            *redact([twins.add_values(deployment("redacted", 0), secret)]),
+            stored(twins.add_values(rollout(1, {}, replicas=0), secret)),
+            *group("app", cpu=8),
+            *autoscaler("--nodes=1:1:app" if secret == FIRST else "--nodes=1:5:app"),
+            pod("filler", "app-0", cpu=7),
+            pod("waiting", cpu=7),
+            *twins.PROBE,
+        ]
+
+    def observe(cluster):
+        execute(cluster.pk, Schedule())  # unlike a step, this records no timings
+        services.nodes_cordon(cluster.pk, ["b"])
+        target = {"cluster": "demo", "slug": case_create("Case", "Where?", lesson, reader.user, source=cluster).slug}
+        target |= {"job": Job.objects.create(kind="import").pk, "analysis": ask(administrator, DRAIN)}
+        trusted = administrator.get("/c/demo/problems/report.html").getvalue().decode()  # this also fills the caches
+        pages = {"own analysis": json.dumps(read_result(reader, ask(reader, DRAIN)))}
+        for route in routes.ROUTES:
+            if route.name.startswith("admin:") or route.name in ("metrics", "patterns", *routes.PUBLIC):
+                continue
+            if "GET" in routes.list_methods(route):
+                own = {"kind": "Deployment", "name": "web"} if "kind" in route.parameters else {}
+                url = routes.build_url(route, reader.user, target | own)
+                pages[route.name] = VOLATILE.sub("", routes.request(reader, route, "GET", url)[1])
+        return pages, VOLATILE.sub("", trusted)
+
+    (first, first_trusted), (second, second_trusted) = observe_twins(build, observe)
+    for name, text in first.items():
+        assert text.split() == second[name].split(), name
+        assert not re.search(r"masked \d", text), name
+    assert PERMISSION in first["what-if-job"]
+    assert first_trusted != second_trusted
+
+
+@pytest.mark.parametrize("name", ["policy", "guess"])
+def test_only_an_administrator_learns_a_value_from_an_analysis(name, reader, administrator):
+    def observe(cluster):
+        own, trusted = (ask(client, release(twins.RELEASES[name])) for client in (reader, administrator))
+        results = [read_result(reader, own), read_result(reader, trusted)]
+        WhatIfJob.objects.update(is_masked=False, reads_values=None)  # as an earlier release stored them
+        return [*results, read_result(reader, own)], read_result(administrator, trusted)["verdict"]
+
+    (first, first_verdict), (second, second_verdict) = observe_twins(twins.build_cluster, observe)
+    assert first == second
+    assert [(result["verdict"], PERMISSION in str(result["unknowns"])) for result in first] == [("unknown", True)] * 3
+    assert ["withheld" in result["summary"] for result in first] == [False, True, True]
+    assert {first_verdict, second_verdict} == {"ok", "fails"}
+
+
+def test_a_result_that_read_no_value_is_shown_but_its_values_cannot_be_reused(reader, administrator):
+    create_cluster(twins.build_cluster(FIRST))
+    number = ask(administrator, release([twins.build_db("new", image="app:2")]))
+    assert read_result(reader, number) == read_result(administrator, number)
+    assert reader.get(f"{JOBS}/{number}").json()["question"]["release"]["digests"] == {}
+    assert PERMISSION in reader.post(f"/c/demo/what-if/{number}/rerun/", {"fix": 0}, follow=True).text
+    form = {"kind": "apply", "edit": number, "keep": "release"}
+    assert PERMISSION in reader.post("/c/demo/what-if/start/", form).text
+    assert WhatIfJob.objects.count() == 1
+
+
+def test_a_result_that_read_the_values_of_its_release_is_only_for_its_author(reader, operator):
+    create_cluster([*twins.build_cluster(SECOND), *twins.PROBE])
+    number = ask(reader, release([twins.build_web("mine", image="app:2")]))
+    assert (read_result(reader, number)["verdict"], read_result(operator, number)["verdict"]) == ("fails", "unknown")
+    assert "withheld" in operator.post(f"/c/demo/what-if/{number}/branch/", follow=True).text
+    assert Cluster.objects.count() == 1
+
+
+@pytest.mark.parametrize("rules", [twins.PROBE, twins.build_dead_webhook()], ids=["policy", "webhook"])
+def test_an_operator_learns_no_value_from_an_edit(rules, operator):
+    def observe(cluster):
+        url = page(KubeObject, "change", KubeObject.objects.get(kind="Deployment", name="web").pk) + "?_drawer=1"
+        preview = operator.post(url, edited(opened(operator, url), KubeObject, replicas=2) | {"_preview": "1"})
+        texts = [preview.json()["text"]]
+        for replicas, query in ((2, ""), (3, "?settle=1")):
+            response = operator.post(SCALE + query, {"replicas": replicas}, follow=True)
+            texts += map(str, response.context["messages"])
+        assert "withheld" in operator.get("/c/demo/problems/").text
+        return texts, Pod.objects.count()
+
+    first, second = observe_twins(lambda secret: twins.build_cluster(secret) + rules, observe)
+    assert first == second
+    assert "withheld" in first[0][0]
+
+
+def test_the_admin_filters_by_masked_columns_only_with_the_permission(operator, administrator):
+    create_cluster(twins.build_cluster(FIRST))
+    columns = dict.fromkeys((Node, Pod, KubeObject, UnitedDeployment), "manifest")
+    for model, column in (columns | {Event: "payload", Checkpoint: "blob", Job: "result"}).items():
+        assert operator.get(page(model), {f"{column}__regex": "madeup"}).status_code == 400
+    assert administrator.get(page(Pod), {"manifest__regex": "madeup"}).context["cl"].result_count == 2
+
+
+def test_the_branch_of_a_masked_analysis_has_the_real_values(operator):
+    create_cluster(twins.build_cluster(FIRST))
+    number = ask(operator, release([twins.build_web("mine")]))
+    operator.post(f"/c/demo/what-if/{number}/branch/")
+    web = KubeObject.objects.exclude(cluster__name="demo").get(kind="Deployment", name="web").manifest
+    assert web["spec"]["template"]["spec"]["containers"][0]["args"] == ["--token=mine"]
+    assert FIRST in str(web["metadata"]["annotations"])
+    assert "masked" not in str(web)
+
+
+def test_a_workload_from_a_masked_state_is_not_written_back():
+    cluster = create_cluster(twins.build_cluster(FIRST))
+    with limit_values(lambda: False), store.reading(cluster.pk) as state:
+        manifest = state.get_manifest(("Deployment", "default", "web"))
+    with pytest.raises(Refused, match="placeholder"):
+        execute(cluster.pk, UpdateObject("Deployment", manifest))
