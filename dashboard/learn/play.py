@@ -10,13 +10,14 @@ from dashboard.clusters.presenters.timeline import QUEUES
 from dashboard.learn.lesson import LANES, PENDING, Head, Lesson, Task
 from scheduler.analysis.rollout import get_pod_subsets
 from scheduler.engine.admission.admission import admit_all
-from scheduler.engine.clock import SECOND_US
+from scheduler.engine.clock import LATEST_US, SECOND_US
 from scheduler.engine.commands import AddObject, AdvanceClock, LoadScenario
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Refused
 from scheduler.engine.objects import key_of
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.driver import Budget, Driver, RunOutcome, is_controller_due
 from scheduler.engine.simulation.simulation import Simulation
@@ -69,7 +70,7 @@ def simulate_lesson(lesson: Lesson, task: Task | None = None) -> Played:
     def decide(cycle: Cycle) -> Decision:
         decision, key = cycle.run(), cycle.pod.key
         played.popped.append(key)
-        played.evicted += decision.victims
+        played.evicted += [victim for victim in decision.victims if not is_stopping(simulation.pods[victim])]
         if key == head.pod or not head.pod:
             attempts = simulation.get_open_cycle().attempt
             record = CycleRecord(len(played.popped), key, attempts, simulation.seq, simulation.now_us, "Bind")
@@ -107,5 +108,6 @@ def create_simulation(lesson: Lesson, objects: list[Manifest]) -> Simulation:
 
 
 def wait_for_changes(simulation: Simulation) -> int | None:
-    """Return the next timer's time if a scenario step or controller is due, or None to end the run without retries."""
-    return simulation.next_timer_us if len(simulation.agenda) or is_controller_due(simulation, QUIET_US) else None
+    """Return the next timer's time if a step, a stop or a controller is due, or None to end without retries."""
+    is_busy = len(simulation.agenda) or simulation.node_timers.is_awaited(LATEST_US)
+    return simulation.next_timer_us if is_busy or is_controller_due(simulation, QUIET_US) else None

@@ -107,12 +107,16 @@ def find_expandable(simulation: Simulation) -> list[WorkloadSummary]:
 
 def expand_workloads(simulation: Simulation, workloads: list[WorkloadSummary]) -> None:
     """Start the controllers of these workloads only, and let them create their first pods. Nothing is scheduled."""
-    if not workloads:
-        return
+    if workloads:
+        start_controllers(simulation, workloads)
+        simulation.handle(AdvanceClock(simulation.now_us + _OWNER_LEVELS * simulation.settings.controller_us))
+
+
+def start_controllers(simulation: Simulation, workloads: list[WorkloadSummary]) -> None:
+    """Start the controllers of these workloads, and of any that is added later."""
     everything = {get_key(kind, one) for kind in MANAGED for one in simulation.objects(kind)}
     simulation.ignored_workloads = frozenset(everything.difference(*(one.members for one in workloads)))
     simulation.handle(ChangeProfile(simulation.configuration, to_builtins(simulation.settings) | {"controllers": True}))
-    simulation.handle(AdvanceClock(simulation.now_us + _OWNER_LEVELS * simulation.settings.controller_us))
 
 
 class SettlingRun(DryRun):
@@ -204,7 +208,9 @@ def settle_workloads(
 def wait_for_rollout(simulation: Simulation) -> Wait:
     """Return a driver wait function that advances the clock while the cluster is settling, for at most `ROLLOUT_US`."""
     deadline_us = simulation.now_us + ROLLOUT_US
-    return lambda state: state.next_timer_us if state.now_us < deadline_us and is_settling(state, deadline_us) else None
+    return lambda state: (
+        state.next_timer_us if state.now_us < deadline_us and is_controller_busy(state, deadline_us) else None
+    )
 
 
 def play_to_end(simulation: Simulation, max_steps: int) -> list[Event]:
@@ -220,6 +226,11 @@ def play_to_end(simulation: Simulation, max_steps: int) -> list[Event]:
 
 
 def is_settling(state: Simulation, patience_us: int, unawaited: Collection[ObjectKey] = ()) -> bool:
+    """Return whether a stopping pod, an eviction by `patience_us`, or a busy controller may still change something."""
+    return is_controller_busy(state, patience_us, unawaited) or state.node_timers.is_awaited(patience_us)
+
+
+def is_controller_busy(state: Simulation, patience_us: int, unawaited: Collection[ObjectKey] = ()) -> bool:
     """Return whether a backoff, a starting pod or a controller may still change something.
 
     Failing controllers and adaptive UnitedDeployments set timers forever. The former count only if they are due soon,

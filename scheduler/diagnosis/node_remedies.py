@@ -12,12 +12,11 @@ from scheduler.engine.objects import Node
 from scheduler.engine.objects.base import get_controller, get_key
 from scheduler.engine.objects.kinds import identify
 from scheduler.engine.objects.pods import is_node_bound
+from scheduler.engine.state.node_conditions import OUT_OF_SERVICE, UNREADY_TAINTS
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.volumes.zones import ZONE
 from scheduler.fixes.kubectl import format_kubectl
 
-OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"
-_UNREADY_TAINTS = ("node.kubernetes.io/unreachable", "node.kubernetes.io/not-ready")
 _TAINTS = ("spec", "taints")
 _READY = Put(("status", "conditions"), [{"type": "Ready", "status": "True"}])
 _RUNNING = Put(("status", "phase"), "Running")
@@ -32,7 +31,7 @@ def suggest_node_remedies(state: SimulationState, node: Node) -> tuple[Remedy, .
     key, pods = identify("Node", node), [info.pod for info in state.cluster.pods_on(node.name)]
     taints = msgspec.to_builtins(list(node.taints))
     recovery = (
-        Put(_TAINTS, [taint for taint in taints if taint["key"] not in _UNREADY_TAINTS]),
+        Put(_TAINTS, [taint for taint in taints if taint["key"] not in UNREADY_TAINTS.values()]),
         _READY,
     )
     resumed = (

@@ -13,6 +13,9 @@ import msgspec
 
 from scheduler.engine.scenario import ScenarioStep
 
+OWN_GRACE_PERIOD = -1
+"""Stands for each pod's `terminationGracePeriodSeconds`, as in kubectl, or for 0 if grace periods are off."""
+
 
 class _Command(msgspec.Struct, frozen=True, tag_field="command"):
     pass
@@ -20,6 +23,13 @@ class _Command(msgspec.Struct, frozen=True, tag_field="command"):
 
 class AddObject(_Command, tag="add", frozen=True):
     """Creates an object from an admitted manifest (with defaults, priority and uid). Fails if the object exists."""
+
+    kind: str
+    manifest: dict[str, Any]
+
+
+class CreateObject(_Command, tag="create", frozen=True):
+    """Adds an object to a running cluster. Unlike after `AddObject`, node conditions and NoExecute taints act on it."""
 
     kind: str
     manifest: dict[str, Any]
@@ -36,6 +46,7 @@ class DeleteObject(_Command, tag="delete", frozen=True):
     """Deletes an object.
 
     `cause` and `by` are copied to the event: both "" for a plain deletion, or `evicted` and the name of the pod's node.
+    The running pods among what is deleted are Terminating for `grace_seconds`, which may be `OWN_GRACE_PERIOD`.
     """
 
     kind: str
@@ -43,6 +54,11 @@ class DeleteObject(_Command, tag="delete", frozen=True):
     name: str
     cause: str = ""
     by: str = ""
+    grace_seconds: int = 0
+
+
+class StopPods(_Command, tag="stop-pods", frozen=True):
+    """Removes the pods that wait for the end of their grace period."""
 
 
 class InitializeObjects(_Command, tag="initialize", frozen=True):
@@ -59,6 +75,7 @@ class DrainNodes(_Command, tag="drain-nodes", frozen=True):
 
     names: tuple[str, ...]
     ignore_budgets: bool = False
+    grace_seconds: int = 0
 
 
 class DeleteNodes(_Command, tag="delete-nodes", frozen=True):
@@ -138,6 +155,8 @@ class CancelScenario(_Command, tag="cancel-scenario", frozen=True):
 
 Command: TypeAlias = (
     AddObject
+    | CreateObject
+    | StopPods
     | UpdateObject
     | DeleteObject
     | InitializeObjects

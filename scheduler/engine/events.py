@@ -66,7 +66,8 @@ class ObjectDeleted(_Payload, tag="ObjectDeleted", frozen=True):
     """An object was deleted.
 
     `cause` is "" (by a command), `completed` (its lifetime ended), `preempted` (`by` is the preemptor's key), `evicted`
-    (`by` is the drained or deleted node), or `owner deleted` or `namespace deleted` (`by` is `kind/name`).
+    (`by` is the pod's node), or `owner deleted` or `namespace deleted` (`by` is `kind/name`).
+    With `has_stopped`, the pod was Terminating until now, and these say why.
     """
 
     object_kind: str
@@ -74,6 +75,7 @@ class ObjectDeleted(_Payload, tag="ObjectDeleted", frozen=True):
     name: str
     cause: str = ""
     by: str = ""
+    has_stopped: bool = False
 
 
 class PodMoved(_Payload, tag="PodMoved", frozen=True):
@@ -263,6 +265,27 @@ class ReconcilePlanned(_Payload, tag="ReconcilePlanned", frozen=True):
     failures: int = 0
 
 
+class EvictionPlanned(_Payload, tag="EvictionPlanned", frozen=True):
+    """A pod's toleration of its node's NoExecute taints ends at `due_us`. None cancels its eviction.
+
+    With `repeats`, the node had the taints when the pod got it, so the pod's replacement may well follow it there.
+    """
+
+    pod: str
+    due_us: int | None = None
+    repeats: bool = False
+
+
+class NodeCheckPlanned(_Payload, tag="NodeCheckPlanned", frozen=True):
+    """The node controller will look at the nodes that are not ready at `due_us`."""
+
+    due_us: int
+
+
+class NodesChecked(_Payload, tag="NodesChecked", frozen=True):
+    """The node controller looked at the nodes that are not ready. Its changes follow as separate events."""
+
+
 class EventRecorded(_Payload, tag="EventRecorded", frozen=True):
     """A controller recorded a Kubernetes Event about an object. `type` is Normal or Warning."""
 
@@ -343,6 +366,9 @@ EventPayload: TypeAlias = (
     | ScenarioCancelled
     | Reconciled
     | ReconcilePlanned
+    | EvictionPlanned
+    | NodeCheckPlanned
+    | NodesChecked
     | EventRecorded
     | ResetDone
     | GapObserved
@@ -376,7 +402,7 @@ def get_subject_key(happening: EventPayload) -> str:
         return "/".join(key_of(happening.object_kind, happening.manifest))
     if isinstance(happening, (ObjectPatched, ObjectDeleted, Reconciled, ReconcilePlanned, EventRecorded)):
         return f"{happening.object_kind}/{happening.namespace}/{happening.name}"
-    if isinstance(happening, (PodMoved, PodUnqueued, CycleStarted, CycleFinished, PodNominated)):
+    if isinstance(happening, (PodMoved, PodUnqueued, CycleStarted, CycleFinished, PodNominated, EvictionPlanned)):
         return f"Pod/{happening.pod}"
     return ""
 

@@ -16,6 +16,8 @@ class ScenarioStep(msgspec.Struct, frozen=True, omit_defaults=True):
     """One planned change to an object, at `at_us` (virtual µs since the epoch).
 
     `manifest` is complete and has passed admission. It is None for `delete`.
+    `is_unapplied`: the added object is new to any cluster, so quotas check it and it is initialized.
+    `grace_seconds`: that of the drain which the step continues.
     """
 
     at_us: int
@@ -24,6 +26,8 @@ class ScenarioStep(msgspec.Struct, frozen=True, omit_defaults=True):
     namespace: str
     name: str
     manifest: dict[str, Any] | None = None
+    is_unapplied: bool = False
+    grace_seconds: int = 0
 
     @property
     def object(self) -> str:

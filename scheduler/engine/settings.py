@@ -80,6 +80,8 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     `coverage`: which resources the input included or lacked; read it with `get_coverage`. `omissions`: the messages
     about missing data, which is all that earlier releases stored.
     `autoscaling`: read it with `get_autoscaling`.
+    `grace_periods`: a deleted pod is Terminating for its grace period. If False, it stops at once. If unset, as in
+    the logs of earlier releases, it also stops at once, and node conditions and NoExecute taints have no effects.
     """
 
     cycle_us: int = 10_000
@@ -103,6 +105,20 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     coverage: Coverage | msgspec.UnsetType = msgspec.UNSET
     autoscaling: Autoscaling | msgspec.UnsetType = msgspec.UNSET
     simulated_version: str | msgspec.UnsetType = msgspec.UNSET
+    grace_periods: bool | msgspec.UnsetType = msgspec.UNSET
+
+    @property
+    def has_node_lifecycle(self) -> bool:
+        """Whether a node's conditions change its taints, and NoExecute taints evict pods."""
+        return self.grace_periods is not msgspec.UNSET
+
+    def default_grace_periods(self, default: bool) -> Settings:
+        """Return the settings with this value of `grace_periods`, unless they have one."""
+        return self if self.has_node_lifecycle else msgspec.structs.replace(self, grace_periods=default)
+
+    def drop_grace_periods(self) -> Settings:
+        """Return the settings with pods that stop at once."""
+        return msgspec.structs.replace(self, grace_periods=False) if self.grace_periods else self
 
     def get_autoscaling(self) -> Autoscaling:
         return self.autoscaling or _DEFAULT_AUTOSCALING
@@ -172,7 +188,7 @@ PRESETS: dict[str, tuple[Settings, dict[str, int]]] = {
 def keep_non_preset_settings(settings: Settings, of: Settings) -> Settings:
     """Return `settings` with the controller settings, version and coverage of `of`, which a preset must not change."""
     names: tuple[str, ...] = ("controllers", "controller_us", "ready_us", "omissions", "coverage", "autoscaling")
-    names += ("kube_version", "kube_version_source", "simulated_version")
+    names += ("kube_version", "kube_version_source", "simulated_version", "grace_periods")
     return msgspec.structs.replace(settings, **{name: getattr(of, name) for name in names})
 
 

@@ -1,7 +1,7 @@
 """The input of the commands that need no server: files, a live cluster or a stored one, and a configuration."""
 
 import re
-from argparse import ArgumentParser
+from argparse import ArgumentParser, BooleanOptionalAction
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -35,7 +35,12 @@ from scheduler.engine.versions import DEFAULT_BEHAVIOR, NEWEST_BEHAVIOR, Behavio
 from scheduler.management.targets import FilesThenNames
 from scheduler.management.version_option import add_version_option
 from scheduler.manifests.collector import pause_collector
-from scheduler.manifests.configuration import configuration_document, list_extender_notices, select_configuration
+from scheduler.manifests.configuration import (
+    OVERRIDDEN,
+    configuration_document,
+    list_extender_notices,
+    select_configuration,
+)
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.instance_types.catalog import NOTHING_SUPPLIED, SuppliedInputs
 from scheduler.manifests.kinds import DUMP, is_never_stored
@@ -161,17 +166,29 @@ def add_arguments(
         parser.allow_abbrev = False  # config.cli looks for --cluster before Django starts
         parser.add_argument("--cluster", metavar="NAME", help="read a stored cluster")
         add_context_arguments(parser, "KUBECONFIG, ~/.kube/config or in-cluster credentials")
+    add_config_option(parser)
+    parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and use the rest")
+    add_version_option(parser)
+    if formats:
+        parser.add_argument("--show-notes", action="store_true", help="print every note about the input")
+        parser.add_argument("-o", "--output", choices=formats, default="table")
+
+
+def add_config_option(parser: ArgumentParser) -> None:
     parser.add_argument(
         "--config",
         type=Path,
         metavar="FILE",
         help="KubeSchedulerConfiguration, Policy, or a ConfigMap containing one (default: the default profile)",
     )
-    parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and use the rest")
-    add_version_option(parser)
-    if formats:
-        parser.add_argument("--show-notes", action="store_true", help="print every note about the input")
-        parser.add_argument("-o", "--output", choices=formats, default="table")
+
+
+def add_grace_option(parser: ArgumentParser) -> None:
+    parser.add_argument(
+        "--grace-periods",
+        action=BooleanOptionalAction,
+        help="whether a deleted pod holds its room for its grace period (default), or stops at once",
+    )
 
 
 def add_context_arguments(parser: ArgumentParser, default: str, context: str = "the current context") -> None:
@@ -219,7 +236,7 @@ def read(
         configuration, warnings = select_configuration(reader.configurations)
         profiles = Profiles.from_configuration(configuration, NEWEST_BEHAVIOR)
     elif reader.configurations:
-        warnings.append(Notice("--config overrides the scheduler configuration in the input.", code="overridden"))
+        warnings.append(OVERRIDDEN)
     invalid = [problem.text for problem in problems] + (
         [f"and {problems.omitted_count:,} more"] if problems.omitted_count else []
     )

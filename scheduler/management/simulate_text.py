@@ -1,6 +1,7 @@
 """Formats the `simulate` output: a row for each attempt, the unscheduled pods with reasons, and node usage."""
 
 from collections import Counter
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from scheduler.diagnosis.pods import Outcome
@@ -8,9 +9,11 @@ from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import node_sums
 from scheduler.engine.explain.unknown import is_unsupported
-from scheduler.engine.formatting import count, format_together, list_some, strip_controls
+from scheduler.engine.formatting import age, count, format_together, list_some, strip_controls
+from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.runtime.diagnosis import merge_rejections
 from scheduler.engine.state.parts import OpenCycle
+from scheduler.engine.state.termination import is_cut_off, list_awaited_pods
 from scheduler.management.simulating import Run
 from scheduler.management.workload_text import format_workloads
 from scheduler.reports.diagnosis_text import format_details
@@ -19,6 +22,15 @@ from scheduler.reports.text import format_names, section
 
 MAX_NODES_SHOWN, MAX_PENDING_SHOWN, MAX_VICTIMS_SHOWN = 20, 50, 3
 HEAD = ("pod", "attempt", "node", "total", "fits", "")
+_PLACES = {
+    "": "new",
+    "active": "ActiveQ",
+    "backoff": "BackoffQ",
+    "error_backoff": "BackoffQ (error)",
+    "unschedulable": "Unschedulable",
+    "gated": "Gated",
+    "in_flight": "in flight",
+}
 
 
 class Line(NamedTuple):
@@ -60,13 +72,49 @@ def format_run(run: Run, lines: list[Line]) -> list[str]:
     return [
         *section("Not confirmed by the cluster", _format_diagnoses(run, overriding=True)),
         *section("Attempts", align_columns([HEAD, *lines], right=(1, 3, 4)) if lines else []),
+        *section("Queue moves", _format_moves(run)),
         *_waiting(run),
+        *section("Preempted or evicted", _format_evictions(run)),
         *section("Causes and warnings", _format_diagnoses(run, overriding=False)),
         *format_workloads(run.report_workloads()),
         *_nodes(run),
         "",
         _summary(run),
     ]
+
+
+def _format_moves(run: Run) -> list[str]:
+    rows = [("time", "pod", "from", "to", "cause")]
+    for move in run.journal.moves or ():
+        source, target = (_PLACES.get(place, place) for place in (move.source, move.target))
+        cause = f"{move.cause} ({move.hint})" if move.hint else move.cause
+        rows.append((f"{move.now_ms / 1000:.2f}s", move.pod, source, target, cause))
+    return align_columns(rows, right=(0,)) if run.journal.moves else []
+
+
+def _format_evictions(run: Run) -> list[str]:
+    verbs = {"preempted": "preempted by", "evicted": "evicted from"}
+    rows = [(key, f"{verbs[end.cause]} {end.by}") for key, end in run.journal.deletions.items() if end.cause in verbs]
+    more = [f"  and {len(rows) - MAX_PENDING_SHOWN:,} more"] if len(rows) > MAX_PENDING_SHOWN else []
+    return align_columns(rows[:MAX_PENDING_SHOWN]) + more if rows else []
+
+
+def list_run_notes(run: Run) -> Iterator[str]:
+    """Yield the steps that had no effect, and what would still happen to pods after the end of the run."""
+    state = run.simulation
+    for step in run.journal.refused[:MAX_PENDING_SHOWN]:
+        yield f"warning: the scenario could not {step.action} {step.object_kind} {step.name}: {step.refused}"
+    timers = {
+        "stop": dict(state.node_timers.stops.dump()),
+        "be evicted for a NoExecute taint": dict(state.node_timers.evictions.dump()),
+        "finish": state.departures.dump(),
+    }
+    for verb, times_us in timers.items():
+        if times_us:
+            first = age(min(times_us.values()) - state.start_us)
+            yield f"Not played: {list_some(times_us)} would {verb}, from {first} on. See --until."
+    if stuck := [key for key, pod in state.pods.items() if is_stopping(pod) and is_cut_off(state, pod)]:
+        yield f"Still Terminating on an unreachable node: {list_some(stuck)}."
 
 
 def _format_diagnoses(run: Run, *, overriding: bool) -> list[str]:
@@ -81,13 +129,18 @@ def _format_diagnoses(run: Run, *, overriding: bool) -> list[str]:
 
 
 def _summary(run: Run) -> str:
-    placed = len(run.bindings)
+    nodes, finished = run.journal.nodes, len(run.finished)
+    deleted = sum(bool(nodes.get(key)) for key in run.deleted)
+    placed = len(run.bindings) + finished + deleted
     parts = [f"{count(len(run.keys), 'pod')} submitted", f"{placed:,} scheduled"]
-    if disputed := sum(one.outcome is Outcome.DISPUTED for one in run.diagnoses.values()):
-        parts[-1] += f" ({disputed:,} reported Pending by the cluster)"
+    disputed = sum(one.outcome is Outcome.DISPUTED for one in run.diagnoses.values())
+    shares = {"finished": finished, "deleted later": deleted, "reported Pending by the cluster": disputed}
+    if details := [f"{number:,} {what}" for what, number in shares.items() if number]:
+        parts[-1] += f" ({', '.join(details)})"
     parts += [f"{len(run.unknown):,} unknown"] if run.unknown else []
     parts += [f"{len(run.keys) - placed - len(run.unknown):,} not scheduled", f"{count(len(run.popped), 'attempt')}"]
-    evicted = f", {count(len(run.evicted), 'pod')} evicted" if run.evicted else ""
+    evictions = len(run.evicted) + list(run.deleted.values()).count("evicted")
+    evicted = f", {count(evictions, 'pod')} evicted" if evictions else ""
     return f"{', '.join(parts)}{evicted}."
 
 
@@ -107,8 +160,12 @@ def _why(run: Run, key: str) -> str:
     pod, queued = run.simulation.pod(key), run.simulation.queued(key)
     if pod is not None and pod.node_name:
         return ""
+    if key not in run.journal.nodes and pod is None:
+        return "arrives after the end of the run"
     if pod is None:
-        return "evicted"
+        return "" if run.journal.nodes[key] else "deleted while it was Pending"
+    if awaited := list_awaited_pods(run.simulation, pod):
+        return f"waits for {list_some(other.key for other in awaited)} to stop on {pod.nominated_node_name}"
     if pod.is_terminating:
         return "terminating: not attempted"
     if queued is None:

@@ -2,35 +2,42 @@
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any, TypeVar
 
 from msgspec.structs import replace
 
 from scheduler.analysis.dry_run import DryRun
+from scheduler.analysis.ending import Ending
 from scheduler.analysis.expansion import (
     add_stand_ins,
     expand_workloads,
     find_expandable,
     initialize_unapplied,
-    wait_for_rollout,
+    start_controllers,
 )
 from scheduler.analysis.reported import add_creation_events, is_pending
 from scheduler.analysis.workloads import WORKLOAD_KINDS, WorkloadSummary, report_workloads, summarize_workloads
 from scheduler.diagnosis.failures import list_rejected
 from scheduler.diagnosis.pods import Diagnoser, Diagnosis
-from scheduler.engine.clock import SECOND_US
+from scheduler.engine.clock import LATEST_US, SECOND_US
 from scheduler.engine.cluster.pod_groups import get_group
 from scheduler.engine.commands import AddObject, AdvanceClock, DeleteObject, InitializeObjects, LoadScenario
+from scheduler.engine.controllers.creation import MAX_PODS
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import node_sums
 from scheduler.engine.objects import ObjectKey, Pod, decode, key_of
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.queue.entry import GATED
 from scheduler.engine.settings import set_version
 from scheduler.engine.simulation.batch import SETTINGS, iterate_attempts, list_queued_pods
+from scheduler.engine.simulation.driver import Wait
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.offline import Input, Unreadable
+from scheduler.management.run_journal import Journal
 from scheduler.manifests.reading import Progress
 from scheduler.manifests.scenario import ScenarioError, ScenarioFile
 
@@ -46,7 +53,7 @@ class Run:
     `arriving` holds the pending pods by key, in file order. `popped` and `evicted` list the pods attempted and
     preempted so far. `scripted` has the keys of the pods that a scenario adds. `workloads` are those whose pods must be
     created, and `replicas` are those pods. `forbidden` has the API server's error for each new pod or claim that it
-    would reject.
+    would reject. `scripted_objects` are all that a scenario changes, and `runs_controllers` is set if it needs them.
     """
 
     simulation: Simulation
@@ -60,11 +67,26 @@ class Run:
     forbidden: dict[str, str] = field(default_factory=dict)
     diagnoses: dict[str, Diagnosis] = field(default_factory=dict)
     unknown: set[str] = field(default_factory=set)
+    journal: Journal = field(default_factory=Journal)
+    runs_controllers: bool = False
+    scripted_objects: set[ObjectKey] = field(default_factory=set)
 
     @property
     def keys(self) -> list[str]:
         """The keys of all pods that the run reports on, in order of arrival."""
-        return [*self.arriving, *self.replicas, *self.scripted]
+        return list(dict.fromkeys([*self.arriving, *self.replicas, *self.scripted, *self.journal.nodes]))
+
+    @property
+    def finished(self) -> dict[str, str]:
+        """The node of each pod that this run has scheduled and whose duration has ended, by pod key."""
+        nodes, deletions = self.journal.nodes, self.journal.deletions
+        return {key: nodes[key] for key, end in deletions.items() if end.cause == "completed" and key in nodes}
+
+    @property
+    def deleted(self) -> dict[str, str]:
+        """Why each pod is gone that did not finish, such as "preempted" or "scaled down", by pod key."""
+        deletions = self.journal.deletions.items()
+        return {key: end.cause or "deleted" for key, end in deletions if end.cause != "completed"}
 
     @property
     def now_ms(self) -> int:
@@ -118,22 +140,33 @@ class Run:
 
 
 def prepare(
-    given: Input, seed: int, scenario: ScenarioFile | None = None, *, workloads: bool = True, allow_idle: bool = False
+    given: Input,
+    seed: int,
+    scenario: ScenarioFile | None = None,
+    *,
+    workloads: bool = True,
+    allow_idle: bool = False,
+    grace_periods: bool | None = None,
 ) -> Run:
     """Create a run whose simulation holds every object except the pending pods. Raises `Unreadable`.
 
     The clock starts at the newest timestamp in the input, rounded up to a whole second, and the steps of `scenario` are
     timed from there. Input without pending pods is an error unless `allow_idle` is set.
+    `grace_periods` overrides the setting of the input.
     """
     start_us = given.find_start_us()
     start_us += -start_us % SECOND_US
     source = given.settings
     settings = set_version(replace(SETTINGS, autoscaling=source.autoscaling), source.behavior.version)
     settings = replace(settings, kube_version=source.kube_version, simulated_version=source.simulated_version)
+    if grace_periods is None:
+        grace_periods = source.grace_periods is not False
+    is_timed = grace_periods or scenario is not None
+    settings = replace(settings, grace_periods=grace_periods, fulfilled_nominations_wake=is_timed)
     if not settings.pop_from_backoff:  # only the flush brings a pod back from backoff
         settings = replace(settings, backoff_flush_us=SECOND_US)
     simulation, _ = Simulation.create("simulate", seed, start_us, given.configuration, settings)
-    run = Run(simulation, {})
+    run = Run(simulation, {}, journal=Journal(start_us))
     for kind, manifest in given.admit_objects():
         if kind == "Pod" and _is_pending(manifest):
             run.arriving["/".join(key_of(kind, manifest)[1:])] = manifest
@@ -142,9 +175,14 @@ def prepare(
     _apply_new_objects(run, given, workloads)
     if scenario is not None:
         _plan(run, scenario, given)
+        kinds = {key[0] for key in run.scripted_objects}
+        run.runs_controllers = workloads and any(
+            kind in kinds or simulation.objects(kind) for kind in (*MANAGED, "CronJob")
+        )
     has_pending = run.arriving or any(map(is_pending, simulation.pods.values()))
     if not (allow_idle or has_pending) and scenario is None and not run.report_workloads():
         raise Unreadable(["error: there is no pending pod in these files: every pod has a node"])
+    simulation.observe = run.journal.record
     return run
 
 
@@ -186,58 +224,111 @@ def attempts(
     smallest_name: bool,
     together: bool,
     progress: Progress | None = None,
+    gap_us: int = SECOND_US,
+    until_us: int | None = None,
 ) -> Iterator[AttemptReport]:
-    """Schedule until no pod can be tried any more, and yield the result of `look` for each attempt.
+    """Play the run to its end, or for `until_us`, and yield the result of `look` for each attempt. Raises `Unreadable`.
 
-    Pods arrive one second apart. With `together`, all are queued before the first attempt; otherwise each pod is
+    Pods arrive `gap_us` apart. With `together`, all are queued before the first attempt; otherwise each pod is
     attempted before the next one arrives, except that the pods of a group wait for its last one.
     """
-    steps = run.simulation.agenda.steps()
-    max_attempts = MAX_ATTEMPTS_PER_POD * (len(run.arriving) + len(steps) + sum(one.desired for one in run.workloads))
-    early = _find_early_members(run.arriving)
-    for number, (key, manifest) in enumerate(run.arriving.items(), 1):
-        _advance(run.simulation)
-        if key not in run.forbidden:
-            run.simulation.handle(AddObject("Pod", manifest))
-            has_claims = manifest["spec"].get("volumes") or manifest["spec"].get("resourceClaims")
-            if has_claims and key_of("Pod", manifest) in run.unapplied:
-                run.simulation.handle(InitializeObjects((key_of("Pod", manifest),)))
-        if (together or key in early) and number < len(run.arriving):
-            continue
-        if together:
-            _advance(run.simulation)
-            expand_workloads(run.simulation, run.workloads)
-        for report in _run_ready_attempts(run, look, smallest_name, max_attempts):
-            yield report
+    simulation, journal = run.simulation, run.journal
+    end_us = LATEST_US if until_us is None else min(simulation.start_us + until_us, LATEST_US)
+    expected = len(run.arriving) + len(run.scripted) + sum(workload.desired for workload in run.workloads)
+    steps = len(simulation.agenda)
+
+    def report(cycle: Cycle, opened: OpenCycle) -> AttemptReport:
+        for key in cycle.decision.victims if cycle.decision else ():
+            if not is_stopping(simulation.pods[key]):  # otherwise it has been counted, or is leaving anyway
+                run.evicted.append(key)
+        return look(cycle, opened)
+
+    for wait in _play_stages(run, together, gap_us, end_us):
+        for attempt in iterate_attempts(simulation, report, smallest_name=smallest_name, wait=wait):
+            run.popped.append(attempt.pod)
+            yield attempt.told
             if progress:
-                progress("Scheduling", len(run.popped) if together else number, len(run.arriving))
-    if run.workloads and not run.simulation.settings.controllers:
-        expand_workloads(run.simulation, run.workloads)
-        for report in _run_ready_attempts(run, look, smallest_name, max_attempts):
-            yield report
-            if progress:
-                progress("Scheduling", len(run.popped), max(max_attempts // MAX_ATTEMPTS_PER_POD, len(run.popped)))
-    while (at_us := run.simulation.agenda.next_us()) is not None:
-        run.simulation.handle(AdvanceClock(at_us))
-        yield from _run_ready_attempts(run, look, smallest_name, max_attempts)
-    if run.workloads:
-        summaries = summarize_workloads(run.simulation)
-        run.replicas = [pod.key for one in run.workloads if one.key in summaries for pod in summaries[one.key].pods]
+                progress("Scheduling", len(run.popped), max(expected, len(run.popped)))
+            max_attempts = MAX_ATTEMPTS_PER_POD * max(expected, steps, len(journal.nodes))
+            if len(run.popped) > max_attempts:
+                raise Unreadable([f"error: stopped after {max_attempts:,} attempts: pods keep waking one another"])
+            if len(journal.deletions) > MAX_PODS:
+                raise Unreadable([f"error: stopped after {MAX_PODS:,} pods had ended. Shorten the run with --until"])
+    _collect_results(run)
 
 
-def _run_ready_attempts(
-    run: Run, look: Callable[[Cycle, OpenCycle], AttemptReport], smallest_name: bool, max_attempts: int
-) -> Iterator[AttemptReport]:
-    """Run all attempts that are possible now, and yield a report of each. Raises
-    `Unreadable` over the attempt limit.
-    """
-    wait = wait_for_rollout(run.simulation)
-    for attempt in iterate_attempts(run.simulation, look, smallest_name=smallest_name, wait=wait):
-        run.popped.append(attempt.pod)
-        run.evicted += attempt.decision.victims
-        yield attempt.told
-        if len(run.popped) > max_attempts:
-            raise Unreadable([f"error: stopped after {max_attempts:,} attempts: pods keep waking one another"])
+def _play_stages(run: Run, together: bool, gap_us: int, end_us: int) -> Iterator[Wait]:
+    """Let the pods arrive and start the controllers. Whenever the scheduler should run, yield for how long."""
+    simulation, early = run.simulation, _find_early_members(run.arriving)
+    for key, manifest in run.arriving.items():
+        arrival_us = simulation.now_us + gap_us
+        if arrival_us > end_us:
+            break
+        if not together and not simulation.can_schedule and (simulation.next_timer_us or LATEST_US) < arrival_us:
+            yield partial(_wait_for_timers, arrival_us)
+        simulation.handle(AdvanceClock(max(arrival_us, simulation.now_us)))
+        if key not in run.forbidden and key not in simulation.pods:
+            _add_pod(run, manifest)
+        if not together and key not in early:
+            yield partial(_wait_for_backoff, end_us)
+    else:
+        if together and run.arriving:
+            simulation.handle(AdvanceClock(min(simulation.now_us + gap_us, end_us)))
+        if run.runs_controllers:
+            start_controllers(simulation, _list_controllable(run))
+        else:
+            expand_workloads(simulation, run.workloads)
+    yield Ending(simulation).find_next_us if end_us == LATEST_US else partial(_wait_for_timers, end_us)
+
+
+def _wait_for_timers(end_us: int, state: Simulation) -> int | None:
+    next_us = state.next_timer_us
+    return next_us if next_us is not None and next_us <= end_us else None
+
+
+def _wait_for_backoff(end_us: int, state: Simulation) -> int | None:
+    return _wait_for_timers(end_us, state) if state.has_pods_in_backoff else None
+
+
+def _add_pod(run: Run, manifest: Manifest) -> None:
+    run.simulation.handle(AddObject("Pod", manifest))
+    has_claims = manifest["spec"].get("volumes") or manifest["spec"].get("resourceClaims")
+    if has_claims and key_of("Pod", manifest) in run.unapplied:
+        run.simulation.handle(InitializeObjects((key_of("Pod", manifest),)))
+
+
+def _list_controllable(run: Run) -> list[WorkloadSummary]:
+    """Return the workloads that react to a scenario: all but those that it leaves alone and that lack pods already."""
+    wanted = run.scripted_objects | {workload.key for workload in run.workloads}
+    return [
+        workload
+        for workload in summarize_workloads(run.simulation).values()
+        if workload.has_template
+        and (not workload.missing or workload.key in wanted or wanted & workload.members.keys())
+    ]
+
+
+def _collect_results(run: Run) -> None:
+    journal = run.journal
+    for step in journal.refused:
+        key = f"{step.namespace}/{step.name}"
+        if (
+            step.action == "add"
+            and step.object_kind == "Pod"
+            and key not in journal.nodes
+            and key not in run.simulation.pods
+        ):
+            run.forbidden[key] = step.refused
+    if not run.simulation.settings.controllers:
+        return
+    known = {workload.key for workload in run.workloads}
+    summaries = summarize_workloads(run.simulation)
+    for key, workload in summaries.items() if run.runs_controllers else ():
+        has_new_pods = any(pod.key in journal.nodes and pod.key not in run.arriving for pod in workload.pods)
+        if key not in known and (has_new_pods or key in run.scripted_objects):
+            run.workloads.append(workload)
+    remaining = (summaries[workload.key] for workload in run.workloads if workload.key in summaries)
+    run.replicas = [pod.key for workload in remaining for pod in workload.pods if pod.key in journal.nodes]
 
 
 def _plan(run: Run, scenario: ScenarioFile, given: Input) -> None:
@@ -250,11 +341,8 @@ def _plan(run: Run, scenario: ScenarioFile, given: Input) -> None:
     except ScenarioError as error:
         raise Unreadable(error.faults) from None
     run.simulation.handle(LoadScenario(scenario.name, steps))
+    run.scripted_objects = {(step.kind, step.namespace, step.name) for step in steps}
     run.scripted = [f"{one.namespace}/{one.name}" for one in steps if one.kind == "Pod" and one.action == "add"]
-
-
-def _advance(simulation: Simulation) -> None:
-    simulation.handle(AdvanceClock(simulation.now_us + SECOND_US))
 
 
 def _is_pending(manifest: Manifest) -> bool:

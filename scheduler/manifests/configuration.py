@@ -19,6 +19,8 @@ from scheduler.manifests.yaml_reader import read_yaml
 
 _KIND_FIELD = re.compile(rf"""kind"?: *["']?({KIND}|{POLICY}\b)""")
 
+OVERRIDDEN = Notice("--config overrides the scheduler configuration in the input.", code="overridden")
+
 
 def configuration_document(name: str, text: str, limits: Limits = DEFAULT) -> Any:
     """Parse a scheduler configuration from YAML or JSON text.

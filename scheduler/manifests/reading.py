@@ -143,6 +143,7 @@ class Reader:
         self.server_version, self._version_source = "", "the API server"
         self.coverage = Coverage()  # of live lists, and from the records of dumps and exports
         self.autoscaling = Autoscaling()
+        self._grace_periods = True
         self._kubelet_versions: set[str] = set()
         self.configurations: dict[str, Any] = {}  # scheduler configurations among the objects, by location
         self._described: list[DescribedItem] = []
@@ -279,7 +280,9 @@ class Reader:
 
     def build_settings(self, kube_version: str = "") -> Settings:
         """Return settings for the given version, or else for the one that the input shows. Raises Invalid."""
-        settings = Settings().change_autoscaling(**msgspec.structs.asdict(self.autoscaling))
+        settings = Settings(grace_periods=self._grace_periods).change_autoscaling(
+            **msgspec.structs.asdict(self.autoscaling)
+        )
         if kube_version:
             return set_version(settings, kube_version)
         if self.server_version:
@@ -417,6 +420,7 @@ class Reader:
             self.report.faults.add(InputProblem(name, line, str(error)))
             return
         self.coverage = self.coverage.merge(record.coverage)
+        self._grace_periods &= record.grace_periods
         if record.kube_version:
             self.server_version, self._version_source = record.kube_version, record.kube_version_source or "the input"
         if record.autoscaling:

@@ -29,13 +29,17 @@ class Record(msgspec.Struct, frozen=True, omit_defaults=True):
     coverage: Coverage = Coverage()
     configuration: dict[str, Any] = {}
     autoscaling: Autoscaling | None = None
+    grace_periods: bool = True
 
 
 def build_record(settings: Settings, configuration: dict[str, Any]) -> Record | None:
     """Return the record for a cluster's export, or None if there is nothing to record."""
     version, source = settings.kube_version or "", settings.kube_version_source or ""
-    record = Record(FORMAT, version, source, settings.get_coverage(), configuration, settings.autoscaling or None)
-    return record if version or record.coverage or configuration or record.autoscaling else None
+    grace_periods = settings.grace_periods is not False
+    record = Record(
+        FORMAT, version, source, settings.get_coverage(), configuration, settings.autoscaling or None, grace_periods
+    )
+    return record if version or record.coverage or configuration or record.autoscaling or not grace_periods else None
 
 
 def parse_record(value: Any) -> Record:

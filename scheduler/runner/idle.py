@@ -3,10 +3,12 @@
 from collections import Counter
 from collections.abc import Hashable, Iterable
 
+from scheduler.engine.clock import LATEST_US
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.events import (
     CycleFinished,
     Event,
+    EventPayload,
     ObjectAdded,
     ObjectDeleted,
     ObjectPatched,
@@ -41,7 +43,7 @@ class Failures:
                 self._count[payload.pod] += 1
             elif isinstance(payload, CHANGES):
                 self._count.clear()
-                if isinstance(payload, CycleFinished):
+                if isinstance(payload, CycleFinished) or _frees_room(payload):
                     self._bound_us = event.at_us
 
     def has_failed(self, pod: str) -> bool:
@@ -51,10 +53,14 @@ class Failures:
         return self._count[pod] >= MAX_FAILED_ATTEMPTS
 
     def get_last_bound_us(self, now_us: int) -> int:
-        """Return the virtual time of the last binding. If none was seen, return `now_us` of the first call."""
+        """Return the virtual time at which a pod was last bound or stopped, or else `now_us` of the first call."""
         if self._bound_us is None:
             self._bound_us = now_us
         return self._bound_us
+
+
+def _frees_room(payload: EventPayload) -> bool:
+    return isinstance(payload, ObjectDeleted) and (payload.has_stopped or payload.cause == "evicted")
 
 
 def is_idle(simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
@@ -70,12 +76,16 @@ def is_idle(simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
     """
     if simulation.open_cycle is not None or simulation.departures.next_us() is not None or len(simulation.agenda):
         return False
+    if simulation.node_timers.is_awaited(LATEST_US):
+        return False
     due_us = simulation.work.next_us()
     if simulation.work.is_autoscaling:
         return False
     if due_us is not None and (
         not flat_out or due_us - failures.get_last_bound_us(simulation.now_us) <= CONTROLLER_WAIT_US
     ):
+        return False
+    if not flat_out and simulation.node_timers.next_us() is not None:
         return False
     waiting = [queued for queued in simulation.queue if queued.place != GATED]
     if flat_out:

@@ -9,6 +9,7 @@ from django.core.exceptions import ValidationError
 from django.db import IntegrityError, transaction
 
 from scheduler import store
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.settings import Settings
@@ -31,7 +32,10 @@ BeforeCommit = Callable[[Cluster, Simulation], None]
 
 
 class InitialOptions(TypedDict, total=False):
-    """The initial options of a new cluster. `start_us` is its virtual start time, or None for the current time."""
+    """The initial options of a new cluster. `start_us` is its virtual start time, or None for the current time.
+
+    It uses grace periods unless `settings` turns them off.
+    """
 
     seed: int
     start_us: int | None
@@ -80,8 +84,8 @@ def _create_simulation(
     configuration: dict[str, Any] | None = None,
     settings: Settings | None = None,
 ) -> tuple[Simulation, list[Happened]]:
-    now = time.time_ns() // 1_000 if start_us is None else start_us
-    return Simulation.create(name, seed, now, configuration or {}, settings or Settings())
+    now = int(time.time()) * SECOND_US if start_us is None else start_us  # backoff ends on whole seconds
+    return Simulation.create(name, seed, now, configuration or {}, (settings or Settings()).default_grace_periods(True))
 
 
 def cluster_delete(cluster_id: int) -> None:

@@ -2,11 +2,13 @@
 
 from dataclasses import replace
 
+import msgspec
+
 from scheduler import store
 from scheduler.analysis.causes import Remedy
 from scheduler.analysis.expansion import play_to_end
 from scheduler.analysis.workloads import find_pod_controller, find_top_owner
-from scheduler.engine.commands import AddObject, Command, UpdateObject
+from scheduler.engine.commands import AddObject, ChangeProfile, Command, UpdateObject
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.formatting import strip_markup
@@ -95,6 +97,10 @@ def _apply_remedy(state: Simulation, remedy: Remedy, plan: Plan | None, *, is_st
     is_scaled = remedy.fix is None or needs_autoscaler(remedy.fix)  # as in the trial
     commands = enable_autoscalers(state) if is_scaled else enable_controllers(state)
     events = [event for command in commands for event in state.handle(command)]
+    if state.has_grace_periods:  # the branch goes on as the trial did
+        events += state.handle(
+            ChangeProfile(state.configuration, msgspec.to_builtins(state.settings.drop_grace_periods()))
+        )
     recreated = {step.key for step in (plan.steps if plan else ()) if isinstance(step, Recreate | Resize)}
 
     def handle(command: Command) -> None:

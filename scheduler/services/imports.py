@@ -6,6 +6,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any, TypedDict, Unpack
 
+import msgspec
 from django.db import OperationalError
 
 from scheduler.analysis.dry_run import DryRun
@@ -13,6 +14,7 @@ from scheduler.analysis.expansion import find_expandable, list_unapplied
 from scheduler.analysis.reported import ReportIndex
 from scheduler.engine.cluster.node_info import NodeInfo
 from scheduler.engine.commands import Command, DeleteObject, FailPods, InitializeObjects
+from scheduler.engine.config.policy import check_priorities_apply
 from scheduler.engine.errors import Refused
 from scheduler.engine.formatting import count
 from scheduler.engine.notices import Notice, build_omission
@@ -23,13 +25,14 @@ from scheduler.engine.objects.sensitive_values import has_sensitive_values
 from scheduler.engine.profile import Profiles
 from scheduler.engine.queue.entry import ACTIVE
 from scheduler.engine.settings import Settings, set_version
+from scheduler.engine.simulation.batch import START_US
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.policies import find_forbidden
 from scheduler.engine.values.requests import PODS, node_allocatable
 from scheduler.engine.versions import NEWEST_BEHAVIOR
 from scheduler.manifests.anonymize import anonymise_objects
 from scheduler.manifests.collector import pause_collector
-from scheduler.manifests.configuration import select_configuration
+from scheduler.manifests.configuration import OVERRIDDEN, select_configuration
 from scheduler.manifests.demo import (
     AUTOSCALED_NAME,
     CLASSIC_NAME,
@@ -89,12 +92,18 @@ def cluster_import(
     progress: Progress | None = None,
     before_commit: Callable[[Imported], None] | None = None,
     limits: Limits = DEFAULT,
+    configuration: dict[str, Any] | None = None,
+    configuration_notices: Sequence[Notice] = (),
+    controllers: bool = False,
+    grace_periods: bool | None = None,
 ) -> Imported:
     """Import a new cluster from files or a kubeconfig context. Any error prevents storing it, unless `skip_invalid`.
 
     Raises `Invalid` for a bad name and `Refused` for a taken one, both before anything is read. Also raises `Refused`
     if a disk is full or not writable, or a live cluster cannot be read. `before_commit` receives the complete result,
     and an exception from it rolls everything back. Raises `Invalid` if `supplied` does not suit the cluster.
+
+    `configuration`, with the warnings from reading it, and `grace_periods` override those of the input.
     """
     validate_cluster(Cluster(name=name), replace)
     reader = Reader(limits, progress)
@@ -114,14 +123,22 @@ def cluster_import(
         if wanted and anonymise:
             anonymise_objects(reader)
         notices = reader.list_notices(examples=not anonymise)
-        if anonymise and reader.configurations:
+        if anonymise and (reader.configurations or configuration):
             reader.configurations.clear()
+            configuration = None
             notices.append(_CONFIGURATION_DROPPED)
-        configuration, about_configuration = select_configuration(reader.configurations)
-        notices += about_configuration
+        if configuration is None:
+            configuration, configuration_notices = select_configuration(reader.configurations)
+        else:
+            check_priorities_apply(configuration, reader.build_settings(kube_version).behavior)
+            notices += [OVERRIDDEN] if reader.configurations else []
+        notices += configuration_notices
         shown = (notice for notice in (*reader.report.warnings, *notices) if notice is not SKIPPED)  # errors are listed
         reader.report.warnings = list(dict.fromkeys(shown))
         settings = reader.build_settings(kube_version).replace_coverage(reader.coverage.add_omissions(notices))
+        settings = msgspec.structs.replace(settings, controllers=controllers)
+        if grace_periods is not None:
+            settings = msgspec.structs.replace(settings, grace_periods=grace_periods)
         return _import(
             name, reader, settings, configuration, wanted, replace, actor, progress, before_commit, reschedule
         )
@@ -174,7 +191,7 @@ def _import(
             supply,
             configuration=configuration,
             settings=settings,
-            start_us=supply.newest_us,
+            start_us=supply.newest_us or START_US,
             actor=actor,
             progress=progress,
             replace=replace,
@@ -242,7 +259,7 @@ def _initialize_unapplied(cluster: Cluster, simulation: Simulation, keys: list[O
     refused, idle = Names(), Names()
     for error in forbidden.values():
         refused.add(error)
-    for workload in find_expandable(after):
+    for workload in () if after.settings.controllers else find_expandable(after):
         idle.add(workload.title)
     return [
         *refused.notice("Objects that the API server would refuse", "They were not created."),

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from scheduler.engine.commands import Command, DeleteNodes, DrainNodes
+from scheduler.engine.commands import OWN_GRACE_PERIOD, Command, DeleteNodes, DrainNodes
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
@@ -19,13 +19,21 @@ def nodes_cordon(cluster_id: int, names: Iterable[str], actor: str = "", *, cord
 
 
 def nodes_drain(
-    cluster_id: int, names: Iterable[str], actor: str = "", *, ignore_budgets: bool = True, seen: int | None = None
+    cluster_id: int,
+    names: Iterable[str],
+    actor: str = "",
+    *,
+    ignore_budgets: bool = True,
+    seen: int | None = None,
+    graceful: bool = False,
 ) -> Committed:
     """Cordon nodes and evict their pods in one commit. `plan_drain` decides which pods stay or are recreated.
 
+    With `graceful`, they take their grace periods, if the cluster uses those.
     Raises `Refused`, also if `seen` is given and is no longer the latest event number.
     """
-    committed = write(cluster_id, _unless_changed(DrainNodes(tuple(names), ignore_budgets), seen), actor=actor)
+    drain = DrainNodes(tuple(names), ignore_budgets, OWN_GRACE_PERIOD if graceful else 0)
+    committed = write(cluster_id, _unless_changed(drain, seen), actor=actor)
     if committed.events:
         Edit.objects.filter(cluster_id=cluster_id, last_seq=committed.last_seq).update(is_drain=True)
     return committed

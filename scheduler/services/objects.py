@@ -3,19 +3,25 @@
 from collections.abc import Callable, Iterable
 from functools import partial
 from itertools import chain
-from typing import Any, cast
+from typing import Any
 
 from scheduler.engine.admission.new_pods import is_unapplied
-from scheduler.engine.admission.quota import Consumer
-from scheduler.engine.commands import AddObject, DeleteNodes, DeleteObject, InitializeObjects, UpdateObject
+from scheduler.engine.commands import (
+    OWN_GRACE_PERIOD,
+    CreateObject,
+    DeleteNodes,
+    DeleteObject,
+    InitializeObjects,
+    UpdateObject,
+)
 from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.events import ObjectAdded
 from scheduler.engine.formatting import format_name
-from scheduler.engine.objects import ObjectKey, decode, key_of
+from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.policies import CONSUMERS, Policies
+from scheduler.engine.state.policies import explain_refusal
 from scheduler.services.admit import Admission, kind_of
 from scheduler.services.commit import Committed, write
 from scheduler.services.projection.tables import load_manifest
@@ -65,16 +71,12 @@ def _apply_one(
             raise
         on_invalid(index, error)
         return []
-    return simulation.handle(UpdateObject(kind, admitted) if exists else AddObject(kind, admitted))
+    return simulation.handle(UpdateObject(kind, admitted) if exists else CreateObject(kind, admitted))
 
 
 def _check_policies(simulation: Simulation, kind: str, manifest: dict[str, Any], admitted: dict[str, Any]) -> None:
     """Raise Invalid if a ResourceQuota or LimitRange forbids a new pod or claim."""
-    if (
-        kind in CONSUMERS
-        and is_unapplied(manifest)
-        and (error := Policies(simulation).admit(cast(Consumer, decode(kind, admitted))))
-    ):
+    if is_unapplied(manifest) and (error := explain_refusal(simulation, kind, admitted)):
         raise Invalid(error)
 
 
@@ -85,7 +87,7 @@ def object_create(cluster_id: int, manifest: dict[str, Any], actor: str = "") ->
         kind, admitted = Admission(simulation).create(manifest)
         _check_policies(simulation, kind, manifest, admitted)
         keys = (key_of(kind, admitted),) if needs_initializing(manifest) else ()
-        return simulation.handle(AddObject(kind, admitted)) + simulation.handle(InitializeObjects(keys))
+        return simulation.handle(CreateObject(kind, admitted)) + simulation.handle(InitializeObjects(keys))
 
     return write(cluster_id, decide, actor=actor)
 
@@ -124,13 +126,23 @@ def manifest_of(cluster_id: int, key: ObjectKey) -> dict[str, Any]:
     return manifest
 
 
-def object_delete(cluster_id: int, kind: str, namespace: str, name: str, actor: str = "") -> Committed:
-    """Delete one object. Raises `Refused` if it does not exist."""
-    return objects_delete(cluster_id, [(kind, namespace, name)], actor)
+def object_delete(
+    cluster_id: int, kind: str, namespace: str, name: str, actor: str = "", *, grace_period_seconds: int = 0
+) -> Committed:
+    """Delete one object, as `objects_delete` does. Raises `Refused` if it does not exist."""
+    return objects_delete(cluster_id, [(kind, namespace, name)], actor, grace_period_seconds=grace_period_seconds)
 
 
-def objects_delete(cluster_id: int, keys: Iterable[ObjectKey], actor: str = "") -> Committed:
-    """Delete several objects atomically. An object that this call already deleted along with its owner is skipped."""
+def objects_delete(
+    cluster_id: int, keys: Iterable[ObjectKey], actor: str = "", *, grace_period_seconds: int = 0
+) -> Committed:
+    """Delete several objects atomically. An object that this call already deleted along with its owner is skipped.
+
+    Running pods are Terminating for `grace_period_seconds`, except on a deleted node. With -1, each has its own grace
+    period, if the cluster uses those.
+    """
+    if grace_period_seconds < OWN_GRACE_PERIOD:
+        raise Invalid("must be a number of seconds, or -1 for each pod's own", "grace_period_seconds")
     wanted = list(keys)
 
     def decide(simulation: Simulation) -> list[Happened]:
@@ -138,7 +150,8 @@ def objects_delete(cluster_id: int, keys: Iterable[ObjectKey], actor: str = "") 
         missing = {key for key in wanted if simulation.cluster.get(*key) is None}
         for key in wanted:
             if key in missing or simulation.cluster.get(*key) is not None:
-                events += simulation.handle(DeleteNodes((key[2],)) if key[0] == "Node" else DeleteObject(*key))
+                deletion = DeleteObject(*key, grace_seconds=grace_period_seconds)
+                events += simulation.handle(DeleteNodes((key[2],)) if key[0] == "Node" else deletion)
         return events
 
     return write(cluster_id, decide, actor=actor)

@@ -31,6 +31,8 @@ def profile_change(
         wanted = settings and settings.replace_coverage(
             simulation.settings.get_coverage().merge(settings.get_coverage())
         )
+        if wanted and simulation.settings.has_node_lifecycle:
+            wanted = wanted.default_grace_periods(simulation.has_grace_periods)
         return simulation.handle(ChangeProfile(configuration, msgspec.to_builtins(wanted)))
 
     return write(cluster_id, decide, actor=actor)

@@ -6,6 +6,7 @@ from functools import partial
 import msgspec
 
 from scheduler.engine.commands import CancelScenario, LoadScenario
+from scheduler.engine.controllers.initialization import needs_initializing
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey, key_of, kind_of
@@ -122,14 +123,19 @@ class _Plan:
                 for error in validate_immutable_fields(kind, before, admitted):
                     self._record_error(step, error)
             self._made[key] = admitted
-            self._plan(at_us, "add" if step.action == "add" else "update", key, admitted)
+            if step.action == "add":
+                self._plan(at_us, "add", key, admitted, needs_initializing(whole))
+            else:
+                self._plan(at_us, "update", key, admitted)
 
     def _record_error(self, step: Step, invalid: Invalid) -> None:
         self._file.add_error(".".join(filter(None, (step.path, "object", invalid.path))), invalid.message)
 
-    def _plan(self, at_us: int, action: str, key: ObjectKey, manifest: Manifest | None) -> None:
+    def _plan(
+        self, at_us: int, action: str, key: ObjectKey, manifest: Manifest | None, is_unapplied: bool = False
+    ) -> None:
         self._last_us = at_us
-        self.steps.append(ScenarioStep(at_us, action, *key, manifest))
+        self.steps.append(ScenarioStep(at_us, action, *key, manifest, is_unapplied))
 
 
 def _kind_of(manifest: Manifest) -> str:

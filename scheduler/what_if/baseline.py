@@ -189,7 +189,7 @@ class Baseline:
         settings = state.settings
         if self.autoscalers or inputs.no_autoscaler:
             settings = settings.change_autoscaling(mode="detected" if self.is_autoscaled else "off")
-        settings = replace(settings, controllers=True)
+        settings = replace(settings.drop_grace_periods(), controllers=True)
         if len(state.pods) + sum(_get_replicas(one) for one in state.objects("Deployment")) / 2 > LARGE_PODS:
             settings = replace(settings, cycle_us=0)
         run.configure(settings)

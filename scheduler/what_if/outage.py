@@ -24,15 +24,21 @@ from scheduler.engine.labels.parser import parse
 from scheduler.engine.objects import Node, ObjectKey, Pod, Taint
 from scheduler.engine.objects.base import get_controller, get_key
 from scheduler.engine.objects.karpenter import CAPACITY_TYPE_LABEL
-from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.state.disruption import is_ready
+from scheduler.engine.state.node_conditions import (
+    OUT_OF_SERVICE,
+    UNREACHABLE,
+    ZoneHealth,
+    get_zone_key,
+    measure_toleration,
+)
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.owners import controller_of, is_orphan
 from scheduler.engine.state.policies import QUOTA_RELEASE_US
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.taints import NO_EXECUTE, NO_SCHEDULE, tolerates
-from scheduler.engine.volumes.zones import OLD_REGION, REGION, ZONE, get_zone
+from scheduler.engine.volumes.zones import ZONE, get_zone
 from scheduler.what_if.admission.nodes import UNCHECKED_POLICIES, review_outage
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
@@ -63,15 +69,9 @@ from scheduler.what_if.run import NOT_READY, Run, needs_copy
 from scheduler.what_if.solver import Part, Solver, Task
 from scheduler.what_if.switchover import switch_primaries
 
-UNREACHABLE = "node.kubernetes.io/unreachable"
-OUT_OF_SERVICE = "node.kubernetes.io/out-of-service"
 _OUT_OF_SERVICE_SECONDS = 300
-DEFAULT_TOLERATION_SECONDS = 300  # added by admission to pods that state none
-NODE_SECONDS, SLOW_NODE_SECONDS = 10, 100  # --node-eviction-rate and --secondary-node-eviction-rate, inverted
-UNHEALTHY_SHARE, LARGE_ZONE_NODES = 0.55, 50  # --unhealthy-zone-threshold, --large-cluster-size-threshold
 MAX_WAIT_SECONDS = 30 * 86_400
 MAX_SEPARATE_NODES = 20
-_EXCLUDED = "node.kubernetes.io/exclude-disruption"
 _STATEFUL_REASON = "a stateful pod on a lost node is not replaced"
 _STATEFUL_EXPLANATION = "Its pod is replaced only once it is confirmed gone, and a lost node confirms nothing."
 _BUDGETS_HOLD = (
@@ -114,6 +114,8 @@ def simulate_outage(baseline: Baseline, question: Question, names: list[str], se
     may_grow = baseline.is_autoscaled or ProviderNodes(run.after)
     if may_grow and (unavailable := _list_unavailable(run.after, question, names)):
         run.configure(run.after.settings.change_autoscaling(unavailable=unavailable))
+    if run.after.settings.has_node_lifecycle:  # the timetable plays the node controllers, within admission policies
+        run.configure(msgspec.structs.replace(run.after.settings, grace_periods=msgspec.UNSET))
     start_us = run.after.now_us
     switchovers = switch_primaries(run, (info.pod for name in names for info in run.after.cluster.pods_on(name)), names)
     pods = {name: [one.pod for one in run.after.cluster.pods_on(name) if is_active(one.pod)] for name in names}
@@ -198,25 +200,22 @@ def _plan_evictions(state: SimulationState, pods: dict[str, list[Pod]]) -> _Time
 
     Each zone taints its nodes at its own rate. A pod is evicted when its toleration of that taint ends.
     """
-    timetable, zones = _Timetable(), defaultdict[tuple[str, str], list[bool]](list)
-    for node in list_nodes(state):
-        if _EXCLUDED not in node.labels:
-            zones[_get_zone_key(node)].append(node.name in pods or is_down(node))
+    timetable, health = _Timetable(), ZoneHealth(list_nodes(state), pods)
     turns = defaultdict[tuple[str, str], int](int)
     for name, on_node in pods.items():
-        zone = _get_zone_key(get_node(state, name))
-        interval, why_not = _get_interval(zones, zone)
+        zone = get_zone_key(get_node(state, name))
+        interval, why_not = health.find_interval(zone)
         if not why_not:
             timetable.taints[name] = turns[zone] * interval
             turns[zone] += 1
         for pod in (one for one in on_node if not is_node_bound(one)):
-            seconds = _get_toleration_seconds(pod)
+            seconds = measure_toleration(pod, [Taint(UNREACHABLE, effect=NO_EXECUTE)])
             if why_not:
                 timetable.stuck[pod.key] = why_not
             elif seconds is None or seconds > MAX_WAIT_SECONDS:
                 timetable.stuck[pod.key] = f"Its pods tolerate {UNREACHABLE} indefinitely, so they are not evicted."
             else:
-                timetable.evictions[pod.key] = timetable.taints[name] + max(seconds, 0)
+                timetable.evictions[pod.key] = timetable.taints[name] + seconds
     return timetable
 
 
@@ -231,37 +230,6 @@ def _force_deletions(timetable: _Timetable, pods: Iterable[Pod]) -> None:
             timetable.stuck.pop(pod.key, None)
             planned = timetable.evictions.get(pod.key, _OUT_OF_SERVICE_SECONDS)
             timetable.evictions[pod.key] = min(planned, _OUT_OF_SERVICE_SECONDS)
-
-
-def _get_zone_key(node: Node) -> tuple[str, str]:
-    return node.labels.get(REGION) or node.labels.get(OLD_REGION) or "", get_zone(node)
-
-
-def _get_interval(zones: dict[tuple[str, str], list[bool]], zone: tuple[str, str]) -> tuple[int, str]:
-    """Return the seconds between tainting two nodes of a zone, and the reason if the zone evicts nothing, else ""."""
-    if all(all(down) for down in zones.values()):
-        return 0, "No node is ready, so the node controller evicts nothing."
-    down, size = sum(zones.get(zone, ())), len(zones.get(zone, ()))
-    if down == size or down <= 2 or down / size < UNHEALTHY_SHARE:
-        return NODE_SECONDS, ""
-    if size > LARGE_ZONE_NODES:
-        return SLOW_NODE_SECONDS, ""
-    return 0, (
-        f"{f'Zone {zone[1]}' if zone[1] else 'The cluster'} has {down} of {count(size, 'node')} down. From 55% of "
-        f"at most {LARGE_ZONE_NODES} nodes, the node controller stops evicting, so its pods are not replaced."
-    )
-
-
-def _get_toleration_seconds(pod: Pod) -> int | None:
-    """Return how many seconds the pod tolerates the unreachable NoExecute taint, or None if it does so forever."""
-    tolerations = pod.spec.tolerations or ()
-    for one in tolerations:
-        if tolerates(one, Taint(UNREACHABLE, effect=NO_EXECUTE)):
-            return one.toleration_seconds
-    is_stated = any(
-        (one.key or UNREACHABLE) == UNREACHABLE and (one.effect or NO_EXECUTE) == NO_EXECUTE for one in tolerations
-    )
-    return 0 if is_stated else DEFAULT_TOLERATION_SECONDS
 
 
 def _find_removable(baseline: Baseline, pods: Iterable[Pod]) -> set[str]:

@@ -162,7 +162,7 @@ def lesson_open(request: HttpRequest, slug: str) -> HttpResponse:
         lesson.objects,
         seed=head.seed,
         configuration=head.configuration or None,
-        settings=msgspec.convert(head.settings, Settings),
+        settings=msgspec.convert(head.settings, Settings).default_grace_periods(False),
         description=f"Lesson: {head.title}",
         actor=request.user.get_username(),
         before_commit=(lambda created, _: inherit_restrictions(created, case)) if case else None,

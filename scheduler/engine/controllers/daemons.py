@@ -32,7 +32,9 @@ def reconcile_daemon_set(state: SimulationState, key: ObjectKey, workload: Workl
     used = {updated, *pods.revisions}
     others = (state.cluster.get("Node", "", name) for name in {pod.meant_for for pod in pods}.difference(eligible))
     may_stay = eligible_nodes(template, [node for node in others if isinstance(node, Node)], effects=("NoExecute",))
-    wanted = plan_daemon_set(spec_of(workload), pods, eligible, updated, state.now_us, may_stay)
+    wanted = plan_daemon_set(
+        spec_of(workload), pods, eligible, updated, state.now_us, may_stay, awaits_stops=state.has_grace_periods
+    )
     policies = Policies(state)
 
     def make(new: PodCreation) -> None:

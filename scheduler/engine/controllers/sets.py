@@ -12,12 +12,13 @@ from typing import Any
 from scheduler.engine.controllers import revisions
 from scheduler.engine.controllers.creation import create_claim, generate_name, make_first_replica, make_pod, spec_of
 from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
-from scheduler.engine.controllers.writing import apply_actions, read_status_count, status_of, write_counts
+from scheduler.engine.controllers.writing import apply_actions, delete_pods, read_status_count, status_of, write_counts
 from scheduler.engine.objects import ObjectKey, Workload
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.state.job_failures import JOB_BACKOFF, awaits_stopped_pods, measure_job_backoff
 from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
-from scheduler.engine.workloads.actions import PodCreation, ReconcileActions
+from scheduler.engine.workloads.actions import PodCreation, PodDeletion, ReconcileActions
 from scheduler.engine.workloads.clone_set import DesiredCloneSet, plan_clone_set
 from scheduler.engine.workloads.job import plan_job
 from scheduler.engine.workloads.replica_set import plan_replica_set
@@ -48,9 +49,18 @@ def reconcile_job(state: SimulationState, key: ObjectKey, workload: Workload) ->
     Completed pods are deleted in the simulation, so their number is read from the Job's status.
     """
     if workload.is_finished:
+        if JOB_BACKOFF in workload.annotations:  # it has failed here, not before its import
+            delete_pods(state, key, [PodDeletion(name, "Job failed") for name in owned_pods(state, key).active])
         return 0
     succeeded = read_status_count(status_of(workload), "succeeded")
-    wanted = plan_job(spec_of(workload), owned_pods(state, key), succeeded, state.now_us)
+    awaits_stops = state.has_grace_periods and awaits_stopped_pods(workload) and not state.settings.behavior.is_classic
+    backoff_us = measure_job_backoff(workload, state.now_us)
+    pods = owned_pods(state, key)
+    wanted = plan_job(
+        spec_of(workload), pods, succeeded, state.now_us, awaits_stops=awaits_stops, backoff_us=backoff_us
+    )
+    if state.settings.has_node_lifecycle and (failed := read_status_count(status_of(workload), "failed")):
+        wanted.status["failed"] = failed
     return apply_actions(state, key, wanted, _build_pod_creator(state, key, workload))
 
 
@@ -70,7 +80,7 @@ def reconcile_stateful_set(state: SimulationState, key: ObjectKey, workload: Wor
             has_budget=behavior.stateful_set_max_unavailable,
             unready_first=behavior.replaces_unready_stateful_pods,
         )
-        return plan_stateful_set(asked, *found)
+        return plan_stateful_set(asked, *found, awaits_stops=state.has_grace_periods)
 
     return _reconcile_with_revisions(state, key, workload, decide)
 

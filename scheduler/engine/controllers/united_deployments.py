@@ -23,6 +23,7 @@ from scheduler.engine.objects.uniteddeployment_status import to_manifest
 from scheduler.engine.state.objects import owners_of, patch, remove, update
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.termination import delete_gracefully
 from scheduler.engine.uniteddeployment.actions import Delete, InjectedErrors
 from scheduler.engine.uniteddeployment.adapter import read_subset
 from scheduler.engine.uniteddeployment.adoption import Candidate, Ownership
@@ -162,7 +163,7 @@ def _apply_result(state: SimulationState, key: ObjectKey, ud: united.UnitedDeplo
         if not change.failed:
             _update(state, kind, change.manifest)
     for pod_name in done.deleted_pods:
-        remove(state, "Pod", key[1], pod_name, cause="stuck", by=f"{key[0]}/{key[2]}")
+        delete_gracefully(state, ("Pod", key[1], pod_name), cause="stuck", by=f"{key[0]}/{key[2]}")
     for event in done.events:
         record_event(state, key, event.type, event.reason, event.message)
     if not done.error:
@@ -181,7 +182,7 @@ def _create(state: SimulationState, kind: WorkloadKind, namespace: str, manifest
 def _delete(state: SimulationState, key: ObjectKey, deletes: Iterable[Delete]) -> None:
     for old in deletes:
         if not old.failed:
-            remove(state, old.kind.label, key[1], old.workload, cause=old.reason, by=f"{key[0]}/{key[2]}")
+            delete_gracefully(state, (old.kind.label, key[1], old.workload), cause=old.reason, by=f"{key[0]}/{key[2]}")
 
 
 def _update(state: SimulationState, kind: WorkloadKind, manifest: Manifest) -> None:

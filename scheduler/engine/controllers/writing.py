@@ -7,8 +7,9 @@ from typing import Any
 
 from scheduler.engine.controllers.creation import create_until_failure
 from scheduler.engine.objects import KubernetesObject, ObjectKey
-from scheduler.engine.state.objects import patch, remove
+from scheduler.engine.state.objects import patch
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.termination import delete_gracefully
 from scheduler.engine.validation.rules import MAX_INT32
 from scheduler.engine.workloads.actions import PodCreation, PodDeletion, ReconcileActions
 
@@ -34,7 +35,7 @@ def apply_actions(
 def delete_pods(state: SimulationState, owner: ObjectKey, pods: Iterable[PodDeletion]) -> None:
     """Delete the pods, recording the controller's reason and the owning workload with each deletion."""
     for pod in pods:
-        remove(state, "Pod", owner[1], pod.name, cause=pod.why, by=f"{owner[0]}/{owner[2]}")
+        delete_gracefully(state, ("Pod", owner[1], pod.name), cause=pod.why, by=f"{owner[0]}/{owner[2]}")
 
 
 def write_counts(state: SimulationState, key: ObjectKey, status: dict[str, Any]) -> None:

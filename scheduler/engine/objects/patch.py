@@ -10,6 +10,7 @@ import msgspec
 from scheduler.engine.credentials import clean_urls, has_urls
 from scheduler.engine.objects.base import KubernetesObject
 from scheduler.engine.objects.kinds import decode
+from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE
 from scheduler.engine.objects.workloads import Workload
 
 _IDENTITY_FIELDS = ("uid", "creationTimestamp", "resourceVersion", "deletionTimestamp", "generation", "managedFields")
@@ -64,7 +65,11 @@ def reset_pod(manifest: dict[str, Any]) -> dict[str, Any]:
 
 
 def strip_identity(metadata: dict[str, Any]) -> dict[str, Any]:
-    return {name: value for name, value in metadata.items() if name not in _IDENTITY_FIELDS}
+    stripped = {name: value for name, value in metadata.items() if name not in _IDENTITY_FIELDS}
+    if DELETION_CAUSE not in (metadata.get("annotations") or ()):
+        return stripped
+    annotations = {DELETION_CAUSE: None, DELETED_BY: None}
+    return merge_patch(stripped, {"deletionGracePeriodSeconds": None, "annotations": annotations})
 
 
 def build_merge_patch(old: dict[str, Any], new: dict[str, Any]) -> dict[str, Any]:

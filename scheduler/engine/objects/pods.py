@@ -11,6 +11,8 @@ from scheduler.engine.objects.selectors import Affinity, TopologySpreadConstrain
 
 _FINISHED = ("Succeeded", "Failed")
 MIRROR = "kubernetes.io/config.mirror"  # the annotation of a static pod
+DELETION_CAUSE, DELETED_BY = "podium.dev/deletion-cause", "podium.dev/deleted-by"
+"""The annotations of a pod that the simulation has made Terminating: the `cause` and `by` of its `ObjectDeleted`."""
 
 
 class Toleration(Value, frozen=True):
@@ -110,6 +112,7 @@ class PodSpec(Value, frozen=True):
     os: Any = None
     scheduling_group: Any = None
     workload_ref: Any = None
+    termination_grace_period_seconds: Any = None
 
 
 class PodCondition(Value, frozen=True):
@@ -196,6 +199,17 @@ def uid_of(pod: Pod) -> str:
 
 def is_active(pod: Pod) -> bool:
     return pod.metadata.deletion_timestamp is None and not pod.is_finished
+
+
+def is_stopping(pod: Pod) -> bool:
+    """Return whether the simulation has made the pod Terminating. Nothing removes one that a real cluster has."""
+    return pod.metadata.deletion_timestamp is not None and DELETION_CAUSE in pod.annotations
+
+
+def build_condition_patch(pod: Pod, condition: PodCondition) -> dict[str, Any]:
+    """Return the merge patch that sets one of the pod's conditions, and keeps the others."""
+    others = [old for old in (pod.status and pod.status.conditions) or () if old.type != condition.type]
+    return {"status": {"conditions": msgspec.to_builtins([*others, condition])}}
 
 
 def get_readiness(pod: Pod) -> bool | None:

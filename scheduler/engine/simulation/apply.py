@@ -11,8 +11,9 @@ from scheduler.engine import clock, events
 from scheduler.engine.controllers import handlers
 from scheduler.engine.framework.cluster_event import POD_ADD, POD_UPDATE, ClusterEvent
 from scheduler.engine.notices import Coverage
-from scheduler.engine.objects import KubernetesObject, Pod, PodStatus, decode, key_of, patch_object
+from scheduler.engine.objects import KubernetesObject, Node, Pod, PodStatus, decode, key_of, patch_object
 from scheduler.engine.objects.kinds import build_key, identify
+from scheduler.engine.objects.nodes import get_readiness
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT
 from scheduler.engine.queue.in_flight import Change
@@ -20,6 +21,7 @@ from scheduler.engine.settings import NodeGroupSize
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.tally import Tally, TallyData
+from scheduler.engine.state.termination import track_stop
 
 DURATION_ANNOTATION = "podium.dev/duration"
 _SEEN_BY_AUTOSCALERS = frozenset(
@@ -69,6 +71,10 @@ def _object_added(state: SimulationState, happening: events.ObjectAdded) -> None
     state.changes.objects.add(identify(kind, new))
     if isinstance(new, Pod):
         _track_bound_pod(state, new)
+        if new.is_terminating:
+            track_stop(state, new)
+    elif isinstance(new, Node) and len(state.node_timers.stops):
+        _track_stops(state, new)
     handlers.on_added(state, kind, new)
 
 
@@ -79,9 +85,14 @@ def _object_updated(state: SimulationState, happening: events.ObjectUpdated) -> 
     new = state.cluster.update(kind, decode(kind, happening.manifest))
     state.changes.objects.add(key)
     if isinstance(new, Pod) and isinstance(old, Pod):
-        _untrack_bound_pod(state, old)
-        _track_bound_pod(state, new)
+        if _keeps_lifetime(state, old, new):
+            state.changes.nodes.add(new.node_name)
+        else:
+            _untrack_bound_pod(state, old)
+            _track_bound_pod(state, new)
         _pod_replaced(state, old, new)
+    elif isinstance(new, Node) and isinstance(old, Node) and get_readiness(old) != get_readiness(new):
+        _track_stops(state, new)
     handlers.on_updated(state, kind, old, new)
 
 
@@ -110,6 +121,7 @@ def _object_deleted(state: SimulationState, happening: events.ObjectDeleted) -> 
     if isinstance(old, Pod):
         state.queue.nominator.remove(old)
         state.messages.pop(old.key, None)
+        state.node_timers.forget(old.key)
         _untrack_bound_pod(state, old)
     if old is not None:
         handlers.on_deleted(state, kind, old)
@@ -131,7 +143,21 @@ def _untrack_bound_pod(state: SimulationState, pod: Pod) -> None:
         state.departures.remove(pod.key)
 
 
+def _keeps_lifetime(state: SimulationState, old: Pod, new: Pod) -> bool:
+    """Return whether an update leaves the end of a running pod as it is. In older logs, each update restarts it."""
+    if not state.settings.has_node_lifecycle or not old.node_name or old.is_finished or new.is_finished:
+        return False
+    return old.annotations.get(DURATION_ANNOTATION) == new.annotations.get(DURATION_ANNOTATION)
+
+
+def _track_stops(state: SimulationState, node: Node) -> None:
+    for info in state.cluster.pods_on(node.name):
+        track_stop(state, info.pod)
+
+
 def _pod_replaced(state: SimulationState, old: Pod, new: Pod) -> None:
+    if old.is_terminating or new.is_terminating:
+        track_stop(state, new)
     queue = state.queue
     if new.node_name or new.is_finished:
         queue.nominator.remove(old)
@@ -271,6 +297,22 @@ def _reconcile_planned(state: SimulationState, happening: events.ReconcilePlanne
         state.work.failures[key] = happening.failures
 
 
+def _plan_eviction(state: SimulationState, happening: events.EvictionPlanned) -> None:
+    state.node_timers.forget(happening.pod)
+    if happening.due_us is not None:
+        state.node_timers.evictions.mark(happening.pod, happening.due_us)
+    if happening.repeats:
+        state.node_timers.repeating.add(happening.pod)
+
+
+def _plan_node_check(state: SimulationState, happening: events.NodeCheckPlanned) -> None:
+    state.node_timers.check_us = happening.due_us
+
+
+def _finish_node_check(state: SimulationState, happening: events.NodesChecked) -> None:
+    state.node_timers.check_us = None
+
+
 def _event_recorded(state: SimulationState, happening: events.EventRecorded | events.GapObserved) -> None:
     """Do nothing, because these events are informational and do not affect the state."""
 
@@ -306,6 +348,9 @@ _APPLY: dict[type, Callable[[SimulationState, Any], None]] = {
     events.ScenarioCancelled: _scenario_cancelled,
     events.Reconciled: _reconciled,
     events.ReconcilePlanned: _reconcile_planned,
+    events.EvictionPlanned: _plan_eviction,
+    events.NodeCheckPlanned: _plan_node_check,
+    events.NodesChecked: _finish_node_check,
     events.EventRecorded: _event_recorded,
     events.ResetDone: _reset,
     events.GapObserved: _event_recorded,

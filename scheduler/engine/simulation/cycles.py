@@ -5,12 +5,14 @@ from __future__ import annotations
 import msgspec
 
 from scheduler.engine.commands import FailPods, FinishCycle, PopPod, ReachPhase, Schedule
+from scheduler.engine.controllers.node_lifecycle import check_placed_pod
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.phases import PHASES, UNSCHEDULABLE_PHASES
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import CycleFinished, CycleStarted, PhaseReached, PodNominated, PodUnqueued
 from scheduler.engine.framework.cluster_event import ASSIGNED_POD_ADD
 from scheduler.engine.objects import Pod
+from scheduler.engine.objects.base import namespace_of
 from scheduler.engine.objects.pods import uid_of
 from scheduler.engine.plugins import get_enabled_plugins
 from scheduler.engine.queue.entry import ACTIVE, IN_FLIGHT, QueuedPod
@@ -18,8 +20,10 @@ from scheduler.engine.queue.in_flight import Change
 from scheduler.engine.simulation import volumes as simulation_volumes
 from scheduler.engine.simulation.devices import deallocate_claim, find_conflict, reserve_claims
 from scheduler.engine.simulation.time import pass_time
-from scheduler.engine.state.objects import handle_pod_update, remove, requeue_after_nomination
+from scheduler.engine.state.disruption import sync_simulated_budgets
+from scheduler.engine.state.objects import handle_pod_update, requeue_after_nomination
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.termination import delete_gracefully
 
 
 def pop(state: SimulationState, command: PopPod | Schedule) -> None:
@@ -97,6 +101,9 @@ def _finish(state: SimulationState, decision: Decision) -> None:
         simulation_volumes.bind(state, decision)
         _handle_bound(state, queued.pod)
         reserve_claims(state, queued.pod, decision)
+        check_placed_pod(state, state.pods[queued.key])
+        if state.work.readying.get_due_us(queued.key) is None:
+            sync_simulated_budgets(state, namespace_of(queued.pod))
     else:
         _handle_failure(state, queued, decision, since)
 
@@ -122,6 +129,8 @@ def _handle_failure(state: SimulationState, queued: QueuedPod, decision: Decisio
         _nominate(state, pod.key, decision.nominated_node)
         _evict(state, pod, victims)
     else:
+        if state.has_grace_periods:  # it may have chosen victims that are Terminating already
+            _clear_lower_nominations(state, pod, decision)
         _nominate(state, pod.key, decision.nominated_node)
 
 
@@ -155,7 +164,7 @@ def _evict(state: SimulationState, preemptor: Pod, victims: list[str]) -> None:
 def _evict_one(state: SimulationState, key: str, preemptor: str) -> None:
     if key in state.pods:
         namespace, _, name = key.partition("/")
-        remove(state, "Pod", namespace, name, cause="preempted", by=preemptor)
+        delete_gracefully(state, ("Pod", namespace, name), cause="preempted", by=preemptor)
 
 
 def _clear_lower_nominations(state: SimulationState, pod: Pod, decision: Decision) -> None:

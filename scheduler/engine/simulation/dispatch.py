@@ -25,6 +25,7 @@ from scheduler.engine.errors import PodiumError
 from scheduler.engine.events import Reconciled, ReconcilePlanned
 from scheduler.engine.objects import ObjectKey, Pod
 from scheduler.engine.state.disruption import sync_outdated_budgets
+from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.engine.state.objects import patch
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
@@ -129,5 +130,9 @@ def record_pod_completion(state: SimulationState, pod: Pod) -> None:
     """Increment the succeeded count of the Job that owns this pod, if any, when the pod's lifetime ends."""
     owner = controller_of(pod) if state.owners is not None else None
     job = state.cluster.get(*owner) if owner is not None and owner[0] == "Job" else None
-    if job is not None:
-        patch(state, "Job", job, {"status": {"succeeded": read_status_count(status_of(job), "succeeded") + 1}})
+    if job is None:
+        return
+    fields: dict[str, Any] = {"status": {"succeeded": read_status_count(status_of(job), "succeeded") + 1}}
+    if JOB_BACKOFF in job.annotations:
+        fields["metadata"] = {"annotations": {JOB_BACKOFF: None}}
+    patch(state, "Job", job, fields)

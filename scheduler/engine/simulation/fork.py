@@ -8,6 +8,7 @@ import msgspec
 
 from scheduler.engine.scenario import Agenda
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.node_timers import NodeTimers
 from scheduler.engine.state.tally import Tally
 from scheduler.engine.state.work import (
     AUTOSCALING_KINDS,
@@ -25,6 +26,7 @@ def fork(of: Simulation, *, autoscalers: bool = False) -> Simulation:
 
     The cost grows with the number of nodes and pending pods, but not with the number of bound pods. Node
     autoscalers are paused unless `autoscalers` is set, because most dry runs ask about the nodes that exist.
+    Pods stop at once in the copy, so that a verdict does not depend on how long containers take.
     """
     copy = Simulation()
     copy.seq, copy.clock.now_us, copy.recorded_us = of.seq, of.clock.now_us, of.recorded_us
@@ -33,6 +35,7 @@ def fork(of: Simulation, *, autoscalers: bool = False) -> Simulation:
     copy.messages, copy.tally, copy.preempting = dict(of.messages), Tally.load(of.tally.dump()), set(of.preempting)
     copy.queue = of.queue.fork(of.pods)
     copy.departures, copy.agenda = of.departures.copy(), _copy_agenda(of)
+    copy.node_timers, copy.stops_at_once = NodeTimers(of.node_timers.dump()), True
     copy.configure(of.configuration, msgspec.to_builtins(of.settings))
     copy.cluster = of.cluster.fork()
     copy.owners = None if of.owners is None else of.owners.copy()

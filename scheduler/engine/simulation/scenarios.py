@@ -4,15 +4,37 @@ from __future__ import annotations
 
 from typing import Any
 
+import msgspec
+
 from scheduler.engine.clock import LATEST_US
-from scheduler.engine.commands import AddObject, CancelScenario, DeleteNodes, LoadScenario, UpdateObject
+from scheduler.engine.commands import (
+    CancelScenario,
+    CreateObject,
+    DeleteNodes,
+    InitializeObjects,
+    LoadScenario,
+    UpdateObject,
+)
+from scheduler.engine.controllers.initialization import initialize_objects
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import ScenarioCancelled, ScenarioLoaded, ScenarioStepPlayed
-from scheduler.engine.objects import KubernetesObject, Node, Pod
+from scheduler.engine.objects import (
+    KubernetesObject,
+    Node,
+    PersistentVolume,
+    PersistentVolumeClaim,
+    Pod,
+    PodDisruptionBudget,
+    merge_patch,
+)
 from scheduler.engine.scenario import ACTIONS, DRAIN, ScenarioStep
+from scheduler.engine.simulation.changes import create_object, update_object
 from scheduler.engine.state import objects as simulation_objects
 from scheduler.engine.state.nodes import delete_nodes, evict_from_node
+from scheduler.engine.state.policies import explain_refusal
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.termination import delete_gracefully
+from scheduler.engine.volumes.claims import BIND_COMPLETED, is_bound
 
 
 def load(state: SimulationState, command: LoadScenario) -> None:
@@ -46,33 +68,61 @@ def play_due(state: SimulationState) -> None:
             continue
         if step.kind == "Pod" and step.action != "delete":
             state.changes.manifests[step.kind, step.namespace, step.name] = manifest
-        if step.action == "add":
-            simulation_objects.add(state, AddObject(step.kind, manifest))
-            if isinstance(pod := state.cluster.get(step.kind, step.namespace, step.name), Pod):
-                simulation_objects.create_resource_claims(state, pod)
-        elif step.action == "update":
-            simulation_objects.update(state, UpdateObject(step.kind, manifest))
-        elif step.action == DRAIN:
-            evict_from_node(state, step.name)
-        elif step.kind == "Node":
-            delete_nodes(state, DeleteNodes((step.name,)))
-        else:
-            simulation_objects.remove(state, step.kind, step.namespace, step.name)
+        _play_step(state, step, manifest)
+
+
+def _play_step(state: SimulationState, step: ScenarioStep, manifest: dict[str, Any]) -> None:
+    key = step.kind, step.namespace, step.name
+    if step.action == "add":
+        create_object(state, CreateObject(step.kind, manifest))
+        if step.is_unapplied:
+            initialize_objects(state, InitializeObjects((key,)))
+        elif isinstance(pod := state.cluster.get(*key), Pod):
+            simulation_objects.create_resource_claims(state, pod)
+    elif step.action == "update":
+        update_object(state, UpdateObject(step.kind, manifest))
+    elif step.action == DRAIN:
+        evict_from_node(state, step.name, grace_seconds=step.grace_seconds)
+    elif step.kind == "Node":
+        delete_nodes(state, DeleteNodes((step.name,)))
+    else:
+        delete_gracefully(state, key)
 
 
 def _resolve_step(state: SimulationState, step: ScenarioStep) -> tuple[dict[str, Any], str]:
     """Return the step's manifest, adjusted to the current object, and why the step cannot run ("" if it can)."""
     old = state.cluster.get(step.kind, step.namespace, step.name)
     manifest = step.manifest or {}
+    if step.action == "add" and old is not None:
+        return manifest, f"{step.object} exists already"
     if step.action == "add":
-        return manifest, f"{step.object} exists already" if old is not None else ""
+        return manifest, explain_refusal(state, step.kind, manifest) if step.is_unapplied else ""
     if old is None:
         return manifest, f"{step.object} does not exist"
     if step.action == DRAIN:
         return manifest, "" if isinstance(old, Node) and old.spec.unschedulable else f"{step.object} was uncordoned"
     if step.action == "delete":
         return manifest, ""
+    if state.settings.has_node_lifecycle:
+        manifest = _preserve_progress(manifest, old)
     return _preserve_identity(manifest, old)
+
+
+def _preserve_progress(manifest: dict[str, Any], old: KubernetesObject) -> dict[str, Any]:
+    """Add what the control plane has written since the step's manifest was resolved: a status and a volume binding."""
+    if isinstance(old, Pod | PodDisruptionBudget) and old.status is not None:
+        return {**manifest, "status": msgspec.to_builtins(old.status) | (manifest.get("status") or {})}
+    if (manifest.get("status") or {}).get("phase") not in ("Pending", "Available"):
+        return manifest
+    written: dict[str, Any] = {}
+    if isinstance(old, PersistentVolumeClaim) and is_bound(old):
+        metadata = {"annotations": {BIND_COMPLETED: "yes"}}
+        written = {"metadata": metadata, "spec": {"volumeName": old.spec.volume_name}, "status": old.status}
+    elif isinstance(old, PersistentVolume) and old.status and old.status.phase == "Bound":
+        written = {"spec": {"claimRef": old.spec.claim_ref}, "status": old.status}
+    elif isinstance(old, PersistentVolume):
+        written = {"status": {"phase": "Available"}}
+    return merge_patch(manifest, msgspec.to_builtins(written))
 
 
 def _preserve_identity(manifest: dict[str, Any], old: KubernetesObject) -> tuple[dict[str, Any], str]:

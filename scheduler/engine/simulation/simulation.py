@@ -21,6 +21,7 @@ from scheduler.engine.commands import (
     CancelScenario,
     ChangeProfile,
     Command,
+    CreateObject,
     DeleteNodes,
     DeleteObject,
     DrainNodes,
@@ -31,11 +32,11 @@ from scheduler.engine.commands import (
     PopPod,
     ReachPhase,
     Schedule,
+    StopPods,
     UpdateObject,
 )
 from scheduler.engine.controllers import handlers
 from scheduler.engine.controllers.initialization import initialize_objects
-from scheduler.engine.controllers.volumes import CLAIM, VOLUME, sync_claims
 from scheduler.engine.errors import Invalid
 from scheduler.engine.events import ClusterCreated, Event, ProfileChanged, ResetDone
 from scheduler.engine.plugins import get_enabled_plugins
@@ -45,11 +46,12 @@ from scheduler.engine.queue.classic import ClassicQueueControl
 from scheduler.engine.queue.control import QueueControl
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation import apply as folding
+from scheduler.engine.simulation import changes, invariants, scenarios
 from scheduler.engine.simulation import cycles as simulation_cycles
-from scheduler.engine.simulation import invariants, scenarios
 from scheduler.engine.simulation import time as simulation_time
 from scheduler.engine.simulation.queue_plugins import build_gates, build_hints, run_pre_enqueue
 from scheduler.engine.state import objects as simulation_objects
+from scheduler.engine.state import termination
 from scheduler.engine.state.moves import MOVING_EVENTS
 from scheduler.engine.state.nodes import delete_nodes, drain_nodes
 from scheduler.engine.state.state import SimulationState
@@ -59,10 +61,12 @@ class Simulation(SimulationState):
     """A simulated cluster and its scheduler, which turns commands into events and applies them.
 
     It is empty until `ClusterCreated` is applied. `seq` is the number of the last event. Times are virtual µs.
+    `observe`, if set, is called with the events of each command.
     """
 
     def __init__(self) -> None:
         super().__init__()
+        self.observe: Callable[[list[Event]], None] | None = None
         self.configure({}, {})
 
     @classmethod
@@ -151,6 +155,8 @@ class Simulation(SimulationState):
     def take_emitted(self) -> list[Event]:
         """Return the events emitted since the last call."""
         taken, self._emitted = self._emitted, []
+        if self.observe is not None:
+            self.observe(taken)
         return taken
 
 
@@ -170,12 +176,6 @@ def check_configuration(configuration: dict[str, Any], settings: dict[str, Any] 
             raise Invalid(error)
 
 
-def _update_object(simulation: Simulation, command: UpdateObject) -> None:
-    simulation_objects.update(simulation, command)
-    if simulation.settings.controllers and command.kind in (CLAIM, VOLUME, "StorageClass"):
-        sync_claims(simulation)
-
-
 def _change_profile(simulation: Simulation, command: ChangeProfile) -> None:
     settings = msgspec.to_builtins(simulation.settings) if command.settings is None else command.settings
     check_configuration(command.configuration, settings)
@@ -191,8 +191,10 @@ def _change_profile(simulation: Simulation, command: ChangeProfile) -> None:
 
 _HANDLERS: dict[type, Callable[[Simulation, Any], None]] = {
     AddObject: simulation_objects.add,
-    UpdateObject: _update_object,
-    DeleteObject: simulation_objects.delete,
+    CreateObject: changes.create_object,
+    UpdateObject: changes.update_object,
+    DeleteObject: termination.delete,
+    StopPods: termination.stop_pods,
     ActivatePods: simulation_objects.activate,
     InitializeObjects: initialize_objects,
     DrainNodes: drain_nodes,

@@ -7,13 +7,16 @@ from __future__ import annotations
 
 from scheduler.engine.clock import LATEST_US, first_tick_from
 from scheduler.engine.commands import AdvanceClock, AdvanceToNextTimer
+from scheduler.engine.controllers.node_lifecycle import run_node_timers
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import ClockAdvanced
+from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.queue.entry import GATED, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.simulation.dispatch import record_pod_completion, run_due
 from scheduler.engine.simulation.scenarios import play_due
 from scheduler.engine.state.objects import remove
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.termination import remove_stopped_pod
 
 MAX_TIMER_TICKS, MAX_EVENTS = 10_000, 100_000
 """Limits on the timer ticks and events of a single command, because all its events are held in memory."""
@@ -60,6 +63,7 @@ def next_timer_us(state: SimulationState) -> int | None:
         _next_backoff_flush_us(state),
         _next_leftover_flush_us(state),
         state.departures.next_us(),
+        state.node_timers.next_us(),
         state.agenda.next_us(),
         state.work.next_us(),
     )
@@ -86,16 +90,20 @@ def get_backoff_release_us(state: SimulationState, queued: QueuedPod) -> int | N
 
 
 def run_due_timers(state: SimulationState) -> None:
-    """Run all timers due now, in order: backoff flush, unschedulable flush, pod lifetimes, scenario, controllers."""
+    """Run all timers due now, in order: the two flushes, pod lifetimes, node timers, scenario, controllers."""
     now, settings = state.now_us, state.settings
     if _is_tick(now, settings.backoff_flush_us, _backoff_origin(state)):
         state.control.flush_backoff_completed()
     if _is_tick(now, settings.leftover_flush_us, state.start_us):
         state.control.flush_unschedulable_leftover()
     for key in state.departures.take_due(now):
+        if is_stopping(state.pods[key]):
+            remove_stopped_pod(state, state.pods[key])
+            continue
         namespace, _, name = key.partition("/")
         record_pod_completion(state, state.pods[key])
         remove(state, "Pod", namespace, name, cause="completed")
+    run_node_timers(state)
     play_due(state)
     run_due(state)
 

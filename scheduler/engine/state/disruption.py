@@ -112,6 +112,19 @@ def sync_outdated_budgets(state: SimulationState, namespaces: Iterable[str]) -> 
             cluster.mark_budget_current(namespace, key)
 
 
+def sync_simulated_budgets(state: SimulationState, namespace: str) -> None:
+    """Update a namespace's budgets after a change that no reconcile follows. An imported status that applies stays."""
+    if not state.has_grace_periods or not state.cluster.objects.get(KIND):
+        return
+    if state.settings.controllers:
+        sync_outdated_budgets(state, [namespace])
+        return
+    for key in sorted(state.cluster.get_budget_index(namespace).outdated):
+        budget = cast(PodDisruptionBudget, state.cluster.objects[KIND][key])
+        if budget.status is not None and not has_supplied_status(budget):
+            write_status(state, budget, get_current_status(state, budget))
+
+
 def write_status(state: SimulationState, budget: PodDisruptionBudget, status: PodDisruptionBudgetStatus) -> None:
     """Store the budget's status if it has changed.
 

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from scheduler.engine.commands import DeleteNodes, DrainNodes
 from scheduler.engine.objects import Pod, PodDisruptionBudget, PodDisruptionBudgetStatus
 from scheduler.engine.objects.base import get_controller, namespace_of, read_field
-from scheduler.engine.objects.pods import is_daemon, is_node_bound, is_static
+from scheduler.engine.objects.pods import is_daemon, is_node_bound, is_static, is_stopping
 from scheduler.engine.state.disruption import (
     KIND,
     get_current_status,
@@ -142,7 +142,7 @@ class EvictionApi:
         """Return why the eviction is refused, or "" after counting it against the pod's budget."""
         exempts_unready = not self._state.settings.behavior.is_classic
         is_idle = pod.is_terminating or (pod.status and pod.status.phase == "Pending")
-        if pod.is_finished or (exempts_unready and is_idle):
+        if pod.is_finished or is_stopping(pod) or (exempts_unready and is_idle):
             return ""
         covering = self.find_budgets(pod)
         if not covering:

@@ -2,22 +2,20 @@
 
 from typing import Any
 
-from scheduler.engine.admission.admission import assign_identity
-from scheduler.engine.clock import LATEST_US, SECOND_US, to_rfc3339
-from scheduler.engine.commands import AddObject, DeleteNodes, DrainNodes, UpdateObject
+from scheduler.engine.clock import LATEST_US, SECOND_US
+from scheduler.engine.commands import DeleteNodes, DrainNodes, UpdateObject
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import ScenarioLoaded
-from scheduler.engine.objects import ObjectKey
-from scheduler.engine.objects.base import namespace_of
+from scheduler.engine.objects import Pod
 from scheduler.engine.objects.karpenter import NodeClaim
-from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.scenario import DRAIN, ScenarioStep
 from scheduler.engine.state import objects
 from scheduler.engine.state.evictions import EvictionApi, PodEviction, plan_drain, plan_node_deletion
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.termination import evict_pods
 
 CORDON = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
-"""The taint of a cordoned node. The node controller is not simulated, so cordoning sets and removes it directly."""
+"""The taint of a cordoned node. Cordoning sets and removes it together with the field, in one update."""
 
 
 RETRY_US, PATIENCE_US = 5 * SECOND_US, 120 * SECOND_US
@@ -29,22 +27,24 @@ def drain_nodes(state: SimulationState, command: DrainNodes) -> None:
     for name in names:
         objects.update(state, UpdateObject("Node", with_cordon(state.get_manifest(("Node", "", name)), True)))
     for name in names:
-        evict_from_node(state, name, ignore_budgets=command.ignore_budgets)
+        evict_from_node(state, name, ignore_budgets=command.ignore_budgets, grace_seconds=command.grace_seconds)
 
 
-def evict_from_node(state: SimulationState, name: str, *, ignore_budgets: bool = False) -> None:
+def evict_from_node(state: SimulationState, name: str, *, ignore_budgets: bool = False, grace_seconds: int = 0) -> None:
     """Evict the node's pods as far as the disruption budgets allow.
 
     Like kubectl, retry blocked evictions in five seconds, but only while other activity may let the budgets recover.
     """
     api = EvictionApi(state)
     evictions = plan_drain(state, name, ignore_budgets=ignore_budgets, api=api)
-    _evict_pods(state, evictions, name)
+    evict_pods(state, _list_leaving(evictions), grace_seconds)
     api.save()
     due_us = state.work.next_us()
     is_busy = state.can_schedule or state.has_pods_in_backoff or (due_us or LATEST_US) < state.now_us + PATIENCE_US
+    is_busy = is_busy or state.node_timers.is_awaited(state.now_us)
     if is_busy and any(one.fate == "blocked" for one in evictions):
-        state.emit(ScenarioLoaded(f"drain {name}", [ScenarioStep(state.now_us + RETRY_US, DRAIN, "Node", "", name)]))
+        retry = ScenarioStep(state.now_us + RETRY_US, DRAIN, "Node", "", name, grace_seconds=grace_seconds)
+        state.emit(ScenarioLoaded(f"drain {name}", [retry]))
 
 
 def delete_nodes(state: SimulationState, command: DeleteNodes) -> None:
@@ -56,7 +56,7 @@ def delete_nodes(state: SimulationState, command: DeleteNodes) -> None:
         objects.remove(state, "Node", "", name)
         for owner in owners:
             objects.remove(state, "NodeClaim", "", owner, cause="node deleted", by=f"Node/{name}")
-        _evict_pods(state, evictions, name)
+        evict_pods(state, _list_leaving(evictions), 0)
 
 
 def _check_names(state: SimulationState, names: tuple[str, ...]) -> list[str]:
@@ -66,18 +66,8 @@ def _check_names(state: SimulationState, names: tuple[str, ...]) -> list[str]:
     return list(dict.fromkeys(names))
 
 
-def _evict_pods(state: SimulationState, evictions: list[PodEviction], node: str) -> None:
-    """Delete the pods, then recreate those whose controller is not simulated."""
-    leaving: dict[ObjectKey, PodEviction] = {
-        ("Pod", namespace_of(one.pod), one.pod.name): one for one in evictions if one.goes
-    }
-    recreated = {key: reset_pod(state.get_manifest(key)) for key, one in leaving.items() if one.fate == "requeued"}
-    for key in leaving:
-        objects.remove(state, *key, cause="evicted", by=node)
-    timestamp = to_rfc3339(state.now_us // SECOND_US * SECOND_US)
-    for (_, namespace, name), manifest in recreated.items():
-        objects.add(state, AddObject("Pod", assign_identity("Pod", manifest, timestamp)))
-        objects.create_resource_claims(state, state.pods[f"{namespace}/{name}"])
+def _list_leaving(evictions: list[PodEviction]) -> list[Pod]:
+    return [eviction.pod for eviction in evictions if eviction.goes]
 
 
 def with_cordon(manifest: dict[str, Any], cordoned: bool) -> dict[str, Any]:

@@ -9,7 +9,7 @@ import msgspec
 
 from scheduler.engine.cluster import resource_claims
 from scheduler.engine.cluster.pod_groups import POD_GROUP, WORKLOAD, get_group, has_group
-from scheduler.engine.commands import ActivatePods, AddObject, DeleteObject, UpdateObject
+from scheduler.engine.commands import ActivatePods, AddObject, UpdateObject
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated
 from scheduler.engine.framework.cluster_event import (
@@ -44,6 +44,7 @@ from scheduler.engine.queue.entry import ACTIVE, GATED, UNSCHEDULABLE
 from scheduler.engine.state.owners import Owners, controller_of
 from scheduler.engine.state.state import SimulationState
 
+_Hold = Callable[[Pod, str, str], bool]
 _REVISED_KINDS = select_kinds(lambda kind: kind.has_revisions)
 _PROTECTED_NAMESPACES = ("default", "kube-system", "kube-public")
 _NODE_ADD, _NODE_DELETE = event_of(NODE, Action.ADD), event_of(NODE, Action.DELETE)
@@ -123,7 +124,7 @@ def _with_status(manifest: dict[str, Any], old: KubernetesObject) -> dict[str, A
 
 
 def patch(state: SimulationState, kind: str, old: KubernetesObject, fields: dict[str, Any]) -> None:
-    """Patch an object other than a node, and requeue pods that may benefit."""
+    """Patch an object, and requeue pods that may benefit."""
     _, namespace, name = identify(kind, old)
     state.emit(ObjectPatched(kind, namespace, name, fields))
     if kind not in ("Pod", "Node") and not state.control.hints.get_kind_event(
@@ -138,28 +139,40 @@ def patch(state: SimulationState, kind: str, old: KubernetesObject, fields: dict
         state.control.move_all(event, old, new)
 
 
-def delete(state: SimulationState, command: DeleteObject) -> None:
-    remove(state, command.kind, command.namespace, command.name, command.cause, command.by)
-
-
-def remove(state: SimulationState, kind: str, namespace: str, name: str, cause: str = "", by: str = "") -> None:
+def remove(
+    state: SimulationState,
+    kind: str,
+    namespace: str,
+    name: str,
+    cause: str = "",
+    by: str = "",
+    *,
+    hold: _Hold | None = None,
+    has_stopped: bool = False,
+) -> None:
     """Delete an object with its dependents, or a namespace with its contents, and requeue pods that may benefit.
 
+    `hold` gets each pod with its cause and `by` first, and returns True if the pod stays for now.
     Raises Refused if the object does not exist or is a protected namespace.
     """
     if kind == "Namespace":
-        _remove_namespace(state, name, cause, by)
+        _remove_namespace(state, name, cause, by, hold)
         return
-    _remove(state, kind, namespace, name, cause, by)
+    if hold and isinstance(pod := state.cluster.get(kind, namespace, name), Pod) and hold(pod, cause, by):
+        return
+    _remove(state, kind, namespace, name, cause, by, has_stopped)
     dependents = [(owned, f"{kind}/{name}") for owned in reversed(_list_owned(state, kind, namespace, name))]
     while dependents:  # iterative, because a chain of owners may exceed the recursion limit
         owned, owner = dependents.pop()
-        if state.cluster.get(*owned) is not None:
+        dependent = state.cluster.get(*owned)
+        if hold and isinstance(dependent, Pod) and hold(dependent, "owner deleted", owner):
+            continue
+        if dependent is not None:
             _remove(state, *owned, cause="owner deleted", by=owner)
             dependents += [(one, f"{owned[0]}/{owned[2]}") for one in reversed(_list_owned(state, *owned))]
 
 
-def _remove_namespace(state: SimulationState, name: str, cause: str, by: str) -> None:
+def _remove_namespace(state: SimulationState, name: str, cause: str, by: str, hold: _Hold | None) -> None:
     """Delete a namespace and its contents, as the namespace controller does, recording it as the cause."""
     if name in _PROTECTED_NAMESPACES:
         raise Refused(f'namespaces "{name}" is forbidden: this namespace may not be deleted')
@@ -168,7 +181,7 @@ def _remove_namespace(state: SimulationState, name: str, cause: str, by: str) ->
     _remove(state, "Namespace", "", name, cause, by)
     for key in list_namespace_contents(state, name):
         if state.cluster.get(*key) is not None:  # it may have been deleted with its owner
-            remove(state, *key, cause="namespace deleted", by=f"Namespace/{name}")
+            remove(state, *key, cause="namespace deleted", by=f"Namespace/{name}", hold=hold)
 
 
 def list_namespace_contents(state: SimulationState, namespace: str) -> list[ObjectKey]:
@@ -187,13 +200,15 @@ def _list_owned(state: SimulationState, kind: str, namespace: str, name: str) ->
     return state.owners.of((kind, namespace, name)) if state.owners is not None else ()
 
 
-def _remove(state: SimulationState, kind: str, namespace: str, name: str, cause: str, by: str) -> None:
+def _remove(
+    state: SimulationState, kind: str, namespace: str, name: str, cause: str, by: str, has_stopped: bool = False
+) -> None:
     old = state.cluster.get(kind, namespace, name)
     if old is None:
         raise Refused(f"{kind} {namespace + '/' if namespace else ''}{name} does not exist.")
     if isinstance(old, Pod):
         state.control.remove(old.key)
-    state.emit(ObjectDeleted(kind, namespace, name, cause, by))
+    state.emit(ObjectDeleted(kind, namespace, name, cause, by, has_stopped))
     if isinstance(old, Pod):
         _handle_pod_delete(state, old)
     elif isinstance(old, Node):

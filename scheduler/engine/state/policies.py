@@ -8,9 +8,9 @@ from scheduler.engine.admission.quota import Consumer, Quota
 from scheduler.engine.admission.rejections import Rejected, RejectionCode
 from scheduler.engine.clock import SECOND_US, from_rfc3339
 from scheduler.engine.errors import aggregate
-from scheduler.engine.objects import LimitRange, ObjectKey, Pod
+from scheduler.engine.objects import LimitRange, ObjectKey, Pod, decode
 from scheduler.engine.objects.admission_policies import ResourceQuota
-from scheduler.engine.objects.base import get_key, namespace_of
+from scheduler.engine.objects.base import Manifest, get_key, namespace_of
 from scheduler.engine.state.pod_security import check_pod_security
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.quantity import canonical, parse
@@ -101,6 +101,11 @@ class Policies:
             and deleted is not None
             and from_rfc3339(deleted) + QUOTA_RELEASE_US < self._state.now_us
         )
+
+
+def explain_refusal(state: SimulationState, kind: str, admitted: Manifest) -> str:
+    """Return the API server's error if `Policies` forbid this new object, or else ""."""
+    return Policies(state).admit(cast(Consumer, decode(kind, admitted))) if kind in CONSUMERS else ""
 
 
 def find_forbidden(state: SimulationState, unapplied: Iterable[ObjectKey]) -> dict[ObjectKey, str]:

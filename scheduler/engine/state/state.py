@@ -26,6 +26,7 @@ from scheduler.engine.queue.entry import QueuedPod
 from scheduler.engine.queue.state import SchedulingQueue
 from scheduler.engine.scenario import Agenda
 from scheduler.engine.settings import Settings
+from scheduler.engine.state.node_timers import NodeTimers
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.parts import Changes, Departures, OpenCycle
 from scheduler.engine.state.tally import Tally
@@ -51,6 +52,7 @@ class SimulationState(ABC):
         self.cluster = ClusterState()
         self.messages: dict[str, str] = {}
         self.departures = Departures()
+        self.node_timers = NodeTimers()
         self.agenda = Agenda()
         self.open_cycle: OpenCycle | None = None
         self.last_cycle = 0
@@ -70,6 +72,7 @@ class SimulationState(ABC):
         self.paused_autoscalers: frozenset[ObjectKey] = frozenset()  # only in dry runs
         self.is_masked = False  # whether placeholders stand for the sensitive values
         self.is_shared = False  # whether every reader will see the events that it makes now
+        self.stops_at_once = False  # only in dry runs, whose events may be stored and must not change the settings
         self._load_manifest: ManifestLoader | None = None
         self.settings = Settings()
         self.queue = SchedulingQueue(self.settings, Backoff())
@@ -85,6 +88,10 @@ class SimulationState(ABC):
     @property
     def now_us(self) -> int:
         return self.clock.now_us
+
+    @property
+    def has_grace_periods(self) -> bool:
+        return bool(self.settings.grace_periods) and not self.stops_at_once
 
     @property
     def pods(self) -> Mapping[str, Pod]:

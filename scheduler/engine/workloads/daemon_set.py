@@ -53,11 +53,13 @@ def plan_daemon_set(
     updated: str,
     now_us: int,
     may_stay: Sequence[str] = (),
+    *,
+    awaits_stops: bool = False,
 ) -> ReconcileActions:
     """Decide which pods a DaemonSet creates and deletes, and compute its status.
 
     `eligible` names the nodes that should run a pod. `may_stay` names other nodes that keep their pod despite a
-    NoSchedule taint.
+    NoSchedule taint. With `awaits_stops`, only a surge puts a new pod beside a Terminating one.
     """
     all_pods = pods if isinstance(pods, DaemonPods) else DaemonPods(pods)
     seconds = spec.get("minReadySeconds") or 0
@@ -73,7 +75,8 @@ def plan_daemon_set(
             if surge and extra:
                 extra = _keep_surge_pair(node, given, kept, beside, updated, now_us)
             deletes += [PodDeletion(pod.name, "one a node is enough") for pod in extra]
-    creates = [PodCreation(updated, node=node) for node in eligible if not alive.get(node)]
+    occupied = {pod.meant_for for pod in all_pods.list_terminating()} if awaits_stops and not surge else ()
+    creates = [PodCreation(updated, node=node) for node in eligible if not alive.get(node) and node not in occupied]
     if surge:
         creates += [
             PodCreation(updated, node=node) for node in _list_surge_nodes(surge, kept, beside, updated, seconds, now_us)

@@ -11,11 +11,20 @@ from scheduler.engine.workloads.deletion_order import in_deletion_order
 from scheduler.engine.workloads.owned import OwnedPod, as_owned_pods
 
 
-def plan_job(spec: dict[str, Any], pods: Iterable[OwnedPod], succeeded: int, now_us: int) -> ReconcileActions:
+def plan_job(
+    spec: dict[str, Any],
+    pods: Iterable[OwnedPod],
+    succeeded: int,
+    now_us: int,
+    *,
+    awaits_stops: bool = False,
+    backoff_us: int = 0,
+) -> ReconcileActions:
     """Decide which pods a Job creates and deletes, and compute its status.
 
     `succeeded` is the number of pods that have completed. Without `completions`, no pod is
-    created after the first success.
+    created after the first success. With `awaits_stops`, a Terminating pod is not replaced yet. No pod is created
+    for `backoff_us`.
     """
     given = as_owned_pods(pods)
     active = len(given.active)
@@ -23,6 +32,10 @@ def plan_job(spec: dict[str, Any], pods: Iterable[OwnedPod], succeeded: int, now
     missing = wanted - active
     surplus = in_deletion_order(given.active.values(), now_us, -missing) if missing < 0 else []
     status: dict[str, int | str] = {"active": active, "ready": given.ready, "succeeded": succeeded}
+    if awaits_stops:
+        missing -= len(given.list_terminating())
+    if backoff_us and missing > 0:
+        return ReconcileActions(status=status, again_us=backoff_us)
     return ReconcileActions(
         (PodCreation(),) * max(min(missing, BURST), 0),
         tuple(PodDeletion(pod.name, "scaled down") for pod in surplus),

@@ -98,6 +98,11 @@ class OwnedPods:
         """The number of active pods that are ready."""
         return len(self._moments)
 
+    def list_terminating(self) -> list[OwnedPod]:
+        if len(self.active) == len(self):
+            return []
+        return [pod for pod in self if pod.deleting and pod.phase not in ("Failed", "Succeeded")]
+
     def at(self, revision: str) -> RevisionCounts:
         return self.revisions.get(revision, _NONE)
 

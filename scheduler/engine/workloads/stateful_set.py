@@ -142,11 +142,18 @@ class NumberedPods(OwnedPods):
 
 
 def plan_stateful_set(
-    asked: DesiredStatefulSet, pods: Iterable[OwnedPod], current: str, updated: str, now_us: int
+    asked: DesiredStatefulSet,
+    pods: Iterable[OwnedPod],
+    current: str,
+    updated: str,
+    now_us: int,
+    *,
+    awaits_stops: bool = False,
 ) -> ReconcileActions:
     """Decide which pods a StatefulSet creates and deletes, and compute its status.
 
     `current` and `updated` are revision names. Pods below the partition are created at the current revision.
+    With `awaits_stops`, Terminating pods count as replicas in the status.
     """
     given = pods if isinstance(pods, NumberedPods) else NumberedPods(asked.name, pods)
     planner = _Planner(asked, given.only_numbered(), now_us)
@@ -156,7 +163,10 @@ def plan_stateful_set(
         deletes += planner.plan_scale_down()
         if asked.parallel or not planner.extra:
             deletes += planner.plan_replacements(updated)
-    return ReconcileActions(tuple(creates), tuple(deletes), planner.status(current, updated), planner.wait_us())
+    status = planner.status(current, updated)
+    if awaits_stops:
+        status["replicas"] = len(planner.given.active) + len(planner.given.list_terminating())
+    return ReconcileActions(tuple(creates), tuple(deletes), status, planner.wait_us())
 
 
 class _Planner:

@@ -12,7 +12,13 @@ from scheduler.engine.errors import Invalid, PodiumError, Refused
 from scheduler.engine.formatting import count
 from scheduler.management.autoscaler_options import add_autoscaler_options, format_option_error, read_autoscaler_options
 from scheduler.management.migration_state import initialize_empty_database
-from scheduler.management.offline import add_context_arguments
+from scheduler.management.offline import (
+    Unreadable,
+    add_config_option,
+    add_context_arguments,
+    add_grace_option,
+    read_configuration_file,
+)
 from scheduler.management.output import PodiumCommand
 from scheduler.management.progress import show_progress
 from scheduler.management.redact_options import add_redact_options, read_kept_annotations
@@ -49,6 +55,9 @@ class Command(PodiumCommand):
         parser.add_argument("--skip-invalid", action="store_true", help="skip invalid objects and import the rest")
         parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
         parser.add_argument("-o", "--output", choices=("text", "json"), default="text")
+        add_config_option(parser)
+        parser.add_argument("--controllers", action="store_true", help="switch the workload controllers on")
+        add_grace_option(parser)
         add_version_option(parser)
         add_autoscaler_options(parser)
 
@@ -60,6 +69,7 @@ class Command(PodiumCommand):
         try:
             sources = _sources(files and [*files, *others], options["kubeconfig"], options["context"])
             supplied = read_autoscaler_options(options)
+            configuration, _, notices = read_configuration_file(options["config"])
             initialize_empty_database()
             with show_progress(self.stderr) as progress:
                 imported = cluster_import(
@@ -74,8 +84,12 @@ class Command(PodiumCommand):
                     kube_version=options["kube_version"],
                     supplied=supplied,
                     progress=progress,
+                    configuration=configuration if options["config"] else None,
+                    configuration_notices=notices,
+                    controllers=options["controllers"],
+                    grace_periods=options["grace_periods"],
                 )
-        except FileError as error:
+        except (FileError, Unreadable) as error:
             self._stop(str(error))
         except Invalid as error:
             self._stop(f"error: {format_option_error(error)}")

@@ -1,22 +1,23 @@
 """`manage.py simulate -f FILE…`: schedule all pending pods in the files, one after another. Needs no database."""
 
-from argparse import ArgumentParser
+from argparse import ArgumentParser, ArgumentTypeError
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, TypeVar
 
 import msgspec
 
+from scheduler.engine.clock import SECOND_US, duration_us
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.report import decision_report, step_report
 from scheduler.engine.explain.unknown import uses_described
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.autoscaler_options import add_autoscaler_options
-from scheduler.management.offline import Input, Unreadable
+from scheduler.management.offline import Input, Unreadable, add_grace_option
 from scheduler.management.offline_command import OfflineCommand, add_fail_option, ensure_django
 from scheduler.management.progress import show_progress
-from scheduler.management.simulate_text import format_run, line
+from scheduler.management.simulate_text import format_run, line, list_run_notes
 from scheduler.management.simulating import Run, attempts, prepare
 from scheduler.manifests.scenario import ScenarioError, ScenarioFile
 
@@ -33,9 +34,9 @@ examples:
   %(prog)s -f nodes.yaml app.yaml --seed 7        break ties between nodes with another random seed
   %(prog)s -f c.json --tie-break first -o json    break ties by node name
 
-Pods arrive in file order, one second apart. A pod that fits no node may preempt others (DefaultPreemption), and is
-retried when a cluster event may have made it schedulable, as in a live cluster. The run ends, and the clock stops, when
-no pod can be retried. An attempt takes 10 ms. No controller recreates evicted pods.
+Pods arrive in file order, one second apart; with a scenario, all wait from the start. A pod that fits no node may
+preempt others (DefaultPreemption), and is retried when a cluster event may have made it schedulable, as in a live
+cluster. An attempt takes 10 ms. The run goes on through the scenario, the pods' durations and their grace periods.
 
 exit codes: 0 simulated, 1 invalid input, 2 usage error, 3 --fail-on matched"""
 
@@ -54,34 +55,53 @@ exit codes: 0 simulated, 1 invalid input, 2 usage error, 3 --fail-on matched"""
             help="among the nodes with the highest score: random, as in kube-scheduler, or the first by name",
         )  # fmt: skip
         parser.add_argument(
-            "--arrive", choices=("one-by-one", "together"), default="one-by-one",
-            help="attempt each pod before the next one arrives, or queue all pods first",
+            "--arrive", choices=("one-by-one", "together"),
+            help="attempt each pod before the next one arrives (default without a scenario), or queue all pods first",
         )  # fmt: skip
         parser.add_argument(
             "--scenario", type=Path, metavar="FILE", help="timed changes to the cluster; see docs/reference/formats.md"
+        )
+        add_grace_option(parser)
+        parser.add_argument("--moves", action="store_true", help="also print each move of a pod between the queues")
+        parser.add_argument(
+            "--until",
+            type=_parse_duration,
+            metavar="DURATION",
+            help="play for this long, such as 90s (default: to the end)",
         )
 
     def answer(self, given: Input, options: dict[str, Any]) -> None:
         scenario = _read_scenario(options["scenario"]) if options["scenario"] else None
         run = prepare(
-            given, options["seed"], scenario, workloads=not options["no_workloads"], allow_idle=bool(options["fail_on"])
+            given,
+            options["seed"],
+            scenario,
+            workloads=not options["no_workloads"],
+            allow_idle=bool(options["fail_on"]),
+            grace_periods=options["grace_periods"],
         )
+        if options["moves"]:
+            run.journal.moves = []
         if options["output"] == "json":
             self._write_json(run, options)
         else:
             lines = list(self._attempts(run, line, options))
             self.print_lines(format_run(run, lines)[1:])
+        self._note(list_run_notes(run))
         self.found_pending = self.found_pending or given.may_hide_pods
 
     def _attempts(
         self, run: Run, report_attempt: Callable[[Cycle, OpenCycle], AttemptReport], options: dict[str, Any]
     ) -> Iterator[AttemptReport]:
+        are_waiting = bool(options["scenario"]) and options["arrive"] is None  # as in an imported cluster
         with show_progress(self.stderr, quiet=options["output"] == "json" and self.stdout.isatty()) as progress:
             yield from attempts(
                 run,
                 report_attempt,
                 smallest_name=options["tie_break"] == "first",
-                together=options["arrive"] == "together",
+                together=are_waiting or options["arrive"] == "together",
+                gap_us=1 if are_waiting else SECOND_US,
+                until_us=options["until"],
                 progress=progress,
             )
         run.diagnose()
@@ -109,9 +129,19 @@ exit codes: 0 simulated, 1 invalid input, 2 usage error, 3 --fail-on matched"""
             key: one.as_json() for key, one in run.diagnoses.items() if one.reported or one.overrides_simulation
         }
         extra = {"workloads": run.report_workloads(), "forbidden": run.forbidden, "diagnoses": diagnoses}
+        extra |= {"finished": run.finished, "deleted": run.deleted}
         outcome = run.outcome() | {key: value for key, value in extra.items() if value}
+        if run.journal.moves is not None:
+            outcome["moves"] = [move._asdict() for move in run.journal.moves]
         rest = [f"{_json(key)}: {_json(value)}" for key, value in outcome.items()]
         self.stdout.write(",\n".join(rest) + "}")
+
+
+def _parse_duration(text: str) -> int:
+    length_us = duration_us(text)
+    if length_us is None:
+        raise ArgumentTypeError("expected a duration such as 90s or 1h30m")
+    return length_us
 
 
 def _read_scenario(path: Path) -> ScenarioFile:

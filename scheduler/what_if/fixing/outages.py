@@ -7,6 +7,7 @@ from scheduler.engine.framework.fixes.change import Patch, Put
 from scheduler.engine.framework.fixes.manifests import HOSTNAME
 from scheduler.engine.plugins.pod_topology_spread.fixes import TEMPLATE_HASH
 from scheduler.engine.state.autoscalers import find_autoscaler
+from scheduler.engine.state.node_conditions import OUT_OF_SERVICE
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.versions import DEFAULT_VERSION, parse_version
 from scheduler.engine.volumes.claims import iter_claim_names
@@ -17,7 +18,6 @@ from scheduler.fixes.plan import Plan
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.fixing.proposals import Variants, build_proposal
 from scheduler.what_if.headings import name_label, name_workloads
-from scheduler.what_if.outage import OUT_OF_SERVICE
 from scheduler.what_if.question import Question
 from scheduler.what_if.result import FAILING, Result, WorkloadResult
 

@@ -18,16 +18,17 @@ from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.codec import cluster as codec_cluster
 from scheduler.engine.simulation.codec.cluster import ClusterData
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.node_timers import NodeTimers, NodeTimersData
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.work import Work
 from scheduler.engine.versions import DEFAULT_VERSION, get_behavior
 
-CHECKPOINT_FORMAT = 12
+CHECKPOINT_FORMAT = 13
 """The version of the checkpoint format.
 
-Formats 4, 5 and 11 have the same layout with fewer fields, so the store replays the log instead.
+Formats 4, 5, 11 and 12 have the same layout with fewer fields, so the store replays the log instead.
 """
 
 
@@ -116,6 +117,7 @@ class Checkpoint(msgspec.Struct, array_like=True):
     open_cycle: OpenCycleData | None
     tally: TallyData
     work: WorkData
+    node_timers: NodeTimersData = NodeTimersData()
 
 
 def build_checkpoint(state: Simulation) -> Checkpoint:
@@ -141,12 +143,13 @@ def build_checkpoint(state: Simulation) -> Checkpoint:
         open_cycle=None if state.open_cycle is None else _dump_cycle(state, state.open_cycle),
         tally=state.tally.dump(),
         work=_dump_work(state.work),
+        node_timers=state.node_timers.dump(),
     )
 
 
 def restore(data: Checkpoint) -> Simulation:
     """Rebuild a simulation from a checkpoint. Raises ValueError for an unsupported format."""
-    if data.format not in (4, 5, 11, CHECKPOINT_FORMAT):
+    if data.format not in (4, 5, 11, 12, CHECKPOINT_FORMAT):
         raise ValueError(f"checkpoint format {data.format} is not {CHECKPOINT_FORMAT}")
     state = Simulation()
     state.seq, state.clock.now_us, state.recorded_us = data.seq, data.now_us, data.recorded_us
@@ -162,6 +165,7 @@ def restore(data: Checkpoint) -> Simulation:
     state.cluster = codec_cluster.restore(data.cluster)
     _restore_queue(state, data.queue)
     _restore_work(state, data.work)
+    state.node_timers = NodeTimers(data.node_timers)
     if data.open_cycle is not None:
         state.open_cycle = _restore_cycle(state, data.open_cycle)
     state.take_changes()

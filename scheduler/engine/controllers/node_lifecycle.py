@@ -1,0 +1,171 @@
+"""The node lifecycle and taint eviction controllers. They react to changes, and leave an imported state as it is."""
+
+from collections import defaultdict
+
+import msgspec
+
+from scheduler.engine.clock import LATEST_US, SECOND_US, parse_time, to_rfc3339
+from scheduler.engine.commands import OWN_GRACE_PERIOD
+from scheduler.engine.controllers.creation import record_event
+from scheduler.engine.events import EvictionPlanned, NodeCheckPlanned, NodesChecked
+from scheduler.engine.objects import Node, Pod, Taint, merge_patch
+from scheduler.engine.objects.base import Manifest, get_controller, get_key
+from scheduler.engine.objects.nodes import get_readiness, is_down
+from scheduler.engine.objects.pods import PodCondition, build_condition_patch, get_ready_condition, is_active, is_static
+from scheduler.engine.objects.pods import get_readiness as get_pod_readiness
+from scheduler.engine.state import objects, termination
+from scheduler.engine.state.node_conditions import (
+    UNREADY_TAINTS,
+    ZoneHealth,
+    derive_taints,
+    find_unready_taint,
+    get_zone_key,
+    is_out_of_service,
+    measure_toleration,
+)
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.values.taints import NO_EXECUTE
+
+TAINT_EVICTION = "TaintManagerEviction"
+"""The reason of the event that is recorded when a pod's toleration ends."""
+NODE_NOT_READY, NODE_READY = "NodeNotReady", "NodeReady"
+"""The reasons of the Ready condition of a pod whose node has gone down, and has come back."""
+_DISRUPTION = "DeletionByTaintManager"
+
+
+def add_condition_taints(old: Node, manifest: Manifest) -> Manifest:
+    """Return a node's new manifest with the taints that its changed conditions call for. Raises Invalid."""
+    new = objects.decode_manifest("Node", manifest)
+    assert isinstance(new, Node)
+    taints = derive_taints(old, new)
+    return manifest if taints == new.taints else merge_patch(manifest, _build_taint_patch(taints))
+
+
+def react_to_node(state: SimulationState, old: Node, name: str) -> None:
+    """Act on a node that has just changed from `old`, which is empty for a new node."""
+    new = state.cluster.get("Node", "", name)
+    assert isinstance(new, Node)
+    if is_down(old) != is_down(new):
+        _mark_pods(state, new)
+    may_resume = not old.name and any(_awaits_taint(node) for node in objects.list_nodes(state) if node.taints)
+    if may_resume or get_readiness(old) != get_readiness(new):
+        _plan_check(state, state.now_us + max(state.settings.controller_us, 1))
+    if _list_evicting_taints(old) != _list_evicting_taints(new):
+        _check_tolerations(state, new, _list_pods(state, new))
+    if is_out_of_service(new) and not is_out_of_service(old):
+        for pod in _list_pods(state, new):
+            if pod.is_terminating and pod.key in state.pods:
+                termination.remove_stopped_pod(state, pod)
+
+
+def check_placed_pod(state: SimulationState, pod: Pod) -> None:
+    """Evict a pod that has just got its node or other tolerations, or plan that, if a NoExecute taint calls for it."""
+    node = state.cluster.get("Node", "", pod.node_name)
+    if isinstance(node, Node) and node.spec.taints and state.settings.has_node_lifecycle:
+        _check_tolerations(state, node, [pod], is_arrival=True)
+
+
+def run_node_timers(state: SimulationState) -> None:
+    while (timer := state.node_timers.find_next()) is not None and timer.due_us <= state.now_us:
+        if timer.action == "check":
+            _check_nodes(state)
+        elif timer.action == "stop":
+            termination.remove_stopped_pod(state, state.pods[timer.pod])
+        else:
+            pod = state.pods[timer.pod]
+            message = f"Its toleration of a NoExecute taint of {pod.node_name} has ended."
+            record_event(state, get_key("Pod", pod), "Normal", TAINT_EVICTION, message)
+            _evict(state, pod)
+
+
+def _check_nodes(state: SimulationState) -> None:
+    """Give the next unready node of each zone its NoExecute taint, or take them all away if no node is ready."""
+    state.emit(NodesChecked())
+    nodes = objects.list_nodes(state)
+    health, zones = ZoneHealth(nodes), defaultdict(list)
+    for node in filter(is_down, nodes):
+        zones[get_zone_key(node)].append(node)
+        if health.is_all_down and (unready := find_unready_taint(node.taints)):
+            _set_taints(state, node, [taint for taint in node.taints if taint is not unready])
+    for zone, down in zones.items():
+        seconds, why_not = health.find_interval(zone)
+        if not why_not:
+            _taint_next_node(state, down, seconds * SECOND_US)
+
+
+def _taint_next_node(state: SimulationState, down: list[Node], interval_us: int) -> None:
+    waiting = list(filter(_awaits_taint, down))
+    taints = filter(None, (find_unready_taint(node.taints) for node in down))
+    times_us = filter(None, (parse_time(taint.time_added) for taint in taints))
+    turn_us = max((at_us + interval_us for at_us in times_us if at_us <= state.now_us), default=state.now_us)
+    if waiting and turn_us <= state.now_us:
+        node, turn_us = waiting.pop(0), state.now_us + interval_us
+        taint = Taint(UNREADY_TAINTS[get_readiness(node)], effect=NO_EXECUTE, time_added=to_rfc3339(state.now_us))
+        _set_taints(state, node, [*node.taints, taint])
+    if waiting:
+        _plan_check(state, turn_us)
+
+
+def _awaits_taint(node: Node) -> bool:
+    """Return whether an unready node has its NoSchedule taint, but not yet its NoExecute taint."""
+    key = UNREADY_TAINTS.get(get_readiness(node))
+    return any(taint.key == key for taint in node.taints) and find_unready_taint(node.taints) is None
+
+
+def _plan_check(state: SimulationState, due_us: int) -> None:
+    if due_us < (state.node_timers.check_us or LATEST_US):
+        state.emit(NodeCheckPlanned(due_us))
+
+
+def _set_taints(state: SimulationState, node: Node, taints: list[Taint]) -> None:
+    objects.patch(state, "Node", node, _build_taint_patch(taints))
+    react_to_node(state, node, node.name)
+
+
+def _build_taint_patch(taints: list[Taint]) -> Manifest:
+    return {"spec": {"taints": msgspec.to_builtins(taints) or None}}
+
+
+def _mark_pods(state: SimulationState, node: Node) -> None:
+    """Mark the pods of a node that has gone down as not ready, and the same pods as ready when it is back."""
+    now = to_rfc3339(state.now_us)
+    for pod in filter(is_active, _list_pods(state, node)):
+        ready = get_ready_condition(pod)
+        if is_down(node) and get_pod_readiness(pod) is not False:
+            condition = PodCondition("Ready", "False", NODE_NOT_READY, last_transition_time=now)
+        elif not is_down(node) and ready is not None and ready.reason == NODE_NOT_READY:
+            condition = PodCondition("Ready", "True", NODE_READY, last_transition_time=now)
+        else:
+            continue
+        objects.patch(state, "Pod", pod, build_condition_patch(pod, condition))
+
+
+def _check_tolerations(state: SimulationState, node: Node, pods: list[Pod], *, is_arrival: bool = False) -> None:
+    """Evict the pods, or plan or cancel that. As upstream, a further taint does not move a planned eviction."""
+    for pod in pods:
+        if not is_active(pod) or is_static(pod) or pod.key not in state.pods:
+            continue
+        seconds = measure_toleration(pod, node.taints)
+        is_planned = state.node_timers.evictions.get_due_us(pod.key) is not None
+        if seconds is None or state.now_us + seconds * SECOND_US > LATEST_US:
+            if is_planned:
+                state.emit(EvictionPlanned(pod.key))
+        elif not seconds and not is_arrival:
+            _evict(state, pod)
+        elif not is_planned:
+            due_us = state.now_us + max(seconds * SECOND_US, state.settings.controller_us, 1)
+            state.emit(EvictionPlanned(pod.key, due_us, repeats=is_arrival and get_controller(pod) is not None))
+
+
+def _evict(state: SimulationState, pod: Pod) -> None:
+    """Evict a pod. On an unreachable node it stays Terminating, even where pods stop at once."""
+    seconds = termination.get_grace_seconds(pod) if termination.is_cut_off(state, pod) else OWN_GRACE_PERIOD
+    termination.evict_pods(state, [pod], seconds, _DISRUPTION)
+
+
+def _list_evicting_taints(node: Node) -> set[tuple[str, str]]:
+    return {(taint.key, taint.value or "") for taint in node.taints if taint.effect == NO_EXECUTE}
+
+
+def _list_pods(state: SimulationState, node: Node) -> list[Pod]:
+    return [state.pods[info.pod.key] for info in state.cluster.pods_on(node.name)]

@@ -1,0 +1,46 @@
+"""Creates and updates objects of a running cluster, with the same effects for a command and a scenario's step."""
+
+from scheduler.engine.commands import AddObject, CreateObject, UpdateObject
+from scheduler.engine.controllers.node_lifecycle import add_condition_taints, check_placed_pod, react_to_node
+from scheduler.engine.controllers.volumes import CLAIM, VOLUME, sync_claims
+from scheduler.engine.objects import Node, Pod, key_of
+from scheduler.engine.objects.base import namespace_of
+from scheduler.engine.objects.kinds import identify
+from scheduler.engine.objects.pods import is_stopping
+from scheduler.engine.state import objects
+from scheduler.engine.state.disruption import sync_simulated_budgets
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.termination import keep_deletion
+
+
+def create_object(state: SimulationState, command: CreateObject) -> None:
+    """Add an object, and let the node controllers react. Raises Refused and Invalid, as `objects.add` does."""
+    kind, manifest = command.kind, command.manifest
+    if kind == "Node" and state.settings.has_node_lifecycle:
+        objects.add(state, AddObject(kind, add_condition_taints(Node(), manifest)))
+        react_to_node(state, Node(), manifest["metadata"]["name"])
+        return
+    objects.add(state, AddObject(kind, manifest))
+    if isinstance(pod := state.cluster.get(*key_of(kind, manifest)), Pod):
+        check_placed_pod(state, pod)
+
+
+def update_object(state: SimulationState, command: UpdateObject) -> None:
+    """Replace an object, and let the node and volume controllers react. Raises as `objects.update` does."""
+    kind, manifest = command.kind, command.manifest
+    old = state.cluster.get(*identify(kind, objects.decode_manifest(kind, manifest)))
+    if isinstance(old, Node) and state.settings.has_node_lifecycle:
+        objects.update(state, UpdateObject(kind, add_condition_taints(old, manifest)))
+        react_to_node(state, old, old.name)
+    elif isinstance(old, Pod):
+        objects.update(state, UpdateObject(kind, keep_deletion(manifest, old)) if is_stopping(old) else command)
+        new = state.pods[old.key]
+        if (old.node_name, old.spec.tolerations) != (new.node_name, new.spec.tolerations):
+            check_placed_pod(state, new)
+    else:
+        objects.update(state, command)
+        if kind == "PodDisruptionBudget" and old is not None:
+            sync_simulated_budgets(state, namespace_of(old))
+        binds_claims = state.settings.controllers or state.has_grace_periods
+        if binds_claims and kind in (CLAIM, VOLUME, "StorageClass"):
+            sync_claims(state)

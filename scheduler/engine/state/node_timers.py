@@ -1,0 +1,70 @@
+"""The timers of kubelets and node controllers, which also run while workload controllers are off."""
+
+from __future__ import annotations
+
+from typing import Literal, NamedTuple
+
+import msgspec
+
+from scheduler.engine.state.work import DueQueue
+
+
+class NodeTimer(NamedTuple):
+    """What happens at `due_us`: a Terminating pod stops, a toleration ends, or unready nodes are checked."""
+
+    due_us: int
+    action: Literal["stop", "evict", "check"]
+    pod: str = ""
+
+
+class NodeTimersData(msgspec.Struct, array_like=True, frozen=True):
+    stops: tuple[tuple[str, int], ...] = ()
+    evictions: tuple[tuple[str, int], ...] = ()
+    repeating: tuple[str, ...] = ()
+    check_us: int | None = None
+
+
+class NodeTimers:
+    """When each Terminating pod stops, when each toleration of a NoExecute taint ends, and when nodes are checked.
+
+    `repeating` has the pods whose replacements may be evicted in turn, for ever. No run waits for those.
+    """
+
+    def __init__(self, data: NodeTimersData | None = None) -> None:
+        data = data or NodeTimersData()
+        self.stops: DueQueue[str] = DueQueue()
+        self.evictions: DueQueue[str] = DueQueue()
+        self.stops.load(data.stops)
+        self.evictions.load(data.evictions)
+        self.repeating = set(data.repeating)
+        self.check_us = data.check_us
+
+    def dump(self) -> NodeTimersData:
+        repeating = tuple(sorted(self.repeating))
+        return NodeTimersData(tuple(self.stops.dump()), tuple(self.evictions.dump()), repeating, self.check_us)
+
+    def find_next(self) -> NodeTimer | None:
+        timers = []
+        if self.check_us is not None:
+            timers.append(NodeTimer(self.check_us, "check"))
+        if (due_us := self.stops.next_us()) is not None:
+            timers.append(NodeTimer(due_us, "stop", self.stops.first(due_us) or ""))
+        if (due_us := self.evictions.next_us()) is not None:
+            timers.append(NodeTimer(due_us, "evict", self.evictions.first(due_us) or ""))
+        return min(timers) if timers else None
+
+    def next_us(self) -> int | None:
+        timer = self.find_next()
+        return None if timer is None else timer.due_us
+
+    def is_awaited(self, patience_us: int) -> bool:
+        """Return whether a run should go on for these timers. Evictions count if they are due by `patience_us`."""
+        if self.check_us is not None or not self.repeating.issuperset(self.stops):
+            return True
+        single = (key for key in self.evictions if key not in self.repeating)
+        return any((self.evictions.get_due_us(key) or 0) <= patience_us for key in single)
+
+    def forget(self, pod: str) -> None:
+        self.stops.remove(pod)
+        self.evictions.remove(pod)
+        self.repeating.discard(pod)

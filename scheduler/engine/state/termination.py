@@ -1,0 +1,178 @@
+"""Graceful deletion: a running pod is Terminating, and holds its room, until its grace period ends.
+
+Source: v1.34.1 pkg/registry/core/pod/strategy.go, CheckGracefulDelete; pkg/controller/podgc.
+"""
+
+from typing import Any
+
+from scheduler.engine.admission.admission import assign_identity
+from scheduler.engine.clock import LATEST_US, SECOND_US, parse_time, to_rfc3339
+from scheduler.engine.commands import OWN_GRACE_PERIOD, AddObject, DeleteObject, StopPods
+from scheduler.engine.objects import Node, ObjectKey, Pod, merge_patch
+from scheduler.engine.objects.base import Manifest, get_key, read_field
+from scheduler.engine.objects.nodes import get_readiness
+from scheduler.engine.objects.patch import reset_pod
+from scheduler.engine.objects.pods import (
+    DELETED_BY,
+    DELETION_CAUSE,
+    PodCondition,
+    build_condition_patch,
+    is_active,
+    is_node_bound,
+    is_stopping,
+)
+from scheduler.engine.state import objects
+from scheduler.engine.state.disruption import sync_simulated_budgets
+from scheduler.engine.state.evictions import plan_replacement
+from scheduler.engine.state.job_failures import count_job_failure
+from scheduler.engine.state.node_conditions import is_out_of_service
+from scheduler.engine.state.policies import GRACE_US
+from scheduler.engine.state.state import SimulationState
+
+_CASCADES = ("owner deleted", "namespace deleted")
+_DISRUPTIONS = {"preempted": "PreemptionByScheduler", "evicted": "EvictionByEvictionAPI"}
+
+
+def delete(state: SimulationState, command: DeleteObject) -> None:
+    key = command.kind, command.namespace, command.name
+    delete_gracefully(state, key, command.cause, command.by, command.grace_seconds)
+
+
+def delete_gracefully(
+    state: SimulationState,
+    key: ObjectKey,
+    cause: str = "",
+    by: str = "",
+    seconds: int = OWN_GRACE_PERIOD,
+    reason: str = "",
+) -> None:
+    """Delete an object as `objects.remove` does, but leave the running pods Terminating for `seconds`.
+
+    `reason` is that of their DisruptionTarget condition, if it does not follow from `cause`. Raises Refused.
+    """
+    if not seconds or (seconds == OWN_GRACE_PERIOD and not state.has_grace_periods):
+        objects.remove(state, *key, cause, by)
+        return
+
+    def hold(pod: Pod, cause: str, by: str) -> bool:
+        period = get_grace_seconds(pod) if seconds == OWN_GRACE_PERIOD else seconds
+        node = _get_node(state, pod)
+        stays = bool(period) and node is not None and not pod.is_finished and not is_out_of_service(node)
+        if stays:
+            _mark_terminating(state, pod, period, cause, by, reason)
+        if is_active(pod):
+            count_job_failure(state, pod, cause, by, begins=True, ends=not stays)
+        return stays
+
+    objects.remove(state, *key, cause, by, hold=hold)
+    if key[0] == "Pod":
+        sync_simulated_budgets(state, key[1])
+
+
+def get_grace_seconds(pod: Pod) -> int:
+    seconds = read_field(pod.spec.termination_grace_period_seconds, int, GRACE_US // SECOND_US)
+    return 1 if seconds < 0 else seconds
+
+
+def _mark_terminating(state: SimulationState, pod: Pod, seconds: int, cause: str, by: str, reason: str = "") -> None:
+    """Start the pod's grace period. A second deletion can shorten it, but not extend it."""
+    fields: dict[str, Any] = {"metadata": {}}
+    end_us = min(state.now_us + seconds * SECOND_US, LATEST_US)
+    earlier_us = parse_time(pod.metadata.deletion_timestamp)
+    if earlier_us is None or end_us < earlier_us:
+        fields["metadata"] = {"deletionTimestamp": to_rfc3339(end_us), "deletionGracePeriodSeconds": seconds}
+    if not is_stopping(pod) or cause in _CASCADES:
+        fields["metadata"]["annotations"] = {DELETION_CAUSE: cause, DELETED_BY: by}
+    if cause in _DISRUPTIONS and not pod.is_terminating and not state.settings.behavior.is_classic:
+        now = to_rfc3339(state.now_us)
+        target = PodCondition("DisruptionTarget", "True", reason or _DISRUPTIONS[cause], last_transition_time=now)
+        fields |= build_condition_patch(pod, target)
+    if fields["metadata"]:
+        objects.patch(state, "Pod", pod, fields)
+
+
+def keep_deletion(manifest: Manifest, old: Pod) -> Manifest:
+    """Return the update of a stopping pod with the fields of its deletion, which no update can take back."""
+    metadata = {
+        "deletionTimestamp": old.metadata.deletion_timestamp,
+        "deletionGracePeriodSeconds": old.metadata.deletion_grace_period_seconds,
+        "annotations": {name: old.annotations.get(name) for name in (DELETION_CAUSE, DELETED_BY)},
+    }
+    return merge_patch(manifest, {"metadata": metadata})
+
+
+def track_stop(state: SimulationState, pod: Pod) -> None:
+    """Set or clear the timer at which the pod stops. This runs while events are applied, and emits none."""
+    timers = state.node_timers
+    timers.stops.remove(pod.key)
+    if not is_stopping(pod):
+        return
+    timers.evictions.remove(pod.key)
+    end_us = parse_time(pod.metadata.deletion_timestamp)
+    if end_us is not None and not is_cut_off(state, pod):
+        timers.stops.mark(pod.key, max(end_us, state.now_us + 1))
+
+
+def is_cut_off(state: SimulationState, pod: Pod) -> bool:
+    """Return whether the pod's node is unreachable, so that no kubelet can confirm that the pod has stopped."""
+    node = _get_node(state, pod)
+    return node is not None and get_readiness(node) == "Unknown"
+
+
+def stop_pods(state: SimulationState, command: StopPods) -> None:
+    while (key := state.node_timers.stops.first(LATEST_US)) is not None:
+        remove_stopped_pod(state, state.pods[key])
+
+
+def remove_stopped_pod(state: SimulationState, pod: Pod) -> None:
+    """Remove a Terminating pod. If it was evicted and its controller is not simulated, create it again."""
+    cause, by = pod.annotations.get(DELETION_CAUSE, ""), pod.annotations.get(DELETED_BY, "")
+    copy = _copy_for_requeue(state, pod) if cause == "evicted" else None
+    objects.remove(state, *get_key("Pod", pod), cause, by, has_stopped=True)
+    count_job_failure(state, pod, cause, by, begins=False, ends=True)
+    if copy is not None:
+        _requeue_copy(state, pod, copy)
+
+
+def _copy_for_requeue(state: SimulationState, pod: Pod) -> Manifest | None:
+    """Return the manifest with which an evicted pod comes back if its controller is not simulated, or else None."""
+    if is_node_bound(pod) or plan_replacement(state, pod).fate != "requeued":
+        return None
+    return reset_pod(state.get_manifest(get_key("Pod", pod)))
+
+
+def _requeue_copy(state: SimulationState, pod: Pod, copy: Manifest) -> None:
+    timestamp = to_rfc3339(state.now_us // SECOND_US * SECOND_US)
+    objects.add(state, AddObject("Pod", assign_identity("Pod", copy, timestamp)))
+    objects.create_resource_claims(state, state.pods[pod.key])
+
+
+def evict_pods(state: SimulationState, pods: list[Pod], seconds: int, reason: str = "") -> None:
+    """Evict the pods from their nodes. Those whose controller is not simulated come back once they are gone."""
+    copies = [(pod, _copy_for_requeue(state, pod)) for pod in pods if not is_stopping(pod)]
+    for pod in pods:
+        if pod.key not in state.pods:  # another of them owned it
+            continue
+        if not is_stopping(pod):
+            delete_gracefully(state, get_key("Pod", pod), "evicted", pod.node_name, seconds, reason)
+        elif not seconds:
+            remove_stopped_pod(state, pod)
+    for pod, copy in copies:
+        if copy is not None and pod.key not in state.pods:
+            _requeue_copy(state, pod, copy)
+
+
+def list_awaited_pods(state: SimulationState, pod: Pod) -> list[Pod]:
+    """Return the Terminating pods of lower priority on the node that a preemptor is nominated for."""
+    if pod.node_name or not pod.nominated_node_name:
+        return []
+    others = (info.pod for info in state.cluster.pods_on(pod.nominated_node_name))
+    return sorted(
+        (other for other in others if other.is_terminating and other.priority < pod.priority),
+        key=lambda other: other.key,
+    )
+
+
+def _get_node(state: SimulationState, pod: Pod) -> Node | None:
+    node = state.cluster.get("Node", "", pod.node_name)
+    return node if isinstance(node, Node) else None

@@ -1,0 +1,63 @@
+"""Remembers what became of the pods of a `simulate` run, also of those that are gone at its end."""
+
+from typing import NamedTuple
+
+from scheduler.engine.events import (
+    CycleFinished,
+    Event,
+    ObjectAdded,
+    ObjectDeleted,
+    ScenarioStepPlayed,
+    get_subject_key,
+)
+from scheduler.engine.objects import key_of
+from scheduler.engine.state.moves import move_of
+
+_WATCHED = frozenset({CycleFinished, ObjectAdded, ObjectDeleted, ScenarioStepPlayed})
+
+
+class TimedMove(NamedTuple):
+    """A `Move` of a pod, `now_ms` after the start of the run."""
+
+    now_ms: int
+    pod: str
+    source: str
+    target: str
+    cause: str
+    hint: str
+
+
+class Journal:
+    """What the events of a run say about its pods, by `namespace/name`. A name stands for its latest pod.
+
+    `nodes` has every added pod with its node, or "". `deletions` has the pods that are gone. `refused` has the steps of
+    the scenario that had no effect. `moves` is filled only once it is set to a list.
+    """
+
+    def __init__(self, start_us: int = 0) -> None:
+        self._start_us = start_us
+        self.nodes: dict[str, str] = {}
+        self.deletions: dict[str, ObjectDeleted] = {}
+        self.refused: list[ScenarioStepPlayed] = []
+        self.moves: list[TimedMove] | None = None
+
+    def record(self, events: list[Event]) -> None:
+        for event in events:
+            if type(event.happening) in _WATCHED:
+                self._record_fate(event)
+            if self.moves is not None and (move := move_of(event.happening)):
+                pod = get_subject_key(event.happening).removeprefix("Pod/")
+                self.moves.append(TimedMove((event.at_us - self._start_us) // 1000, pod, *move))
+
+    def _record_fate(self, event: Event) -> None:
+        match payload := event.happening:
+            case CycleFinished() if payload.decision["outcome"] == "bound":
+                self.nodes[payload.pod] = payload.decision["node"]
+            case ObjectAdded(object_kind="Pod"):
+                key = "/".join(key_of("Pod", payload.manifest)[1:])
+                self.nodes[key] = payload.manifest["spec"].get("nodeName") or ""
+                self.deletions.pop(key, None)
+            case ObjectDeleted(object_kind="Pod"):
+                self.deletions[f"{payload.namespace}/{payload.name}"] = payload
+            case ScenarioStepPlayed() if payload.refused:
+                self.refused.append(payload)
