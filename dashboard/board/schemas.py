@@ -37,6 +37,19 @@ class IncomingNodes(TypedDict):
     nodes: list[IncomingNode]  # the first few to arrive
 
 
+class LeavingPod(TypedDict):
+    """A pod that stops, or is evicted, at `due_us`. That is None if its node is unreachable."""
+
+    pod: str
+    node: str
+    due_us: int | None
+
+
+class LeavingPods(TypedDict):
+    count: int
+    pods: list[LeavingPod]  # the first few to go
+
+
 class ClusterState(TypedDict):
     name: str
     seq: int
@@ -58,6 +71,8 @@ class ClusterState(TypedDict):
     pods_foreign: int  # Pending, and of a scheduler that has no profile here: in no queue
     foreign: list[OtherSchedulerPods]  # the same by scheduler, those with most pods first; at most 5
     incoming: IncomingNodes
+    terminating: LeavingPods
+    tolerating: LeavingPods  # a NoExecute taint, for a limited time
     can_write: bool
     executor: Literal["celery", "in_process"]  # where Map and Reduce run
 

@@ -25,6 +25,7 @@ SWITCHES = {
     "draw_nominations": "Random tie-break between preemption candidates",
     "draw_at_each_tie": "Random tie-break at each tie in the node list (before v1.18)",
     "controllers": "Run workload controllers (create and delete pods)",
+    "grace_periods": "Grace periods: a deleted pod holds its room while it is Terminating",
     "collect_score_errors": "Continue scoring after a plugin error and report all errors (before v1.18)",
 }
 _NEWER_SWITCHES = (
@@ -73,7 +74,10 @@ def build_fields(settings: Settings, configuration: Mapping[str, Any]) -> tuple[
     for name, label in BACKOFF.items():
         texts.append(Line(name, f"{label}, s", str(configuration.get(name) or BACKOFF_DEFAULTS[name])))
     names = [name for name in SWITCHES if not (settings.behavior.is_classic and name in _NEWER_SWITCHES)]
-    return texts, [Line(name, SWITCHES[name], getattr(settings, name)) for name in names]
+    labels = dict(SWITCHES)
+    if not settings.has_node_lifecycle:
+        labels["grace_periods"] += ". Also makes node conditions and NoExecute taints take effect in this cluster"
+    return texts, [Line(name, labels[name], bool(getattr(settings, name))) for name in names]
 
 
 def resolve_preset(
@@ -121,6 +125,8 @@ def parse_settings(
         return None
     desired = configuration | {name: values.pop(name) for name in BACKOFF}
     version = values.pop("kube_version")
+    if not current.has_node_lifecycle and not values.get("grace_periods"):  # the switch was not touched
+        values["grace_periods"] = msgspec.UNSET
     settings = msgspec.structs.replace(current, **values)
     if version != _get_shown_version(current):
         settings = set_version(settings, version)

@@ -17,6 +17,7 @@ class Tile(TypedDict):
     state: Literal["ready", "cordoned", "not_ready"]
     taints: list[str]
     verdict: NotRequired[str]  # in the open cycle: "" feasible, else the short reason
+    terminating: NotRequired[int]  # how many of the pods
     lead: NotRequired[bool]
     tie: NotRequired[bool]
 

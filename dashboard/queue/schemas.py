@@ -21,6 +21,7 @@ class Card(TypedDict):
     flush_us: NotRequired[int]  # when the five-minute flush takes it
     gate: NotRequired[str]
     nominated_node: NotRequired[str]
+    waits_for: NotRequired[list[str]]  # the Terminating pods on that node
     message: NotRequired[str]
     pending: NotRequired[list[str]]  # those of `plugins` that answered Pending: their Queue hint skips the backoff
     errors: NotRequired[int]  # consecutive errors: in backoffQ it lies in the heap that Pop does not take from early

@@ -69,7 +69,9 @@ class NodeActions(ObjectAdmin):
         answer = page.answer(DrainForm)
         if answer is None:
             return page.shown(drain_preview(page.rows), danger=True)
-        self._each(request, rows, "Drained", partial(nodes_drain, ignore_budgets=answer["ignore_budgets"]))
+        self._each(
+            request, rows, "Drained", partial(nodes_drain, ignore_budgets=answer["ignore_budgets"], graceful=True)
+        )
         return None
 
     @admin.action(description="Add a taint…", permissions=["change"])

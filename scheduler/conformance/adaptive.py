@@ -65,7 +65,8 @@ class _Replay:
 
     def _delete_pod(self, key: str) -> None:
         if key in self.simulation.pods:
-            self.simulation.handle(DeleteObject("Pod", *key.split("/")))
+            namespace, name = key.split("/")
+            self.simulation.handle(DeleteObject("Pod", namespace, name))
 
     def _report(self, cycle: Cycle) -> Manifest:
         return {"pod": cycle.pod.key, **self._order(cycle), **_searched(cycle), **_chosen(cycle)}

@@ -18,7 +18,6 @@ from scheduler.analysis.reasons import NODE_CONDITIONS, classify_event
 from scheduler.analysis.reported import Report, list_conditions
 from scheduler.analysis.signatures import match_signature
 from scheduler.diagnosis.node_remedies import (
-    OUT_OF_SERVICE,
     format_taint_command,
     suggest_node_remedies,
 )
@@ -32,6 +31,7 @@ from scheduler.engine.objects.karpenter import POOL_LABEL
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.state.evictions import EvictionApi, list_empty_dirs
 from scheduler.engine.state.listing import is_listed
+from scheduler.engine.state.node_conditions import OUT_OF_SERVICE
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT, is_tolerated
 from scheduler.fixes.budgets import trace_eviction
 from scheduler.fixes.kubectl import format_kubectl

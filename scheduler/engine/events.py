@@ -12,6 +12,7 @@ import msgspec
 
 from scheduler.engine.framework.cluster_event import ClusterEvent
 from scheduler.engine.objects import KubernetesObject, key_of
+from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE
 from scheduler.engine.scenario import ScenarioStep
 
 
@@ -405,6 +406,14 @@ def get_subject_key(happening: EventPayload) -> str:
     if isinstance(happening, (PodMoved, PodUnqueued, CycleStarted, CycleFinished, PodNominated, EvictionPlanned)):
         return f"Pod/{happening.pod}"
     return ""
+
+
+def read_termination(patch: dict[str, Any] | None) -> tuple[str, str] | None:
+    """Return the `cause` and `by` of an `ObjectPatched` event's patch that makes a pod Terminating, or else None."""
+    annotations = ((patch or {}).get("metadata") or {}).get("annotations") or {}
+    if annotations.get(DELETION_CAUSE) is None:
+        return None
+    return annotations[DELETION_CAUSE], annotations.get(DELETED_BY) or ""
 
 
 class Entry(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

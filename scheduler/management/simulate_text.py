@@ -7,6 +7,7 @@ from typing import NamedTuple
 from scheduler.diagnosis.pods import Outcome
 from scheduler.engine.cycle.decision import Decision
 from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.explain.history import describe_deletion
 from scheduler.engine.explain.report import node_sums
 from scheduler.engine.explain.unknown import is_unsupported
 from scheduler.engine.formatting import age, count, format_together, list_some, strip_controls
@@ -93,8 +94,10 @@ def _format_moves(run: Run) -> list[str]:
 
 
 def _format_evictions(run: Run) -> list[str]:
-    verbs = {"preempted": "preempted by", "evicted": "evicted from"}
-    rows = [(key, f"{verbs[end.cause]} {end.by}") for key, end in run.journal.deletions.items() if end.cause in verbs]
+    deletions = run.journal.deletions.items()
+    rows = [
+        (key, describe_deletion(end.cause, end.by)) for key, end in deletions if end.cause in ("preempted", "evicted")
+    ]
     more = [f"  and {len(rows) - MAX_PENDING_SHOWN:,} more"] if len(rows) > MAX_PENDING_SHOWN else []
     return align_columns(rows[:MAX_PENDING_SHOWN]) + more if rows else []
 

@@ -254,7 +254,9 @@ def attempts(
                 raise Unreadable([f"error: stopped after {max_attempts:,} attempts: pods keep waking one another"])
             if len(journal.deletions) > MAX_PODS:
                 raise Unreadable([f"error: stopped after {MAX_PODS:,} pods had ended. Shorten the run with --until"])
-    _collect_results(run)
+    _collect_refusals(run)
+    if simulation.settings.controllers:
+        _collect_workloads(run)
 
 
 def _play_stages(run: Run, together: bool, gap_us: int, end_us: int) -> Iterator[Wait]:
@@ -262,7 +264,7 @@ def _play_stages(run: Run, together: bool, gap_us: int, end_us: int) -> Iterator
     simulation, early = run.simulation, _find_early_members(run.arriving)
     for key, manifest in run.arriving.items():
         arrival_us = simulation.now_us + gap_us
-        if arrival_us > end_us:
+        if end_us < arrival_us <= LATEST_US:
             break
         if not together and not simulation.can_schedule and (simulation.next_timer_us or LATEST_US) < arrival_us:
             yield partial(_wait_for_timers, arrival_us)
@@ -308,7 +310,7 @@ def _list_controllable(run: Run) -> list[WorkloadSummary]:
     ]
 
 
-def _collect_results(run: Run) -> None:
+def _collect_refusals(run: Run) -> None:
     journal = run.journal
     for step in journal.refused:
         key = f"{step.namespace}/{step.name}"
@@ -319,8 +321,11 @@ def _collect_results(run: Run) -> None:
             and key not in run.simulation.pods
         ):
             run.forbidden[key] = step.refused
-    if not run.simulation.settings.controllers:
-        return
+
+
+def _collect_workloads(run: Run) -> None:
+    """Add the workloads that the scenario has affected to those that are reported, and note their new pods."""
+    journal = run.journal
     known = {workload.key for workload in run.workloads}
     summaries = summarize_workloads(run.simulation)
     for key, workload in summaries.items() if run.runs_controllers else ():

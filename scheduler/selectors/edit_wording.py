@@ -8,6 +8,7 @@ from django.db.models import QuerySet
 
 from scheduler import store
 from scheduler.engine.admission.requests import guess_plural
+from scheduler.engine.events import read_termination
 from scheduler.engine.formatting import count, format_name, join_words
 from scheduler.engine.objects import ObjectKey, api_kind, merge_patch
 from scheduler.engine.values.taints import UNSCHEDULABLE_TAINT
@@ -40,6 +41,10 @@ class Change(NamedTuple):
 def describe_change(cluster_id: int, first: int, last: int) -> Change:
     rows = Event.objects.filter(cluster_id=cluster_id, seq__range=(first, last)).order_by("seq")
     objects = list(rows.filter(kind__in=_VERBS).only("seq", "kind", "object_key"))
+    patches = rows.filter(kind="ObjectPatched", object_key__startswith="Pod/")
+    for row in patches if not objects or objects[0].object_key.startswith("Node/") else ():
+        if read_termination(row.payload["patch"]):
+            objects.append(Event(pk=row.pk, seq=row.seq, kind="ObjectDeleted", object_key=row.object_key))
     if not objects:
         return _describe_settings(rows)
     lead = objects[0]
@@ -52,7 +57,10 @@ def describe_change(cluster_id: int, first: int, last: int) -> Change:
         is_back = any((row.kind, row.object_key) == ("ObjectAdded", lead.object_key) for row in objects)
         return Change("Recreate" if is_back else action, subject, keys)
     if kind == "Node" and lead.kind == "ObjectUpdated" and any(row.kind == "ObjectDeleted" for row in objects):
-        return Change("Drain", subject, keys, cordons=True)
+        spec = rows.get(seq=lead.seq).payload["manifest"].get("spec") or {}
+        if spec.get("unschedulable"):
+            return Change("Drain", subject, keys, cordons=True)
+        objects = alike  # a NoExecute taint has evicted the pods
     if others := sum(_split_key(row.object_key)[0] not in _COMPANIONS for row in set(objects) - set(alike)):
         return Change(action, f"{subject}, with {count(others, 'other change')}", keys)
     if lead.kind == "ObjectUpdated" and len(alike) <= _MAX_COMPARED:

@@ -5,6 +5,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, TypedDict, Unpack
 
+import msgspec
 from django.core.exceptions import ValidationError
 from django.db import IntegrityError, transaction
 
@@ -85,7 +86,8 @@ def _create_simulation(
     settings: Settings | None = None,
 ) -> tuple[Simulation, list[Happened]]:
     now = int(time.time()) * SECOND_US if start_us is None else start_us  # backoff ends on whole seconds
-    return Simulation.create(name, seed, now, configuration or {}, (settings or Settings()).default_grace_periods(True))
+    fields = {"grace_periods": True} | msgspec.to_builtins(settings or Settings())
+    return Simulation.create(name, seed, now, configuration or {}, fields)
 
 
 def cluster_delete(cluster_id: int) -> None:

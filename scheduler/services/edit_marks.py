@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from scheduler import store
-from scheduler.engine.events import Event
+from scheduler.engine.events import Event, ObjectPatched, read_termination
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 
@@ -19,9 +19,13 @@ def get_snapshot_seq(cluster: Cluster) -> int:
 
 def mark_edit(cluster_id: int, events: Sequence[Event]) -> None:
     """Record the events of a user's command as an edit, if they change an object or a setting."""
-    if any(event.kind in _CHANGES for event in events):
+    if any(event.kind in _CHANGES or _starts_termination(event) for event in events):
         last = events[-1].seq
         Edit.objects.create(cluster_id=cluster_id, first_seq=events[0].seq, last_seq=last, end_seq=last)
+
+
+def _starts_termination(event: Event) -> bool:
+    return isinstance(event.happening, ObjectPatched) and read_termination(event.happening.patch) is not None
 
 
 def mark_snapshot(cluster: Cluster) -> None:

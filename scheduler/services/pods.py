@@ -3,10 +3,10 @@
 from collections.abc import Iterable
 from typing import Any
 
-from scheduler.engine.commands import ActivatePods, DeleteObject
-from scheduler.engine.controllers.initialization import build_add_commands
+from scheduler.engine.commands import ActivatePods, AddObject, DeleteObject, InitializeObjects
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
+from scheduler.engine.objects import key_of
 from scheduler.engine.objects.patch import reset_pod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.limits import check_copies
@@ -72,7 +72,8 @@ def _recreate_pod(cluster_id: int, simulation: Simulation, key: str) -> list[Hap
 
 
 def _add(simulation: Simulation, kind: str, manifest: dict[str, Any]) -> list[Happened]:
-    return [event for command in build_add_commands(kind, manifest) for event in simulation.handle(command)]
+    commands = AddObject(kind, manifest), InitializeObjects((key_of(kind, manifest),))
+    return [event for command in commands for event in simulation.handle(command)]
 
 
 def _free_names(simulation: Simulation, key: str, copies: int) -> list[str]:

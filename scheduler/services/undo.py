@@ -6,8 +6,11 @@ from itertools import islice, takewhile
 from typing import Any
 
 from scheduler import store
+from scheduler.engine.controllers.node_lifecycle import NODE_NOT_READY, NODE_READY, TAINT_EVICTION
 from scheduler.engine.errors import Refused
+from scheduler.engine.events import read_termination
 from scheduler.engine.scenario import DRAIN
+from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.models.edit import Edit
 from scheduler.services.clusters import cluster_reset, describe_undo_conflict
@@ -138,14 +141,20 @@ def _find_cycle_start(rows: list[Event], place: int) -> Event:
 def _starts_action(row: Event, earlier: Event | None, before: list[Event]) -> bool:
     if _is_side_effect(row):
         return False
-    if row.kind in BEGINNINGS or row.kind == "ScenarioStepPlayed":
+    if row.kind in BEGINNINGS or row.kind in ("ScenarioStepPlayed", "NodesChecked"):
         return True
+    if row.kind == "EventRecorded":
+        return bool(row.payload["reason"] == TAINT_EVICTION)
+    if row.payload.get("has_stopped"):  # unless the clock moved for it, it went with its node or with other pods
+        return earlier is None or earlier.at_us < row.at_us
+    played = earlier is not None and earlier.kind == "ScenarioStepPlayed" and not earlier.payload.get("refused")
+    if termination := read_termination(row.payload.get("patch")):
+        return not played and not termination[0]
     if row.kind == "ObjectPatched":
         return not (_by_binding(row, before) or _by_controller(row, before))
     if row.kind in OBJECTS:
         if _by_controller(row, before) or _ends_a_job(row, earlier) or _is_recreated_pod(row, before):
             return False
-        played = earlier is not None and earlier.kind == "ScenarioStepPlayed" and not earlier.payload.get("refused")
         return not (played or row.payload.get("cause") in CONSEQUENCES or _by_binding(row, before))
     if row.kind == "PodMoved" and row.payload["cause"] in BY_TIMER | BY_HAND:
         return earlier is None or not _is_same_move_batch(row, earlier)
@@ -164,8 +173,13 @@ def _is_side_effect(row: Event) -> bool:
             return "Pod" in owners and not metadata.get("creationTimestamp")
         return "CronJob" in owners or (kind in BINDING and not metadata.get("creationTimestamp"))
     if row.kind == "ObjectPatched" and kind == "Pod":
-        return not CLAIM_STATUSES.isdisjoint(row.payload["patch"].get("status") or ())
-    return row.kind == "ObjectPatched" and kind in (*BINDING, "PodDisruptionBudget", "ResourceClaim")
+        status = row.payload["patch"].get("status") or {}
+        reasons = {condition.get("reason") for condition in status.get("conditions") or ()}
+        return not CLAIM_STATUSES.isdisjoint(status) or not reasons.isdisjoint((NODE_NOT_READY, NODE_READY))
+    if row.kind == "ObjectPatched" and kind == "Job":
+        annotations = (row.payload["patch"].get("metadata") or {}).get("annotations") or {}
+        return bool(annotations.get(JOB_BACKOFF))
+    return row.kind == "ObjectPatched" and kind in (*BINDING, "Node", "PodDisruptionBudget", "ResourceClaim")
 
 
 def _by_controller(row: Event, before: list[Event]) -> bool:
@@ -215,6 +229,10 @@ def _describe_action(row: Event, rows: list[Event]) -> str:
     by = f" by {row.actor}" if row.actor and row.kind in OBJECTS else ""
     kind, _, name = row.object_key.partition("/")
     name = name.removeprefix("/")
+    if row.payload.get("has_stopped"):
+        return f"Pod {name} stopped"
+    if read_termination(row.payload.get("patch")):
+        return f"the deletion of Pod {name}"
     if row.kind in OBJECTS:
         done = "ended" if row.payload.get("cause") == "completed" else OBJECTS[row.kind]
         return f"{kind} {name} {done}{by}"
@@ -228,6 +246,8 @@ def _describe_action(row: Event, rows: list[Event]) -> str:
         "ScenarioLoaded": f"the scenario {row.payload.get('name')}",
         "ScenarioCancelled": "the scenario cancellation",
         "ScenarioStepPlayed": _describe_scenario_step(row.payload),
+        "EventRecorded": f"the eviction of Pod {name}" if row.payload.get("reason") == TAINT_EVICTION else "",
+        "NodesChecked": "the check of unready nodes",
         "ClockAdvanced": "the clock advance",
     }
     moved = BY_TIMER | BY_HAND

@@ -51,7 +51,8 @@ Delegate: TypeAlias = Callable[["Analysis", Sequence[Task]], Iterable[TaskResult
 SEEDS, LARGE_SEEDS = 5, 3
 _ALWAYS_ASSUMED = Caveat.assumption(
     "pods-start",
-    "New pods become ready, and no pod finishes meanwhile. Volumes that wait for their first consumer are provisioned.",
+    "New pods become ready, deleted pods stop at once, and no pod finishes meanwhile. "
+    "Volumes that wait for their first consumer are provisioned.",
 )
 
 

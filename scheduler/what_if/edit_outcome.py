@@ -68,6 +68,8 @@ def describe_edit(run: EditRun, result: Result) -> EditOutcome:
     details += [caveat.text for caveat in result.caveats if caveat.code == "held-rollout"][:1]
     details += [f"Assumed: {caveat.text}" for caveat in result.caveats if caveat.code == "switchover"]
     details += _list_side_effects(run, result)
+    if any(launch.wait_seconds for launch in result.launches):
+        details.append("That time assumes that pods stop at once.")
     unchecked = tuple(caveat.text for caveat in select_level(result.caveats, Level.NOT_CHECKED))
     stalled = (row for row in failing if row.after >= row.desired and row.controller in run.assessment.failures)
     doubted = tuple(row.key for row in (*stalled, *(row for row in rows if row.status == "unknown")))

@@ -28,6 +28,7 @@ from scheduler.engine.objects import (
 from scheduler.engine.objects.base import get_controller, namespace_of
 from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.placeholders import NEEDS_PERMISSION
+from scheduler.engine.objects.pods import is_node_bound
 from scheduler.engine.objects.storage import is_required_on_node
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.attachments import describe_conflict
@@ -139,10 +140,12 @@ def judge_controller(state: Simulation, pod: Pod) -> Caveat | None:
 
 
 def judge_node_changes(before: Simulation, after: Simulation) -> Iterator[Caveat]:
-    """Yield the nodes whose new taints, conditions or size would cost them pods, which is not simulated."""
+    """Yield the nodes whose new taints, conditions or size would cost them pods that the run has left there."""
     for new in list_nodes(after):
         if isinstance(old := before.cluster.get("Node", "", new.name), Node) and old != new:
             pods = (info.pod for info in after.cluster.pods_on(new.name))
+            if after.settings.has_node_lifecycle:
+                pods = (pod for pod in pods if not pod.is_terminating and not is_node_bound(pod))
             if evicted := sum(_is_evicted(new, pod) and not _is_evicted(old, pod) for pod in pods):
                 text = f"Kubernetes would evict or lose {count(evicted, 'pod')} of {new.name}, which stay here."
                 yield Caveat.unknown("node-controller", f"{text} Ask What-if about its outage.")

@@ -11,8 +11,14 @@ export function waitOf({ cluster, lanes, past }) {
   const busy = lanes.some((lane) => (lane.name === 'active' || lane.name === 'in_flight') && lane.count > 0);
   const seconds = (at - now) / SECOND / rate;
   if (busy || seconds < WORTH_SAYING) return null;
-  const [what, brief] = cluster.incoming?.nodes[0]?.due_us === at ? ['a new node arrives', 'new node'] : timerOf(lanes, at);
+  const [what, brief] = findNodeTimer(cluster, at) ?? timerOf(lanes, at);
   return { what, brief, at_us: at, seconds, shortened: rate !== speed };
+}
+
+function findNodeTimer({ incoming, terminating, tolerating }, at) {
+  if (incoming?.nodes[0]?.due_us === at) return ['a new node arrives', 'new node'];
+  if (terminating?.pods[0]?.due_us === at) return ['a pod stops', 'a pod stops'];
+  return tolerating?.pods[0]?.due_us === at ? ['a pod is evicted', 'eviction'] : null;
 }
 
 // In full and in brief. A backoff ends with the flush after it; what is left over is flushed once it has waited for five minutes.

@@ -12,7 +12,7 @@ from dashboard.api.v1.auth import get_cluster, require_permissions
 from dashboard.api.v1.errors import describe_responses
 from dashboard.api.v1.parameters import NAME_PATTERN, ClusterName, ObjectName, Page, Paging, paginate
 from scheduler import services
-from scheduler.engine.events import ObjectDeleted
+from scheduler.engine.events import ObjectDeleted, ObjectPatched, read_termination
 from scheduler.engine.formatting import format_name
 from scheduler.engine.objects import CLUSTER_SCOPED, KINDS, ObjectKey
 from scheduler.models import Cluster, KubeObject
@@ -29,6 +29,12 @@ Kind = Annotated[
 Namespace = Annotated[str, functions.Query(pattern=NAME_PATTERN, description="Ignored for cluster-scoped kinds.")]
 NamespaceFilter = Annotated[str | None, functions.Query(pattern=NAME_PATTERN, description="Default: all namespaces.")]
 Merge = Annotated[bool, functions.Query(description="Merge existing workloads, as a what-if release does.")]
+_GracePeriod = Annotated[
+    int,
+    functions.Query(
+        ge=-1, le=2**31 - 1, description="How long running pods are Terminating. -1 is each pod's own period."
+    ),
+]
 _EXAMPLE = {
     "apiVersion": "v1",
     "kind": "Pod",
@@ -52,7 +58,7 @@ class ObjectChange(Schema):
     kind: str
     namespace: str
     name: str
-    action: Literal["created", "replaced", "merged", "unchanged", "deleted"]
+    action: Literal["created", "replaced", "merged", "unchanged", "deleted", "terminating"]
 
 
 class Changes(Schema):
@@ -136,17 +142,28 @@ def read_object(
 
 @router.delete("/clusters/{cluster}/objects/{kind}/{name}", response=describe_responses(200, Changes))
 def delete_object(
-    request: HttpRequest, cluster: ClusterName, kind: Kind, name: ObjectName, namespace: Namespace = "default"
+    request: HttpRequest,
+    cluster: ClusterName,
+    kind: Kind,
+    name: ObjectName,
+    namespace: Namespace = "default",
+    grace_period_seconds: _GracePeriod = 0,
 ) -> Any:
     """Delete an object together with what it owns or contains. The response lists everything that was deleted."""
     row = get_cluster(request, cluster, WRITE)
     key, _ = _find_object(row, kind, namespace, name)
     _require_action(request, "delete", [key])
-    committed = services.objects_delete(row.pk, [key], request.user.get_username())
-    events = (event.happening for event in committed.events)
-    deleted = [(one.object_kind, one.namespace, one.name) for one in events if isinstance(one, ObjectDeleted)]
+    committed = services.objects_delete(
+        row.pk, [key], request.user.get_username(), grace_period_seconds=grace_period_seconds
+    )
+    actions = {}
+    for change in (event.happening for event in committed.events):
+        if isinstance(change, ObjectDeleted):
+            actions[change.object_kind, change.namespace, change.name] = "deleted"
+        elif isinstance(change, ObjectPatched) and read_termination(change.patch):
+            actions[change.object_kind, change.namespace, change.name] = "terminating"
     return {
         "seq": committed.last_seq,
-        "objects": _describe_changes((one, "deleted") for one in deleted),
+        "objects": _describe_changes(actions.items()),
         "warnings": [],
     }

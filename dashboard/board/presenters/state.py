@@ -4,7 +4,8 @@ from collections import defaultdict
 from typing import Any, Literal, NamedTuple
 
 from dashboard.board.presenters.cluster import build_cluster_view, list_incoming_nodes
-from dashboard.board.schemas import BoardState, ClusterState, IncomingNodes, OtherSchedulerPods, Until
+from dashboard.board.presenters.leaving import list_terminating_pods, list_tolerating_pods
+from dashboard.board.schemas import BoardState, ClusterState, IncomingNodes, LeavingPods, OtherSchedulerPods, Until
 from dashboard.clusters.presenters.timeline import list_marks
 from dashboard.cycles.presenters.loading import load_latest_cycle
 from dashboard.cycles.schemas import CycleView
@@ -46,6 +47,8 @@ class BoardSnapshot(NamedTuple):
     lanes: list[Lane]
     cycle: CycleView | None
     map: ClusterView
+    terminating: LeavingPods = LeavingPods(count=0, pods=[])
+    tolerating: LeavingPods = LeavingPods(count=0, pods=[])
 
 
 _cache: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(CACHE_SIZE)
@@ -77,6 +80,7 @@ def get_cached_snapshot(cluster: Cluster, seq: int) -> BoardSnapshot | None:
 def _assemble_snapshot(
     simulation: Simulation, cluster_id: int, cycle: CycleView | None, on_tiles: Marks
 ) -> BoardSnapshot:
+    view = build_cluster_view(simulation, cluster_id, on_tiles)
     return BoardSnapshot(
         simulation.seq,
         simulation.now_us,
@@ -89,7 +93,9 @@ def _assemble_snapshot(
         list_incoming_nodes(simulation),
         present_queues(simulation, cluster_id),
         cycle,
-        build_cluster_view(simulation, cluster_id, on_tiles),
+        view,
+        list_terminating_pods(simulation, view),
+        list_tolerating_pods(simulation),
     )
 
 
@@ -129,6 +135,8 @@ def cluster_state(cluster: Cluster, seen: BoardSnapshot, *, can_write: bool = Fa
         "pods_foreign": sum(one["count"] for one in seen.foreign),
         "foreign": seen.foreign[:SCHEDULERS],
         "incoming": seen.incoming,
+        "terminating": seen.terminating,
+        "tolerating": seen.tolerating,
         "can_write": can_write,
         "executor": _find_executor(cluster, seen),
     }

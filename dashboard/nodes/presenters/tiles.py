@@ -118,6 +118,8 @@ def _build_tile(shown: Shown, at: int) -> Tile:
         "state": nodes.facts[at].state,
         "taints": nodes.facts[at].taints,
     }
+    if terminating := sum(info.pod.is_terminating for info in pods):
+        tile["terminating"] = terminating
     if verdict is not None:
         tile["verdict"] = verdict
     if mark:

@@ -86,6 +86,10 @@ def node_edit(request: HttpRequest, cluster: str, name: str) -> HttpResponseBase
 def _render_edit_form(
     request: HttpRequest, cluster: Cluster, node: Node, rows: Rows, status: int = 200
 ) -> HttpResponse:
-    response = show(request, "nodes/edit.html", "nodes", cluster, node=node, called=f"`{node.name}`", rows=rows)
+    with store.reading(cluster.pk) as simulation:
+        evicts = simulation.settings.has_node_lifecycle
+    response = show(
+        request, "nodes/edit.html", "nodes", cluster, node=node, called=f"`{node.name}`", rows=rows, evicts=evicts
+    )
     response.status_code = status
     return response

@@ -3,7 +3,10 @@
 from typing import NamedTuple
 
 from dashboard.clusters.presenters.timeline import QUEUES
+from scheduler.engine.events import read_termination
 from scheduler.engine.explain.causes import format_cause
+from scheduler.engine.explain.history import describe_deletion
+from scheduler.engine.formatting import age
 from scheduler.models import Event
 from scheduler.selectors.cycles import build_lineage_filter
 
@@ -46,6 +49,16 @@ def _describe_event(row: Event) -> Line:
     if row.kind == "PodNominated":
         node = payload["node"]
         return Line(row.seq, row.at_us, "bolt", f"Nominated to {node}" if node else "Nomination cleared")
+    if termination := read_termination(payload.get("patch")):
+        return Line(row.seq, row.at_us, "out", "Terminating", describe_deletion(*termination))
+    if payload.get("has_stopped"):
+        return Line(row.seq, row.at_us, "minus", "Stopped")
+    if row.kind == "EvictionPlanned":
+        due_us = payload.get("due_us")
+        text = f"Tolerates a NoExecute taint for {age(due_us - row.at_us)}" if due_us else "Eviction cancelled"
+        return Line(row.seq, row.at_us, "wait", text)
+    if row.kind == "EventRecorded":
+        return Line(row.seq, row.at_us, "bolt", payload["reason"], payload["message"])
     texts = {
         "ObjectAdded": ("plus", "Created"),
         "ObjectUpdated": ("pen", "Changed"),

@@ -10,12 +10,15 @@ from dashboard.pods.presenters.evidence import Evidence
 from dashboard.queue.presenters.cards import PLACES, describe_retry_events, released_us
 from dashboard.queue.presenters.summary import explain_first_place
 from scheduler.analysis.preview import preview_filters
+from scheduler.engine.explain.history import describe_deletion
 from scheduler.engine.explain.pending.text import describe_pending
 from scheduler.engine.objects import Pod
+from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE, is_stopping
 from scheduler.engine.plugins.dynamic_resources.hints import check_claims_exist
 from scheduler.engine.queue.entry import GATED, IN_FLIGHT, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_leftover_flush_us
+from scheduler.engine.state.termination import is_cut_off, list_awaited_pods
 from scheduler.selectors.cycles import CycleRecord
 
 WORDS = {"active": "ActiveQ", "backoff": "BackoffQ", "unschedulable": "Unschedulable", "gated": "Gated"}
@@ -82,6 +85,10 @@ def _describe_terminating(simulation: Simulation, name: str, pod: Pod) -> PodSta
         return PodStatus(f"{name} is Terminating and will not be scheduled.", "out", [])
     if not _has_node(simulation, node):
         return PodStatus(f"{name} is Terminating. Its node `{node}` is not in the cluster.", "out", [])
+    if is_stopping(pod):
+        why = describe_deletion(pod.annotations[DELETION_CAUSE], pod.annotations.get(DELETED_BY, ""))
+        end = "that unreachable node is back or deleted" if is_cut_off(simulation, pod) else "its grace period ends"
+        return PodStatus(f"{name} is Terminating: {why}. It holds its room on **`{node}`** until {end}.", "out", [])
     return PodStatus(f"{name} is Terminating. Its requests count against **`{node}`** until it is deleted.", "out", [])
 
 
@@ -151,7 +158,8 @@ def _describe_position(simulation: Simulation, queued: QueuedPod) -> str:
 def _describe_retry(simulation: Simulation, name: str, queued: QueuedPod, lane: str, last: Last) -> str:
     """Describe a queued pod that has had an attempt: what it is waiting for, and why that attempt failed."""
     why = last.evidence.cause
-    if (node := queued.pod.nominated_node_name) and (leaving := _list_remaining_victims(simulation, last, node)):
+    node = queued.pod.nominated_node_name
+    if leaving := [f"`{pod.key}`" for pod in list_awaited_pods(simulation, queued.pod)]:
         who = join_words(leaving) if len(leaving) < 4 else count(len(leaving), "pod")
         have = "has" if len(leaving) == 1 else "have"
         return f"{name} is nominated to **`{node}`** and stays Pending until {who} {have} terminated."
@@ -170,13 +178,6 @@ def _describe_retry(simulation: Simulation, name: str, queued: QueuedPod, lane: 
     nomination = f" It is nominated to `{node}` after preemption." if node else ""
     last_result = f"Attempt {last.record.attempt} failed. {why.text}" if why else last.evidence.told
     return f"{name} will be retried when {now}.{nomination} {last_result}"
-
-
-def _list_remaining_victims(simulation: Simulation, last: Last, node: str) -> list[str]:
-    """Return the names, in backticks, of the last attempt's preemption victims that are still on the node."""
-    decision = last.record.decision
-    pods = [simulation.pod(key) for key in (decision.victims if decision is not None else ())]
-    return [f"`{pod.key}`" for pod in pods if pod is not None and pod.node_name == node]
 
 
 def describe_past_attempt(name: str, record: CycleRecord, found: Evidence) -> str:

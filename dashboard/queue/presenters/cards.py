@@ -17,6 +17,7 @@ from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, 
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.time import get_leftover_flush_us
+from scheduler.engine.state.termination import list_awaited_pods
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.rejections import Rejection, get_last_rejections, get_latest_events
 from scheduler.store import EventRow
@@ -121,6 +122,8 @@ def build_card(simulation: Simulation, queued: QueuedPod, move: EventRow | None)
         made["gate"], made["gate_plugin"] = format_gates(queued), entry.gating_plugin
     if pod.nominated_node_name:
         made["nominated_node"] = pod.nominated_node_name
+    if awaited := list_awaited_pods(simulation, pod):
+        made["waits_for"] = [other.key for other in awaited]
     if queued.place == IN_FLIGHT and (opened := simulation.open_cycle) is not None and opened.pod.key == queued.key:
         made["cycle"], made["phase"] = opened.number, opened.phase or "Pop"
     made |= _get_backoff_fields(entry)

@@ -53,6 +53,10 @@ def _describe_next_retry(simulation: Simulation) -> str:
     if not found:
         return "No retry is scheduled until the cluster changes"
     at_us = min(due_us for due_us, _ in found)
+    timer = simulation.node_timers.find_next()
+    if timer and timer.action == "stop" and timer.due_us < at_us:
+        when = format_clock(timer.due_us, simulation.start_us).removesuffix(".000")
+        return f"`{timer.pod}` stops at {when}, which retries the pods that it may make room for"
     due = sorted((queued for due_us, queued in found if due_us == at_us), key=lambda queued: queued.order)
     first, others = due[0], len(due) - 1
     comes = "periodic flush" if first.place == UNSCHEDULABLE else "backoff expiry"

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod
+from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.state.owners import MANAGED, Owners, controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER, Work
@@ -71,6 +72,15 @@ def on_deleted(state: SimulationState, kind: str, old: KubernetesObject) -> None
         state.work.forget((kind, "", old.name))
     elif isinstance(old, Pod):
         state.work.readying.remove(old.key)
+        if is_stopping(old):
+            _queue_deployment(state, old)
+
+
+def _queue_deployment(state: SimulationState, pod: Pod) -> None:
+    """Wake the Deployment of a pod that has stopped. `Recreate` waits for that, and no status shows it."""
+    key = controller_of(pod)
+    if key is not None and key[0] == "ReplicaSet" and (replica_set := state.cluster.get(*key)):
+        _queue_reconcile(state, controller_of(replica_set))
 
 
 def on_bound(state: SimulationState, pod: Pod) -> None:

@@ -44,6 +44,9 @@ def _describe_event(happening: EventPayload, pod: str) -> str:
     """Describe what the event did to the pod, or return "" if it does not concern the pod."""
     if isinstance(happening, (events.ObjectAdded, events.ObjectUpdated, events.ObjectDeleted)):
         return _describe_object_event(happening, pod)
+    if isinstance(happening, events.ObjectPatched) and events.get_subject_key(happening) == f"Pod/{pod}":
+        termination = events.read_termination(happening.patch)
+        return f"Terminating: {describe_deletion(*termination)}." if termination else ""
     if getattr(happening, "pod", None) != pod:
         return ""
     if isinstance(happening, events.PodMoved):
@@ -66,9 +69,21 @@ def _describe_object_event(
         return "Created."
     if isinstance(happening, events.ObjectUpdated):
         return "Updated."
+    if happening.has_stopped:
+        return "Stopped."
     if happening.cause == "preempted":
         return f"Preempted by {happening.by}."
     return "Completed at the end of its lifetime." if happening.cause == "completed" else "Deleted."
+
+
+def describe_deletion(cause: str, by: str) -> str:
+    """Return why a pod was deleted, as a phrase such as "preempted by shop/web"."""
+    if cause == "evicted":
+        return f"evicted from {by}"
+    if cause in ("owner deleted", "namespace deleted"):
+        return f"deleted with {by}"
+    verb = cause if cause in ("preempted", "scaled down", "replaced") else "deleted"
+    return f"{verb} by {by}" if by else verb
 
 
 def _describe_move(move: events.PodMoved) -> str:

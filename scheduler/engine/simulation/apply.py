@@ -123,6 +123,8 @@ def _object_deleted(state: SimulationState, happening: events.ObjectDeleted) -> 
         state.messages.pop(old.key, None)
         state.node_timers.forget(old.key)
         _untrack_bound_pod(state, old)
+    elif isinstance(old, Node):
+        _track_stops(state, old)
     if old is not None:
         handlers.on_deleted(state, kind, old)
 
@@ -156,6 +158,8 @@ def _track_stops(state: SimulationState, node: Node) -> None:
 
 
 def _pod_replaced(state: SimulationState, old: Pod, new: Pod) -> None:
+    if new.is_finished:
+        state.node_timers.evictions.remove(new.key)
     if old.is_terminating or new.is_terminating:
         track_stop(state, new)
     queue = state.queue

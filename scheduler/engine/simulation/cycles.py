@@ -91,7 +91,7 @@ def _finish(state: SimulationState, decision: Decision) -> None:
     decision = _recheck_decision(state, opened.pod, decision)
     if decision.deallocated_claim:
         deallocate_claim(state, opened.pod, decision.deallocated_claim)
-    if not state.settings.async_preemption:
+    if not _requeues_before_preempting(state):
         _preempt_synchronously(state, opened.pod, decision)
     queued = state.queue.in_flight.pods[uid_of(opened.pod)]
     since = state.queue.in_flight.changes_since(uid_of(opened.pod))
@@ -106,6 +106,11 @@ def _finish(state: SimulationState, decision: Decision) -> None:
             sync_simulated_budgets(state, namespace_of(queued.pod))
     else:
         _handle_failure(state, queued, decision, since)
+
+
+def _requeues_before_preempting(state: SimulationState) -> bool:
+    """Return whether a preemptor is back in the queue when its victims are deleted, as it also is in 1.16 and 1.17."""
+    return state.settings.async_preemption or (state.has_grace_periods and state.settings.behavior.is_classic)
 
 
 def _handle_bound(state: SimulationState, before: Pod) -> None:
@@ -123,7 +128,7 @@ def _handle_failure(state: SimulationState, queued: QueuedPod, decision: Decisio
         return
     if state.control.fail(queued, pod, decision.unschedulable_plugins, decision.pending_plugins, since):
         state.emit(PodUnqueued(queued.key, IN_FLIGHT))
-    if state.settings.async_preemption and (victims := _list_victims_to_delete(state, decision)):
+    if _requeues_before_preempting(state) and (victims := _list_victims_to_delete(state, decision)):
         state.preempting.add(uid_of(pod))
         _clear_lower_nominations(state, pod, decision)
         _nominate(state, pod.key, decision.nominated_node)

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from scheduler.engine.controllers.pod_views import owned_pods
-from scheduler.engine.objects.pods import uid_of
+from scheduler.engine.objects.pods import is_stopping, uid_of
 from scheduler.engine.queue.entry import IN_FLIGHT, PLACES, QueuedPod
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.state.termination import is_cut_off
 
 
 def validate(state: SimulationState) -> None:
@@ -20,6 +21,7 @@ def validate(state: SimulationState) -> None:
     _check_in_flight_pods(state)
     _check_nominations(state)
     _check_no_overdue_steps(state)
+    _check_node_timers(state)
     _check_owned_pod_caches(state)
 
 
@@ -108,6 +110,13 @@ def _check_nominations(state: SimulationState) -> None:
 def _check_no_overdue_steps(state: SimulationState) -> None:
     at_us = state.agenda.next_us()
     assert at_us is None or at_us > state.now_us, f"a scenario's step of {at_us} was not played by {state.now_us}"
+
+
+def _check_node_timers(state: SimulationState) -> None:
+    timers = state.node_timers
+    stopping = {key for key, pod in state.pods.items() if is_stopping(pod) and not is_cut_off(state, pod)}
+    assert stopping == set(timers.stops), "the stopping pods and their timers differ"
+    assert state.pods.keys() >= {*timers.evictions, *timers.repeating}, "a pod that is gone awaits its eviction"
 
 
 def _check_owned_pod_caches(state: SimulationState) -> None:

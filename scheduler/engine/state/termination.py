@@ -60,12 +60,12 @@ def delete_gracefully(
         stays = bool(period) and node is not None and not pod.is_finished and not is_out_of_service(node)
         if stays:
             _mark_terminating(state, pod, period, cause, by, reason)
-        if is_active(pod):
-            count_job_failure(state, pod, cause, by, begins=True, ends=not stays)
         return stays
 
+    target = state.cluster.get(*key)
     objects.remove(state, *key, cause, by, hold=hold)
-    if key[0] == "Pod":
+    if isinstance(target, Pod) and is_active(target):
+        count_job_failure(state, target, cause, by, begins=True, ends=target.key not in state.pods)
         sync_simulated_budgets(state, key[1])
 
 
@@ -81,7 +81,7 @@ def _mark_terminating(state: SimulationState, pod: Pod, seconds: int, cause: str
     earlier_us = parse_time(pod.metadata.deletion_timestamp)
     if earlier_us is None or end_us < earlier_us:
         fields["metadata"] = {"deletionTimestamp": to_rfc3339(end_us), "deletionGracePeriodSeconds": seconds}
-    if not is_stopping(pod) or cause in _CASCADES:
+    if fields["metadata"] or not is_stopping(pod) or cause in _CASCADES:
         fields["metadata"]["annotations"] = {DELETION_CAUSE: cause, DELETED_BY: by}
     if cause in _DISRUPTIONS and not pod.is_terminating and not state.settings.behavior.is_classic:
         now = to_rfc3339(state.now_us)

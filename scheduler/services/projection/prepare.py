@@ -93,8 +93,10 @@ def _merged_rows(cluster_id: int, changes: Changes) -> Iterable[rows.Row]:
 def _load_stored(cluster_id: int, kind: str, namespace: str, names: list[str]) -> Iterable[tuple[str, Any, int]]:
     """Return (name, manifest, created_us) for each of the named objects that is in the database."""
     table = table_of(kind)
-    of_kind = {"kind": kind} if table is KubeObject else {}
-    found = table._default_manager.filter(cluster_id=cluster_id, namespace=namespace, name__in=names, **of_kind)
+    scope = {"kind": kind} if table is KubeObject else {}
+    if table is not Node:
+        scope["namespace"] = namespace
+    found = table._default_manager.filter(cluster_id=cluster_id, name__in=names, **scope)
     return found.values_list("name", "manifest", "created_us")
 
 

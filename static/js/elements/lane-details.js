@@ -12,6 +12,7 @@ export function details(card, lane, { base, nowUs, startUs, rules, at: shown }) 
     ['Consecutive errors', [String(card.errors ?? 0)]],
     ['Next backoff', [nextBackoff(card, rules)]],
     ['Nominated node', [card.nominated_node ?? '<none>']],
+    ...(card.waits_for ? [['Waits for', [card.waits_for.join(', ')]]] : []),
     ['Moved by', broughtBy(card, base, startUs)],
   ];
   return h(

@@ -55,7 +55,8 @@ function stateOf(tile) {
 }
 
 function whyOf(tile, state) {
-  const text = { out: tile.verdict, cordon: 'cordoned', down: 'not ready' }[state];
+  const stopping = tile.terminating && `${tile.terminating} stopping`;
+  const text = { cordon: 'cordoned', down: 'not ready' }[state] ?? (stopping || (state === 'out' && tile.verdict));
   return text ? h('span', { class: 'node-tile-why' }, text) : null;
 }
 
@@ -70,6 +71,7 @@ function title(tile) {
   const words = [`${tile.name}: cpu ${percent(tile.cpu)}, memory ${percent(tile.memory)}`];
   if (tile.extra !== null) words.push(`${shortResource(tile.extra_name)} ${percent(tile.extra)}`);
   words.push(plural(tile.pod_count, 'pod'));
+  if (tile.terminating) words.push(`${tile.terminating} Terminating`);
   if (isNearlyFull(tile)) words.push(`at least ${percent(NEARLY_FULL)} requested`);
   if (tile.state !== 'ready') words.push(tile.state.replace('_', ' '));
   if (tile.verdict === '') words.push('feasible');

@@ -44,7 +44,7 @@ export function patchCard(node, card, context) {
     morph(parts.rank, sign ? icon(sign) : String(card.rank ?? ''));
   }
   const cycle = lane === 'in_flight' ? context.cycle : ''; // else every card would be written anew with every cycle
-  const why = [lane, state, card.why, card.plugins?.join(), card.reason, card.wakes, !card.attempts, !card.flush_us, card.gate, card.nominated_node, cycle].join('|');
+  const why = [lane, state, card.why, card.plugins?.join(), card.reason, card.wakes, !card.attempts, !card.flush_us, card.gate, card.nominated_node, card.waits_for?.join(), cycle].join('|');
   if (node.why !== why) {
     node.why = why;
     parts.why.replaceChildren(...reasons(node, card, lane, state, context));
@@ -64,9 +64,19 @@ function reasons(node, card, lane, state, { cycle }) {
     const title = [card.plugins?.join(', '), card.reason].filter(Boolean).join(': ') || null;
     return [node.bar, node.leftFor, h('span', { class: 'clip', title }, others.length ? `${first} +${others.length}` : first)];
   }
+  if (lane === 'unschedulable' && card.waits_for) return describeWait(node, card);
   if (lane === 'unschedulable') return refusal(node, card);
   const move = card.why && (card.attempts || state === 'arrived') ? [icon('up', 'icon-s'), h('span', { class: 'clip' }, card.why)] : [];
   return card.nominated_node ? [...move, h('span', { class: 'clip' }, `nominated: ${card.nominated_node}`)] : move;
+}
+
+function describeWait(node, { waits_for: pods, nominated_node: nominated }) {
+  node.flush = null;
+  const names = pods.length > 2 ? `${pods[0]} and ${pods.length - 1} more` : pods.join(' and ');
+  return [
+    h('span', { class: 'chip' }, icon('bolt'), h('span', {}, `nominated: ${nominated}`)),
+    h('span', { class: 'pod-card-reason', title: pods.join(', ') }, `waits for ${names} to stop`),
+  ];
 }
 
 function refusal(node, { plugins: [first, ...others] = [], flush_us: flush, reason, wakes }) {

@@ -8,6 +8,7 @@ import '../elements/queue-journey.js'; // for the tour
 import '../elements/cycle-head.js';
 import '../elements/run-wait.js';
 import '../elements/incoming-nodes.js';
+import '../elements/leaving-pods.js';
 import '../elements/first-cycle.js';
 import '../elements/cycle-says.js';
 import '../elements/phase-strip.js';
@@ -22,7 +23,7 @@ import '../elements/pod-answers.js';
 import '../elements/explain-card.js';
 
 const PANELS =
-  'board-tabs, folded-pane, queue-lanes, cycle-head, run-wait, incoming-nodes, first-cycle, cycle-says, phase-strip, score-matrix, map-reduce, tie-draw, filter-funnel, scheduler-message, refusal-foot, node-grid, pod-answers, explain-card';
+  'board-tabs, folded-pane, queue-lanes, cycle-head, run-wait, incoming-nodes, leaving-pods, first-cycle, cycle-says, phase-strip, score-matrix, map-reduce, tie-draw, filter-funnel, scheduler-message, refusal-foot, node-grid, pod-answers, explain-card';
 
 const server = JSON.parse(document.getElementById('state').textContent);
 const drawer = document.getElementById('explain');

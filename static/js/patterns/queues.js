@@ -7,6 +7,7 @@ import '../elements/queue-diagram.js';
 import '../elements/move-table.js';
 import '../elements/queue-journey.js';
 import '../elements/incoming-nodes.js';
+import '../elements/leaving-pods.js';
 
 const SECOND = 1_000_000;
 const CYCLE = 'Reduce, cycle 3';
@@ -19,6 +20,7 @@ export function queueSections(sample) {
   const card = (text, lane, one, arrived = false) => ({ text, make: () => cardOf(one, lane, now, arrived) });
   const empty = board.lanes.map((lane) => ({ ...lane, count: 0, cards: [] }));
   const frame = { now_us: now, place: 'backoff', card: { ...first('backoff'), ...backoff }, sentence: 'The pod moves to BackoffQ: a node was added.' };
+  const leaving = { count: 1, pods: [{ pod: 'batch/report-1', node: 'node-004', due_us: now + 27 * SECOND }] };
   const incoming = { count: 1, nodes: [{ name: 'general-dpcg6', machine: 'demo.small, north-1a', due_us: now + 42 * SECOND, has_joined: false }] };
   return [
     {
@@ -70,6 +72,7 @@ export function queueSections(sample) {
       note: 'in the tour',
       specimens: [{ text: 'in backoff', tag: 'queue-journey', draw: (element) => Object.assign(element, { frames: [frame] }).show(0) }],
     },
+    { title: 'leaving-pods', note: 'grace periods and tolerations', specimens: [{ text: 'one of each', tag: 'leaving-pods', state: { cluster: { ...board.cluster, terminating: leaving, tolerating: leaving } } }] },
     { title: 'incoming-nodes', note: 'from an autoscaler', specimens: [{ text: 'one node', tag: 'incoming-nodes', state: { cluster: { ...board.cluster, incoming } } }] },
   ];
 }
