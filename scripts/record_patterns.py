@@ -70,9 +70,11 @@ def sample() -> dict[str, Any]:
     """Step a small cluster, and return the sample payloads of its board, queue, cycles and score details."""
     from dashboard.board.presenters.state import board_state
     from scheduler import services
+    from scheduler.engine.settings import Settings
     from scheduler.models import Cluster
 
-    pk = services.cluster_create(CLUSTER, manifests(), start_us=START_US).pk
+    settings = Settings(grace_periods=False)  # so that the preemptor is in BackoffQ
+    pk = services.cluster_create(CLUSTER, manifests(), start_us=START_US, settings=settings).pk
     for _ in range(9):
         services.cycle_step(pk)
     cluster = Cluster.objects.get(pk=pk)

@@ -98,7 +98,9 @@ class Life:
 
     def change_node(self) -> None:
         cpu = self.chance.choice(["1", "2", "16"])
-        services.objects_apply(self.cluster_id, [a_node(self.pick("Node")[1], cpu=cpu, zone=self.new_name("zone"))])
+        node = a_node(self.pick("Node")[1], cpu=cpu, zone=self.new_name("zone"))
+        node["status"]["conditions"] = [{"type": "Ready", "status": {"1": "False", "2": "Unknown", "16": "True"}[cpu]}]
+        services.objects_apply(self.cluster_id, [node])
 
     def delete_node(self) -> None:
         services.object_delete(self.cluster_id, "Node", *self.pick("Node"))

@@ -5,6 +5,7 @@ import re
 import pytest
 from django.contrib.auth.models import Permission, User
 
+from scheduler import services
 from scheduler.admin import node_actions
 from scheduler.models import Event, KubeObject, Node, Pod, UnitedDeployment
 from scheduler.services import cycle_step, objects_apply
@@ -50,6 +51,8 @@ def test_a_drain_tells_what_it_does_before_it_does_it(cluster, admin_client):
     assert head(cluster) == before
     run_action(admin_client, Node, "drain", the(Node, cluster, "node-0"), _confirmed="1")
     assert Node.objects.get(cluster=cluster, name="node-0").unschedulable
+    assert Pod.objects.get(cluster=cluster, name="placed").status == "Terminating"
+    services.clock_advance(cluster.pk)
     assert Pod.objects.get(cluster=cluster, name="placed").queue == "active"
     assert not the(Pod, cluster, "bare")
     assert differences(cluster.pk) == []

@@ -75,7 +75,7 @@ def test_both_are_kept_exported_and_imported(cluster, write):
 def test_each_is_scaled_by_its_own_form_in_the_admin(cluster, admin_client):
     row = rows(cluster)["AdvancedStatefulSet"]
     assert save(admin_client, row, manifest=json.dumps(scaled(row.manifest, 1))).status_code == 302
-    run(cluster.pk, 5)
+    run(cluster.pk, 35)
     assert {name for name, *_ in pods(cluster)} == {"web-0", "web-5", "web-6"}
     row.refresh_from_db()
     answer = save(admin_client, row, manifest=json.dumps({**row.manifest, "apiVersion": "apps/v1"}))

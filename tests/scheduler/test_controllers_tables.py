@@ -60,7 +60,7 @@ def test_scaling_down_takes_rows_away(cluster):
     services.objects_apply(cluster.pk, [a_united_deployment(4)])
     run(cluster.pk, 10)
     services.objects_apply(cluster.pk, [a_united_deployment(1)])
-    run(cluster.pk, 10)
+    run(cluster.pk, 35)
     assert Pod.objects.filter(cluster=cluster).count() == 1
     assert KubeObject.objects.filter(cluster=cluster, kind="CloneSet").count() == 2
     assert UnitedDeployment.objects.get(cluster=cluster).replicas == 1

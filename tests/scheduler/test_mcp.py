@@ -82,8 +82,8 @@ def real():
         ([change("delete", "Deployment", "web"), add(deployment("web", 4, "500m"))], "better", {"web": "fixed"}),
         (
             [change("patch", "Node", "a", taints=[{"key": "k", "effect": "NoExecute"}])],
-            "unknown",
-            {"web": "still short"},
+            "worse",
+            {"db": "worse", "web": "worse"},
         ),
         ([change("patch", "Deployment", "web", replicas=10**9)], "unknown", {}),
     ],

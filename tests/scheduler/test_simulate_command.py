@@ -12,7 +12,7 @@ from tests.scheduler.test_explain_command import NODES, a_pod
 SEQUENCES = load("sequence")
 RETRIED = [vector for vector in SEQUENCES if (vector.data.get("options") or {}).get("retry")]
 PLAIN = [vector for vector in SEQUENCES if vector not in RETRIED]
-AS_RECORDED = ("--arrive", "together", "--tie-break", "first", "-o", "json")
+AS_RECORDED = ("--arrive", "together", "--tie-break", "first", "--no-grace-periods", "-o", "json")
 WITHOUT_POST_FILTER = {"postFilter": {"disabled": [{"name": "*"}]}}
 SLIM = ("scores", "prefilter", "prescore_skipped")
 
@@ -111,17 +111,20 @@ def test_table(capsys, tmp_path):
         "  pod        attempt  node  total    fits",
         "  shop/low         1  a            1 of 1  only feasible node; scoring skipped",
         "  shop/high        1  –            0 of 1  preempts shop/low on a",
-        "  shop/high        2  a            1 of 1  only feasible node; scoring skipped",
         "  shop/big         1  –            0 of 1  1 Insufficient cpu",
+        "  shop/high        2  a            1 of 1  only feasible node; scoring skipped",
+        "  shop/big         2  –            0 of 1  1 Insufficient cpu",
         "",
         "Not scheduled",
-        "  shop/low  evicted",
+        "",
+        "Preempted or evicted",
+        "  shop/low  preempted by shop/high",
         "",
         "Nodes with new pods (requested of allocatable)",
         "  node  new pods      pods     cpu      memory",
         "  a            1  1 of 110  3 of 4  1Gi of 8Gi",
         "",
-        "3 pods submitted, 1 scheduled, 2 not scheduled, 4 attempts, 1 pod evicted.",
+        "3 pods submitted, 2 scheduled (1 deleted later), 1 not scheduled, 5 attempts, 1 pod evicted.",
     ]
 
 

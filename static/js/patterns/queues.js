@@ -34,6 +34,7 @@ export function queueSections(sample) {
         card('in flight', 'in_flight', first('active')),
         card('just arrived', 'active', { ...first('active'), attempts: 2, why: 'NodeAdd, NodeResourcesFit', rank: 3 }, true),
         card('nominated', 'active', { ...first('active'), nominated_node: 'node-004', rank: 2 }),
+        card('waits for a victim', 'unschedulable', { ...first('unschedulable'), nominated_node: 'node-004', waits_for: ['batch/report-1'] }),
         card('backoff', 'backoff', { ...first('backoff'), ...backoff }),
         card('unschedulable', 'unschedulable', first('unschedulable')),
         card('gated', 'gated', first('gated')),
