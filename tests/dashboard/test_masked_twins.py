@@ -36,9 +36,10 @@ pytestmark = pytest.mark.django_db
 JOBS = "/api/v1/clusters/demo/what-if"
 SCALE = "/c/demo/workloads/Deployment/default/web/scale/"
 DRAIN = {"kind": "drain", "nodes": ["a"]}
-# CSRF tokens, times of day and measured durations
+# CSRF tokens, dates, ages and measured durations
 VOLATILE = re.compile(
-    r"\b[a-zA-Z0-9]{64}\b|[\d-]{10}[T ]\d\d:\d\d[\d:.]*|\d+\xa0minutes?|[\d.]+ ?[mµ]s\b|_(?:ms|seconds)\": ?[\d.e-]+"
+    r"\b[a-zA-Z0-9]{64}\b|\d{4}-\d\d-\d\d(?:[T ]\d\d:[\d:.]+)?|\d+ \w{3} \d{4}|\d+\xa0minutes?"
+    r'|[\d.]+ ?[mµ]s\b|_(?:ms|seconds)": ?[\d.e-]+'
 )
 
 

@@ -71,7 +71,8 @@ def _get_job(request: HttpRequest, cluster: str, number: int) -> WhatIfJob:
 @router.get("/clusters/{cluster}/what-if", response=describe_responses(200, WhatIfPage))
 def list_what_if_jobs(request: HttpRequest, cluster: ClusterName, paging: Query[Paging]) -> Any:
     """List the cluster's what-if analyses, newest first, without their results."""
-    return paginate(what_if.list_jobs(get_cluster(request, cluster)), paging, lambda jobs: map(_summarize_job, jobs))
+    jobs = what_if.list_jobs(get_cluster(request, cluster))
+    return paginate(jobs, paging, lambda page: (_summarize_job(screen_job(job, request.user)) for job in page))
 
 
 @router.post("/clusters/{cluster}/what-if", response=describe_responses(202, WhatIf))

@@ -8,7 +8,6 @@ from scheduler.engine.objects.digests import Digests, follow_path, list_values, 
 from scheduler.engine.objects.kinds import SENSITIVE_SPEC_ANNOTATION, identify_manifest
 from scheduler.engine.objects.placeholders import fill_placeholders, has_placeholders, is_placeholder
 from scheduler.engine.objects.sensitive_values import HIDDEN_DIGEST
-from scheduler.engine.objects.uniteddeployment import REVISION_LABEL
 from scheduler.engine.objects.workloads import find_templates
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import MANAGED, controller_of
@@ -39,8 +38,7 @@ def may_roll_back(state: Simulation, key: ObjectKey, manifest: Manifest) -> bool
 
 def _list_older_templates(state: Simulation, key: ObjectKey) -> list[Manifest]:
     workload = summarize_workload(state, key)
-    hashes = {pod.labels.get(REVISION_LABEL, "").rpartition("-")[2] for pod in workload.pods}
-    hashes |= {pod.labels.get("controller-revision-hash", "").rpartition("-")[2] for pod in workload.pods}
+    hashes = {pod.labels.get("controller-revision-hash", "").rpartition("-")[2] for pod in workload.pods}
     older = []
     for version in (*workload.members.values(), *state.list_namespace("ControllerRevision", key[1])):
         owner = controller_of(version)
