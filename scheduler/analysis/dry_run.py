@@ -89,6 +89,11 @@ class DryRun:
                 replacements[key] = candidates.popleft()
         return replacements
 
+    def _was_stopping(self, deletion: ObjectDeleted) -> bool:
+        """Return whether the pod's grace period had begun before the fork, so that the run is not the cause."""
+        key = f"{deletion.namespace}/{deletion.name}"
+        return deletion.has_stopped and self.before.node_timers.stops.get_due_us(key) is not None
+
     def _record(self, events: Iterable[Event]) -> None:
         for event in events:
             match payload := event.happening:
@@ -99,7 +104,7 @@ class DryRun:
                         self.bound[payload.pod] = decision.node
                 case ObjectAdded(object_kind="Pod"):
                     self.created.append("/".join(key_of("Pod", payload.manifest)[1:]))
-                case ObjectDeleted(object_kind="Pod"):
+                case ObjectDeleted(object_kind="Pod") if not self._was_stopping(payload):
                     self.deleted[f"{payload.namespace}/{payload.name}"] = payload
 
 

@@ -205,14 +205,6 @@ def settle_workloads(
     return run
 
 
-def wait_for_rollout(simulation: Simulation) -> Wait:
-    """Return a driver wait function that advances the clock while the cluster is settling, for at most `ROLLOUT_US`."""
-    deadline_us = simulation.now_us + ROLLOUT_US
-    return lambda state: (
-        state.next_timer_us if state.now_us < deadline_us and is_controller_busy(state, deadline_us) else None
-    )
-
-
 def play_to_end(simulation: Simulation, max_steps: int) -> list[Event]:
     """Play the simulation's scenario, then let it settle, and return the events."""
     deadline_us = max((step.at_us for _, step in simulation.agenda.steps()), default=simulation.now_us) + ROLLOUT_US

@@ -97,7 +97,9 @@ def simulate_rollout(
     after = get_pod_subsets(run.after, key)
     found = RolloutPreview(seconds=run.seconds, is_over=not run.is_exhausted)
     found.gone = [
-        LostPod(name.partition("/")[2], subset, nodes[name]) for name, subset in before.items() if name not in after
+        LostPod(name.partition("/")[2], subset, nodes[name])
+        for name, subset in before.items()
+        if name not in after and not simulation.pods[name].is_terminating
     ]
     found.waiting = Counter(subset for name, subset in after.items() if not run.after.pods[name].node_name)
     for name, subset in after.items():

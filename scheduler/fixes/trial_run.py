@@ -15,6 +15,7 @@ from scheduler.engine.simulation.dispatch import mark_ready
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import disruption, objects
 from scheduler.engine.state.attachments import ClaimUsers, SharedClaim
+from scheduler.engine.state.node_timers import NodeTimers
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.state.work import NODE_REMOVERS
 from scheduler.fixes.execution import enable_autoscalers
@@ -34,6 +35,7 @@ class TrialRun(DryRun):
     def __init__(self, simulation: Simulation, *, autoscalers: bool = False) -> None:
         super().__init__(simulation, enable_autoscalers(simulation) if autoscalers else (), autoscalers=autoscalers)
         self.after.paused_autoscalers |= NODE_REMOVERS  # a fix must not count on the removal of a node
+        self.after.node_timers = NodeTimers()  # nor get the credit for pods that are leaving anyway
         self.lowest_ready: dict[ObjectKey, int] = {}
         self.broken_budgets: dict[ObjectKey, tuple[int, int]] = {}
         self.shared_claims: list[SharedClaim] = []

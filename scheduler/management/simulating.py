@@ -112,6 +112,8 @@ class Run:
         """Return whether any pod is, or may be, Pending, forbidden, preempted or missing. Call `diagnose` first."""
         if self.forbidden or self.evicted or any(one.is_pending for one in self.diagnoses.values()):
             return True
+        if len(self.simulation.agenda) or self.arriving.keys() - self.journal.nodes.keys():  # it was cut short
+            return True
         diagnoser = Diagnoser(self.simulation)
         evidence = diagnoser.evidence
         return any(list_rejected(evidence)) or any(map(diagnoser.diagnose_missing, evidence.workloads.values()))

@@ -3,7 +3,6 @@
 from collections import Counter
 from collections.abc import Hashable, Iterable
 
-from scheduler.engine.clock import LATEST_US
 from scheduler.engine.cluster.pod_info import PodInfo
 from scheduler.engine.events import (
     CycleFinished,
@@ -26,6 +25,7 @@ MAX_FAILED_ATTEMPTS = 3
 CONTROLLER_WAIT_US = 60_000_000
 """How long a full-speed run keeps waiting for controllers after the last pod was bound, in virtual µs."""
 _SETTLING_US = 1_200_000_000  # the same for a run until `settled`
+_EVICTION_WAIT_US = 86_400_000_000
 CHANGES = (CycleFinished, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated, ProfileChanged, ResetDone)
 
 
@@ -72,11 +72,12 @@ def is_idle(simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
     Such a run without pending pods sleeps instead of ending: that costs nothing, and a new pod is scheduled at once.
 
     Due reconciles are awaited, but at full speed only for a minute after the last binding, because an adaptive
-    controller that has run out of capacity would retry forever. Node autoscalers are always awaited.
+    controller that has run out of capacity would retry forever. Node autoscalers and grace periods are always awaited,
+    and evictions for up to a day.
     """
     if simulation.open_cycle is not None or simulation.departures.next_us() is not None or len(simulation.agenda):
         return False
-    if simulation.node_timers.is_awaited(LATEST_US):
+    if simulation.node_timers.is_awaited(simulation.now_us + _EVICTION_WAIT_US):
         return False
     due_us = simulation.work.next_us()
     if simulation.work.is_autoscaling:
@@ -122,20 +123,23 @@ def _identify_alike(pod: Pod) -> Hashable:
 
 def format_idle_reason(simulation: Simulation) -> str:
     """Summarize the queues at the end of a run. A later reconcile may still change them."""
-    summary, reconcile = _summarize_queues(simulation) or "no Pending pods", _describe_next_reconcile(simulation)
+    summary, reconcile = _summarize_queues(simulation) or "no Pending pods", _describe_next_work(simulation)
     return f"Simulation {'idle' if reconcile else 'finished'}: {summary}.{reconcile}"
 
 
 def format_settled_reason(simulation: Simulation) -> str:
     scheduled = f"{count(sum(simulation.tally.tries.values()), 'pod')} scheduled so far"
-    summary, reconcile = _summarize_queues(simulation), _describe_next_reconcile(simulation)
+    summary, reconcile = _summarize_queues(simulation), _describe_next_work(simulation)
     if not summary:
         return f"The queues are empty: {scheduled}.{reconcile}"
     return f"Nothing more can be scheduled now: {scheduled}, {summary}.{reconcile}"
 
 
-def _describe_next_reconcile(simulation: Simulation) -> str:
-    due_us = simulation.work.next_us()
+def _describe_next_work(simulation: Simulation) -> str:
+    due_us, timer = simulation.work.next_us(), simulation.node_timers.find_next()
+    if timer is not None and timer.pod:
+        verb = "stops" if timer.action == "stop" else "is evicted"
+        return f" A pod {verb} in {age(timer.due_us - simulation.now_us)}."
     return "" if due_us is None else f" Next reconcile in {age(due_us - simulation.now_us)}."
 
 

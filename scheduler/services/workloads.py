@@ -34,14 +34,15 @@ def controllers_switch(cluster_id: int, actor: str = "", *, on: bool) -> Committ
 
 
 def controllers_step(cluster_id: int, actor: str = "") -> Committed:
-    """Advance the clock to the next controller reconcile. Raises `Refused` if none is
-    due or controllers are disabled.
+    """Advance the clock to the next controller reconcile, or to the stop or eviction of a pod that leads to one.
+
+    Raises `Refused` if none is due or controllers are disabled.
     """
 
     def decide(simulation: Simulation) -> Sequence[Event]:
         if not simulation.settings.controllers:
             raise Refused(OFF)
-        due_us = simulation.work.next_us()
+        due_us = min(filter(None, (simulation.work.next_us(), simulation.node_timers.next_us())), default=None)
         if due_us is None:
             raise Refused(NOTHING_DUE)
         return simulation.handle(AdvanceClock(due_us))

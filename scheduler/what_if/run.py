@@ -371,7 +371,7 @@ class Run(SettlingRun):
                         self._gone.append((pod, payload.cause))
                         if payload.cause in ("evicted", "preempted") and not pod.is_terminating:
                             self.disrupted.setdefault(key, pod)
-                        if payload.cause == "preempted":
+                        if payload.cause == "preempted" and not payload.has_stopped:
                             self.victims[key] = payload.by
         super()._record(events)
 

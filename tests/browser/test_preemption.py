@@ -5,6 +5,7 @@ from typing import Any
 from playwright.sync_api import expect
 
 from scheduler import services
+from scheduler.models import Cluster
 from scheduler.services import cluster_create
 from tests.browser.conftest import elsewhere
 from tests.scheduler.builders import START_US, a_node, a_pod
@@ -49,3 +50,14 @@ def test_a_pod_that_fits_has_no_such_section(visit):
     page = visit().open("/c/demo/cycles/1/")
     expect(page.locator("cycle-verdict h1")).to_contain_text("was scheduled to")
     expect(page.locator("#preemption")).to_be_hidden()
+
+
+def test_the_board_shows_whom_the_preemptor_waits_for_until_that_pod_has_stopped(visit):
+    preempting(a_pod("kept-1", cpu="4", nodeName="left"), a_pod("run-1", cpu="4", nodeName="right"))
+    page = visit().open("/c/demo/")
+    expect(page.locator("leaving-pods")).to_have_text("1 pod is Terminating. default/run-1 on right stops in 30s.")
+    expect(page.locator("queue-lanes")).to_contain_text("waits for default/run-1 to stop")
+    expect(page.locator("a[data-node=right].node-tile")).to_contain_text("1 stopping")
+    elsewhere(lambda: services.clock_advance(Cluster.objects.get().pk))
+    expect(page.locator("leaving-pods")).to_be_hidden()
+    expect(page.locator("queue-lanes")).not_to_contain_text("waits for")

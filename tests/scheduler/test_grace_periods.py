@@ -31,7 +31,7 @@ from scheduler.services.undo import undoables
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.branch import start_branch
 from scheduler.what_if.question import Question
-from tests.engine.workload_world import a_template, a_workload
+from tests.engine.workload_world import a_template, a_united_deployment, a_workload
 from tests.scheduler.builders import START_US, a_claim, a_node, a_pod, a_volume
 from tests.scheduler.commands import run, written
 
@@ -185,6 +185,17 @@ def test_the_board_of_a_new_cluster_shows_whom_a_preemptor_waits_for(capsys):
 
 
 @stored
+@pytest.mark.usefixtures("plain_static")
+def test_the_page_of_a_united_deployment_counts_terminating_pods_apart(capsys, admin_client):
+    cluster = create(a_node("n1"), a_united_deployment(4), settings=Settings(controllers=True))
+    for replicas in (4, 2):
+        services.objects_apply(cluster.pk, [a_united_deployment(replicas)])
+        run(capsys, "run", "c", "--until", "time=+5s")
+    page = admin_client.get("/c/c/uniteddeployments/default/ud/").text
+    assert "has 2 pods over 2 subsets; 2 deleted pods still Terminating." in page
+
+
+@stored
 def test_a_demo_uses_grace_periods_and_a_preset_keeps_them():
     settings = read_state(DEMOS["classic"]()).settings
     assert apply_preset(settings, "v1.34").grace_periods is True
@@ -291,6 +302,24 @@ def test_verdicts_assume_that_pods_stop_at_once(has_preempted):
     assert any("pods stop at once" in text for text in result.assumptions)
     write(cluster.pk, lambda state: start_branch(state, [], "replay"))
     assert (list_statuses(cluster), read_state(cluster).settings.grace_periods) == (DONE, False)
+
+
+@stored
+def test_neither_a_fix_nor_an_edit_gets_the_credit_for_a_pod_that_is_stopping_anyway():
+    cluster = preempt()
+    search = Search(read_state(cluster), "default/high")
+    results = [search.try_candidate(place).result for place in range(len(search.candidates))]
+    assert [result.preempted for result in results if result.preempted] == []
+    assert len({result.node for result in results}) == 2  # the new node is really needed
+    settle_edit(cluster.pk, patch_node(cluster, {"metadata": {"labels": {"a": "b"}}}).last_seq)
+    assert Edit.objects.get().outcome["heading"] == "No running pod moves."
+
+
+@stored
+def test_a_step_to_the_next_reconcile_goes_on_when_only_a_stop_is_due():
+    cluster = preempt(settings=Settings(controllers=True))
+    services.controllers_step(cluster.pk)
+    assert list_statuses(cluster) == {"high": "Pending"}
 
 
 @stored

@@ -81,12 +81,14 @@ def _find_failed_calls(done: ReconcileResult) -> dict[str, str]:
 def count_pods(held: ExistingSubset | None, revision: str) -> dict[str, Any]:
     """Count a subset's desired, existing, ready, updated and pending pods. `revision` is the target revision's name.
 
-    Pods are counted directly, because the status lags one reconcile behind.
+    Pods are counted directly, because the status lags one reconcile behind. Terminating pods are counted apart.
     """
-    pods = held.pods if held is not None else ()
+    owned = held.pods if held is not None else ()
+    pods = [pod for pod in owned if not pod.deleting]
     return {
         "asked": held.spec_replicas if held is not None else 0,
         "pods": len(pods),
+        "terminating": len(owned) - len(pods),
         "ready": sum(pod.is_active and bool(pod.ready) for pod in pods),
         "updated": updated_replicas(held, revision)[0] if held is not None else 0,
         "pending": sum(not pod.node_name for pod in pods),

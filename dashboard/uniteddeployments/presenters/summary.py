@@ -73,7 +73,13 @@ def describe_outstanding(rows: Rows) -> str:
     parts += [f"{count(leaving, 'pod')} to delete"] if leaving else []
     parts += [f"{count(waiting, 'pod')} Pending"] if waiting else []
     parts += [f"{count(unready, 'pod')} not ready yet"] if unready > 0 else []
+    if terminating := _count_terminating(rows):
+        parts.append(f"{count(terminating, 'pod')} Terminating")
     return ", ".join(parts)
+
+
+def _count_terminating(rows: Rows) -> int:
+    return sum(row.get("terminating", 0) for row in rows)
 
 
 def write_note(
@@ -180,6 +186,8 @@ def _describe_pod_states(rows: Rows, pods: int, dropped: int) -> str:
     parts += [f"{ready or 'none'} ready"] if ready < pods - pending else []
     parts += [f"`{held[0]}` is unschedulable"] if len(held) == 1 else []
     parts += [count(len(held), "subset is unschedulable", "subsets are unschedulable")] if len(held) > 1 else []
+    if terminating := _count_terminating(rows):
+        parts.append(f"{count(terminating, 'deleted pod')} still Terminating")
     if dropped < 0:
         parts.append(f"{-dropped} {'pod substitutes' if dropped == -1 else 'pods substitute'} for reserved pods")
     if dropped > 0:

@@ -54,7 +54,7 @@ def reconcile_job(state: SimulationState, key: ObjectKey, workload: Workload) ->
         return 0
     succeeded = read_status_count(status_of(workload), "succeeded")
     awaits_stops = state.has_grace_periods and awaits_stopped_pods(workload) and not state.settings.behavior.is_classic
-    backoff_us = measure_job_backoff(workload, state.now_us)
+    backoff_us = measure_job_backoff(workload, state.now_us) if state.has_grace_periods else 0
     pods = owned_pods(state, key)
     wanted = plan_job(
         spec_of(workload), pods, succeeded, state.now_us, awaits_stops=awaits_stops, backoff_us=backoff_us

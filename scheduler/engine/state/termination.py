@@ -108,9 +108,11 @@ def track_stop(state: SimulationState, pod: Pod) -> None:
     if not is_stopping(pod):
         return
     timers.evictions.remove(pod.key)
+    if pod.annotations[DELETION_CAUSE] != "evicted":
+        timers.repeating.discard(pod.key)
     end_us = parse_time(pod.metadata.deletion_timestamp)
     if end_us is not None and not is_cut_off(state, pod):
-        timers.stops.mark(pod.key, max(end_us, state.now_us + 1))
+        timers.stops.mark(pod.key, min(max(end_us, state.now_us + 1), LATEST_US))
 
 
 def is_cut_off(state: SimulationState, pod: Pod) -> bool:

@@ -10,12 +10,12 @@ import { morph } from '../morph.js';
 class LeavingPods extends HTMLElement {
   /** @param {{cluster: {now_us: number, terminating: Leaving, tolerating: Leaving}}} state */
   update({ cluster: { now_us: now, terminating, tolerating } }) {
-    const lines = [
+    const parts = [
       ...describeGroup(terminating, plural(terminating.count, 'pod is Terminating', 'pods are Terminating'), 'stops', now),
       ...describeGroup(tolerating, `${plural(tolerating.count, 'pod tolerates', 'pods tolerate')} a NoExecute taint for now`, 'is evicted', now),
     ];
-    this.toggleAttribute('hidden', !lines.length);
-    if (lines.length) morph(this, h('div', { class: 'banner' }, icon('out'), h('div', {}, lines)));
+    this.toggleAttribute('hidden', !parts.length);
+    if (parts.length) morph(this, h('div', { class: 'banner' }, icon('out'), h('p', {}, parts)));
   }
 }
 
@@ -24,7 +24,7 @@ function describeGroup(group, heading, verb, nowUs) {
   if (!group.count) return [];
   const more = group.count - group.pods.length;
   const pods = group.pods.flatMap((pod) => describePod(pod, verb, nowUs));
-  return [h('p', {}, h('b', {}, heading), '.', pods, more ? ` And ${count(more)} more.` : '')];
+  return [h('b', {}, heading), '.', ...pods, more ? ` And ${count(more)} more. ` : ' '];
 }
 
 /** @param {LeavingPod} leaving @param {string} verb @param {number} nowUs */

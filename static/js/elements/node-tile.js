@@ -56,7 +56,7 @@ function stateOf(tile) {
 
 function whyOf(tile, state) {
   const stopping = tile.terminating && `${tile.terminating} stopping`;
-  const text = { cordon: 'cordoned', down: 'not ready' }[state] ?? (stopping || (state === 'out' && tile.verdict));
+  const text = [{ out: tile.verdict, cordon: 'cordoned', down: 'not ready' }[state], stopping].filter(Boolean).join(', ');
   return text ? h('span', { class: 'node-tile-why' }, text) : null;
 }
 
