@@ -22,7 +22,6 @@ from scheduler.models.edit import Edit
 from scheduler.selectors.edits import load_edits
 from scheduler.services.addresses import sanitize_redirect
 from scheduler.services.edit_runs import request_run, settle_edit
-from scheduler.services.projection.rebuild import rebuild
 from scheduler.services.requeued_pods import format_requeued_pods
 
 
@@ -146,8 +145,6 @@ def restore_state(request: HttpRequest, cluster: str) -> HttpResponseBase:
         else:
             raise Refused("Nothing to undo.")
         done = services.undo_to(row.pk, seq, request.user.get_username(), row.seq)
-        if target == "snapshot":
-            rebuild(row.pk)  # an undo restores the objects, but not their order in an export
         messages.success(request, format_html("{} {}", text, render_undo_button(done.first_seq, done.last_seq)))
     except Refused as error:
         messages.error(request, str(error))

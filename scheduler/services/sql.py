@@ -49,19 +49,25 @@ def values_of(row: models.Model) -> Values:
     )
 
 
-def insert(table: type[models.Model], rows: Iterable[models.Model], conflict: str = "") -> None:
-    columns = [column for _, column, _ in columns_of(table)]
+def _build_insert(table: type[models.Model], *first_columns: str) -> str:
+    columns = [*first_columns, *(column for _, column, _ in columns_of(table))]
     places = ", ".join(["%s"] * len(columns))
-    statement = f"INSERT INTO {table._meta.db_table} ({', '.join(columns)}) VALUES ({places}) {conflict}"
-    execute_many(statement, [values_of(row) for row in rows])
+    return f"INSERT INTO {table._meta.db_table} ({', '.join(columns)}) VALUES ({places})"
+
+
+def insert(table: type[models.Model], rows: Iterable[models.Model], conflict: str = "") -> None:
+    execute_many(f"{_build_insert(table)} {conflict}", [values_of(row) for row in rows])
+
+
+def insert_with_ids(table: type[models.Model], rows: Iterable[models.Model]) -> None:
+    execute_many(_build_insert(table, "id"), [(row.pk, *values_of(row)) for row in rows])
 
 
 def insert_values(table: type[models.Model], rows: Sequence[Sequence[Any]]) -> None:
     """Bulk insert rows of plain values, in the order of `columns_of(table)` and with JSON as text."""
     columns = ", ".join(column for _, column, _ in columns_of(table))
     if connection.vendor != "postgresql":
-        places = ", ".join(["%s"] * len(columns_of(table)))
-        execute_many(f"INSERT INTO {table._meta.db_table} ({columns}) VALUES ({places})", rows)
+        execute_many(_build_insert(table), rows)
         return
     with connection.cursor() as cursor, cursor.copy(f"COPY {table._meta.db_table} ({columns}) FROM STDIN") as copy:
         for row in rows:

@@ -24,7 +24,7 @@ def prepare(
     `nodes` names the nodes whose usage changed. With `everything`, `changes` covers the whole log
     and all rows are recreated.
     """
-    written = Rows(cluster_id, wipe=everything, deleted=set() if everything else changes.deleted)
+    written = Rows(cluster_id, wipe=everything, restores=everything, deleted=set() if everything else changes.deleted)
     for key, (manifest, seq, created_us) in changes.objects.items():
         if patch := changes.patches.get(key[1:]) if key[0] == "Pod" else None:
             manifest = rows.apply_scheduling_patch(manifest, patch)

@@ -10,7 +10,8 @@ from django.db import models
 from scheduler.engine.objects import ObjectKey
 from scheduler.models import KubeObject, Node, Pod, Profile, QueueEntry, UnitedDeployment
 from scheduler.services.projection.changes import PodKey
-from scheduler.services.sql import execute_many, insert, upsert
+from scheduler.services.projection.row_ids import RowIds
+from scheduler.services.sql import execute_many, insert, insert_with_ids, upsert
 
 BATCH = 500
 OBJECT_TABLES: dict[str, type[models.Model]] = {"Node": Node, "Pod": Pod, "UnitedDeployment": UnitedDeployment}
@@ -29,7 +30,8 @@ def table_of(kind: str) -> type[models.Model]:
 class Rows:
     """The row changes for one batch of events.
 
-    `moved` (scheduling columns) and `patched` (manifests as JSON) update pods that already have rows.
+    `moved` (scheduling columns) and `patched` (manifests as JSON) update pods that already have rows. With
+    `restores`, the `inserted` objects may have had rows before, whose IDs they get again.
     """
 
     cluster_id: int
@@ -43,26 +45,32 @@ class Rows:
     queued: list[QueueEntry] = field(default_factory=list)
     unqueued: list[str] = field(default_factory=list)
     profiles: list[Profile] | None = None
+    restores: bool = False
 
     def write(self) -> None:
         """Write the changes to the database. Call this in the transaction that appends the events."""
-        if self.wipe:
-            for table in PROJECTED:
-                _owned(table, self.cluster_id).delete()
-        self._delete()
+        ids = RowIds(self.cluster_id)
+        self._delete(ids)
         for table, rows in by_table(self.inserted):
-            insert(table, rows)
+            if self.restores:
+                _restore(ids, table, rows)
+            else:
+                insert(table, rows)
         for table, rows in by_table(self.replaced):
             upsert(table, rows, kept=PRESERVED_ON_UPDATE)
         self._write_pods()
         self._write_sums()
-        self._write_queue()
-        self._write_profiles()
+        self._write_queue(ids)
+        self._write_profiles(ids)
+        ids.retire_ids()
 
-    def _delete(self) -> None:
+    def _delete(self, ids: RowIds) -> None:
+        if self.wipe:
+            for table in PROJECTED:
+                ids.delete_rows(_owned(table, self.cluster_id))
         for kind, keys in groupby(sorted(self.deleted), key=lambda key: key[0]):
             for namespace, names in by_namespace([key[1:] for key in keys]):
-                _select(self.cluster_id, kind, namespace).filter(name__in=names).delete()
+                ids.delete_rows(_select(self.cluster_id, kind, namespace).filter(name__in=names))
 
     def _write_pods(self) -> None:
         table = Pod._meta.db_table
@@ -84,17 +92,26 @@ class Rows:
             [(*sums, self.cluster_id, name) for name, sums in self.sums.items()],
         )
 
-    def _write_queue(self) -> None:
+    def _write_queue(self, ids: RowIds) -> None:
+        if self.wipe:
+            _restore(ids, QueueEntry, self.queued)
+            return
         leave = f"DELETE FROM {QueueEntry._meta.db_table} WHERE cluster_id = %s AND pod = %s"
         execute_many(leave, [(self.cluster_id, pod) for pod in self.unqueued])
         upsert(QueueEntry, self.queued)
 
-    def _write_profiles(self) -> None:
+    def _write_profiles(self, ids: RowIds) -> None:
         if self.profiles is not None:
-            _owned(Profile, self.cluster_id).exclude(
-                scheduler_name__in=[profile.scheduler_name for profile in self.profiles]
-            ).delete()
-            upsert(Profile, self.profiles)
+            ids.delete_rows(_owned(Profile, self.cluster_id))
+            _restore(ids, Profile, self.profiles)
+
+
+def _restore(ids: RowIds, table: type[models.Model], rows: Sequence[models.Model]) -> None:
+    """Insert rows, with their earlier IDs if they had any."""
+    for chunk in chunks(rows):
+        ids.restore_ids(table, chunk)
+    insert_with_ids(table, [row for row in rows if row.pk is not None])
+    insert(table, [row for row in rows if row.pk is None])
 
 
 def _owned(table: type[models.Model], cluster_id: int) -> models.QuerySet[Any]:
