@@ -21,6 +21,7 @@ from django.db import DatabaseError
 from config import __version__
 from config.env import env_bool
 from config.usage_errors import add_suggestions, suggest
+from config.write_tracking import SavedWrites, track_writes
 from scheduler.engine.formatting import escape_controls
 from scheduler.management.output import USAGE_ERROR, clean_error
 
@@ -174,11 +175,13 @@ def run_command(argv: list[str]) -> None:
         sys.stdout.reconfigure(errors="backslashreplace")  # a locale may lack the characters of a name or a table
     if name not in THREADED_COMMANDS:
         atexit.register(gc.freeze)  # skips the final collection
+    saved = SavedWrites()
     try:
         if reads_files and name in FILE_COMMANDS and not options & {"--settings", "--pythonpath"}:
             _run_file_command(argv)
         else:
-            Dispatcher(argv).execute()
+            with track_writes(saved):
+                Dispatcher(argv).execute()
         with suppress(BrokenPipeError):
             sys.stdout.flush()
     except ImproperlyConfigured as error:
@@ -189,7 +192,7 @@ def run_command(argv: list[str]) -> None:
         if "--traceback" in options or not (message := describe_storage_error(error)):
             raise
         _discard_unwritable_output()
-        sys.exit(clean_error(f"error: {message}"))
+        sys.exit(clean_error(f"error: {message} {saved.describe()}".rstrip()))
 
 
 def _discard_unwritable_output() -> None:

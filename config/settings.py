@@ -72,6 +72,7 @@ INSTALLED_APPS = [
 
 MIDDLEWARE = [
     "dashboard.probes.ProbeMiddleware",
+    "dashboard.common.errors.WriteTrackingMiddleware",
     "django.middleware.security.SecurityMiddleware",
     "dashboard.staticfiles.StaticFilesMiddleware",
     "django.contrib.sessions.middleware.SessionMiddleware",

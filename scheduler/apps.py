@@ -9,6 +9,7 @@ from django.db.backends.signals import connection_created
 from django.db.models.signals import post_migrate
 
 from config.poolers import adapt_to_pooler
+from config.write_tracking import watch_connection, write_failed
 
 
 class SchedulerConfig(AppConfig):
@@ -21,6 +22,8 @@ class SchedulerConfig(AppConfig):
 
         post_migrate.connect(_create_roles, sender=self)
         connection_created.connect(adapt_to_pooler)
+        connection_created.connect(watch_connection)
+        write_failed.connect(_record_write_failure)
         if settings.PODIUM_OPERATORS:
             _load_operators()
 
@@ -34,6 +37,12 @@ def _load_operators() -> None:
         set_added_operators(read_operators(settings.PODIUM_OPERATORS))
     except Invalid as error:
         raise ImproperlyConfigured(f"PODIUM_OPERATORS: {error}") from None
+
+
+def _record_write_failure(**_: object) -> None:
+    from scheduler.services.write_failures import record_any_failure
+
+    record_any_failure()
 
 
 def _create_roles(**kwargs: Any) -> None:

@@ -1,8 +1,11 @@
 """Ends an edit from a Diagnose page: runs the cluster until it settles, and shows one result."""
 
+import logging
+from contextlib import suppress
 from urllib.parse import urlencode, urlsplit
 
 from django.contrib import messages
+from django.db import DatabaseError
 from django.http import HttpRequest, HttpResponseBase
 from django.shortcuts import redirect
 from django.template.loader import render_to_string
@@ -10,6 +13,7 @@ from django.urls import reverse
 from django.utils.html import format_html
 from django.utils.safestring import SafeString
 
+from config.write_tracking import get_saved_writes
 from dashboard.common.links import find_surviving_url, get_object_url
 from dashboard.load import SETTLE
 from scheduler import services, store
@@ -18,6 +22,7 @@ from scheduler.models import Cluster
 from scheduler.selectors.edits import load_edits
 from scheduler.services.edit_runs import RunTooLong, settle_edit
 
+_log = logging.getLogger(__name__)
 WAIT_SECONDS = 3.0
 """A longer run starts again on a page that shows its progress."""
 
@@ -33,18 +38,32 @@ def render_undo_button(first: int, last: int) -> SafeString:
 def settle_and_redirect(request: HttpRequest, cluster: Cluster, head: int, address: str) -> HttpResponseBase:
     """Run the edit that ends at event `head`, and show its result at `address`."""
     actor = request.user.get_username()
+    is_running = cluster.wanted == Cluster.Wanted.RUNNING
     try:
-        if cluster.wanted == Cluster.Wanted.RUNNING:
+        if is_running:
             services.controllers_switch(cluster.pk, actor, on=True)
             messages.success(request, "Saved. The running simulation continues with this edit.")
         else:
             settle_edit(cluster.pk, head, actor, WAIT_SECONDS)
-            announce_outcome(request, cluster, address)
     except RunTooLong:
         return redirect(f"{reverse('edit-run', args=(cluster.name, head))}?{urlencode({'next': address})}")
     except PodiumError as error:
         messages.warning(request, f"The edit is saved, but was not simulated. {error}")
-    return redirect(find_surviving_url(cluster, address))
+    except DatabaseError as error:
+        messages.warning(request, report_unsaved_run(error))
+    else:
+        if not is_running:
+            announce_outcome(request, cluster, address)
+    with suppress(DatabaseError):  # the message must outlast an outage
+        address = find_surviving_url(cluster, address)
+    return redirect(address)
+
+
+def report_unsaved_run(error: DatabaseError) -> str:
+    """Log the error that ended the run of a saved edit, and return a message for the user."""
+    _log.error("Cannot save the run of an edit", exc_info=error)
+    outcome = "may not have been" if get_saved_writes().is_uncertain else "was not"
+    return f"The edit is saved, but {outcome} simulated. The database failed; see the server log."
 
 
 def announce_outcome(request: HttpRequest, cluster: Cluster, address: str) -> None:

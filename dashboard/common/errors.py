@@ -6,14 +6,18 @@ from contextlib import suppress
 from typing import Any
 from urllib.parse import urlencode, urlsplit
 
-from django.db import Error, OperationalError
+from django.contrib.messages import get_messages
+from django.contrib.sessions.exceptions import SessionInterrupted
+from django.db import Error, InterfaceError, InternalError, OperationalError
 from django.http import Http404, HttpRequest, HttpResponse
 from django.shortcuts import render
 from django.urls import NoReverseMatch, Resolver404, ResolverMatch, resolve, reverse
 from django.views import defaults
 
+from config.write_tracking import SavedWrites, get_saved_writes, track_writes
 from dashboard.access import may_read, wants_json
 from dashboard.common.views import read_at_seq, refuse, show
+from scheduler.admin.drawer import is_in_drawer
 from scheduler.engine.formatting import strip_markup
 from scheduler.models import Cluster
 from scheduler.selectors.past import as_of
@@ -44,6 +48,18 @@ UNTRUSTED_ORIGIN = (
 NOTHING = "Page not found."
 SENDS = "This URL only accepts form submissions. Nothing was changed."
 READS = "This URL is read-only. Nothing was changed."
+_OUTAGES = (OperationalError, InterfaceError, InternalError)  # a read-only PostgreSQL raises the last
+
+
+class WriteTrackingMiddleware:
+    """Record what each request commits, for the answer to a database error."""
+
+    def __init__(self, get_response: Callable[[HttpRequest], HttpResponse]) -> None:
+        self.get_response = get_response
+
+    def __call__(self, request: HttpRequest) -> HttpResponse:
+        with track_writes(SavedWrites()):
+            return self.get_response(request)
 
 
 class RefusedMethods:
@@ -68,8 +84,15 @@ class RefusedMethods:
 
 def bad_request(request: HttpRequest, exception: Exception) -> HttpResponse:
     """Return a 400 response for a malformed or oversized request, without using request context that may be broken."""
+    if isinstance(exception, SessionInterrupted) and _follows_outage(exception):
+        return _answer_database_error(request)
     sentence = "The request is invalid."
     return refuse(sentence, 400) if wants_json(request) else render(None, "400.html", status=400)
+
+
+def _follows_outage(error: BaseException | None) -> bool:
+    """Return whether a failing database led to the error. Django takes any unsaved session for a deleted one."""
+    return error is not None and (isinstance(error, _OUTAGES) or _follows_outage(error.__context__))
 
 
 def forbidden(request: HttpRequest, exception: Exception) -> HttpResponse:
@@ -91,11 +114,21 @@ def not_found(request: HttpRequest, exception: Exception) -> HttpResponse:
 def server_error(request: HttpRequest) -> HttpResponse:
     """Answer an unhandled exception, in JSON if the client expects it. Django logs the exception."""
     error = sys.exception()
-    if wants_json(request) and isinstance(error, Error):
-        return refuse("The database could not complete this request. See the server log, then try again.", 503)
-    if isinstance(error, OperationalError):
-        return render(None, "503.html", status=503)
+    if isinstance(error, _OUTAGES) or (wants_json(request) and isinstance(error, Error)):
+        return _answer_database_error(request)
     return refuse("Internal error. See the server log.", 500) if wants_json(request) else defaults.server_error(request)
+
+
+def _answer_database_error(request: HttpRequest) -> HttpResponse:
+    """Return a 503 response that says what the request has saved."""
+    with suppress(Error):
+        list(get_messages(request))  # discards them: the admin announces a success before it commits
+    outcome = "Try again in a moment."
+    if request.method not in ("GET", "HEAD"):
+        outcome = get_saved_writes().describe() or f"This request saved nothing. {outcome}"
+    if wants_json(request) or is_in_drawer(request):
+        return refuse(f"The database failed; see the server log. {outcome}", 503)
+    return render(None, "503.html", {"outcome": outcome}, status=503)
 
 
 def csrf_failure(request: HttpRequest, reason: str = "") -> HttpResponse:

@@ -1,6 +1,7 @@
 """Views that run an edit, follow and cancel a long run, take edits back, and offer a branch of a mirror."""
 
 from django.contrib import messages
+from django.db import DatabaseError
 from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
 from django.template.loader import render_to_string
@@ -9,7 +10,13 @@ from django.utils.html import format_html
 from django.views.decorators.http import require_POST
 
 from dashboard.common.actions import form_view, require_write_access
-from dashboard.common.edits import announce_outcome, asks_to_settle, render_undo_button, settle_and_redirect
+from dashboard.common.edits import (
+    announce_outcome,
+    asks_to_settle,
+    render_undo_button,
+    report_unsaved_run,
+    settle_and_redirect,
+)
 from dashboard.common.links import find_surviving_url
 from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, show
 from scheduler import services, store
@@ -90,6 +97,8 @@ def run_edit(request: HttpRequest, cluster: str, number: int) -> HttpResponseBas
             settle_edit(row.pk, number, request.user.get_username())
         except PodiumError as error:
             failure = str(error)
+        except DatabaseError as error:
+            failure = report_unsaved_run(error)
         row.refresh_from_db()
         edit.refresh_from_db()
     if not request.accepts("text/html"):

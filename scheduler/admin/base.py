@@ -1,11 +1,12 @@
 """Base classes of the admin pages. They save changes through the services, as events, and never write rows directly."""
 
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import nullcontext
 from typing import Any
 
 from django.contrib import admin, messages
 from django.core.exceptions import PermissionDenied
-from django.db import models
+from django.db import models, transaction
 from django.http import HttpRequest, HttpResponse, HttpResponseRedirect, QueryDict
 from django.template.response import TemplateResponse
 from django.urls import reverse
@@ -111,7 +112,10 @@ class ServiceAdmin(ReturningAdmin):
         return self._call_reporting_errors(request, super().delete_view, object_id, extra_context)
 
     def changelist_view(self, request: HttpRequest, extra_context: Any = None) -> HttpResponse:
-        return self._call_reporting_errors(request, super().changelist_view, extra_context)
+        # Django writes its own log of the deleted rows before it deletes them.
+        is_deletion = request.POST.get("action") == "delete_selected" and "post" in request.POST
+        with transaction.atomic() if is_deletion else nullcontext():
+            return self._call_reporting_errors(request, super().changelist_view, extra_context)
 
     def message_user(self, request: HttpRequest, message: Any, *args: Any, **kwargs: Any) -> None:
         """Show a message, with an Undo button if this request has just written events."""

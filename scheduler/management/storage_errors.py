@@ -3,7 +3,7 @@
 import errno
 import sqlite3
 
-from django.db import DatabaseError, OperationalError
+from django.db import DatabaseError, InternalError, OperationalError
 
 from scheduler.management.database import describe_database
 from scheduler.management.migration_state import not_migrated
@@ -23,4 +23,6 @@ def describe_storage_error(error: OSError | DatabaseError) -> str:
         return f"Cannot use the {describe_database()}: {one_line(error)}. Check the free space on its disk."
     if advice := not_migrated():
         return f"{advice} ({one_line(error)})"
-    return f"Cannot use the {describe_database()}: {one_line(error)}." if isinstance(error, OperationalError) else ""
+    if isinstance(error, OperationalError | InternalError):  # a read-only PostgreSQL raises the latter
+        return f"Cannot use the {describe_database()}: {one_line(error)}."
+    return ""

@@ -1,7 +1,11 @@
 """Creates branches: new clusters that copy another cluster's history up to an event and then evolve independently."""
 
 import re
+from collections.abc import Sequence
+from copy import deepcopy
+from functools import partial
 from itertools import chain
+from typing import Any, NamedTuple
 
 import msgspec
 from django.db import IntegrityError, connection, transaction
@@ -11,16 +15,18 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.events import CoverageChanged
 from scheduler.engine.events import Event as LoggedEvent
 from scheduler.engine.notices import Coverage
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Checkpoint, Cluster, Event
 from scheduler.services.clusters import validate_cluster
-from scheduler.services.commit import write
+from scheduler.services.commit import Decide, record_new_cluster, write
 from scheduler.services.coverage import complete_settings, list_unlogged_omissions
 from scheduler.services.edit_marks import copy_marks
 from scheduler.services.notifications import publish
 from scheduler.services.past import load_settled_state
 from scheduler.services.projection import Changes, prepare
+from scheduler.services.projection.prepare import build_manifest
 from scheduler.services.projection.rebuild import read_changes
 from scheduler.services.restrictions import inherit_restrictions
 from scheduler.services.retention import summarize_for_branch
@@ -31,13 +37,27 @@ _NAME_WORDS, _NAME_LETTERS = 4, 30
 MAX_BRANCHES = 1000  # of one event
 
 
+class BranchEdit(NamedTuple):
+    """The change with which a branch begins. `title` ends its description, and `label` is its `applied_fix`."""
+
+    decide: Decide
+    title: str
+    label: str
+
+
 def cluster_branch(
-    cluster_id: int, seq: int | None = None, name: str = "", actor: str = "", change: str = ""
+    cluster_id: int,
+    seq: int | None = None,
+    name: str = "",
+    actor: str = "",
+    change: str = "",
+    edit: BranchEdit | None = None,
 ) -> Cluster:
     """Create a paused cluster from a copy of this cluster's log up to event `seq` (None for the latest).
 
     A branch of a mirror gets only the recent history. The default name is like `demo-at-120`, or has the first words
-    of the `change` that the branch is for. Raises `Refused`, `Invalid` for a bad name, and `Cluster.DoesNotExist`.
+    of the `change` that the branch is for. Its `edit` is stored in the same transaction.
+    Raises `Refused`, `Invalid` for a bad name, and `Cluster.DoesNotExist`.
     """
     origin = Cluster.objects.get(pk=cluster_id)
     seq = origin.seq if seq is None else seq
@@ -55,32 +75,58 @@ def cluster_branch(
         changes = read_changes(cluster_id, simulation)
     else:
         changes = Changes.of(chain(summary.entries, store.events_between(cluster_id, summary.seq, seq)))
+    coverage = None
+    if list_unlogged_omissions(origin, simulation.settings):
+        coverage = complete_settings(origin, simulation.settings).get_coverage()
+    events: Sequence[LoggedEvent] = ()
+    if edit is not None:
+        branch.description, branch.applied_fix = f"{branch.description}: {edit.title}", edit.label
+        events = _decide_edit(load_settled_state(cluster_id, seq), changes, coverage, edit)
     with transaction.atomic():
         Cluster.objects.select_for_update().only("pk").get(pk=cluster_id)  # not deleted or pruned meanwhile
         store.check_retained(cluster_id, summary.seq if summary else seq)
         _insert(branch)
+        record_new_cluster(branch)
         inherit_restrictions(branch, origin)
         if summary is not None:
             summary.save(branch.pk)
         _copy_log(cluster_id, branch.pk, summary.seq if summary else 0, seq)
         prepare(branch.pk, simulation, changes, (), everything=True).write()
         store.checkpoint_save(branch.pk, seq, blob)
-        if list_unlogged_omissions(origin, simulation.settings):
-            _log_coverage(branch, complete_settings(origin, simulation.settings).get_coverage())
+        if coverage is not None:
+            write(branch.pk, partial(_emit_coverage, coverage))
+            branch.refresh_from_db()
         copy_marks(origin, branch)
+        if events:
+            write(branch.pk, partial(_apply_events, events), actor)
     transaction.on_commit(lambda: publish(branch.pk, seq))
     return branch
 
 
-def _log_coverage(branch: Cluster, coverage: Coverage) -> None:
-    """Record in the branch's log which data its source mirror lacked. Mirrors of earlier releases did not log this."""
+def _emit_coverage(coverage: Coverage, state: Simulation) -> list[LoggedEvent]:
+    """Record which data the branch's source mirror lacked. Mirrors of earlier releases did not log this."""
+    state.emit(CoverageChanged(msgspec.to_builtins(coverage)))
+    return state.take_emitted()
 
-    def decide(state: Simulation) -> list[LoggedEvent]:
-        state.emit(CoverageChanged(msgspec.to_builtins(coverage)))
-        return state.take_emitted()
 
-    write(branch.pk, decide)
-    branch.refresh_from_db()
+def _decide_edit(
+    state: Simulation, changes: Changes, coverage: Coverage | None, edit: BranchEdit
+) -> Sequence[LoggedEvent]:
+    """Return the edit's events before the branch exists, so that no other writer waits for a simulation."""
+
+    def load_manifest(key: ObjectKey) -> dict[str, Any] | None:
+        return deepcopy(build_manifest(changes, key)) if key in changes.objects else None
+
+    if coverage is not None:
+        _emit_coverage(coverage, state)
+    with state.use_manifests(load_manifest):
+        return edit.decide(state)
+
+
+def _apply_events(events: Sequence[LoggedEvent], state: Simulation) -> Sequence[LoggedEvent]:
+    for event in events:
+        state.apply(event)
+    return events
 
 
 def branch_name(origin: str, seq: int, change: str = "") -> str:

@@ -19,7 +19,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.order import rank_of
 from scheduler.models import Cluster, Event
 from scheduler.services.admit import Admission
-from scheduler.services.commit import Committed, write
+from scheduler.services.commit import Committed, record_new_cluster, write
 from scheduler.services.notifications import publish
 from scheduler.services.objects import OnInvalid
 from scheduler.services.past import load_settled_state
@@ -213,6 +213,7 @@ def _save(
         store.checkpoint_save(cluster.pk, simulation.seq, blob.result())
         if before_commit is not None:
             before_commit(cluster, simulation)
+        record_new_cluster(cluster)
     report_progress("Writing tables", 1, 1)
     identity, _ = store.identity_of(cluster.pk)
     transaction.on_commit(lambda: store.restore(identity, simulation))

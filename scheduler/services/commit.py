@@ -12,6 +12,7 @@ from itertools import count
 
 from django.db import DatabaseError, DataError, connection, transaction
 
+from config.write_tracking import get_saved_writes
 from scheduler import store
 from scheduler.engine.commands import AdvanceClock, Command
 from scheduler.engine.errors import Refused
@@ -79,14 +80,22 @@ def execute(cluster_id: int, *commands: Command, actor: str = "") -> Committed:
 
 
 def write(
-    cluster_id: int, decide: Decide, actor: str = "", by_run: bool = False, *, tell: bool = True, is_step: bool = False
+    cluster_id: int,
+    decide: Decide,
+    actor: str = "",
+    by_run: bool = False,
+    *,
+    tell: bool = True,
+    is_step: bool = False,
+    is_drain: bool = False,
 ) -> Committed:
     """Call `decide` on the cluster's latest state and commit the events that it returns, retrying after a conflict.
 
     If the cluster is running at a set speed, its virtual clock is first advanced to the present. `by_run` marks the
     runner's own writes, which set the time themselves and yield to other writers. `tell=False` skips notifying
     browsers, for when another write follows at once. `is_step` means that the simulation only advances, so a demo
-    cluster stays marked as a demo, and no edit is recorded. Raises `ReadOnly`, `Busy`.
+    cluster stays marked as a demo, and no edit is recorded. `is_drain` is stored with the edit.
+    Raises `ReadOnly`, `Busy`.
     """
     if not by_run:  # a mirror is never set to run
         check_writable(cluster_id)
@@ -95,7 +104,7 @@ def write(
         for attempt in count(1):
             try:
                 with _get_write_lock(cluster_id):
-                    return _write_once(cluster_id, decide, actor, by_run, tell, is_step=is_step)
+                    return _write_once(cluster_id, decide, actor, by_run, tell, is_step=is_step, is_drain=is_drain)
             except _ConflictError:
                 if attempt >= ATTEMPTS and (by_run or time.monotonic() - began > PATIENCE_SECONDS):
                     break
@@ -121,6 +130,12 @@ def write_observed(cluster_id: int, decide: Decide, save_position: Callable[[], 
     return committed
 
 
+def record_new_cluster(cluster: Cluster) -> None:
+    """Record that a new cluster was saved, once the current transaction commits."""
+    transaction.on_commit(partial(get_saved_writes().clusters.append, cluster.name))
+    transaction.on_commit(write_failures.record_success)
+
+
 def _checkpoint_before_retry(cluster_id: int) -> None:
     """Save a checkpoint if one is due, so that the state that was discarded after a conflict reloads quickly."""
     if not connection.in_atomic_block:
@@ -141,6 +156,7 @@ def _write_once(
     tell: bool,
     also: Callable[[], None] | None = None,
     is_step: bool = False,
+    is_drain: bool = False,
 ) -> Committed:
     present_us = None if by_run else live_clock.present_us(cluster_id)
     identity, simulation = store.borrow(cluster_id)
@@ -159,13 +175,16 @@ def _write_once(
         return Committed(expected + 1, expected)
     if not (by_run or is_step):
         _refuse_placeholders(events)
-        also = partial(mark_edit, cluster_id, events[len(passed) :])
+        also = partial(mark_edit, cluster_id, events[len(passed) :], is_drain)
+    name = Cluster.objects.values_list("name", flat=True).get(pk=cluster_id)  # a branch's state has its parent's name
     try:
         _append(cluster_id, simulation, expected, events, actor, by_run, also, is_step)
     except DatabaseError as error:
         if not isinstance(error, DataError):  # a bad value says nothing about the database's health
             write_failures.record_failure(cluster_id, expected)
         raise
+    transaction.on_commit(partial(get_saved_writes().add_events, name, events[0].seq, events[-1].seq))
+    transaction.on_commit(write_failures.record_success)
     transaction.on_commit(lambda: _after_commit(identity, simulation, tell))
     return Committed(events[0].seq, events[-1].seq, events)
 

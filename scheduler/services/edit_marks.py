@@ -17,11 +17,13 @@ def get_snapshot_seq(cluster: Cluster) -> int:
     return cluster.snapshot_seq or store.find_creation_seq(cluster.pk)
 
 
-def mark_edit(cluster_id: int, events: Sequence[Event]) -> None:
+def mark_edit(cluster_id: int, events: Sequence[Event], is_drain: bool = False) -> None:
     """Record the events of a user's command as an edit, if they change an object or a setting."""
     if any(event.kind in _CHANGES or _starts_termination(event) for event in events):
         last = events[-1].seq
-        Edit.objects.create(cluster_id=cluster_id, first_seq=events[0].seq, last_seq=last, end_seq=last)
+        Edit.objects.create(
+            cluster_id=cluster_id, first_seq=events[0].seq, last_seq=last, end_seq=last, is_drain=is_drain
+        )
 
 
 def _starts_termination(event: Event) -> bool:

@@ -9,7 +9,7 @@ from scheduler.analysis.causes import Remedy
 from scheduler.analysis.expansion import play_to_end
 from scheduler.analysis.workloads import find_pod_controller, find_top_owner
 from scheduler.engine.commands import AddObject, ChangeProfile, Command, UpdateObject
-from scheduler.engine.errors import PodiumError, Refused
+from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.formatting import strip_markup
 from scheduler.engine.framework.fixes.change import Fix
@@ -23,9 +23,7 @@ from scheduler.fixes.scaling import needs_autoscaler
 from scheduler.fixes.search import Search
 from scheduler.models import Cluster
 from scheduler.services.admit import Admission
-from scheduler.services.branch import cluster_branch
-from scheduler.services.clusters import cluster_delete
-from scheduler.services.commit import write
+from scheduler.services.branch import BranchEdit, cluster_branch
 from scheduler.services.past import load_settled_state
 from scheduler.services.settling import MAX_STEPS
 from scheduler.store.visibility import reveal_values, select_visible
@@ -52,16 +50,8 @@ def branch_with_remedy(cluster_id: int, seq: int, remedy: Remedy, actor: str = "
     with reveal_values(), store.reading(cluster_id, seq) as simulation:
         plan = plan_fix(simulation, remedy.pod, remedy.fix.edits, simulation) if remedy.fix else None
     title = strip_markup(remedy.title)[:TITLE_LENGTH]
-    branch = cluster_branch(cluster_id, seq, actor=actor, change=title if named else "")
-    try:
-        write(branch.pk, lambda state: _apply_remedy(state, remedy, plan), actor=actor)
-    except PodiumError:
-        cluster_delete(branch.pk)
-        raise
-    branch.description = f"{branch.description}: {title}"[:200]
-    branch.applied_fix = title
-    Cluster.objects.filter(pk=branch.pk).update(description=branch.description, applied_fix=title)
-    return branch
+    edit = BranchEdit(lambda state: _apply_remedy(state, remedy, plan), title, title)
+    return cluster_branch(cluster_id, seq, actor=actor, change=title if named else "", edit=edit)
 
 
 def simulate_remedy(cluster_id: int, seq: int, remedy: Remedy) -> Result:

@@ -9,6 +9,7 @@ from typing import Any, TypedDict, Unpack
 import msgspec
 from django.db import OperationalError
 
+from config.write_tracking import get_saved_writes
 from scheduler.analysis.dry_run import DryRun
 from scheduler.analysis.expansion import find_expandable, list_unapplied
 from scheduler.analysis.reported import ReportIndex
@@ -239,7 +240,9 @@ def _translate_storage_errors() -> Iterator[None]:
     except OSError as error:
         raise Refused(f"Cannot write temporary data: {error.strerror or error}. Nothing was stored.") from error
     except OperationalError as error:
-        raise Refused(f"Cannot write to the database: {error}. Nothing was stored.") from error
+        saved = get_saved_writes()
+        outcome = saved.describe() if saved.clusters or saved.is_uncertain else "Nothing was stored."
+        raise Refused(f"Cannot write to the database: {error}. {outcome}") from error
 
 
 def _initialize_unapplied(cluster: Cluster, simulation: Simulation, keys: list[ObjectKey], actor: str) -> list[Notice]:

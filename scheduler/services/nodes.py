@@ -8,7 +8,6 @@ from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.nodes import with_cordon
-from scheduler.models.edit import Edit
 from scheduler.services.commit import Committed, write
 from scheduler.services.objects import objects_change
 
@@ -33,10 +32,7 @@ def nodes_drain(
     Raises `Refused`, also if `seen` is given and is no longer the latest event number.
     """
     drain = DrainNodes(tuple(names), ignore_budgets, OWN_GRACE_PERIOD if graceful else 0)
-    committed = write(cluster_id, _unless_changed(drain, seen), actor=actor)
-    if committed.events:
-        Edit.objects.filter(cluster_id=cluster_id, last_seq=committed.last_seq).update(is_drain=True)
-    return committed
+    return write(cluster_id, _unless_changed(drain, seen), actor=actor, is_drain=True)
 
 
 def node_delete(cluster_id: int, name: str, actor: str = "", *, seen: int | None = None) -> Committed:

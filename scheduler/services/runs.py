@@ -1,5 +1,9 @@
 """Starts and pauses simulation runs and sets their speed. These requests go on the cluster's row, not in its log."""
 
+import logging
+
+from django.db import DatabaseError
+
 from scheduler import store
 from scheduler.engine.errors import Invalid
 from scheduler.engine.simulation import until as stopping
@@ -10,6 +14,7 @@ from scheduler.services.write_failures import clear_stopped
 
 FASTEST = 1_000_000.0
 PAUSE_CHECKPOINT = 200  # minimum number of new events for which pausing saves a checkpoint
+_log = logging.getLogger(__name__)
 
 
 def run_start(cluster_id: int, speed: float | None = None, until: str = "") -> str:
@@ -41,7 +46,10 @@ def run_pause(cluster_id: int, reason: str = "", *, is_settled: bool = False) ->
     """
     until = stopping.SETTLED if is_settled else ""
     _update_run_request(cluster_id, wanted=Cluster.Wanted.PAUSED, wanted_reason=reason[:200], until=until)
-    store.checkpoint(cluster_id, every=PAUSE_CHECKPOINT)
+    try:
+        store.checkpoint(cluster_id, every=PAUSE_CHECKPOINT)
+    except DatabaseError:
+        _log.exception("Cluster %s is paused, but has no new checkpoint.", cluster_id)
 
 
 def _validate_speed(speed: float) -> float:

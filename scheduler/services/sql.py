@@ -6,6 +6,7 @@ from typing import Any
 
 from django.db import connection, models
 
+from config.write_tracking import watch_write
 from scheduler.models.fields import OrderedJSONField
 
 Values = tuple[Any, ...]
@@ -69,7 +70,13 @@ def insert_values(table: type[models.Model], rows: Sequence[Sequence[Any]]) -> N
     if connection.vendor != "postgresql":
         execute_many(_build_insert(table), rows)
         return
-    with connection.cursor() as cursor, cursor.copy(f"COPY {table._meta.db_table} ({columns}) FROM STDIN") as copy:
+    # Django neither passes COPY to its wrappers nor translates its errors.
+    with (
+        watch_write(connection),
+        connection.wrap_database_errors,
+        connection.cursor() as cursor,
+        cursor.copy(f"COPY {table._meta.db_table} ({columns}) FROM STDIN") as copy,
+    ):
         for row in rows:
             copy.write_row(row)
 

@@ -10,6 +10,7 @@ from django.db import OperationalError
 from django.db.models import Q, QuerySet
 from django.utils import timezone
 
+from config.write_tracking import SavedWrites, track_writes
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models.access import ApiToken
 
@@ -42,7 +43,8 @@ def authenticate_token(secret: str) -> User | None:
     if token is None:
         return None
     if token.last_used is None or now - token.last_used > LAST_USED_PRECISION:
-        with suppress(OperationalError):  # a full or locked database can still be read
+        # A full or locked database can still be read, and the caller did not ask for this write.
+        with suppress(OperationalError), track_writes(SavedWrites()):
             ApiToken.objects.filter(pk=token.pk).update(last_used=now)
     return token.user
 

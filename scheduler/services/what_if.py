@@ -40,9 +40,7 @@ from scheduler.models import Cluster
 from scheduler.models.what_if import UNFINISHED, WhatIfJob, WhatIfState
 from scheduler.services import what_if_tasks
 from scheduler.services.access import may_view_sensitive
-from scheduler.services.branch import cluster_branch
-from scheduler.services.clusters import cluster_delete
-from scheduler.services.commit import write
+from scheduler.services.branch import BranchEdit, cluster_branch
 from scheduler.services.coverage import list_unlogged_omissions
 from scheduler.services.what_if_storage import UNREAD_TYPES
 from scheduler.services.withholding import WITHHELD
@@ -354,15 +352,8 @@ def open_branch(job: WhatIfJob, target: str = "", actor: str = "", *, named: boo
     if job.is_masked:
         steps = _unmask_steps(job, question, steps)
     inputs, change = question.autoscaler_inputs, f"{question.kind} {target}" if named else ""
-    branch = cluster_branch(job.cluster_id, job.seq, actor=actor, change=change)
-    try:
-        write(branch.pk, lambda state: start_branch(state, steps, "what-if", inputs), actor=actor)
-    except Exception:
-        cluster_delete(branch.pk)
-        raise
-    branch.description, branch.applied_fix = f"{branch.description}: {title}"[:200], f"What-if: {title}"[:120]
-    Cluster.objects.filter(pk=branch.pk).update(description=branch.description, applied_fix=branch.applied_fix)
-    return branch
+    edit = BranchEdit(lambda state: start_branch(state, steps, "what-if", inputs), title, f"What-if: {title}"[:120])
+    return cluster_branch(job.cluster_id, job.seq, actor=actor, change=change, edit=edit)
 
 
 def _unmask_steps(job: WhatIfJob, question: Question, steps: list[Step]) -> list[Step]:

@@ -1,5 +1,6 @@
 """Failed database writes, recorded in Redis because the database cannot record them."""
 
+import time
 from contextlib import suppress
 from typing import cast
 
@@ -10,6 +11,9 @@ STOP_REASON = "Stopped because writing to the database failed. See the server lo
 TTL_SECONDS = 60
 _FAILURE_KEY = "podium:write-failure"
 _STOPPED_KEY = "podium:stopped:{}"
+_ANY_FAILURE_KEY = "podium:any-write-failure"
+_SILENT_SECONDS = 10  # so that a Redis server that hangs does not delay every write
+_silent_until = 0.0
 
 
 def record_failure(cluster_id: int, seq: int) -> None:
@@ -18,8 +22,29 @@ def record_failure(cluster_id: int, seq: int) -> None:
         client().set(_FAILURE_KEY, f"{cluster_id} {seq}", ex=TTL_SECONDS)
 
 
+def record_any_failure() -> None:
+    """Record in Redis that a write to any table failed."""
+    global _silent_until
+    with suppress(*Unavailable):
+        client().set(_ANY_FAILURE_KEY, 1, ex=TTL_SECONDS)
+        _silent_until = 0.0
+
+
+def record_success() -> None:
+    """Record that a log has grown. Other writes do not count, because a full disk can still update a row."""
+    global _silent_until
+    if time.monotonic() < _silent_until:
+        return
+    try:
+        client().delete(_ANY_FAILURE_KEY)
+    except Unavailable:
+        _silent_until = time.monotonic() + _SILENT_SECONDS
+
+
 def has_recent_failure() -> bool:
-    """Return True if a write failed recently and that cluster's log has not grown since."""
+    """Return True if a write failed recently and no log has grown since, or not the log that it was for."""
+    if _read_key(_ANY_FAILURE_KEY):
+        return True
     failure = _read_key(_FAILURE_KEY)
     if failure is None:
         return False

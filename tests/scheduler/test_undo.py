@@ -34,10 +34,9 @@ def test_rows_that_the_undone_events_did_not_touch_stay_as_they_are(never_whole)
     seq = cycle_step(cluster.pk).committed.last_seq
     first = Pod.objects.exclude(node_name="").get()
     bound = cycle_step(cluster.pk).pod
-    rows = dict(Pod.objects.values_list("name", "pk"))
+    Pod.objects.update(labels="untouched")
     cluster_reset(cluster.pk, seq)
-    again = dict(Pod.objects.values_list("name", "pk"))
-    assert [name for name in rows if rows[name] != again[name]] == [bound.partition("/")[2]]
+    assert str(Pod.objects.exclude(labels="untouched").get()) == bound
     assert Pod.objects.exclude(node_name="").get() == first
 
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from scheduler.engine.objects import merge_patch
+from scheduler.engine.objects import ObjectKey, merge_patch
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import KubeObject, Node, Pod
 from scheduler.services.projection import columns, rows
@@ -25,10 +25,8 @@ def prepare(
     and all rows are recreated.
     """
     written = Rows(cluster_id, wipe=everything, restores=everything, deleted=set() if everything else changes.deleted)
-    for key, (manifest, seq, created_us) in changes.objects.items():
-        if patch := changes.patches.get(key[1:]) if key[0] == "Pod" else None:
-            manifest = rows.apply_scheduling_patch(manifest, patch)
-        row = rows.object_row(cluster_id, key, manifest, seq, created_us)
+    for key, (_, seq, created_us) in changes.objects.items():
+        row = rows.object_row(cluster_id, key, build_manifest(changes, key), seq, created_us)
         (written.inserted if everything or key in changes.added else written.replaced).append(row)
     written.replaced += _merged_rows(cluster_id, changes)
     _update_pod_status(written, simulation, changes)
@@ -37,6 +35,14 @@ def prepare(
     if changes.configuration is not None:
         written.profiles = rows.profile_rows(cluster_id, changes.configuration, changes.configuration_seq)
     return written
+
+
+def build_manifest(changes: Changes, key: ObjectKey) -> dict[str, Any]:
+    """Return the manifest of one of `changes.objects` as its row stores it, with a pod's node and nomination."""
+    manifest = changes.objects[key].manifest
+    if key[0] == "Pod" and (patch := changes.patches.get(key[1:])):
+        return rows.apply_scheduling_patch(manifest, patch)
+    return manifest
 
 
 def _update_pod_status(written: Rows, simulation: Simulation, changes: Changes) -> None:

@@ -4,6 +4,8 @@
 /** The server answered, and did not carry out the request. */
 export class Refusal extends Error {}
 export class LoginRequired extends Refusal {}
+/** The database failed. The message says what was saved. */
+export class DatabaseFailure extends Error {}
 
 /** @type {Record<number, string>} */
 const REFUSALS = {
@@ -26,6 +28,10 @@ export async function request(url, options = {}) {
   if (!response) throw new Error('The server did not respond.');
   if (response.type === 'opaqueredirect') throw new LoginRequired('Your login has expired, or no longer allows this.');
   if (response.status in REFUSALS) throw new Refusal(REFUSALS[response.status]);
+  if (response.status === 503) {
+    const answer = await response.json().catch(() => null);
+    if (answer?.ok === false) throw new DatabaseFailure(answer.error);
+  }
   if (!response.ok) throw new Error(`The server failed (HTTP ${response.status}).`);
   return response;
 }

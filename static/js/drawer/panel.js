@@ -1,7 +1,7 @@
 // @ts-check
 // The drawer: loads an admin form beside the page, saves it, and guards unsaved input.
 import { focusForm, start as startForm } from '../admin/main.js';
-import { LoginRequired, postForm, Refusal, request, serializeInput } from '../admin/requests.js';
+import { DatabaseFailure, LoginRequired, postForm, Refusal, request, serializeInput } from '../admin/requests.js';
 import { announce, h } from '../dom.js';
 import { finishEdit } from '../edits.js';
 import { ROOT } from '../site.js';
@@ -126,7 +126,8 @@ async function save(form) {
     if (response.headers.get('content-type')?.includes('json')) return await response.json();
     showForm(await response.text());
   } catch (error) {
-    showError(error, `${error instanceof Refusal ? 'Nothing was saved.' : 'The edit may not have been saved.'} Your input is kept.`);
+    if (error instanceof DatabaseFailure) showError(error, 'Your input is kept.');
+    else showError(error, `${error instanceof Refusal ? 'Nothing was saved.' : 'The edit may not have been saved.'} Your input is kept.`);
   } finally {
     isSaving = form.inert = false;
     button.textContent = label;

@@ -4,7 +4,7 @@ from django.db import migrations, models
 
 class Migration(migrations.Migration):
     dependencies = [
-        ("scheduler", "0023_replays"),
+        ("scheduler", "0024_masked_what_if_jobs"),
     ]
 
     operations = [
