@@ -10,6 +10,7 @@ from urllib.parse import SplitResult, parse_qsl, quote, unquote, urlsplit
 from django.core.exceptions import ImproperlyConfigured
 
 from config.private_files import PrivateConnection
+from config.redis_options import normalize_options, parse_tls_options
 
 PREFIX = "PODIUM_"
 # Kubernetes sets NAME_PORT=tcp://IP:PORT in a pod for every Service in its namespace.
@@ -205,17 +206,23 @@ def _get_redis_database(url: SplitResult) -> str:
 
 def env_redis(name: str) -> str:
     """Return a validated `redis://`, `rediss://` or `unix://` URL, or "" to use the embedded server."""
-    raw = env_str(name)
+    raw = re.sub(r"^(redis\+)?socket://", "unix://", env_str(name))  # as Celery spells it
+    if not raw:
+        return ""
     try:
         url = urlsplit(raw)
         url.port  # noqa: B018 - raises ValueError
     except ValueError:
         raise _build_error(name, " is not a valid URL. Percent-encode the password.") from None
-    if raw and url.scheme not in ("redis", "rediss", "unix"):
+    if not raw.startswith(("redis://", "rediss://", "unix://")):
         raise _build_error(name, " must begin with redis://, rediss:// or unix://.")
     if not re.fullmatch(r"[0-9]*", _get_redis_database(url)):
         raise _build_error(name, ": the database must be a number.")
-    return raw
+    try:
+        query = normalize_options(url)
+    except ValueError as error:
+        raise _build_error(name, f": {error}.") from None
+    return f"{url.scheme}://{url.netloc}{url.path}?{query}".removesuffix("?")
 
 
 def broker_url(redis_url: str) -> str:
@@ -237,6 +244,4 @@ def build_broker_tls(redis_url: str) -> dict[str, Any] | None:
     url = urlsplit(redis_url)
     if url.scheme != "rediss":
         return None
-    options: dict[str, Any] = {name: value for name, value in parse_qsl(url.query) if name.startswith("ssl_")}
-    checks_hostname = options.get("ssl_check_hostname", "true").lower() not in ("0", "f", "false", "n", "no")
-    return {"ssl_cert_reqs": "required", **options, "ssl_check_hostname": checks_hostname}
+    return {"ssl_cert_reqs": "required", "ssl_check_hostname": True, **parse_tls_options(url.query)}

@@ -1,6 +1,7 @@
 """Settings from the environment: a bad value is one clear sentence."""
 
 import os
+import re
 import runpy
 import socket
 import subprocess
@@ -8,15 +9,17 @@ import sys
 import threading
 from pathlib import Path
 from unittest.mock import MagicMock
+from urllib.parse import urlencode
 
 import kombu
 import psycopg
 import pytest
 import redis
+import redis.asyncio
 from django.core.exceptions import ImproperlyConfigured
 from psycopg_pool import ConnectionPool
 
-from config import env
+from config import env, redis_options
 from config.hosts import add_mapped_networks
 from scheduler.management import preflight
 from scheduler.management.preflight import without_password
@@ -96,6 +99,56 @@ def test_celery_and_redis_py_connect_to_the_same_database(url):
     assert broker.hostname == expected["host"]
     assert (broker.userid, broker.password) == (expected.get("username"), expected.get("password"))
     assert (broker.port, int(broker.virtual_host)) == (expected.get("port"), expected.get("db", 0))
+
+
+@pytest.mark.parametrize(
+    ("given", "expected"),
+    [
+        ("rediss://cache?ssl_cert_reqs=CERT_REQUIRED", "rediss://cache?ssl_cert_reqs=required"),
+        ("rediss://cache/2?ssl_cert_reqs=CERT_NONE&password=a%2B", "rediss://cache/2?ssl_cert_reqs=none&password=a%2B"),
+        ("redis+socket:///r.sock?virtual_host=4", "unix:///r.sock?db=4"),
+    ],
+)
+def test_celerys_spellings_are_accepted(given, expected, monkeypatch):
+    monkeypatch.setenv("X", given)
+    assert env.env_redis("X") == expected
+
+
+@pytest.mark.parametrize(
+    ("url", "message"),
+    [
+        ("redis://cache?global_keyprefix=x", "'global_keyprefix' is not supported. Give Podium its own database"),
+        ("redis://cache?pasword=secret", "'pasword' is not supported"),
+        ("redis://cache?decode_responses=true", "'decode_responses' is not supported"),
+        ("redis://cache?ssl_cert_reqs=none", "'ssl_cert_reqs' needs rediss://"),
+        ("unix:///r.sock?socket_keepalive=1", "'socket_keepalive' needs redis:// or rediss://"),
+        ("rediss://cache?ssl_cert_reqs=secret", "'ssl_cert_reqs' must be required, optional or none"),
+        ("redis://cache?socket_timeout=0", "'socket_timeout' must be a positive number"),
+        ("redis://cache?db=1&virtual_host=2", "'db' has two values"),
+        ("redis://:12?secret@cache?db=1", "percent-encode the password"),
+        ("redis:/1", "must begin with"),
+    ],
+)
+def test_a_wrong_redis_option_is_named_without_its_value(url, message, monkeypatch):
+    monkeypatch.setenv("X", url)
+    with pytest.raises(ImproperlyConfigured, match=message) as raised:
+        env.env_redis("X")
+    assert "secret" not in str(raised.value)
+
+
+@pytest.mark.parametrize("address", ["unix:///r.sock", "redis://cache", "rediss://cache"])
+def test_every_accepted_redis_option_suits_every_client(address, monkeypatch):
+    samples = ("3", "772", "no", "none", "utf-8", "VERIFY_X509_STRICT")
+    options = {
+        name: next(sample for sample in samples if re.fullmatch(value.pattern, sample))
+        for name, value in redis_options._OPTIONS[address.partition(":")[0]].items()
+        if not name.startswith("lib_")  # deprecated
+    }
+    monkeypatch.setenv("X", f"{address}?{urlencode(options)}")
+    url = env.env_redis("X")
+    for client in (redis, redis.asyncio):
+        assert client.ConnectionPool.from_url(url).make_connection().db == 3  # it does not connect yet
+    assert (env.build_broker_tls(url) or {}).items() <= redis.connection.parse_url(url).items()
 
 
 def test_celery_gets_a_socket_in_its_own_form():
