@@ -11,7 +11,7 @@ from scheduler.admin.rows import Row, Rows, RowsWidget
 from scheduler.engine.errors import Invalid
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.manifests.check import format_validation_error
-from scheduler.manifests.locate import field_line
+from scheduler.manifests.locate import find_field_lines
 
 _QUOTED = re.compile(r'"((?:[^"\\]|\\.)*)"')
 MAX_PATHS = 8
@@ -19,9 +19,17 @@ MAX_PATHS = 8
 
 def format_error_with_line(fault: Invalid, text: str) -> str:
     """Format a validation error as the API server does, prefixed with its line in the YAML `text` if that is given."""
-    if not text or not fault.path:
-        return format_validation_error(fault)
-    return f"Line {field_line(text, fault.path) + 1}: {format_validation_error(fault)}"
+    return format_errors_with_lines([fault], text)[0]
+
+
+def format_errors_with_lines(faults: list[Invalid], text: str) -> list[str]:
+    """Format each error as `format_error_with_line` does, reading the text once."""
+    lines = find_field_lines(text, (fault.path for fault in faults))
+    messages = []
+    for fault in faults:
+        prefix = f"Line {lines[fault.path] + 1}: " if text and fault.path else ""
+        messages.append(prefix + format_validation_error(fault))
+    return messages
 
 
 def is_below(path: str, place: str) -> bool:

@@ -199,12 +199,13 @@ class ManifestForm(ModelForm):
     def _check(self, cluster: Cluster) -> None:
         """Validate the result as the API server would, and attach each error to the matching field."""
         text = self.data.get("manifest") or to_yaml(self.result)
-        for one in (*refused_fields(self.result, self.stored), *self.list_admission_errors(cluster)):
+        errors = [*refused_fields(self.result, self.stored), *self.list_admission_errors(cluster)]
+        for one, located in zip(errors, form_errors.format_errors_with_lines(errors, text), strict=True):
             name = self.field_of(one.path)
             if name != "manifest":
                 form_errors.mark_path(self.fields[name].widget, self[name].value(), self.parts[name], one)
-            self.in_yaml.append(form_errors.format_error_with_line(one, text))
-            self.add_error(name, form_errors.format_error_with_line(one, text if name == "manifest" else ""))
+            self.in_yaml.append(located)
+            self.add_error(name, located if name == "manifest" else form_errors.format_error_with_line(one, ""))
 
     def _check_replicas(self, cluster: Cluster) -> None:
         """Refuse a new number of replicas that the workload's autoscaler would undo, as Scale does."""

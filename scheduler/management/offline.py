@@ -2,7 +2,7 @@
 
 import re
 from argparse import ArgumentParser, BooleanOptionalAction
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -48,7 +48,7 @@ from scheduler.manifests.lazy import LazyManifests
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.live.kubeconfig import Context
 from scheduler.manifests.live.lists import read_live
-from scheduler.manifests.locate import field_line
+from scheduler.manifests.locate import find_field_lines
 from scheduler.manifests.order import newest_us
 from scheduler.manifests.reading import Progress, Reader
 from scheduler.manifests.sources import Budget, Source, opened, sources_of
@@ -57,6 +57,7 @@ from scheduler.manifests.warnings import notices
 
 _SKIPPED = re.compile(r"skipped: [\d,]+ (\w+): ")
 _FIELD = r"([A-Za-z][\w.\[\]-]*)"
+_MAX_CONFIGURATION_ERRORS = 20
 _PATH = re.compile(rf"{_FIELD}: |decoding \.{_FIELD}: |strict decoding error: unknown field \"{_FIELD}\"")
 
 
@@ -399,7 +400,7 @@ def read_configuration_file(
         document, changes = adapt_document(found[0] if found else configuration_document(str(path), text))
         profiles = Profiles.from_configuration(document, NEWEST_BEHAVIOR)
     except InvalidConfiguration as error:
-        raise Unreadable(_format_configuration_error(str(path), text, one) for one in error.errors) from None
+        raise Unreadable(_format_configuration_errors(str(path), text, error.errors)) from None
     if problems := [problem for profile in profiles if (problem := get_enabled_plugins(profile).fault)]:
         raise Unreadable(f"error: {path}: {problem}" for problem in problems)
     if behavior:
@@ -411,10 +412,20 @@ def read_configuration_file(
     return document, profiles, [*warnings, *changes, *list_extender_notices(profiles)]
 
 
-def _format_configuration_error(name: str, text: str, message: str) -> str:
-    """Format a configuration error as `error: FILE:LINE: …`, finding the line from the field path in the message."""
-    if message.startswith(name):
-        return f"error: {message}"
-    found = _PATH.match(message)
-    path = found[found.lastindex or 0] if found else ""
-    return str(InputProblem(name, 1 + field_line(text, path) if path else 0, message))
+def _format_configuration_errors(name: str, text: str, messages: Sequence[str]) -> Iterator[str]:
+    """Format the first errors as `error: FILE:LINE: …`, finding each line from the field path in the message."""
+    shown = messages[:_MAX_CONFIGURATION_ERRORS]
+    lines = find_field_lines(text, map(_parse_field_path, shown))
+    for message in shown:
+        if message.startswith(name):
+            yield f"error: {message}"
+        else:
+            path = _parse_field_path(message)
+            yield str(InputProblem(name, 1 + lines[path] if path else 0, message))
+    if omitted := len(messages) - len(shown):
+        yield f"error: and {omitted:,} more"
+
+
+def _parse_field_path(message: str) -> str:
+    match = _PATH.match(message)
+    return match[match.lastindex or 0] if match else ""

@@ -1,14 +1,13 @@
 """Finds a field's line by parsing its object's text again. Only errors need lines, so the readers do not store them."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from typing import Any
 
 import yaml
 
 from scheduler.engine.parsing.yaml_parser import place, scan_yaml
-from scheduler.engine.values.integers import parse_whole_number
 
 _STEP = re.compile(r"\[([^\]]*)\]|\.?([^.\[\]]+)")
 _SEARCHED_CHARS = 4 << 20
@@ -17,15 +16,35 @@ _Events = Iterator[tuple[int, Any]]
 
 def field_line(text: str, path: str) -> int:
     """Return the 0-based line in `text` of the field at `path`, or of its closest existing parent."""
-    if not path or len(text) > _SEARCHED_CHARS:
-        return 0
-    line, events = 0, scan_yaml(text)
+    return find_field_lines(text, [path])[path]
+
+
+def find_field_lines(text: str, paths: Iterable[str]) -> dict[str, int]:
+    """Return the `field_line` of each path, in one pass over the text."""
+    lines = dict.fromkeys(paths, 0)
+    wanted = {path: steps(path) for path in lines if path}
+    if not wanted or len(text) > _SEARCHED_CHARS:
+        return lines
+    events = scan_yaml(text)
     with suppress(yaml.YAMLError, ValueError, StopIteration):
         node = next(event for _, event in events if isinstance(event, yaml.NodeEvent))
-        line = place(node)[0]
-        for level, step in enumerate(steps(path), 1):
-            line, node = next(_find_child(_list_children(events, level), node, step))
-    return line
+        lines.update(dict.fromkeys(wanted, place(node)[0]))
+        lines.update(_descend(events, node, 1, wanted))
+    return lines
+
+
+def _descend(events: _Events, parent: Any, level: int, wanted: dict[str, list[str]]) -> Iterator[tuple[str, int]]:
+    """Yield a path and a line for each of its steps that exists below `parent`, the deepest last."""
+    by_step: dict[str, dict[str, list[str]]] = {}
+    for path, parts in wanted.items():
+        if len(parts) >= level:
+            by_step.setdefault(parts[level - 1], {})[path] = parts
+    children = _name_children(_list_children(events, level), parent)
+    while by_step and (child := next(children, None)):
+        step, line, node = child
+        if below := by_step.pop(step, None):
+            yield from ((path, line) for path in below)
+            yield from _descend(events, node, level + 1, below)
 
 
 def _list_children(events: _Events, level: int) -> Iterator[Any]:
@@ -37,14 +56,13 @@ def _list_children(events: _Events, level: int) -> Iterator[Any]:
             yield event
 
 
-def _find_child(children: Iterator[Any], parent: Any, step: str) -> Iterator[tuple[int, Any]]:
-    """Yield the line and the first event of the child that `step` names, if there is one."""
+def _name_children(children: Iterator[Any], parent: Any) -> Iterator[tuple[str, int, Any]]:
+    """Yield the key or index, the line and the first event of each child."""
     if isinstance(parent, yaml.MappingStartEvent):
         pairs = zip(children, children, strict=False)
-        yield from ((key.start_mark.line, value) for key, value in pairs if getattr(key, "value", None) == step)
+        yield from ((getattr(key, "value", ""), key.start_mark.line, value) for key, value in pairs)
     elif isinstance(parent, yaml.SequenceStartEvent):
-        index = parse_whole_number(step)
-        yield from ((child.start_mark.line, child) for number, child in enumerate(children) if number == index)
+        yield from ((str(index), child.start_mark.line, child) for index, child in enumerate(children))
 
 
 def repeated_key(text: str) -> tuple[int, int, str] | None:

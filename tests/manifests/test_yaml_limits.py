@@ -17,7 +17,7 @@ from scheduler.management.operator_files import read_operators
 from scheduler.manifests.live.config_text import PARSE_ERRORS, load_documents
 from scheduler.manifests.live.dry_run.helm_records import read_helm_record
 from scheduler.manifests.live.kubeconfig_edit import replace_tokens
-from scheduler.manifests.locate import field_line, repeated_key
+from scheduler.manifests.locate import field_line, find_field_lines, repeated_key
 from tests.services import ROOT
 
 
@@ -65,7 +65,8 @@ def test_a_helm_record_is_limited(value, message):
 
 def test_lines_are_found_without_expanding_aliases():
     text = f"a: {nest_aliases(30)}\nb:\n- [x]\n- c: {{d: 1}}\n  e: 2\n  c: 3\n"
-    assert [field_line(text, path) for path in ("b", "b[1].e", "b[1].c.x", "b[2]", "x")] == [1, 4, 3, 1, 0]
+    lines = {"b": 1, "b[1].e": 4, "b[1].c.x": 3, "b[2]": 1, "x": 0}
+    assert {path: field_line(text, path) for path in lines} == find_field_lines(text, lines) == lines
     assert repeated_key(text) == (5, 3, "c")
 
 

@@ -2,6 +2,7 @@
 
 import io
 import json
+from unittest.mock import patch
 
 import pytest
 from django.core.management import call_command
@@ -9,6 +10,7 @@ from django.core.management import call_command
 from scheduler.engine.objects.nodes import PREFER_AVOID_PODS
 from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.simulation.batch import load_simulation
+from scheduler.manifests import locate
 from scheduler.manifests.anonymize import anonymise_cluster
 from tests.engine.test_classic import SPREAD
 from tests.scheduler.builders import a_node, a_pod
@@ -121,3 +123,11 @@ def test_anonymised_nodes_still_avoid_the_same_pods():
     cycle.run()
     assert sorted(cycle.scores.raw["NodePreferAvoidPodsPriority"].tolist()) == [0, 10]
     assert "secret" not in json.dumps(objects)
+
+
+def test_only_the_first_errors_of_a_configuration_are_located_and_in_one_pass(run):
+    policy = POLICY | {"priorities": POLICY["priorities"] * 50}
+    with patch.object(locate, "scan_yaml", wraps=locate.scan_yaml) as scan:
+        lines = run("simulate", UNEVEN, *OLD, config=policy).splitlines()
+    assert [int(line.split(":")[2]) for line in lines[:20]] == list(range(10, 90, 4))
+    assert (lines[20], scan.call_count) == ("error: and 29 more", 1)
