@@ -1,9 +1,12 @@
 """Builds an authenticated connection pool for a kubeconfig context."""
 
 import ssl
+import sys
 import threading
+import warnings
 from base64 import b64encode
 from dataclasses import dataclass, field
+from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -12,6 +15,7 @@ from urllib.parse import quote
 import urllib3
 from kubernetes.client import Configuration
 from kubernetes.config import load_kube_config_from_dict
+from urllib3.exceptions import InsecureRequestWarning
 
 from scheduler.engine.errors import Refused
 from scheduler.manifests.live import exec_plugin, oidc
@@ -54,11 +58,20 @@ def open_connection(context: Context, abandoned: threading.Event | None = None) 
         except ssl.SSLError:
             exec_plugin.forget_credential(credential)
             raise Refused("A certificate or key from the kubeconfig or its credential plugin is not valid.") from None
+    if server.startswith("https:") and not configuration.verify_ssl:
+        warnings.simplefilter("ignore", InsecureRequestWarning)  # urllib3 would repeat it for every request
+        _warn_unverified(context.name)
     options: dict[str, Any] = {"maxsize": POOL_SIZE, "ssl_context": tls, "cert_reqs": tls.verify_mode}
     if configuration.tls_server_name:
         options["server_hostname"] = configuration.tls_server_name
     pool = build_pool(cluster.get("proxy-url") or find_environment_proxy(server), options)
     return Connection(server, pool, _build_headers(configuration.api_key.get("BearerToken"), user), credential)
+
+
+@cache  # once, however often the login is renewed
+def _warn_unverified(context_name: str) -> None:
+    text = f"Context {context_name!r} sets insecure-skip-tls-verify, so the API server's certificate is not verified."
+    print(f"warning: {text}", file=sys.stderr)
 
 
 def build_tls_context(configuration: Any) -> ssl.SSLContext:
