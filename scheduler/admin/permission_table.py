@@ -4,6 +4,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any
 
 from django import forms
+from django.apps import apps
 from django.contrib import admin
 from django.contrib.auth import get_permission_codename
 from django.contrib.auth.models import Permission
@@ -32,6 +33,12 @@ def _place(model: Any) -> int:
     return ORDER.index(name) if name in ORDER else len(ORDER)
 
 
+def _list_admins() -> list[tuple[Any, Any]]:
+    """Return each registered model with its admin page, in the table's order."""
+    models = sorted(filter(admin.site.is_registered, apps.get_models()), key=_place)
+    return [(model, admin.site.get_model_admin(model)) for model in models]
+
+
 def _lines() -> list[tuple[str, str, tuple[str, ...]]]:
     """Return the rows of the permissions table: each admin model's `app.model` key, title and available actions."""
     models = [
@@ -40,7 +47,7 @@ def _lines() -> list[tuple[str, str, tuple[str, ...]]]:
             str(getattr(shown, "plural", "") or model._meta.verbose_name_plural),
             ACTIONS[:1] if isinstance(shown, ReadOnlyAdmin) else ACTIONS,
         )
-        for model, shown in sorted(admin.site._registry.items(), key=lambda one: _place(one[0]))
+        for model, shown in _list_admins()
     ]
     return [*models, (VIEW_SENSITIVE, "sensitive values", ACTIONS[:1])]
 
@@ -48,7 +55,7 @@ def _lines() -> list[tuple[str, str, tuple[str, ...]]]:
 def offered(held: Iterable[Any] = ()) -> QuerySet[Permission]:
     """Return the permissions that the admin uses, plus those in `held`, so that saving never drops a hidden one."""
     wanted = Q(pk__in=list(held)) | Q(content_type__app_label="scheduler", codename=SENSITIVE)
-    for model, shown in admin.site._registry.items():
+    for model, shown in _list_admins():
         actions = ACTIONS[:1] if isinstance(shown, ReadOnlyAdmin) else ACTIONS
         names = [get_permission_codename(action, model._meta) for action in actions]
         wanted |= Q(content_type__app_label=model._meta.app_label, codename__in=names)
