@@ -37,7 +37,7 @@ def _encode_message(queue: str, task_id: str, task: str, args: tuple[Any, ...]) 
             "body": msgspec.json.encode((args, {}, None)),  # msgspec writes bytes as Base64
             "content-type": "application/json",
             "content-encoding": "utf-8",
-            "headers": {"lang": "py", "task": task, "id": task_id},
+            "headers": {"lang": "py", "task": task, "id": task_id, "argsrepr": repr(args), "kwargsrepr": "{}"},
             "properties": {
                 "body_encoding": "base64",
                 "correlation_id": task_id,

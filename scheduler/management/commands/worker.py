@@ -53,8 +53,7 @@ class Command(PodiumCommand):
                     f"--hostname={name}@%h",
                     "--loglevel=WARNING",
                     "--without-gossip",
-                    "--without-mingle",
-                    "--without-heartbeat",
+                    "--without-mingle",  # heartbeats stay on: without them, a monitor cannot enable events
                 ]
             )
         finally:
