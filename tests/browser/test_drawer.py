@@ -116,6 +116,9 @@ def test_typed_input_survives_escape_an_error_the_network_and_an_expired_login(v
     page.route("**/admin/**", lambda route: route.abort())
     find_save(page).click()
     expect(drawer).to_contain_text("The server did not respond")
+    page.route("**/admin/**", lambda route: route.fulfill(status=503, json={"ok": False, "error": "Saved nothing."}))
+    find_save(page).click()
+    expect(drawer).to_contain_text("Saved nothing. Your input is kept.")
     page.unroute("**/admin/**")
     visitor.context.clear_cookies(name="sessionid")
     find_save(page).click()
@@ -125,4 +128,4 @@ def test_typed_input_survives_escape_an_error_the_network_and_an_expired_login(v
 
     assert elsewhere(lambda: Node.objects.get(name="node-1").taints) == "dedicated:NoSchedule"
     expect(page.locator("[data-edited]", has_text="dedicated").first).to_be_visible()
-    visitor.complaints[:] = [text for text in visitor.complaints if "ERR_FAILED" not in text]
+    visitor.complaints[:] = [text for text in visitor.complaints if not re.search("ERR_FAILED|503", text)]

@@ -1,6 +1,5 @@
 """Gives rebuilt and restored rows the IDs that they had, because addresses and open forms of the admin hold them."""
 
-from functools import cache
 from typing import Any
 
 from django.db import models
@@ -10,7 +9,6 @@ from scheduler.models.retired_id import RetiredId
 from scheduler.services.sql import identity_of, upsert
 
 
-@cache
 def _list_key_columns(table: type[models.Model]) -> list[str]:
     """Return the columns that identify a row within its cluster. A namesake with another UID is another object."""
     columns = [column for column in identity_of(table) if column != "cluster_id"]
@@ -37,9 +35,9 @@ class RowIds:
 
     def restore_ids(self, table: type[models.Model], rows: list[models.Model]) -> None:
         """Set the primary key of each unsaved row that was stored before. The rows must fit in one query."""
-        missing = {}
+        columns, missing = _list_key_columns(table), {}
         for row in rows:
-            key = _build_key(table, [getattr(row, column) for column in _list_key_columns(table)])
+            key = _build_key(table, [getattr(row, column) for column in columns])
             row.pk = self._freed.pop(key, None)
             if row.pk is None:
                 missing[key] = row
