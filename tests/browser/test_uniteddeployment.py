@@ -119,6 +119,19 @@ def test_the_demo_fits_the_screen_and_works_by_keyboard_without_motion(visit, ru
     expect(page.locator("body")).to_contain_text("kind: CloneSet")
 
 
+def test_an_open_form_outlasts_a_deletion_and_its_undo(visit, cluster, writer):
+    visitor = visit().log_in()
+    page = visitor.open(ADDRESS)
+    page.locator("[data-opens-drawer]").first.click()
+    page.locator("#edit-drawer [name=replicas]").fill("3")
+    with page.expect_response(lambda response: ADDRESS in response.url and response.status == 404):
+        elsewhere(services.objects_delete, cluster.pk, [("UnitedDeployment", "shop", "storefront")])
+    elsewhere(services.cluster_reset, cluster.pk, cluster.seq)
+    click_and_load(page.locator("#edit-drawer .button-primary"))
+    expect(replicas(page)).to_have_value("3")
+    visitor.complaints[:] = [text for text in visitor.complaints if "404" not in text]
+
+
 def test_a_column_of_the_curve_is_planned(visit, running):
     page = visit().open(ADDRESS)
     page.locator("[data-replicas='5']").click()

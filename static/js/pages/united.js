@@ -34,15 +34,23 @@ async function loadUntilCurrent() {
     if (isEdited) history.replaceState(null, '', url);
     url.searchParams.set('scale', getSliderLimit());
     const response = await fetch(url, { headers: { accept: 'text/html' } }).catch(() => null);
-    if (response?.status === 404) return location.reload(); // it was deleted, which its page explains
+    if (response?.status === 404) return reload(); // it was deleted, which its page explains
     const text = response?.ok ? await response.text().catch(() => '') : '';
     if (!text || document.documentElement.dataset.editing === 'saved') continue; // the drawer is loading its result
     const page = new DOMParser().parseFromString(text, 'text/html');
-    if (listSubsets(page) !== listSubsets(document)) return location.reload();
+    if (listSubsets(page) !== listSubsets(document)) return reload();
     swapParts(page);
   }
   if (readHeading() !== heading && (isEdited || store.state.cluster.wanted !== 'running')) announce(readHeading());
   isEdited = false;
+}
+
+/** Reload the page, but only once the drawer is closed, because its form would be lost. */
+function reload() {
+  const root = document.documentElement;
+  const reloadIfClosed = () => root.hasAttribute('data-editing') || location.reload();
+  new MutationObserver(reloadIfClosed).observe(root, { attributeFilter: ['data-editing'] });
+  reloadIfClosed();
 }
 
 const readHeading = () => document.getElementById('u-sentence')?.textContent ?? '';
