@@ -1,8 +1,8 @@
 """A real Kubernetes control plane on loopback. Needs etcd, the Kubernetes binaries and openssl.
 
-Nodes are plain objects: create them with `status.allocatable`. No node lifecycle controller runs, so nodes stay as
-written and a cordon adds no taint. Pods need no service account. Without the fake kubelet, a bound pod stays Pending
-and a deleted one stays Terminating.
+Nodes are plain objects: create them with `status.allocatable`. By default no node lifecycle controller runs, so nodes
+stay as written and a cordon adds no taint. Pods need no service account. Without the fake kubelet, a bound pod stays
+Pending and a deleted one stays Terminating.
 """
 
 import json
@@ -126,13 +126,13 @@ class ControlPlane(ExitStack):
             "-v=10",
         )
 
-    def start_controllers(self, *flags):
+    def start_controllers(self, *flags, controllers=CONTROLLERS):
         self._spawn(
             "kube-controller-manager",
             f"--kubeconfig={self.kubeconfig}",
             "--secure-port=0",
             "--leader-elect=false",
-            f"--controllers={CONTROLLERS}",
+            f"--controllers={controllers}",
             "--kube-api-qps=500",
             "--kube-api-burst=500",
             *flags,
@@ -175,14 +175,20 @@ class ControlPlane(ExitStack):
             process.kill()
             process.wait()
 
-    def request(self, method, path, body=None):
+    def request(self, method, path, body=None, patch_type="application/strategic-merge-patch+json"):
         """Call the API as the administrator."""
-        content_type = "application/strategic-merge-patch+json" if method == "PATCH" else "application/json"
+        content_type = patch_type if method == "PATCH" else "application/json"
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": content_type}
         response = self.http.request(method, path, json=body, headers=headers)
         if response.status >= 400:
             raise ApiError(response.status, response.data.decode())
         return response.json() if response.data.startswith(b"{") else response.data.decode()
+
+    def watch(self, collection):
+        """Yield the collection's watch events, for up to a day."""
+        path = f"{collection}?watch=1&resourceVersion=0&timeoutSeconds=86400"
+        headers = {"Authorization": f"Bearer {self.token}"}
+        yield from map(json.loads, self.http.request("GET", path, headers=headers, preload_content=False, timeout=None))
 
     def kubectl(self, *arguments, stdin=""):
         return self._run([self.binaries / "kubectl", *arguments], stdin)

@@ -1,0 +1,21 @@
+"""Reads and writes recorded runs: a compressed file with one line of JSON for each.
+
+A run has `name`, `version`, `cluster` and `steps` (see generator.py), and its real `playings` (see facts.py).
+"""
+
+import json
+import lzma
+from pathlib import Path
+
+GENERATED = Path(__file__).with_name("generated.jsonl.xz")
+WRITTEN = Path(__file__).with_name("written.jsonl.xz")
+
+
+def read_runs(path):
+    return [json.loads(line) for line in lzma.decompress(path.read_bytes()).splitlines()]
+
+
+def write_runs(path, runs):
+    unfinished = path.with_suffix(".part")
+    unfinished.write_bytes(lzma.compress("".join(json.dumps(run) + "\n" for run in runs).encode()))
+    unfinished.replace(path)
