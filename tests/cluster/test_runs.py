@@ -25,20 +25,13 @@ def build_workload(kind, name, **pod_spec):
     return build_object(kind, name, spec={"selector": {"matchLabels": {"app": name}}, "template": template})
 
 
-def build_toleration(key):
-    return {"key": key, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 1}
-
-
+TOLERATIONS = [{"key": "node.kubernetes.io/not-ready", "effect": "NoExecute", "tolerationSeconds": 1}]
 CLUSTER = [build_object("PriorityClass", "high", value=100), build_node("n1", disk="ssd")]
 WEB = build_workload("Deployment", "web", cpu="1500m", nodeSelector={"disk": "ssd"}, terminationGracePeriodSeconds=HOUR)
 URGENT = a_pod(
-    "urgent",
-    cpu="1500m",
-    priorityClassName="high",
-    terminationGracePeriodSeconds=1,
-    tolerations=[build_toleration("node.kubernetes.io/not-ready")],
+    "urgent", cpu="1500m", priorityClassName="high", terminationGracePeriodSeconds=1, tolerations=TOLERATIONS
 )
-DB = build_workload("StatefulSet", "db", cpu="1", terminationGracePeriodSeconds=0)
+DB = build_workload("StatefulSet", "db", cpu="1", terminationGracePeriodSeconds=0, tolerations=TOLERATIONS)
 CHANGES = [
     ("add", WEB),
     ("add", URGENT),  # waits for its victim, which is replaced at once

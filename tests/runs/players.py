@@ -1,4 +1,4 @@
-"""Plays a run with Podium's commands, in this process, for as long as the real one ran. facts.py describes the result."""
+"""Plays a run with Podium's commands, in this process, for as long as the real one ran."""
 
 import io
 import json
