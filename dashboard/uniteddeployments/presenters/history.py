@@ -8,6 +8,9 @@ from itertools import groupby, pairwise
 from operator import itemgetter
 from typing import Any
 
+from django.db.models import Q, TextField
+from django.db.models.functions import Cast
+
 from dashboard.common.formatting import format_clock
 from dashboard.uniteddeployments.forms import describe_edits
 from dashboard.uniteddeployments.presenters.status import (
@@ -21,6 +24,7 @@ from dashboard.uniteddeployments.presenters.status import (
 from scheduler.engine.formatting import count
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.pods import DELETION_CAUSE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster, Event
 from scheduler.selectors.owned_pods import (
@@ -143,17 +147,24 @@ def _describe_creation(manifest: Manifest) -> str:
 def _load_pod_changes(
     cluster_id: int, head: int, simulation: Simulation, key: ObjectKey, since: int
 ) -> list[tuple[int, bool, HistoryPod]]:
-    """Return the owned pods' creations and deletions after event `since` as (seq, was created, pod), oldest first."""
+    """Return the owned pods' creations and deletions after event `since` as (seq, was created, pod), oldest first.
+
+    A pod counts as deleted from the start of its grace period.
+    """
+    is_terminated = Q(kind="ObjectPatched", text__contains=f'"{DELETION_CAUSE}"')
+    is_removed = Q(kind="ObjectDeleted") & ~Q(text__contains='"has_stopped"')
     subsets = find_owned_pods(cluster_id, head, simulation, key)
     events: list[tuple[int, str, str]] = []
     for names in chunks(subsets):
         rows = Event.objects.filter(
             build_in_effect_filter(cluster_id, head),
             cluster_id=cluster_id,
-            kind__in=("ObjectAdded", "ObjectDeleted"),
             seq__gt=since,
             object_key__in=names,
         ).order_by("-seq")
+        rows = rows.annotate(text=Cast("payload", TextField())).filter(
+            Q(kind="ObjectAdded") | is_terminated | is_removed
+        )
         events += rows.values_list("seq", "kind", "object_key")[:PODS]
     events = sorted(events, reverse=True)[:PODS]
     nodes = _find_pod_nodes(events, find_bindings(cluster_id, head, (about for _, _, about in events)))

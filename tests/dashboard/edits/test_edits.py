@@ -148,11 +148,11 @@ def test_an_unrelated_edit_does_not_fix_what_the_simulation_lacks_the_cause_of(t
     assert (state.can_schedule, state.work.next_us()) == (False, None)
 
 
-def test_the_outcome_of_a_taint_that_evicts_is_unknown(cluster):
+def test_a_taint_that_evicts_gets_a_verdict_and_is_not_called_a_drain(cluster):
     settle(cluster, workloads_scale(cluster.pk, [WEB], 2))
     taints = {"spec": {"taints": [{"key": "gone", "effect": "NoExecute"}]}}
     outcome = settle(cluster, services.objects_change(cluster.pk, [("Node", "", "a")], lambda old: old | taints))
-    assert (outcome.verdict, list_actions(cluster)[-1]) == ("unknown", "Change taints a")
+    assert (outcome.verdict, list_actions(cluster)[-1]) == ("ok", "Change taints a")
 
 
 @pytest.mark.parametrize(("least", "verdict", "left"), [(3, "ok", 0), (4, "fails", 2)])

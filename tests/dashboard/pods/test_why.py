@@ -286,8 +286,9 @@ def test_room_that_is_kept_for_a_nominated_pod_is_told_as_that(browser):
     nodes = [a_node("a", cpu="4"), a_node("b") | TAINT]
     pods = [a_pod("low", cpu="4", nodeName="a", priority=1), a_pod("high", cpu="3", priority=9), a_pod("next", cpu="2")]
     one = a_cluster(nodes=0, pods=0, bound=0, name="why", more=[*nodes, *pods])
-    for _ in range(2):
-        services.cycle_step(one.pk)
+    services.cycle_step(one.pk)
+    services.object_delete(one.pk, "Pod", "default", "low")
+    services.cycle_step(one.pk)
     table = data(browser, pod="next")["nodes"]
     assert dict(zip(table["names"], table["kept"], strict=True)) == {"a": "default/high", "b": ""}
     page = browser.get("/c/why/pods/default/next/?tab=request").content.decode()
@@ -422,6 +423,8 @@ def test_what_a_pod_waits_for_after_preemption_is_told(browser):
         "`default/high` waits in ActiveQ for its first attempt: it is next because no other pod is in ActiveQ."
     )
     services.cycle_step(cluster.pk)
+    assert "until `default/low-0` and `default/low-1` have terminated" in data(browser, pod="high")["sentence"]
+    services.objects_delete(cluster.pk, [("Pod", "default", f"low-{at}") for at in range(2)])
     told = data(browser, pod="high")
     assert told["sentence"] == (
         "`default/high` will be retried when its backoff ends. It is nominated to `a` after preemption. "

@@ -59,7 +59,7 @@ def test_a_batch_that_partitions_hold_back_is_told_where_a_later_one_goes_on(bro
 def test_title_and_sentence_agree_at_every_moment_of_the_past(browser, rolled):
     rolled.refresh_from_db()
     titles = set()
-    for at in range(8, rolled.seq, 5):
+    for at in (*range(8, rolled.seq, 5), rolled.seq):
         then = browser.get(ADDRESS, {"at": at}).context
         total, title = then["total"], then["plan_title"]
         titles.add(title)
