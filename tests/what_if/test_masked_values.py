@@ -6,7 +6,7 @@ import pytest
 
 from scheduler.analysis.expansion import play_to_end
 from scheduler.engine.admission.value_reads import may_read_values
-from scheduler.engine.commands import UpdateObject
+from scheduler.engine.commands import ChangeProfile, UpdateObject
 from scheduler.engine.objects.field_sets import LAST_APPLIED
 from scheduler.engine.simulation.masking import Masker
 from scheduler.fixes.execution import enable_controllers
@@ -180,6 +180,12 @@ def test_a_question_that_reads_no_masked_value_keeps_its_answer(rules, question,
     real, masked = answer(state, question), answer(mask(state), question)
     assert (masked.verdict, masked.summary, masked.workloads) == (verdict, real.summary, real.workloads)
     assert rules or not reads_cluster_values(mask(state), question)
+
+
+def test_a_masked_state_keeps_its_grace_periods():
+    state = load(build_cluster(FIRST))
+    state.handle(ChangeProfile({}, {"grace_periods": True}))
+    assert mask(state).has_grace_periods
 
 
 def test_a_release_that_fits_either_way_shows_the_rollout_and_says_so():

@@ -41,6 +41,7 @@ class Masker:
             return state
         masked = fork(state, autoscalers=True)
         masked.is_masked = True
+        masked.stops_at_once = state.stops_at_once  # it stands for the state itself, not for a dry run
         for family in self._families.values():
             for kind, hidden in family.hidden:
                 masked.cluster.substitute(kind, hidden)
