@@ -266,6 +266,13 @@ class ReconcilePlanned(_Payload, tag="ReconcilePlanned", frozen=True):
     failures: int = 0
 
 
+class BindingAwaited(_Payload, tag="BindingAwaited", frozen=True):
+    """The scheduler will see the binding of a nominated pod at `due_us`, or has just seen it if that is None."""
+
+    pod: str
+    due_us: int | None = None
+
+
 class EvictionPlanned(_Payload, tag="EvictionPlanned", frozen=True):
     """A pod's toleration of its node's NoExecute taints ends at `due_us`. None cancels its eviction.
 
@@ -367,6 +374,7 @@ EventPayload: TypeAlias = (
     | ScenarioCancelled
     | Reconciled
     | ReconcilePlanned
+    | BindingAwaited
     | EvictionPlanned
     | NodeCheckPlanned
     | NodesChecked
@@ -403,7 +411,9 @@ def get_subject_key(happening: EventPayload) -> str:
         return "/".join(key_of(happening.object_kind, happening.manifest))
     if isinstance(happening, (ObjectPatched, ObjectDeleted, Reconciled, ReconcilePlanned, EventRecorded)):
         return f"{happening.object_kind}/{happening.namespace}/{happening.name}"
-    if isinstance(happening, (PodMoved, PodUnqueued, CycleStarted, CycleFinished, PodNominated, EvictionPlanned)):
+    if isinstance(
+        happening, (PodMoved, PodUnqueued, CycleStarted, CycleFinished, PodNominated, EvictionPlanned, BindingAwaited)
+    ):
         return f"Pod/{happening.pod}"
     return ""
 

@@ -137,7 +137,7 @@ def format_settled_reason(simulation: Simulation) -> str:
 
 def _describe_next_work(simulation: Simulation) -> str:
     due_us, timer = simulation.work.next_us(), simulation.node_timers.find_next()
-    if timer is not None and timer.pod:
+    if timer is not None and timer.action in ("stop", "evict"):
         verb = "stops" if timer.action == "stop" else "is evicted"
         return f" A pod {verb} in {age(timer.due_us - simulation.now_us)}."
     return "" if due_us is None else f" Next reconcile in {age(due_us - simulation.now_us)}."

@@ -98,6 +98,33 @@ def test_each_controller_replaces_a_terminating_pod_in_its_own_time(kind, spec, 
     assert count_pods(world) == (1, replaced_after < 30)
 
 
+def test_a_job_starts_its_next_pod_a_second_after_a_success():
+    template = merge_patch(a_template(), {"metadata": {"annotations": {"podium.dev/duration": "5s"}}})
+    world = start("Job", template=template, completions=2)
+    world.run(4)
+    assert not world.pods
+    world.run(0.2)
+    assert count_pods(world) == (1, 0)
+
+
+def test_a_preemptors_binding_wakes_the_pods_that_were_tried_meanwhile():
+    world = World(1, grace_periods=True)
+    for pod in (a_pod("low", node="n0", cpu="3"), a_pod("high", cpu="3", priority=9), a_pod("other", cpu="3")):
+        world.add("Pod", pod)
+    world.run(31)
+    assert world.simulation.queued("default/other").entry.attempts == 3
+
+
+def test_a_node_that_is_ready_again_loses_no_schedule_before_no_execute():
+    world = World(grace_periods=True)
+    set_condition(world, "n0", "False")
+    world.run(1)
+    set_condition(world, "n0", "True")
+    assert list_taints(world, "n0") == ["not-ready:NoExecute"]
+    world.run(1)
+    assert list_taints(world, "n0") == []
+
+
 def test_a_job_fails_when_deleted_pods_exceed_its_backoff_limit():
     world = start("Job", parallelism=2, backoffLimit=0)
     delete(world, world.names()[0])
@@ -251,7 +278,7 @@ def test_a_pod_on_an_unreachable_node_stays_terminating_until_it_is_released(rel
     world.run(3000)
     assert count_pods(world) == (0, 1)
     release(world)
-    world.run(1)
+    world.run(2)
     assert count_pods(world) == (1, 0)
 
 

@@ -33,7 +33,11 @@ def test_random_lives_meet_every_kind_of_event():
         Life(a_cluster(nodes=3, pods=5, bound=2).pk, seed).live(90)
     kinds = set(Event.objects.values_list("kind", flat=True))
     only_in_mirrors = {"CoverageChanged", "GapObserved", "HistoryPruned", "NodeGroupsObserved"}
-    assert kinds >= {one.__struct_config__.tag for one in get_args(EventPayload)} - {"PodNominated", *only_in_mirrors}
+    assert kinds >= {one.__struct_config__.tag for one in get_args(EventPayload)} - {
+        "PodNominated",
+        "BindingAwaited",
+        *only_in_mirrors,
+    }
 
 
 @pytest.mark.parametrize("seed", range(4))

@@ -104,7 +104,7 @@ def test_pods_that_are_never_tried(capsys, tmp_path):
 def test_table(capsys, tmp_path):
     pods = [a_pod("low", cpu="3", priority=1), a_pod("high", cpu="3", priority=9), a_pod("big", cpu="5")]
     lines = run(capsys, "simulate", *written(tmp_path, [NODES[0], *pods])).out.splitlines()
-    message = lines.pop(9)
+    message = lines.pop(10)
     assert message.startswith("  shop/big  0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, ")
     assert lines == [
         "Attempts",
@@ -114,6 +114,7 @@ def test_table(capsys, tmp_path):
         "  shop/big         1  –            0 of 1  1 Insufficient cpu",
         "  shop/high        2  a            1 of 1  only feasible node; scoring skipped",
         "  shop/big         2  –            0 of 1  1 Insufficient cpu",
+        "  shop/big         3  –            0 of 1  1 Insufficient cpu",
         "",
         "Not scheduled",
         "",
@@ -124,7 +125,7 @@ def test_table(capsys, tmp_path):
         "  node  new pods      pods     cpu      memory",
         "  a            1  1 of 110  3 of 4  1Gi of 8Gi",
         "",
-        "3 pods submitted, 2 scheduled (1 deleted later), 1 not scheduled, 5 attempts, 1 pod evicted.",
+        "3 pods submitted, 2 scheduled (1 deleted later), 1 not scheduled, 6 attempts, 1 pod evicted.",
     ]
 
 

@@ -32,7 +32,9 @@ class Line(NamedTuple):
 
 def load_history(cluster_id: int, key: str, up_to: int, limit: int = LINES) -> list[Line]:
     """Return the history of the pod `key` (namespace/name) up to event `up_to`, newest first, without undone events."""
-    rows = Event.objects.filter(cluster_id=cluster_id, object_key=f"Pod/{key}", seq__lte=up_to)
+    rows = Event.objects.filter(cluster_id=cluster_id, object_key=f"Pod/{key}", seq__lte=up_to).exclude(
+        kind="BindingAwaited"
+    )
     rows = rows.filter(build_lineage_filter(cluster_id, up_to)).order_by("-seq")[:limit]
     return [_describe_event(row) for row in rows]
 
@@ -55,7 +57,7 @@ def _describe_event(row: Event) -> Line:
         return Line(row.seq, row.at_us, "minus", "Stopped")
     if row.kind == "EvictionPlanned":
         due_us = payload.get("due_us")
-        text = f"Tolerates a NoExecute taint for {age(due_us - row.at_us)}" if due_us else "Eviction cancelled"
+        text = f"To be evicted for a NoExecute taint in {age(due_us - row.at_us)}" if due_us else "Eviction cancelled"
         return Line(row.seq, row.at_us, "wait", text)
     if row.kind == "EventRecorded":
         return Line(row.seq, row.at_us, "bolt", payload["reason"], payload["message"])

@@ -94,7 +94,7 @@ def _describe_trigger(first: LoggedMove, look_back: LookBack) -> tuple[str, str]
     kind, _, name = changes[0].object_key.partition("/")
     is_deletion = changes[0].kind == "ObjectDeleted" and ("PodUnqueued", changes[0].object_key) not in changes
     if cause == ASSIGNED_POD_DELETE.label and not is_deletion:  # kube-scheduler uses the same label for both
-        is_known = changes[0].kind in ("PodNominated", "CycleFinished", "ObjectDeleted")
+        is_known = changes[0].kind in ("PodNominated", "CycleFinished", "BindingAwaited", "ObjectDeleted")
         event = "a pod's nomination ended" if is_known else "a pod freed its place on a node"
     return event, name.removeprefix("/") if kind and kind in cause else ""
 

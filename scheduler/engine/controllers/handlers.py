@@ -14,6 +14,7 @@ from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER, Work
 
 SCAN_US = 10 * SECOND_US
 """How long node autoscalers collect waiting pods before they act."""
+_JOB_BATCH_US = SECOND_US
 
 
 def apply_controller_setting(state: SimulationState) -> None:
@@ -48,7 +49,7 @@ def on_patched(state: SimulationState, kind: str, new: KubernetesObject, *, is_s
         return
     owner = controller_of(new)
     if is_status and kind != "UnitedDeployment":
-        _queue_reconcile(state, owner)
+        _queue_owner(state, owner)
     else:
         _queue_affected(state, kind, new, owner)
     if isinstance(new, Pod):
@@ -60,7 +61,7 @@ def on_deleted(state: SimulationState, kind: str, old: KubernetesObject) -> None
     """Queue a reconcile of a deleted object's controller, and cancel the work that was queued for the object itself."""
     if state.owners is None:
         return
-    _queue_reconcile(state, state.owners.remove(kind, old))
+    _queue_owner(state, state.owners.remove(kind, old))
     if kind in MANAGED:
         key = (kind, old.namespace or "default", old.name)
         state.work.forget(key)
@@ -115,17 +116,24 @@ def queue_autoscalers(state: SimulationState) -> None:
 
 
 def _queue_affected(state: SimulationState, kind: str, new: KubernetesObject, owner: ObjectKey | None) -> None:
-    _queue_reconcile(state, owner)
+    _queue_owner(state, owner)
     if kind in MANAGED:
         _queue_reconcile(state, (kind, new.namespace or "default", new.name))
     elif kind == "Node":
         _queue_daemon_sets(state)
 
 
-def _queue_reconcile(state: SimulationState, key: ObjectKey | None) -> None:
+def _queue_owner(state: SimulationState, key: ObjectKey | None) -> None:
+    """Queue a reconcile after a change to what the workload owns. A Job collects such changes for a second."""
+    if key is not None:
+        is_batched = key[0] == "Job" and state.has_grace_periods and not state.settings.behavior.is_classic
+        _queue_reconcile(state, key, _JOB_BATCH_US if is_batched else 1)
+
+
+def _queue_reconcile(state: SimulationState, key: ObjectKey | None, least_us: int = 1) -> None:
     """Queue a reconcile of the workload, unless it is ignored or missing (an imported pod's owner may not exist)."""
     if key is not None and key not in state.ignored_workloads and state.cluster.get(*key) is not None:
-        state.work.reconciles.mark(key, state.clock.now_us + max(state.settings.controller_us, 1))
+        state.work.reconciles.mark(key, state.clock.now_us + max(state.settings.controller_us, least_us))
 
 
 def _queue_daemon_sets(state: SimulationState) -> None:

@@ -14,6 +14,7 @@ from scheduler.engine.objects.nodes import get_readiness, is_down
 from scheduler.engine.objects.pods import PodCondition, build_condition_patch, get_ready_condition, is_active, is_static
 from scheduler.engine.objects.pods import get_readiness as get_pod_readiness
 from scheduler.engine.state import objects, termination
+from scheduler.engine.state.bindings import confirm_binding
 from scheduler.engine.state.node_conditions import (
     UNREADY_TAINTS,
     ZoneHealth,
@@ -33,11 +34,14 @@ NODE_NOT_READY, NODE_READY = "NodeNotReady", "NodeReady"
 _DISRUPTION = "DeletionByTaintManager"
 
 
-def add_condition_taints(old: Node, manifest: Manifest) -> Manifest:
+def add_condition_taints(state: SimulationState, old: Node, manifest: Manifest) -> Manifest:
     """Return a node's new manifest with the taints that its changed conditions call for. Raises Invalid."""
     new = objects.decode_manifest("Node", manifest)
     assert isinstance(new, Node)
     taints = derive_taints(old, new)
+    unready = find_unready_taint(old.taints)
+    if unready and is_down(old) and _reports_ready(new) and state.has_grace_periods:  # the next check removes it
+        taints = list(dict.fromkeys([*taints, unready]))
     return manifest if taints == new.taints else merge_patch(manifest, _build_taint_patch(taints))
 
 
@@ -69,23 +73,27 @@ def run_node_timers(state: SimulationState) -> None:
     while (timer := state.node_timers.find_next()) is not None and timer.due_us <= state.now_us:
         if timer.action == "check":
             _check_nodes(state)
+        elif timer.action == "confirm":
+            confirm_binding(state, state.pods[timer.pod])
         elif timer.action == "stop":
             termination.remove_stopped_pod(state, state.pods[timer.pod])
         else:
             pod = state.pods[timer.pod]
-            message = f"Its toleration of a NoExecute taint of {pod.node_name} has ended."
+            message = f"Evicted for a NoExecute taint of {pod.node_name}."
             record_event(state, get_key("Pod", pod), "Normal", TAINT_EVICTION, message)
             _evict(state, pod)
 
 
 def _check_nodes(state: SimulationState) -> None:
-    """Give the next unready node of each zone its NoExecute taint, or take them all away if no node is ready."""
+    """Give the next unready node of each zone its NoExecute taint. Ready nodes lose it, and all do if none is ready."""
     state.emit(NodesChecked())
     nodes = objects.list_nodes(state)
     health, zones = ZoneHealth(nodes), defaultdict(list)
-    for node in filter(is_down, nodes):
-        zones[get_zone_key(node)].append(node)
-        if health.is_all_down and (unready := find_unready_taint(node.taints)):
+    for node in nodes:
+        if is_down(node):
+            zones[get_zone_key(node)].append(node)
+        unready = find_unready_taint(node.taints)
+        if unready and (health.is_all_down or _reports_ready(node)):
             _set_taints(state, node, [taint for taint in node.taints if taint is not unready])
     for zone, down in zones.items():
         seconds, why_not = health.find_interval(zone)
@@ -104,6 +112,11 @@ def _taint_next_node(state: SimulationState, down: list[Node], interval_us: int)
         _set_taints(state, node, [*node.taints, taint])
     if waiting:
         _plan_check(state, turn_us)
+
+
+def _reports_ready(node: Node) -> bool:
+    conditions = (node.status and node.status.conditions) or ()
+    return not is_down(node) and any(condition.type == "Ready" for condition in conditions)
 
 
 def _awaits_taint(node: Node) -> bool:
@@ -150,11 +163,16 @@ def _check_tolerations(state: SimulationState, node: Node, pods: list[Pod], *, i
         if seconds is None or state.now_us + seconds * SECOND_US > LATEST_US:
             if is_planned:
                 state.emit(EvictionPlanned(pod.key))
-        elif not seconds and not is_arrival:
+        elif not seconds and not is_arrival and not _leaves_late(state, pod):
             _evict(state, pod)
         elif not is_planned:
             due_us = state.now_us + max(seconds * SECOND_US, state.settings.controller_us, 1)
             state.emit(EvictionPlanned(pod.key, due_us, repeats=is_arrival and get_controller(pod) is not None))
+
+
+def _leaves_late(state: SimulationState, pod: Pod) -> bool:
+    """Return whether the pod would be gone at once, although a real scheduler sees the taint before the deletion."""
+    return state.has_grace_periods and not termination.get_grace_seconds(pod)
 
 
 def _evict(state: SimulationState, pod: Pod) -> None:

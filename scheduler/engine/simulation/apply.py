@@ -301,8 +301,15 @@ def _reconcile_planned(state: SimulationState, happening: events.ReconcilePlanne
         state.work.failures[key] = happening.failures
 
 
+def _await_binding(state: SimulationState, happening: events.BindingAwaited) -> None:
+    state.node_timers.bindings.remove(happening.pod)
+    if happening.due_us is not None:
+        state.node_timers.bindings.mark(happening.pod, happening.due_us)
+
+
 def _plan_eviction(state: SimulationState, happening: events.EvictionPlanned) -> None:
-    state.node_timers.forget(happening.pod)
+    state.node_timers.evictions.remove(happening.pod)
+    state.node_timers.repeating.discard(happening.pod)
     if happening.due_us is not None:
         state.node_timers.evictions.mark(happening.pod, happening.due_us)
     if happening.repeats:
@@ -352,6 +359,7 @@ _APPLY: dict[type, Callable[[SimulationState, Any], None]] = {
     events.ScenarioCancelled: _scenario_cancelled,
     events.Reconciled: _reconciled,
     events.ReconcilePlanned: _reconcile_planned,
+    events.BindingAwaited: _await_binding,
     events.EvictionPlanned: _plan_eviction,
     events.NodeCheckPlanned: _plan_node_check,
     events.NodesChecked: _finish_node_check,

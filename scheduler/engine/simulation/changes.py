@@ -17,7 +17,7 @@ def create_object(state: SimulationState, command: CreateObject) -> None:
     """Add an object, and let the node controllers react. Raises Refused and Invalid, as `objects.add` does."""
     kind, manifest = command.kind, command.manifest
     if kind == "Node" and state.settings.has_node_lifecycle:
-        objects.add(state, AddObject(kind, add_condition_taints(Node(), manifest)))
+        objects.add(state, AddObject(kind, add_condition_taints(state, Node(), manifest)))
         react_to_node(state, Node(), manifest["metadata"]["name"])
         return
     objects.add(state, AddObject(kind, manifest))
@@ -30,7 +30,7 @@ def update_object(state: SimulationState, command: UpdateObject) -> None:
     kind, manifest = command.kind, command.manifest
     old = state.cluster.get(*identify(kind, objects.decode_manifest(kind, manifest)))
     if isinstance(old, Node) and state.settings.has_node_lifecycle:
-        objects.update(state, UpdateObject(kind, add_condition_taints(old, manifest)))
+        objects.update(state, UpdateObject(kind, add_condition_taints(state, old, manifest)))
         react_to_node(state, old, old.name)
     elif isinstance(old, Pod):
         objects.update(state, UpdateObject(kind, keep_deletion(manifest, old)) if is_stopping(old) else command)

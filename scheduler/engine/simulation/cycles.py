@@ -20,8 +20,9 @@ from scheduler.engine.queue.in_flight import Change
 from scheduler.engine.simulation import volumes as simulation_volumes
 from scheduler.engine.simulation.devices import deallocate_claim, find_conflict, reserve_claims
 from scheduler.engine.simulation.time import pass_time
+from scheduler.engine.state.bindings import end_nomination
 from scheduler.engine.state.disruption import sync_simulated_budgets
-from scheduler.engine.state.objects import handle_pod_update, requeue_after_nomination
+from scheduler.engine.state.objects import handle_pod_update
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import delete_gracefully
 
@@ -117,7 +118,7 @@ def _handle_bound(state: SimulationState, before: Pod) -> None:
     state.control.remove(before.key)
     state.control.move_all(ASSIGNED_POD_ADD, None, state.pods[before.key])
     if state.settings.fulfilled_nominations_wake:
-        requeue_after_nomination(state, before)
+        end_nomination(state, before)
 
 
 def _handle_failure(state: SimulationState, queued: QueuedPod, decision: Decision, since: list[Change] | None) -> None:

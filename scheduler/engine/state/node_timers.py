@@ -1,4 +1,4 @@
-"""The timers of kubelets and node controllers, which also run while workload controllers are off."""
+"""The timers of bindings, kubelets and node controllers, which also run while workload controllers are off."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from scheduler.engine.state.work import DueQueue
 
 
 class NodeTimer(NamedTuple):
-    """What happens at `due_us`: a Terminating pod stops, a toleration ends, or unready nodes are checked."""
+    """What happens at `due_us`: a pod stops, a toleration ends, unready nodes are checked, or a binding is seen."""
 
     due_us: int
-    action: Literal["stop", "evict", "check"]
+    action: Literal["stop", "evict", "check", "confirm"]
     pod: str = ""
 
 
@@ -22,11 +22,13 @@ class NodeTimersData(msgspec.Struct, array_like=True, frozen=True):
     evictions: tuple[tuple[str, int], ...] = ()
     repeating: tuple[str, ...] = ()
     check_us: int | None = None
+    bindings: tuple[tuple[str, int], ...] = ()
 
 
 class NodeTimers:
     """When each Terminating pod stops, when each toleration of a NoExecute taint ends, and when nodes are checked.
 
+    `bindings` has the nominated pods whose binding the scheduler has yet to see.
     `repeating` has the pods whose replacements may be evicted in turn, for ever. No run waits for those.
     """
 
@@ -34,6 +36,8 @@ class NodeTimers:
         data = data or NodeTimersData()
         self.stops: DueQueue[str] = DueQueue()
         self.evictions: DueQueue[str] = DueQueue()
+        self.bindings: DueQueue[str] = DueQueue()
+        self.bindings.load(data.bindings)
         self.stops.load(data.stops)
         self.evictions.load(data.evictions)
         self.repeating = set(data.repeating)
@@ -41,7 +45,13 @@ class NodeTimers:
 
     def dump(self) -> NodeTimersData:
         repeating = tuple(sorted(self.repeating))
-        return NodeTimersData(tuple(self.stops.dump()), tuple(self.evictions.dump()), repeating, self.check_us)
+        return NodeTimersData(
+            tuple(self.stops.dump()),
+            tuple(self.evictions.dump()),
+            repeating,
+            self.check_us,
+            tuple(self.bindings.dump()),
+        )
 
     def find_next(self) -> NodeTimer | None:
         timers = []
@@ -51,6 +61,8 @@ class NodeTimers:
             timers.append(NodeTimer(due_us, "stop", self.stops.first(due_us) or ""))
         if (due_us := self.evictions.next_us()) is not None:
             timers.append(NodeTimer(due_us, "evict", self.evictions.first(due_us) or ""))
+        if (due_us := self.bindings.next_us()) is not None:
+            timers.append(NodeTimer(due_us, "confirm", self.bindings.first(due_us) or ""))
         return min(timers) if timers else None
 
     def next_us(self) -> int | None:
@@ -59,12 +71,13 @@ class NodeTimers:
 
     def is_awaited(self, patience_us: int) -> bool:
         """Return whether a run should go on for these timers. Evictions count if they are due by `patience_us`."""
-        if self.check_us is not None or not self.repeating.issuperset(self.stops):
+        if self.check_us is not None or len(self.bindings) or not self.repeating.issuperset(self.stops):
             return True
         single = (key for key in self.evictions if key not in self.repeating)
         return any((self.evictions.get_due_us(key) or 0) <= patience_us for key in single)
 
     def forget(self, pod: str) -> None:
         self.stops.remove(pod)
+        self.bindings.remove(pod)
         self.evictions.remove(pod)
         self.repeating.discard(pod)

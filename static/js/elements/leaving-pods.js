@@ -12,7 +12,7 @@ class LeavingPods extends HTMLElement {
   update({ cluster: { now_us: now, terminating, tolerating } }) {
     const parts = [
       ...describeGroup(terminating, plural(terminating.count, 'pod is Terminating', 'pods are Terminating'), 'stops', now),
-      ...describeGroup(tolerating, `${plural(tolerating.count, 'pod tolerates', 'pods tolerate')} a NoExecute taint for now`, 'is evicted', now),
+      ...describeGroup(tolerating, `A NoExecute taint will evict ${plural(tolerating.count, 'pod')}`, 'is evicted', now),
     ];
     this.toggleAttribute('hidden', !parts.length);
     if (parts.length) morph(this, h('div', { class: 'banner' }, icon('out'), h('p', {}, parts)));
