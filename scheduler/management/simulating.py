@@ -347,6 +347,9 @@ def _plan(run: Run, scenario: ScenarioFile, given: Input) -> None:
         steps = plan_steps(scenario, run.simulation, manifests.get)
     except ScenarioError as error:
         raise Unreadable(error.faults) from None
+    queued_us = run.simulation.now_us + len(run.arriving) + 2  # the pods of the files wait before the first step
+    if steps and steps[0].at_us < queued_us:
+        steps = tuple(replace(step, at_us=step.at_us + queued_us - steps[0].at_us) for step in steps)
     run.simulation.handle(LoadScenario(scenario.name, steps))
     run.scripted_objects = {(step.kind, step.namespace, step.name) for step in steps}
     run.scripted = [f"{one.namespace}/{one.name}" for one in steps if one.kind == "Pod" and one.action == "add"]

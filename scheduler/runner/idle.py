@@ -14,6 +14,7 @@ from scheduler.engine.events import (
     ObjectUpdated,
     ProfileChanged,
     ResetDone,
+    ScenarioStepPlayed,
 )
 from scheduler.engine.formatting import age, count
 from scheduler.engine.objects import Pod
@@ -41,6 +42,8 @@ class Failures:
             payload = event.happening
             if isinstance(payload, CycleFinished) and payload.decision["outcome"] != "bound":
                 self._count[payload.pod] += 1
+            elif isinstance(payload, ScenarioStepPlayed):
+                self._bound_us = event.at_us
             elif isinstance(payload, CHANGES):
                 self._count.clear()
                 if isinstance(payload, CycleFinished) or _frees_room(payload):
@@ -53,14 +56,14 @@ class Failures:
         return self._count[pod] >= MAX_FAILED_ATTEMPTS
 
     def get_last_bound_us(self, now_us: int) -> int:
-        """Return the virtual time at which a pod was last bound or stopped, or else `now_us` of the first call."""
+        """Return the virtual time of the last binding, stop or scenario step, or else `now_us` of the first call."""
         if self._bound_us is None:
             self._bound_us = now_us
         return self._bound_us
 
 
 def _frees_room(payload: EventPayload) -> bool:
-    return isinstance(payload, ObjectDeleted) and (payload.has_stopped or payload.cause == "evicted")
+    return isinstance(payload, ObjectDeleted) and (payload.has_stopped or payload.cause in ("evicted", "completed"))
 
 
 def is_idle(simulation: Simulation, failures: Failures, flat_out: bool) -> bool:

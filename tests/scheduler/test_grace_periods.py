@@ -118,6 +118,20 @@ def test_simulate_ends_although_replicas_would_finish_for_ever(simulate):
     assert "would finish" in simulate([a_node("n1"), a_deployment(template=lasting(a_template(), "5s"))])
 
 
+def test_the_pods_of_the_files_wait_before_the_first_step(simulate):
+    steps = [{"at": "0s", "action": "delete", "object": a_pod("b")}]
+    assert simulate([a_node("n1"), a_pod("a"), a_pod("b")], "-o", "json", steps=steps)["bindings"] == {
+        "default/a": "n1"
+    }
+
+
+@stored
+def test_a_run_waits_for_the_pods_of_a_workload_that_a_late_step_adds(capsys):
+    cluster = create(a_node("n1"), a_pod("early"), settings=Settings(controllers=True))
+    services.scenario_load(cluster.pk, read_scenario("steps", json.dumps([{"at": "1h", "object": a_deployment()}])))
+    assert list(play(capsys, cluster).values()) == ["Running", "Running"]
+
+
 def test_a_scenario_scales_a_workload_that_had_no_replicas(simulate):
     steps = [{"at": "1s", "action": "update", "object": a_deployment(2)}]
     assert len(simulate([a_node("n1"), a_deployment(0)], "-o", "json", steps=steps)["bindings"]) == 2
