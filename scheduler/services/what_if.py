@@ -345,8 +345,7 @@ def open_branch(job: WhatIfJob, target: str = "", actor: str = "", *, named: boo
     steps = msgspec.convert(task.steps, list[Step])
     if not steps and job.verdict == "unknown":
         raise Refused("This analysis made no change that a branch could repeat.")
-    if job.drops_values:
-        _check_placeholders(job, steps)
+    _check_placeholders(job, steps)
     title = f"{job.title} ({target})" if target else job.title
     question = msgspec.convert(job.question, Question)
     if job.is_masked:
@@ -375,16 +374,22 @@ def _unmask_steps(job: WhatIfJob, question: Question, steps: list[Step]) -> list
 def _check_placeholders(job: WhatIfJob, steps: list[Step]) -> None:
     """Raise Refused if the steps update an object with masked values while its stored version has sensitive values too.
 
-    Whether the two were equal decides whether pods are replaced, and is no longer known. A mirror stores no such
-    values, but its branches can.
+    The masks come from a masked download, or from a job that dropped its values. Whether the two were equal decides
+    whether pods are replaced, and is not known. A mirror stores no such values, but its branches can.
     """
-    keys = [step.key for step in steps if step.action == "update" and is_masked(step.body)]
+    keys = [step.key for step in steps if step.action == "update" and MASK.encode() in msgspec.json.encode(step.body)]
     if not keys:
         return
     with store.reading(job.cluster_id, job.seq) as state:
         for key in keys:
             stored = state.get_manifest(key) if state.cluster.get(*key) else {}
-            if has_sensitive_values(stored) or MASK.encode() in msgspec.json.encode(stored):
+            has_values, has_masks = has_sensitive_values(stored), MASK.encode() in msgspec.json.encode(stored)
+            if has_values and not (has_masks or job.drops_values):
+                raise Refused(
+                    f"The release would replace values of {format_title(key)} with {MASK}. "
+                    "Give the real values, or edit it in a branch."
+                )
+            if job.drops_values and (has_values or has_masks):
                 raise Refused(
                     f"When this analysis ended, it dropped the sensitive values of {format_title(key)}, so a branch "
                     "could play out differently. Create a branch and apply the release to it instead."

@@ -217,6 +217,13 @@ def test_the_branch_of_a_masked_analysis_has_the_real_values(operator):
     assert "masked" not in str(web)
 
 
+def test_a_masked_download_is_not_replayed_over_the_real_values(operator):
+    create_cluster(twins.build_cluster(FIRST))
+    number = ask(operator, release([operator.get("/api/v1/clusters/demo/objects/Deployment/web").json()]))
+    assert "Give the real values" in operator.post(f"/c/demo/what-if/{number}/replay/", follow=True).text
+    assert Cluster.objects.count() == 1
+
+
 def test_a_workload_from_a_masked_state_is_not_written_back():
     cluster = create_cluster(twins.build_cluster(FIRST))
     with limit_values(lambda: False), store.reading(cluster.pk) as state:

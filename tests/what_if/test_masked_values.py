@@ -45,6 +45,14 @@ def release(manifests, **options):
     return Question("apply", read_release([Source("new", content=text.encode())], secret=b"key"), seeds=1, **options)
 
 
+def settle(objects):
+    state = load(objects)
+    for command in enable_controllers(state):
+        state.handle(command)
+    play_to_end(state, 1_000)
+    return state
+
+
 def mask(state):
     return Masker().mask_state(state)
 
@@ -182,6 +190,19 @@ def test_a_question_that_reads_no_masked_value_keeps_its_answer(rules, question,
     assert rules or not reads_cluster_values(mask(state), question)
 
 
+@pytest.mark.parametrize("kind", ["Deployment", "StatefulSet", "cloneSetTemplate", "deploymentTemplate"])
+def test_a_right_guess_does_not_take_the_name_of_a_simulated_revision(kind):
+    def build(secret):
+        if not kind.endswith("Template"):
+            return add_values(workload(kind, "web"), secret)
+        text = json.dumps(sensitive.build_objects()[-1] | {"metadata": {"name": "web", "namespace": "default"}})
+        return json.loads(text.replace(sensitive.CANARY, secret).replace("deploymentTemplate", kind))
+
+    for secret in (FIRST, SECOND):
+        result = answer(mask(settle([node("a"), build(secret)])), release([build(FIRST)]))
+        assert (result.verdict, result.workloads[0].status, len(result.pictures.placements)) == ("ok", "updated", 1)
+
+
 def test_a_masked_state_keeps_its_grace_periods():
     state = load(build_cluster(FIRST))
     state.handle(ChangeProfile({}, {"grace_periods": True}))
@@ -199,10 +220,7 @@ def test_controllers_replace_no_pod_because_of_a_placeholder(template):
     united = sensitive.build_objects()[-1]
     united["spec"]["template"] = {f"{template}Template": united["spec"]["template"]["deploymentTemplate"]}
     kinds = ("Deployment", "StatefulSet", "DaemonSet")
-    state = load([node("a"), united, *(add_values(workload(kind, kind.lower()), FIRST) for kind in kinds)])
-    for command in enable_controllers(state):
-        state.handle(command)
-    play_to_end(state, 1_000)
+    state = settle([node("a"), united, *(add_values(workload(kind, kind.lower()), FIRST) for kind in kinds)])
     masked = mask(state)
     for kind in (*kinds, "UnitedDeployment"):
         for name in [owner.name for owner in masked.objects(kind)]:

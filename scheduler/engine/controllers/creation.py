@@ -29,6 +29,7 @@ from scheduler.engine.objects import (
     key_of,
 )
 from scheduler.engine.objects.base import Manifest, get_controller, get_key, namespace_of, read_field
+from scheduler.engine.objects.placeholders import has_placeholders
 from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.objects import add, create_resource_claims
 from scheduler.engine.state.pod_security import check_pod_security
@@ -58,6 +59,11 @@ def spec_of(workload: KubernetesObject) -> Manifest:
     """Return the workload's spec as a plain dict with the manifest's field names."""
     plain: Manifest = msgspec.to_builtins(workload)
     return plain.get("spec") or {}
+
+
+def list_hash_salts(state: SimulationState, versions: list[Any]) -> list[str]:
+    """Return what to hash with a template, so that a guess of its earlier versions' masked values gets a new name."""
+    return ["masked"] if state.is_masked and has_placeholders(versions) else []
 
 
 def digest(*parts: Any) -> str:

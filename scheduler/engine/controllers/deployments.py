@@ -7,7 +7,7 @@ from collections import Counter
 from msgspec import to_builtins
 
 from scheduler.engine.clock import from_rfc3339, to_rfc3339
-from scheduler.engine.controllers.creation import digest, owner_reference, validate_and_add
+from scheduler.engine.controllers.creation import digest, list_hash_salts, owner_reference, validate_and_add
 from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.writing import write_counts
 from scheduler.engine.objects import ObjectKey, ReplicaSet, Workload
@@ -56,7 +56,7 @@ def _roll_out(
     if not sets:
         _restore_replica_sets(state, key, workload)
         sets = _replica_sets(state, key)
-    name = _new_name(workload, sets)
+    name = _new_name(state, workload, sets)
     if state.cluster.get("ReplicaSet", key[1], name) is None:
         validate_and_add(state, "ReplicaSet", _manifest(state, key, workload, name))
         sets = _replica_sets(state, key)
@@ -90,14 +90,15 @@ def _restore_replica_sets(state: SimulationState, key: ObjectKey, workload: Work
             validate_and_add(state, "ReplicaSet", manifest)
 
 
-def _new_name(workload: Workload, sets: dict[str, ReplicaSet]) -> str:
+def _new_name(state: SimulationState, workload: Workload, sets: dict[str, ReplicaSet]) -> str:
     """Return the name of the ReplicaSet for the Deployment's current template, which may not exist yet.
 
     Imported ReplicaSets have a different hash, so they are matched by template. If several
     match, the latest revision wins.
     """
     template = workload.spec.template or {}
-    name = f"{workload.name}-{digest(template)}"
+    salts = list_hash_salts(state, list(sets.values()))
+    name = f"{workload.name}-{digest(template, *salts)}"
     if name in sets:
         return name
     equal = [one for one in sorted(sets) if _without_hash(sets[one].spec.template or {}) == _without_hash(template)]

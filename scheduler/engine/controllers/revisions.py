@@ -6,7 +6,7 @@ from itertools import chain, count
 from typing import Any
 
 from scheduler.engine.clock import to_rfc3339
-from scheduler.engine.controllers.creation import digest, owner_reference, validate_and_add
+from scheduler.engine.controllers.creation import digest, list_hash_salts, owner_reference, validate_and_add
 from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.objects import ControllerRevision, KubernetesObject, ObjectKey
@@ -82,7 +82,8 @@ def _name(
     state: SimulationState, owner: ObjectKey, workload: KubernetesObject, template: dict[str, Any], own: set[str]
 ) -> str:
     """Return a revision name from the template's hash, rehashing while another workload's revision has that name."""
-    digests = chain((digest(template),), (digest(template, number) for number in count(1)))
+    salts = list_hash_salts(state, list_revisions(state, owner))
+    digests = chain((digest(template, *salts),), (digest(template, *salts, number) for number in count(1)))
     names = (f"{workload.name[:MAX_NAME_PREFIX_LENGTH]}-{one}" for one in digests)
     return next(name for name in names if name in own or state.cluster.get(KIND, owner[1], name) is None)
 
