@@ -76,7 +76,7 @@ def build_fields(settings: Settings, configuration: Mapping[str, Any]) -> tuple[
     names = [name for name in SWITCHES if not (settings.behavior.is_classic and name in _NEWER_SWITCHES)]
     labels = dict(SWITCHES)
     if not settings.has_node_lifecycle:
-        labels["grace_periods"] += ". Also makes node conditions and NoExecute taints take effect in this cluster"
+        labels["grace_periods"] += ". Also makes later changes to node conditions and NoExecute taints take effect"
     return texts, [Line(name, labels[name], bool(getattr(settings, name))) for name in names]
 
 

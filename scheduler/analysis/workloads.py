@@ -23,7 +23,7 @@ from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.errors import Invalid
 from scheduler.engine.explain.unknown import has_described
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import count, list_some
 from scheduler.engine.objects import (
     KINDS,
     KubernetesObject,
@@ -37,7 +37,7 @@ from scheduler.engine.objects import (
     select_kinds,
 )
 from scheduler.engine.objects.base import OwnerReference, get_controller, get_key, namespace_of, read_field
-from scheduler.engine.objects.pods import is_active, is_node_bound, is_static
+from scheduler.engine.objects.pods import is_active, is_node_bound, is_static, is_stopping
 from scheduler.engine.state.disruption import is_ready
 from scheduler.engine.state.objects import list_nodes, owners_of
 from scheduler.engine.state.owners import MANAGED, controller_of, guess_deployment
@@ -402,7 +402,7 @@ def build_sample_pod(state: SimulationState, key: ObjectKey) -> Pod | None:
 
 def report_workload(state: SimulationState, summary: WorkloadSummary) -> dict[str, Any]:
     """Return a workload's replica counts. `reported` is the cluster's reason for missing pods, `reason` ours."""
-    return {
+    report = {
         "kind": summary.key[0],
         "namespace": summary.key[1],
         "name": summary.key[2],
@@ -413,6 +413,29 @@ def report_workload(state: SimulationState, summary: WorkloadSummary) -> dict[st
         "reported": summary.reported_failure,
         "reason": explain_missing_pods(state, summary) if summary.missing or not summary.pods else "",
     }
+    if note := describe_job_end(state, summary.key) or _describe_wait(state, summary):
+        report["note"] = note
+    return report
+
+
+def describe_job_end(state: SimulationState, key: ObjectKey, *, only_failure: bool = False) -> str:
+    """Return a sentence if the workload is a Job that has failed or completed, or else ""."""
+    job = state.cluster.get(*key)
+    if key[0] != "Job" or not isinstance(job, Workload):
+        return ""
+    if failure := job.find_condition("Failed", "FailureTarget"):
+        return f"The Job has failed ({failure.get('reason') or 'no reason given'})."
+    succeeded = read_field((job.status or {}).get("succeeded"), int, 0)
+    is_complete = job.is_finished or succeeded >= (job.spec.completions or job.spec.parallelism or 1)
+    return "The Job has completed." if is_complete and not only_failure else ""
+
+
+def _describe_wait(state: SimulationState, summary: WorkloadSummary) -> str:
+    if not summary.missing:
+        return ""
+    stopping = filter(is_stopping, cast(list[Pod], state.list_namespace("Pod", summary.key[1])))
+    names = [pod.name for pod in stopping if controller_of(pod) in summary.members]
+    return f"Still Terminating, and not replaced yet: {list_some(names)}." if names else ""
 
 
 def report_workloads(state: SimulationState, expanded: Collection[ObjectKey]) -> list[dict[str, Any]]:

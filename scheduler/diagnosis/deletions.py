@@ -35,7 +35,9 @@ _REMAINING = re.compile(r"\s([a-z0-9][a-z0-9.-]*) has \d+ resource instances")
 def trace_deletion(evidence: Evidence, key: ObjectKey, value: KubernetesObject) -> RootCause:
     """Return what holds an object that has a deletionTimestamp. For a pod, that time is the end of its grace period."""
     due_us = parse_time(value.metadata.deletion_timestamp)
-    link = Link(f"{format_key(key)} has been Terminating{evidence.describe_age(due_us)}.", subject=key)
+    duration = evidence.describe_age(due_us)
+    verb = "has been" if duration else "is"
+    link = Link(f"{format_key(key)} {verb} Terminating{duration}.", subject=key)
     title = f"{format_key(key)} is stuck Terminating"
     cause = RootCause(link.text, code="terminating", subject=key, title=title, since_us=due_us)
     finalizers = read_field(value.metadata.finalizers, list[str], [])

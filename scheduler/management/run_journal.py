@@ -7,13 +7,15 @@ from scheduler.engine.events import (
     Event,
     ObjectAdded,
     ObjectDeleted,
+    ObjectPatched,
     ScenarioStepPlayed,
     get_subject_key,
+    read_termination,
 )
 from scheduler.engine.objects import key_of
 from scheduler.engine.state.moves import move_of
 
-_WATCHED = frozenset({CycleFinished, ObjectAdded, ObjectDeleted, ScenarioStepPlayed})
+_WATCHED = frozenset({CycleFinished, ObjectAdded, ObjectDeleted, ObjectPatched, ScenarioStepPlayed})
 
 
 class TimedMove(NamedTuple):
@@ -32,12 +34,15 @@ class Journal:
 
     `nodes` has every added pod with its node, or "". `deletions` has the pods that are gone. `refused` has the steps of
     the scenario that had no effect. `moves` is filled only once it is set to a list.
+    `evictions` has the key, cause and `by` of each preempted or evicted pod, even if its name was taken again.
     """
 
     def __init__(self, start_us: int = 0) -> None:
         self._start_us = start_us
+        self._stopping: set[tuple[str, str]] = set()
         self.nodes: dict[str, str] = {}
         self.deletions: dict[str, ObjectDeleted] = {}
+        self.evictions: list[tuple[str, str, str]] = []
         self.refused: list[ScenarioStepPlayed] = []
         self.moves: list[TimedMove] | None = None
 
@@ -59,5 +64,14 @@ class Journal:
                 self.deletions.pop(key, None)
             case ObjectDeleted(object_kind="Pod"):
                 self.deletions[f"{payload.namespace}/{payload.name}"] = payload
+                self._record_eviction(payload, payload.cause, payload.by)
+                self._stopping.discard((payload.namespace, payload.name))
+            case ObjectPatched(object_kind="Pod") if termination := read_termination(payload.patch):
+                self._record_eviction(payload, *termination)
+                self._stopping.add((payload.namespace, payload.name))
             case ScenarioStepPlayed() if payload.refused:
                 self.refused.append(payload)
+
+    def _record_eviction(self, pod: ObjectDeleted | ObjectPatched, cause: str, by: str) -> None:
+        if cause in ("preempted", "evicted") and (pod.namespace, pod.name) not in self._stopping:
+            self.evictions.append((f"{pod.namespace}/{pod.name}", cause, by))

@@ -94,10 +94,7 @@ def _format_moves(run: Run) -> list[str]:
 
 
 def _format_evictions(run: Run) -> list[str]:
-    deletions = run.journal.deletions.items()
-    rows = [
-        (key, describe_deletion(end.cause, end.by)) for key, end in deletions if end.cause in ("preempted", "evicted")
-    ]
+    rows = [(key, describe_deletion(cause, by)) for key, cause, by in run.journal.evictions]
     more = [f"  and {len(rows) - MAX_PENDING_SHOWN:,} more"] if len(rows) > MAX_PENDING_SHOWN else []
     return align_columns(rows[:MAX_PENDING_SHOWN]) + more if rows else []
 
@@ -144,9 +141,11 @@ def _summary(run: Run) -> str:
         parts[-1] += f" ({', '.join(details)})"
     parts += [f"{len(run.unknown):,} unknown"] if run.unknown else []
     parts += [f"{len(run.keys) - placed - len(run.unknown):,} not scheduled", f"{count(len(run.popped), 'attempt')}"]
-    evictions = len(run.evicted) + list(run.deleted.values()).count("evicted")
-    evicted = f", {count(evictions, 'pod')} evicted" if evictions else ""
-    return f"{', '.join(parts)}{evicted}."
+    if evictions := len(run.journal.evictions):
+        parts.append(f"{count(evictions, 'pod')} evicted")
+    if planned := len(run.simulation.node_timers.evictions):
+        parts.append(f"{count(planned, 'eviction')} still to come")
+    return f"{', '.join(parts)}."
 
 
 def _waiting(run: Run) -> list[str]:

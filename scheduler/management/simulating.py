@@ -114,6 +114,8 @@ class Run:
             return True
         if len(self.simulation.agenda) or self.arriving.keys() - self.journal.nodes.keys():  # it was cut short
             return True
+        if len(self.simulation.node_timers.evictions):  # their replacements have not been tried
+            return True
         diagnoser = Diagnoser(self.simulation)
         evidence = diagnoser.evidence
         return any(list_rejected(evidence)) or any(map(diagnoser.diagnose_missing, evidence.workloads.values()))

@@ -18,6 +18,8 @@ def describe_workload(report: dict[str, Any]) -> list[str]:
         lines.append(f"  Reported by the cluster: {strip_controls(report['reported'])}")
     elif report["reason"]:
         lines.append(f"  Not created: {report['reason']}")
+    elif "note" in report:
+        lines.append(f"  {strip_controls(report['note'])}")
     elif report["not_created"]:
         lines.append("  The missing replicas were not simulated, and may or may not fit.")
     return lines

@@ -7,8 +7,10 @@ from typing import Any
 from scheduler.analysis.ignored_fields import IgnoredFields
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.notices import MinorNotice, Notice
-from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.nodes import NodeCondition, NodeSpec
 from scheduler.engine.objects.sensitive_values import MASK, has_sensitive_values
+from scheduler.engine.state.node_conditions import UNREADY_TAINTS
 from scheduler.engine.values.requests import is_extended_resource
 from scheduler.engine.versions import DEFAULT_BEHAVIOR, Behavior
 from scheduler.manifests.sensitive import is_masked
@@ -132,6 +134,7 @@ class _Nodes:
         self._has_spread_constraints = not behavior.is_classic
         self.names: set[str] = set()
         self.no_hostname, self.old_zone, self.no_zone, self.no_allocatable = Names(), Names(), Names(), Names()
+        self.untainted = Names()
 
     def see(self, node: Manifest) -> None:
         name, labels = node["metadata"]["name"], node["metadata"].get("labels") or {}
@@ -142,6 +145,8 @@ class _Nodes:
             (self.old_zone if OLD_ZONE in labels else self.no_zone).add(name)
         if (node.get("status") or {}).get("allocatable") is None:
             self.no_allocatable.add(name)
+        if _lacks_unready_taint(node):
+            self.untainted.add(name)
 
     def list_notices(self) -> Iterator[Notice]:
         if not self.names:
@@ -155,6 +160,18 @@ class _Nodes:
         yield from self.no_allocatable.notice(
             "Nodes without status.allocatable", "Capacity is used instead, which overstates available resources."
         )
+        yield from self.untainted.notice(
+            "Nodes that are not ready, but lack the taint for that",
+            "Pods can be scheduled on them here. Kubernetes would add the taint.",
+        )
+
+
+def _lacks_unready_taint(node: Manifest) -> bool:
+    conditions = read_field((node.get("status") or {}).get("conditions"), list[NodeCondition], [])
+    if not any(condition.type == "Ready" and condition.status in UNREADY_TAINTS for condition in conditions):
+        return False
+    spec = read_field(node.get("spec"), NodeSpec, NodeSpec())
+    return not spec.unschedulable and not any(taint.key in UNREADY_TAINTS.values() for taint in spec.taints or ())
 
 
 def overfull(names: Iterable[str]) -> Notice | None:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from scheduler.analysis.autoscaling.review import UNCHECKED_CLOUD
 from scheduler.analysis.caveats import Caveat, Level, select_level
 from scheduler.analysis.expansion import is_settling, play_to_end
-from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas, count_replicas
+from scheduler.analysis.workloads import WorkloadSummary, count_all_replicas, count_replicas, describe_job_end
 from scheduler.engine.commands import ChangeProfile
 from scheduler.engine.formatting import capitalize, count, join_sentences, join_words
 from scheduler.engine.objects import ObjectKey
@@ -122,6 +122,8 @@ def _summarize(result: Result, changes: list[str], is_settled: bool) -> str:
         return join_sentences(text, "The simulation has not finished. Run it on the board, then compare again.")
     if result.verdict == "unknown":
         return join_sentences(text, "The outcome is unknown.")
+    if short := [row for row in result.workloads if row.status != "unaffected" and row.after < row.desired]:
+        return join_sentences(text, f"No workload runs worse, but pods are still missing for {name_workloads(short)}.")
     return join_sentences(text, "No workload runs worse.")
 
 
@@ -193,6 +195,8 @@ def _judge(
         result.status = "removed"
         if key[0] not in MANAGED and not old.is_node_bound and old.ready:
             result.desired, result.status, result.cause = old.desired, "down", "Its pods are gone."
+        elif failure := describe_job_end(state, key, only_failure=True):
+            result.desired, result.status, result.cause = old.desired, "down", failure
         return result
     desired = (
         new.desired

@@ -12,10 +12,12 @@ from dashboard.learn.lesson import load_library
 from dashboard.learn.play import simulate_lesson
 from scheduler import services, store
 from scheduler.analysis.dry_run import dry_run
+from scheduler.analysis.placement.pods import describe_newer_nodes
 from scheduler.engine.commands import ChangeProfile
-from scheduler.engine.objects import key_of, merge_patch
+from scheduler.engine.objects import decode, key_of, merge_patch
 from scheduler.engine.settings import Settings, apply_preset
 from scheduler.fixes.search import Search
+from scheduler.manifests.export import cluster_objects
 from scheduler.manifests.scenario import read_scenario
 from scheduler.mirror.recorder import Recorder
 from scheduler.models import Cluster, Node, Pod
@@ -30,6 +32,7 @@ from scheduler.services.tokens import create_api_token
 from scheduler.services.undo import undoables
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.branch import start_branch
+from scheduler.what_if.comparison import compare_states
 from scheduler.what_if.question import Question
 from tests.engine.workload_world import a_template, a_united_deployment, a_workload
 from tests.scheduler.builders import START_US, a_claim, a_node, a_pod, a_volume
@@ -112,6 +115,59 @@ def test_simulate_plays_through_durations_and_counts_finished_pods(simulate):
     )
     assert "5 pods submitted, 5 scheduled (5 finished), 0 not scheduled" in text
     assert "Not scheduled" not in text
+    assert "The Job has completed." in text
+
+
+@stored
+def test_a_job_that_loses_its_pod_is_called_failed(simulate, capsys):
+    template = merge_patch(a_template(cpu="3"), {"spec": {"restartPolicy": "Never"}})
+    objects = [a_node("n1"), {"apiVersion": "batch/v1", **a_workload("Job", template=template, backoffLimit=0)}]
+    failure = "The Job has failed (BackoffLimitExceeded)."
+    assert failure in simulate(objects, steps=[{"at": "10s", "action": "add", "object": HIGH}])
+    cluster = create(*objects, settings=Settings(controllers=True))
+    play(capsys, cluster)
+    before = read_state(cluster)
+    services.object_create(cluster.pk, HIGH)
+    play(capsys, cluster)
+    result = compare_states(before, read_state(cluster))
+    assert (result.verdict, result.workloads[0].cause) == ("fails", failure)
+
+
+@stored
+def test_compare_names_a_workload_that_is_still_short(capsys):
+    cluster = create(a_node("n1"), a_deployment(), settings=Settings(controllers=True))
+    before = read_state(cluster)
+    play(capsys, cluster)
+    patch_node(cluster, NOT_READY)
+    run(capsys, "run", cluster.name, "--until", "time=60s")
+    assert "pods are still missing for default/" in compare_states(before, read_state(cluster)).summary
+
+
+@pytest.mark.parametrize(("status", "waits"), [("False", False), ("Unknown", True)])
+def test_simulate_counts_every_eviction_and_does_not_pass_before_it(simulate, capsys, tmp_path, status, waits):
+    objects = [a_node("n1"), a_node("n2", cpu="1m"), {"apiVersion": "apps/v1", **a_workload("StatefulSet", 1)}]
+    down = {"kind": "Node", "metadata": {"name": "n1"}, "status": {"conditions": [{"type": "Ready", "status": status}]}}
+    text = simulate(objects, "--until", "10m", steps=[{"at": "10s", "action": "patch", "object": down}])
+    assert ("1 pod evicted." in text, "Still Terminating, and not replaced yet" in text) == (True, waits)
+    options = "--scenario", tmp_path / "steps.json", "--fail-on", "pending"
+    early = run(capsys, "simulate", *written(tmp_path, objects), *options)
+    assert (early.status, "1 eviction still to come." in early.out) == (3, True)
+
+
+def test_an_unready_node_without_its_taint_gives_a_warning(simulate):
+    assert "not ready, but lack the taint" in simulate([merge_patch(a_node("n1"), NOT_READY), a_pod("a")])
+
+
+@stored
+def test_a_victim_still_stops_in_an_anonymised_export(capsys, tmp_path):
+    run(capsys, "import_cluster", "copy", *written(tmp_path, list(cluster_objects(preempt()))), "--anonymise")
+    assert list(play(capsys, Cluster.objects.get(name="copy")).values()) == ["Running"]
+
+
+def test_a_node_did_not_join_after_a_pod_that_started_within_its_second():
+    node = decode("Node", {"metadata": {"name": "n2", "creationTimestamp": "2025-01-01T00:00:00Z"}})
+    pod = decode("Pod", a_pod("a", nodeName="n1") | {"status": {"startTime": "2025-01-01T00:00:00.2Z"}})
+    assert describe_newer_nodes([node], [pod]) == []
 
 
 def test_simulate_ends_although_replicas_would_finish_for_ever(simulate):

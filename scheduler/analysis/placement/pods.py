@@ -10,6 +10,7 @@ import numpy as np
 
 from scheduler.analysis.preview import preview_reschedule
 from scheduler.analysis.workloads import list_owners
+from scheduler.engine.clock import parse_time
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import PluginError, Refused
 from scheduler.engine.explain.current_node import list_permissions, list_unmet_preferences
@@ -138,9 +139,8 @@ def describe_newer_nodes(nodes: list[Node], pods: list[Pod]) -> list[str]:
     times = [(pod.status and pod.status.start_time) or pod.metadata.creation_timestamp for pod in pods]
     if not times or not all(times):
         return []
-    latest, used = max(filter(None, times)), {pod.node_name for pod in pods}
-    newer = sorted(
-        node.name for node in nodes if (node.metadata.creation_timestamp or "") > latest and node.name not in used
-    )
+    latest_us, used = max(parse_time(time) or 0 for time in times), {pod.node_name for pod in pods}
+    unused = (node for node in nodes if node.name not in used)
+    newer = sorted(node.name for node in unused if (parse_time(node.metadata.creation_timestamp) or 0) > latest_us)
     subject = "the pod was" if len(pods) == 1 else "these pods were"
     return [f"{list_names(newer)} joined the cluster after {subject} placed."] if newer else []

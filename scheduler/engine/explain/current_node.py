@@ -56,6 +56,8 @@ def _describe_taints(pod: Pod, node: Node) -> Iterator[str]:
             yield f"It tolerates the node's taint {text}{_describe_toleration(toleration, taint.effect)}."
         elif taint.effect == NO_SCHEDULE:
             yield f"It does not tolerate the node's taint {text}. NoSchedule evicts no running pod."
+        elif taint.effect == NO_EXECUTE and pod.is_terminating:
+            yield f"It does not tolerate the node's taint {text}."
         elif taint.effect == NO_EXECUTE:
             yield f"It does not tolerate the node's taint {text}, so it is due to be evicted."
     if not node.taints:

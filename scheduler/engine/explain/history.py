@@ -79,7 +79,7 @@ def _describe_object_event(
 def describe_deletion(cause: str, by: str) -> str:
     """Return why a pod was deleted, as a phrase such as "preempted by shop/web"."""
     if cause == "evicted":
-        return f"evicted from {by}"
+        return f"evicted from {by}" if by else cause
     if cause in ("owner deleted", "namespace deleted"):
         return f"deleted with {by}"
     verb = cause if cause in ("preempted", "scaled down", "replaced") else "deleted"

@@ -11,6 +11,7 @@ from scheduler.engine.clock import duration_us
 from scheduler.engine.objects import Node, decode, kind_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.nodes import PREFER_AVOID_PODS, parse_avoided_controllers
+from scheduler.engine.objects.pods import DELETION_CAUSE
 from scheduler.engine.objects.providers import PROVIDER_ANNOTATION, identify_host, identify_provider
 from scheduler.engine.simulation.apply import DURATION_ANNOTATION
 from scheduler.engine.volumes.csi import BY_PLUGIN, MIGRATED_PLUGINS
@@ -139,6 +140,8 @@ class Anonymiser:
                 made[key] = self.names.name(kept.NAME_ANNOTATIONS[key], str(value))
             elif key == f"{SAFE_TO_EVICT}-local-volumes":
                 made[key] = ",".join(self.names.name("volume", name.strip()) for name in str(value).split(","))
+            elif key == DELETION_CAUSE:  # without it, the pod would never stop
+                made[key] = value if value in ("preempted", "evicted") else ""
             elif key == PREFER_AVOID_PODS:
                 made[key] = self._rewrite_avoided(str(value))
             elif key == MIGRATED_PLUGINS:
