@@ -18,6 +18,7 @@ class ScenarioStep(msgspec.Struct, frozen=True, omit_defaults=True):
     `manifest` is complete and has passed admission. It is None for `delete`.
     `is_unapplied`: the added object is new to any cluster, so quotas check it and it is initialized.
     `grace_seconds`: that of the drain which the step continues.
+    `keeps_status`: the status in `manifest` is only what the object had when the scenario was loaded.
     """
 
     at_us: int
@@ -28,6 +29,7 @@ class ScenarioStep(msgspec.Struct, frozen=True, omit_defaults=True):
     manifest: dict[str, Any] | None = None
     is_unapplied: bool = False
     grace_seconds: int = 0
+    keeps_status: bool = False
 
     @property
     def object(self) -> str:

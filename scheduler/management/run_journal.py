@@ -18,7 +18,7 @@ from scheduler.engine.state.moves import move_of
 _WATCHED = frozenset({CycleFinished, ObjectAdded, ObjectDeleted, ObjectPatched, ScenarioStepPlayed})
 
 
-class TimedMove(NamedTuple):
+class _TimedMove(NamedTuple):
     """A `Move` of a pod, `now_ms` after the start of the run."""
 
     now_ms: int
@@ -44,7 +44,7 @@ class Journal:
         self.deletions: dict[str, ObjectDeleted] = {}
         self.evictions: list[tuple[str, str, str]] = []
         self.refused: list[ScenarioStepPlayed] = []
-        self.moves: list[TimedMove] | None = None
+        self.moves: list[_TimedMove] | None = None
 
     def record(self, events: list[Event]) -> None:
         for event in events:
@@ -52,7 +52,7 @@ class Journal:
                 self._record_fate(event)
             if self.moves is not None and (move := move_of(event.happening)):
                 pod = get_subject_key(event.happening).removeprefix("Pod/")
-                self.moves.append(TimedMove((event.at_us - self._start_us) // 1000, pod, *move))
+                self.moves.append(_TimedMove((event.at_us - self._start_us) // 1000, pod, *move))
 
     def _record_fate(self, event: Event) -> None:
         match payload := event.happening:

@@ -124,18 +124,28 @@ class _Plan:
                     self._record_error(step, error)
             self._made[key] = admitted
             if step.action == "add":
-                self._plan(at_us, "add", key, admitted, needs_initializing(whole))
+                self._plan(at_us, "add", key, admitted, is_unapplied=needs_initializing(whole))
             else:
-                self._plan(at_us, "update", key, admitted)
+                keeps_status = step.action != "update" and "status" not in step.manifest
+                self._plan(at_us, "update", key, admitted, keeps_status=keeps_status)
 
     def _record_error(self, step: Step, invalid: Invalid) -> None:
         self._file.add_error(".".join(filter(None, (step.path, "object", invalid.path))), invalid.message)
 
     def _plan(
-        self, at_us: int, action: str, key: ObjectKey, manifest: Manifest | None, is_unapplied: bool = False
+        self,
+        at_us: int,
+        action: str,
+        key: ObjectKey,
+        manifest: Manifest | None,
+        *,
+        is_unapplied: bool = False,
+        keeps_status: bool = False,
     ) -> None:
         self._last_us = at_us
-        self.steps.append(ScenarioStep(at_us, action, *key, manifest, is_unapplied))
+        self.steps.append(
+            ScenarioStep(at_us, action, *key, manifest, is_unapplied=is_unapplied, keeps_status=keeps_status)
+        )
 
 
 def _kind_of(manifest: Manifest) -> str:

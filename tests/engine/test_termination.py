@@ -132,6 +132,15 @@ def test_a_job_fails_when_deleted_pods_exceed_its_backoff_limit():
     assert (world.pods, world.status("Job", "web")["conditions"][0]["reason"]) == ([], "BackoffLimitExceeded")
 
 
+def test_of_equal_replicas_those_that_came_first_are_deleted():
+    world = World(1, grace_periods=True)
+    for write, replicas in ((world.add, 6), (world.update, 3)):
+        write("ReplicaSet", a_workload("ReplicaSet", replicas))
+        world.run(7)
+    by_start = sorted(world.pods, key=lambda pod: pod.status.start_time)
+    assert [pod.is_terminating for pod in by_start] == [True] * 3 + [False] * 3
+
+
 def test_recreate_waits_for_the_old_pods_to_stop():
     world = start("Deployment", strategy={"type": "Recreate"})
     world.update("Deployment", a_workload("Deployment", 1, template=a_template("app:2"), strategy={"type": "Recreate"}))

@@ -182,6 +182,18 @@ def test_the_pods_of_the_files_wait_before_the_first_step(simulate):
 
 
 @stored
+def test_a_patch_keeps_the_status_that_an_object_has_got_since_the_scenario_was_loaded(capsys):
+    template = merge_patch(lasting(a_template(), "5s"), {"spec": {"restartPolicy": "Never"}})
+    job = {"apiVersion": "batch/v1", **a_workload("Job", template=template)}
+    cluster = create(a_node("n1"), job, settings=Settings(controllers=True))
+    run(capsys, "run", "c", "--until", "time=2s")
+    services.object_create(cluster.pk, a_pod("p") | {"status": {"phase": "Pending"}})
+    steps = [{"at": "9s", "action": "patch", "object": manifest} for manifest in (job, a_pod("p"))]
+    services.scenario_load(cluster.pk, read_scenario("steps", json.dumps(steps)))
+    assert (play(capsys, cluster), read_state(cluster).last_cycle) == ({"p": "Running"}, 2)
+
+
+@stored
 def test_a_run_waits_for_the_pods_of_a_workload_that_a_late_step_adds(capsys):
     cluster = create(a_node("n1"), a_pod("early"), settings=Settings(controllers=True))
     services.scenario_load(cluster.pk, read_scenario("steps", json.dumps([{"at": "1h", "object": a_deployment()}])))

@@ -36,6 +36,7 @@ def reconcile_replica_set(state: SimulationState, key: ObjectKey, workload: Work
         owned_pods(state, key),
         state.now_us,
         min_ready_seconds=spec.min_ready_seconds or 0,
+        by_arrival=state.has_grace_periods,
     )
     if not wanted.creates and not wanted.deletes:  # most reconciles only count
         write_counts(state, key, wanted.status)

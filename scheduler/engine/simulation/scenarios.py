@@ -27,9 +27,11 @@ from scheduler.engine.objects import (
     PodDisruptionBudget,
     merge_patch,
 )
+from scheduler.engine.objects.patch import build_merge_patch
 from scheduler.engine.scenario import ACTIONS, DRAIN, ScenarioStep
 from scheduler.engine.simulation.changes import create_object, update_object
 from scheduler.engine.state import objects as simulation_objects
+from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.engine.state.nodes import delete_nodes, evict_from_node
 from scheduler.engine.state.policies import explain_refusal
 from scheduler.engine.state.state import SimulationState
@@ -105,11 +107,24 @@ def _resolve_step(state: SimulationState, step: ScenarioStep) -> tuple[dict[str,
         return manifest, ""
     if state.settings.has_node_lifecycle:
         manifest = _preserve_progress(manifest, old)
+    if step.keeps_status:
+        manifest = _refresh_status(step.kind, manifest, old)
     return _preserve_identity(manifest, old)
 
 
+def _refresh_status(kind: str, manifest: dict[str, Any], old: KubernetesObject) -> dict[str, Any]:
+    """Return the manifest with the object's present status. Fields that the engine does not read stay."""
+    planned = simulation_objects.decode_manifest(kind, manifest)
+    stale, present = (msgspec.to_builtins(getattr(version, "status", None)) or {} for version in (planned, old))
+    if stale == present or not isinstance(stale, dict) or not isinstance(present, dict):
+        return manifest
+    return merge_patch(manifest, {"status": build_merge_patch(stale, present)})
+
+
 def _preserve_progress(manifest: dict[str, Any], old: KubernetesObject) -> dict[str, Any]:
-    """Add what the control plane has written since the step's manifest was resolved: a status and a volume binding."""
+    """Add what the control plane has written since the step's manifest was resolved: a status, backoff or binding."""
+    if JOB_BACKOFF in old.annotations:
+        return merge_patch(manifest, {"metadata": {"annotations": {JOB_BACKOFF: old.annotations[JOB_BACKOFF]}}})
     if isinstance(old, Pod | PodDisruptionBudget) and old.status is not None:
         return {**manifest, "status": msgspec.to_builtins(old.status) | (manifest.get("status") or {})}
     if (manifest.get("status") or {}).get("phase") not in ("Pending", "Available"):

@@ -9,7 +9,7 @@ import msgspec
 from scheduler.engine.state.work import DueQueue
 
 
-class NodeTimer(NamedTuple):
+class _NodeTimer(NamedTuple):
     """What happens at `due_us`: a pod stops, a toleration ends, unready nodes are checked, or a binding is seen."""
 
     due_us: int
@@ -53,16 +53,16 @@ class NodeTimers:
             tuple(self.bindings.dump()),
         )
 
-    def find_next(self) -> NodeTimer | None:
+    def find_next(self) -> _NodeTimer | None:
         timers = []
         if self.check_us is not None:
-            timers.append(NodeTimer(self.check_us, "check"))
+            timers.append(_NodeTimer(self.check_us, "check"))
         if (due_us := self.stops.next_us()) is not None:
-            timers.append(NodeTimer(due_us, "stop", self.stops.first(due_us) or ""))
+            timers.append(_NodeTimer(due_us, "stop", self.stops.first(due_us) or ""))
         if (due_us := self.evictions.next_us()) is not None:
-            timers.append(NodeTimer(due_us, "evict", self.evictions.first(due_us) or ""))
+            timers.append(_NodeTimer(due_us, "evict", self.evictions.first(due_us) or ""))
         if (due_us := self.bindings.next_us()) is not None:
-            timers.append(NodeTimer(due_us, "confirm", self.bindings.first(due_us) or ""))
+            timers.append(_NodeTimer(due_us, "confirm", self.bindings.first(due_us) or ""))
         return min(timers) if timers else None
 
     def next_us(self) -> int | None:

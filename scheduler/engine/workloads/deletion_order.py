@@ -28,8 +28,13 @@ def get_deletion_cost(pod: Pod) -> int:
     return (parse_whole_number(text, 10, signed=True) or 0) if text else 0
 
 
-def in_deletion_order(pods: Iterable[OwnedPod], now_us: int, first: int | None = None) -> list[OwnedPod]:
-    """Return the pods in the order in which a controller deletes them, limited to `first` pods if that is given."""
+def in_deletion_order(
+    pods: Iterable[OwnedPod], now_us: int, first: int | None = None, *, by_arrival: bool = False
+) -> list[OwnedPod]:
+    """Return the pods in the order in which a controller deletes them, limited to `first` pods if that is given.
+
+    With `by_arrival`, a tie goes to the pod that was ready first, as it mostly does in a real ReplicaSet.
+    """
     given = list(pods)
     pods_per_node = Counter([pod.node_name for pod in given if pod.node_name])
     ranks: dict[tuple[bool, int, bool, int, int], list[OwnedPod]] = {}
@@ -38,7 +43,7 @@ def in_deletion_order(pods: Iterable[OwnedPod], now_us: int, first: int | None =
         rank = bool(pod.node_name), phase, bool(pod.ready), pod.deletion_cost, -together
         ranks.setdefault(rank, []).append(pod)
     left, order = len(given) if first is None else first, list[OwnedPod]()
-    by_age = partial(_Age, now_us=now_us)
+    by_age = partial(_Age, now_us=now_us, by_arrival=by_arrival)
     for rank in sorted(ranks):
         if left <= 0:
             break
@@ -55,11 +60,12 @@ class _Age:
     The name stands in for a random tie-break. The pods compared have the same rank, so all or none of them are ready.
     """
 
-    __slots__ = ("created_us", "name", "order", "ready_order", "ready_us")
+    __slots__ = ("created_us", "order", "ready_order", "ready_us", "tie")
 
-    def __init__(self, pod: OwnedPod, now_us: int) -> None:
-        self.name, self.created_us = pod.name, pod.created_us or 0
+    def __init__(self, pod: OwnedPod, now_us: int, by_arrival: bool) -> None:
+        self.created_us = pod.created_us or 0
         self.ready_us = pod.ready_since_us if pod.ready else 0
+        self.tie = self.ready_us if by_arrival else 0, pod.name
         self.ready_order, self.order = _magnitude(now_us - self.ready_us), _magnitude(now_us - self.created_us)
 
     def __lt__(self, other: _Age) -> bool:
@@ -67,7 +73,7 @@ class _Age:
             return self.ready_order < other.ready_order
         if self.ready_us == other.ready_us and self.created_us != other.created_us and self.order != other.order:
             return self.order < other.order
-        return self.name < other.name
+        return self.tie < other.tie
 
 
 def _magnitude(age_us: int) -> int:

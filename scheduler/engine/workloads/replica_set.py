@@ -14,7 +14,7 @@ from scheduler.engine.workloads.owned import OwnedPod, as_owned_pods
 
 
 def plan_replica_set(
-    replicas: int, pods: Iterable[OwnedPod], now_us: int, *, min_ready_seconds: int = 0
+    replicas: int, pods: Iterable[OwnedPod], now_us: int, *, min_ready_seconds: int = 0, by_arrival: bool = False
 ) -> ReconcileActions:
     """Decide which pods a ReplicaSet creates and deletes, and compute its status.
 
@@ -22,7 +22,7 @@ def plan_replica_set(
     """
     given = as_owned_pods(pods)
     missing = replicas - len(given.active)
-    surplus = in_deletion_order(given.active.values(), now_us, -missing) if missing < 0 else []
+    surplus = in_deletion_order(given.active.values(), now_us, -missing, by_arrival=by_arrival) if missing < 0 else []
     return ReconcileActions(
         creates=(PodCreation(),) * min(missing, BURST) if missing > 0 else (),
         deletes=tuple(PodDeletion(pod.name, "scaled down") for pod in surplus) if surplus else (),
