@@ -75,10 +75,20 @@ def node_edit(
     def edit(manifest: dict[str, Any]) -> dict[str, Any]:
         metadata = {**manifest["metadata"], "labels": labels}
         spec = {field: value for field, value in (manifest.get("spec") or {}).items() if field != "taints"}
-        made = {**manifest, "metadata": metadata, "spec": {**spec, "taints": taints} if taints else spec}
+        stored = (manifest.get("spec") or {}).get("taints") or []
+        if taints:
+            spec["taints"] = [_keep_time_added(taint, stored) for taint in taints]
+        made = {**manifest, "metadata": metadata, "spec": spec}
         return made if allocatable is None else _with_allocatable(made, allocatable)
 
     return objects_change(cluster_id, [("Node", "", name)], edit, actor)
+
+
+def _keep_time_added(taint: dict[str, str], stored: list[dict[str, str]]) -> dict[str, str]:
+    for old in stored:
+        if {field: value for field, value in old.items() if field != "timeAdded"} == taint:
+            return old
+    return taint
 
 
 def _with_allocatable(manifest: dict[str, Any], allocatable: dict[str, str]) -> dict[str, Any]:

@@ -154,6 +154,14 @@ def test_simulate_counts_every_eviction_and_does_not_pass_before_it(simulate, ca
     assert (early.status, "1 eviction still to come." in early.out) == (3, True)
 
 
+@stored
+def test_the_node_form_keeps_the_time_of_an_unchanged_taint():
+    taints = NO_EXECUTE["spec"]["taints"]
+    timed = {"taints": [taints[0] | {"timeAdded": "2025-01-01T00:00:00Z"}]}
+    services.node_edit(create(a_node("n1") | {"spec": timed}).pk, "n1", {"team": "a"}, taints)
+    assert Node.objects.get().manifest["spec"] == timed
+
+
 def test_an_unready_node_without_its_taint_gives_a_warning(simulate):
     assert "not ready, but lack the taint" in simulate([merge_patch(a_node("n1"), NOT_READY), a_pod("a")])
 

@@ -93,7 +93,7 @@ class _Copy:
                 self.notes += _list_dropped(key, old, new)
                 if fill_placeholders(old, new)[1]:
                     self.notes.append(
-                        f"The values given for {format_title(key)} are taken to differ from the masked ones."
+                        f"{format_title(key)}: the given values are taken to differ from the masked ones."
                     )
                 if key[0] in _STRICT_KINDS and old.get("spec") != new.get("spec"):
                     self.notes.append(f"{format_title(key)}: most of its spec is immutable, so it may need recreating.")
