@@ -1,6 +1,6 @@
 """Compare `simulate` and a stored cluster with recorded runs: python -m scripts.compare_runs [FILE].
 
-FILE comes from scripts.record_runs, and defaults to the generated runs of the test suite. Exits with 1 if any differ.
+FILE comes from scripts.record_runs, and defaults to tests/runs/generated.jsonl.xz. Exits with 1 if any differ.
 """
 
 import argparse
@@ -52,7 +52,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("file", type=Path, nargs="?", default=GENERATED)
     parser.add_argument("--show", nargs="+", metavar="RUN", help="compare only these runs, and print their timelines")
-    parser.add_argument("--keep", type=Path, metavar="DIR", help="keep each run's cluster and scenario here")
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the files; a scenario starts at its last drain")
     arguments = parser.parse_args()
     runs = [run for run in read_runs(arguments.file) if not arguments.show or run["name"] in arguments.show]
     if not runs:

@@ -95,6 +95,7 @@ class Recorder:
         self._cancel_timers()
         self.plane.wait_until(lambda: not self._delete_objects())
         self._cancel_timers()
+        self.draining.clear()
         self.postponed.clear()
         self.timers, self.victims, self.timeline, self.delays = {}, set(), [], []
 

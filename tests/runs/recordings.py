@@ -7,8 +7,9 @@ import json
 import lzma
 from pathlib import Path
 
-GENERATED = Path(__file__).with_name("generated.jsonl.xz")
-WRITTEN = Path(__file__).with_name("written.jsonl.xz")
+GENERATED = Path(__file__).with_name("generated.jsonl.xz")  # from seed 1
+LATER = Path(__file__).with_name("later.jsonl.xz")  # from seed 101
+WRITTEN = Path(__file__).with_name("written.jsonl.xz")  # each was written to show one rule
 
 
 def read_runs(path):
