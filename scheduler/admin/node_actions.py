@@ -69,9 +69,8 @@ class NodeActions(ObjectAdmin):
         answer = page.answer(DrainForm)
         if answer is None:
             return page.shown(drain_preview(page.rows), danger=True)
-        self._each(
-            request, rows, "Drained", partial(nodes_drain, ignore_budgets=answer["ignore_budgets"], graceful=True)
-        )
+        verb = "Started draining" if answer["graceful"] else "Drained"
+        self._each(request, rows, verb, partial(nodes_drain, **answer))
         return None
 
     @admin.action(description="Add a taint…", permissions=["change"])

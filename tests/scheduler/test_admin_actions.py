@@ -5,10 +5,9 @@ import re
 import pytest
 from django.contrib.auth.models import Permission, User
 
-from scheduler import services
 from scheduler.admin import node_actions
 from scheduler.models import Event, KubeObject, Node, Pod, UnitedDeployment
-from scheduler.services import cycle_step, objects_apply
+from scheduler.services import clock_advance, cycle_step, objects_apply
 from scheduler.services.projection import differences
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.admin_page import fields_of, page, run_action
@@ -51,11 +50,17 @@ def test_a_drain_tells_what_it_does_before_it_does_it(cluster, admin_client):
     assert head(cluster) == before
     run_action(admin_client, Node, "drain", the(Node, cluster, "node-0"), _confirmed="1")
     assert Node.objects.get(cluster=cluster, name="node-0").unschedulable
-    assert Pod.objects.get(cluster=cluster, name="placed").status == "Terminating"
-    services.clock_advance(cluster.pk)
     assert Pod.objects.get(cluster=cluster, name="placed").queue == "active"
     assert not the(Pod, cluster, "bare")
     assert differences(cluster.pk) == []
+
+
+def test_the_drain_page_asks_for_grace_periods(cluster, admin_client):
+    form = fields_of(run_action(admin_client, Node, "drain", the(Node, cluster, "node-0")))
+    assert "Started draining" in admin_client.post(page(Node), form | {"_confirmed": "1"}, follow=True).text
+    assert Pod.objects.get(cluster=cluster, name="placed").status == "Terminating"
+    clock_advance(cluster.pk)
+    assert Pod.objects.get(cluster=cluster, name="placed").queue == "active"
 
 
 def test_a_taint_is_added_to_many_nodes_and_replaces_one_of_its_key_and_effect(cluster, admin_client):
