@@ -43,7 +43,7 @@ from scheduler.services.access import may_view_sensitive
 from scheduler.services.branch import BranchEdit, cluster_branch
 from scheduler.services.coverage import list_unlogged_omissions
 from scheduler.services.what_if_storage import UNREAD_TYPES
-from scheduler.services.withholding import WITHHELD
+from scheduler.services.withholding import WITHHELD, may_view_inputs
 from scheduler.store.visibility import limit_values, reveal_values
 from scheduler.what_if.analysis import Analysis
 from scheduler.what_if.branch import start_branch
@@ -216,7 +216,7 @@ def _check_release_access(job: WhatIfJob, user: Any) -> None:
 
 def may_reuse_release(job: WhatIfJob, user: Any) -> bool:
     """Return whether the user may see, or has submitted, the sensitive values in the job's manifests."""
-    if not _hides_values(user) or (job.is_masked and job.user_id == user.pk):
+    if user is None or may_view_inputs(job, user):
         return True
     return not has_sensitive_values(job.question.get("release"))
 

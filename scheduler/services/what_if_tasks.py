@@ -232,15 +232,15 @@ def _get_analysis(job: WhatIfJob) -> Analysis:
         if len(_analyses) >= CACHED_ANALYSES:
             _analyses.popitem()  # jobs take turns, so dropping the oldest would always drop the one that is due
         simulation = store.borrow(job.cluster_id, job.seq)[1]
-        masked = Masker().mask_state(simulation)
         if job.is_masked:
-            simulation = masked
+            simulation = Masker().mask_state(simulation)
         if unread := job.question.pop(UNREAD_TYPES, None):
             catalog = build_catalog(msgspec.convert(unread, TypeFiles), simulation.objects)
             job.question["instance_types"] = msgspec.to_builtins(catalog)
             _get_unfinished(job.pk).update(question=job.question)
         question = msgspec.convert(job.question, Question)
         if job.reads_values is None:
+            masked = simulation if job.is_masked else Masker().mask_state(simulation)
             _get_unfinished(job.pk).update(reads_values=job_reads_values(job, question, masked))
         _analyses[key] = Analysis(simulation, question)
     return _analyses[key]

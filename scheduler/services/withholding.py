@@ -30,10 +30,15 @@ _jobs: LRUCache[tuple[int, datetime], bool] = LRUCache(2_000)
 _edits: LRUCache[tuple[int, datetime, int], bool] = LRUCache(2_000)
 
 
+def may_view_inputs(job: WhatIfJob, user: Any) -> bool:
+    """Return whether the user may see, or has submitted, every sensitive value that the job was given."""
+    is_author = job.user_id is not None and job.user_id == user.pk
+    return may_view_sensitive(user) or (job.is_masked and is_author)
+
+
 def screen_job(job: WhatIfJob, user: Any) -> WhatIfJob:
     """Return the job as this user may see it: itself, or a copy whose result is `unknown`. Do not save the copy."""
-    is_own_answer = job.is_masked and job.user_id is not None and job.user_id == user.pk
-    if may_view_sensitive(user) or is_own_answer:
+    if may_view_inputs(job, user):
         return job
     reads_values = job.reads_values
     if reads_values is None:

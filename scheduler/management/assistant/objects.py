@@ -51,7 +51,7 @@ def get_objects(cluster: LoadedCluster, asked: ObjectsArguments, progress: Progr
     rows, shows_manifests = list[Row](), bool(asked.name or asked.verbose)
     for key in sorted(key for key in keys if not key[1] or asked.namespace in ("", key[1])):
         progress("Listing objects", len(rows), 0)
-        manifest = cluster.load_manifest(key) or {}
+        manifest = msgspec.json.decode(cluster.encoded[key])
         if not selector.matches(manifest["metadata"].get("labels") or {}):
             continue
         manifest = hide_values(manifest) if shows_manifests or asked.contains else {}

@@ -12,11 +12,11 @@ from scheduler.engine.objects.digests import (
     has_redacted_values,
     list_values,
 )
+from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.objects.workloads import find_templates
 
 _CHANGED_ANNOTATION = "podium.dev/changed-values"
 _TEMPLATES = ("template", "topology", "jobTemplate")
-_OTHER_VALUE = "<masked>"
 
 
 def restore_dropped(live: Manifest, stored: Digests, new: Manifest, wanted: Digests) -> Manifest:
@@ -27,7 +27,7 @@ def restore_dropped(live: Manifest, stored: Digests, new: Manifest, wanted: Dige
         holder, source, field = follow_path(restored, steps), follow_path(new, steps), unquote(last)
         if isinstance(holder, dict) and field not in holder:
             is_equal = wanted.values.get(path) == digest and isinstance(source, dict) and field in source
-            mask = [_OTHER_VALUE] if field in ("command", "args") else _OTHER_VALUE
+            mask = [MASK] if field in ("command", "args") else MASK
             holder[field] = source[field] if is_equal else mask
     return restored
 
@@ -47,10 +47,10 @@ def restore_replaced(
         if holder[key] != REDACTED_VALUE or (value := follow_path(new, path.split("/"))) in (None, REDACTED_VALUE):
             continue
         if stored.key and stored.key == wanted.key and path in stored.replaced:
-            holder[key] = value if stored.replaced[path] == wanted.replaced.get(path) else _OTHER_VALUE
+            holder[key] = value if stored.replaced[path] == wanted.replaced.get(path) else MASK
         elif not path.startswith("metadata/"):
             undecided.append(path)
-            holder[key] = value if assumes_equal and isinstance(value, str) else _OTHER_VALUE
+            holder[key] = value if assumes_equal and isinstance(value, str) else MASK
     return restored, undecided
 
 

@@ -2,6 +2,7 @@
 
 from scheduler.analysis import operators
 from scheduler.analysis.workloads import summarize_workload
+from scheduler.engine.controllers.pod_views import REVISION_HASH
 from scheduler.engine.objects import KINDS, ControllerRevision, ObjectKey, ReplicaSet
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.digests import Digests, follow_path, list_values, read_digests
@@ -38,7 +39,7 @@ def may_roll_back(state: Simulation, key: ObjectKey, manifest: Manifest) -> bool
 
 def _list_older_templates(state: Simulation, key: ObjectKey) -> list[Manifest]:
     workload = summarize_workload(state, key)
-    hashes = {pod.labels.get("controller-revision-hash", "").rpartition("-")[2] for pod in workload.pods}
+    hashes = {pod.labels.get(REVISION_HASH, "").rpartition("-")[2] for pod in workload.pods}
     older = []
     for version in (*workload.members.values(), *state.list_namespace("ControllerRevision", key[1])):
         owner = controller_of(version)
