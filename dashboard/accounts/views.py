@@ -19,6 +19,7 @@ from dashboard.accounts.forms import LoginForm, TokenForm
 from dashboard.common.views import paginate_rows, show
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.manifests.demo import DEMO_NAME
+from scheduler.manifests.demo.tour import TOUR_NAME
 from scheduler.models.access import ApiToken
 from scheduler.services.addresses import sanitize_redirect
 from scheduler.services.identities import sync_oidc_user
@@ -58,7 +59,11 @@ def login_link(request: HttpRequest) -> HttpResponse:
         messages.error(request, INVALID_LINK)
         return redirect("login")
     names = set(get_visible_clusters(request.user).values_list("name", flat=True)[: len(DEMOS) + 1])
-    return redirect("board", DEMO_NAME) if DEMO_NAME in names and names <= DEMOS.keys() else redirect("home")
+    if names <= DEMOS.keys():
+        for name in (TOUR_NAME, DEMO_NAME):
+            if name in names:
+                return redirect("board", name)
+    return redirect("home")
 
 
 @login_not_required

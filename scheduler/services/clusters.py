@@ -11,18 +11,21 @@ from django.db import IntegrityError, transaction
 
 from scheduler import store
 from scheduler.engine.clock import SECOND_US
+from scheduler.engine.commands import LoadScenario
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.order import rank_of
+from scheduler.manifests.scenario import ScenarioFile
 from scheduler.models import Cluster, Event
 from scheduler.services.admit import Admission
 from scheduler.services.commit import Committed, record_new_cluster, write
 from scheduler.services.notifications import publish
 from scheduler.services.objects import OnInvalid
 from scheduler.services.past import load_settled_state
+from scheduler.services.scenarios import plan_steps
 from scheduler.services.staging import Staging
 
 Progress = Callable[[str, int, int], None]
@@ -57,6 +60,7 @@ def cluster_create(
     prepared: bool = False,
     before_commit: BeforeCommit | None = None,
     is_demo: bool = False,
+    scenario: ScenarioFile | None = None,
     **beginning: Unpack[InitialOptions],
 ) -> Cluster:
     """Create a cluster from manifests in one transaction.
@@ -67,12 +71,17 @@ def cluster_create(
 
     `prepared` manifests must be a collection sorted as by `sort_manifests`, valid and free of nulls. They are consumed
     one at a time and are not copied. An exception from `before_commit` rolls everything back.
+
+    `scenario` is part of the initial state, so it survives a reset. It can patch only objects that it adds.
     """
     report_progress = progress or (lambda stage, done, total: None)
     cluster = validate_cluster(Cluster(name=name, description=description, speed=speed, is_demo=is_demo), replace)
     staging = Staging(*_create_simulation(name, **beginning), actor)
     given = manifests if prepared and isinstance(manifests, Collection) else list(manifests)
     _add_all(staging, Admission(staging.simulation, prepared), given, on_invalid, report_progress)
+    if scenario is not None:
+        steps = plan_steps(scenario, staging.simulation, stored=lambda key: None)
+        staging.load_scenario(LoadScenario(scenario.name, steps))
     for cluster_id in _save(cluster, staging, report_progress, replace, before_commit):
         store.forget(cluster_id)
     return cluster

@@ -45,6 +45,7 @@ from scheduler.manifests.demo import (
     demo_manifests,
     rollout_manifests,
 )
+from scheduler.manifests.demo.tour import TOUR_NAME, TOUR_SETTINGS, build_tour_manifests, build_tour_scenario
 from scheduler.manifests.instance_types.catalog import NOTHING_SUPPLIED, SuppliedInputs
 from scheduler.manifests.limits import DEFAULT, Limits
 from scheduler.manifests.live.kubeconfig import Context
@@ -324,6 +325,20 @@ def _create_classic(name: str = CLASSIC_NAME, **options: Unpack[DemoOptions]) ->
     return _create_demo(name, manifests, options, ONE_CYCLE_A_SECOND, description, version=CLASSIC_VERSION)
 
 
+def _create_tour(name: str = TOUR_NAME, **options: Unpack[DemoOptions]) -> Cluster:
+    manifests = build_tour_manifests()
+    return cluster_create(
+        name,
+        manifests,
+        start_us=newest_us(manifests),
+        settings=TOUR_SETTINGS,
+        scenario=build_tour_scenario(),
+        description="Step through scoring, a tie, a growing backoff, a preemption and a UnitedDeployment.",
+        is_demo=True,
+        **options,
+    )
+
+
 def _create_demo(
     name: str,
     manifests: list[Manifest],
@@ -350,5 +365,6 @@ DEMOS = {
     ROLLOUT_NAME: rollout_create,
     AUTOSCALED_NAME: autoscaled_create,
     CLASSIC_NAME: _create_classic,
+    TOUR_NAME: _create_tour,
 }
 """The functions that create the generated sample clusters, by slug, which is also their default name."""

@@ -9,7 +9,7 @@ from typing import Any, cast
 import msgspec
 from django.db import models
 
-from scheduler.engine.commands import AddObject
+from scheduler.engine.commands import AddObject, LoadScenario
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.events import ObjectAdded, PodMoved, PodUnqueued
 from scheduler.engine.objects import key_of
@@ -62,6 +62,10 @@ class Staging:
                 self._object(event, kind, admitted, text.decode())
             else:
                 self._event(event)
+
+    def load_scenario(self, command: LoadScenario) -> None:
+        for event in self.simulation.handle(command):
+            self._event(event)
 
     def _object(self, event: Happened, kind: str, admitted: dict[str, Any], text: str) -> None:
         key = key_of(kind, admitted)

@@ -9,6 +9,7 @@ from scheduler.engine.errors import PodiumError
 from scheduler.management.migration_state import initialize_empty_database
 from scheduler.management.output import PodiumCommand
 from scheduler.manifests.demo import AUTOSCALED_NAME, CLASSIC_NAME, DEMO_NAME, ROLLOUT_NAME
+from scheduler.manifests.demo.tour import TOUR_NAME
 from scheduler.services.imports import DEMOS
 
 
@@ -27,12 +28,14 @@ class Command(PodiumCommand):
             "--autoscaled", action="store_true", help="create the small demo in which Karpenter adds nodes"
         )
         which.add_argument("--classic", action="store_true", help="create the small demo of Kubernetes 1.16")
+        which.add_argument("--tour", action="store_true", help="create the small demo that a new installation opens on")
         parser.add_argument("--replace", action="store_true", help="replace an existing cluster with the same name")
 
     def handle(self, *args: Any, **options: Any) -> None:
         initialize_empty_database()
+        small_demos = (ROLLOUT_NAME, AUTOSCALED_NAME, CLASSIC_NAME, TOUR_NAME)
+        demo = next((name for name in small_demos if options.get(name)), DEMO_NAME)
         try:
-            demo = next((name for name in (ROLLOUT_NAME, AUTOSCALED_NAME, CLASSIC_NAME) if options[name]), DEMO_NAME)
             cluster = DEMOS[demo](options["name"] or demo, replace=options["replace"])
         except PodiumError as error:
             raise CommandError(str(error)) from None

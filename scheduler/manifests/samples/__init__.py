@@ -49,6 +49,12 @@ SAMPLES = (
         "8 nodes · 16 pods",
     ),
     Sample(
+        "tour",
+        "Tour",
+        "Step through scoring, a tie, a growing backoff, a preemption and a UnitedDeployment.",
+        "8 nodes · 14 pods",
+    ),
+    Sample(
         "gke-5-nodes",
         "Five small nodes, one pod pending",
         "A real cluster, including the message its scheduler reported for the pending pod.",
