@@ -86,7 +86,6 @@ def check_dashboard(podium: Path, env: dict[str, str], browser: Browser) -> None
     with start_podium(podium, env) as link, browser.new_context(base_url=urljoin(link, "/")) as context:
         context.set_default_timeout(TIMEOUT_MS)
         page = context.new_page()
-        page.add_locator_handler(page.locator("dialog.tour"), lambda: page.keyboard.press("Escape"))
         page.goto(link)
         page.goto("/import/")
         page.get_by_label("Cluster file").set_input_files(DUMP)

@@ -68,7 +68,6 @@ def check_browser(team: Team) -> None:
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
         context = browser.new_context(ignore_https_errors=True)
-        context.add_init_script("localStorage.setItem('podium-tour', 'seen')")
         page, failures, frames = context.new_page(), [], []
         page.on("response", lambda one: one.status >= 400 and failures.append(f"{one.status} {one.url}"))
         page.on("pageerror", lambda error: failures.append(str(error)))

@@ -106,7 +106,6 @@ def measure_run(browser: Any, site: Site, path: str, name: str, options: argpars
         assert run.stdout is not None
         run.stdout.readline()
         page = browser.new_page(viewport={"width": 1440, "height": 900})
-        page.add_init_script("localStorage.setItem('podium-tour', 'seen')")
         page.goto(f"{site.url}/c/{name}/{path}")
         page.wait_for_selector("connection-chip [data-state=live]", state="attached")
         page.wait_for_timeout(2_000)

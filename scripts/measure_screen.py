@@ -79,7 +79,6 @@ WAIT = """() => new Promise((done) => {
 })"""
 
 LONG_TASKS = """
-  localStorage.setItem('podium-tour', 'seen');
   window.longest = 0;
   new PerformanceObserver((tasks) => {
     longest = Math.max(longest, ...tasks.getEntries().map((task) => task.duration));
@@ -201,7 +200,6 @@ def first_paints(browser: Any, address: str) -> list[float]:
 
 def step_times(browser: Any, address: str, nodes: int) -> list[list[float]]:
     page = browser.new_context(viewport={"width": 1440, "height": 900}).new_page()
-    page.add_init_script("localStorage.setItem('podium-tour', 'seen')")
     page.goto(f"{address}/login/?next=/c/measure-{nodes}/")
     page.fill("[name=username]", "admin")
     page.fill("[name=password]", PASSWORD)

@@ -1,4 +1,4 @@
-"""Follows a lesson's pod through the scheduling queues, as frames for the lesson's page and the tour."""
+"""Follows a lesson's pod through the scheduling queues, as frames for the lesson's page."""
 
 from collections.abc import Sequence
 from typing import TypedDict

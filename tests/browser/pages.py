@@ -13,11 +13,9 @@ PATIENCE_MS = 15_000
 GLOBALS = "() => Object.getOwnPropertyNames(globalThis).filter((name) => name.startsWith('__'))"
 
 
-def create_page(chromium: Browser, *, tour: bool = False, **options: Any) -> Page:
-    """Return a page in a new context. Unless `tour` is set, its user has seen the tour of the board."""
+def create_page(chromium: Browser, **options: Any) -> Page:
+    """Return a page in a new context."""
     context = chromium.new_context(viewport=DESK, **options)
-    if not tour:
-        context.add_init_script("try { localStorage.setItem('podium-tour', 'seen') } catch {}")
     context.set_default_timeout(PATIENCE_MS)
     page = context.new_page()
     for device, name in ((page.keyboard, "press"), (page.keyboard, "type"), (page.mouse, "click")):

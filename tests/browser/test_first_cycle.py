@@ -1,13 +1,11 @@
 """The board before its first cycle: who is next, and a button that begins."""
 
-import re
 from typing import Any
 
 import pytest
 from playwright.sync_api import expect
 
 from tests.browser.conftest import elsewhere
-from tests.browser.looks import violations
 from tests.scheduler.builders import a_cluster
 
 
@@ -34,23 +32,6 @@ def test_a_visitor_is_shown_the_login_and_no_button_that_does_nothing(visit, clu
     expect(first.get_by_role("link", name="Log in")).to_be_visible()
     expect(first.get_by_role("button", name="Step the first cycle")).to_have_count(0)
     expect(page.get_by_role("button", name="Branch from here")).to_have_attribute("aria-disabled", "true")
-
-
-def test_the_tour_begins_where_it_is_offered_and_visits_all_three_queues(visit, cluster):
-    page = visit(reduced_motion="reduce").open("/c/demo/")
-    page.locator("first-cycle").get_by_role("button", name="Take the tour").click()
-    tour = page.locator("dialog.tour")
-    for lane in ("active", "unschedulable", "backoff"):
-        tour.get_by_role("button", name="Next").click()
-        expect(tour.locator(f"[data-lane={lane}] .pod-card")).to_contain_text("shop/web")
-        expect(tour.locator(".pod-card")).to_have_count(1)
-    countdown = tour.get_by_role("timer")
-    expect(countdown).to_have_text(re.compile(r"[1-6]\.\d s left"))
-    expect(countdown).to_be_in_viewport()
-    assert violations(page) == []
-    page.evaluate("() => { const now = performance.now(); performance.now = () => now + 8000; }")
-    expect(tour.locator("[data-lane=active] .pod-card")).to_be_visible()
-    expect(tour).to_contain_text("moves to ActiveQ: its backoff expired")
 
 
 def test_a_key_of_two_names_is_one_row_of_the_list(visit, cluster):

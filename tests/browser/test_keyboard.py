@@ -77,7 +77,7 @@ def test_a_phone_is_told_of_no_keys(visit, cluster):
     page.locator("summary[aria-label=Pages]").click()
     page.get_by_role("button", name="Help", exact=True).click()
     dialog = page.get_by_role("dialog", name="Help", exact=True)
-    expect(dialog.get_by_role("button", name="Take the tour")).to_be_visible()
+    expect(dialog.get_by_role("link", name="Browse lessons")).to_be_visible()
     expect(dialog.locator(".keys-list")).to_be_hidden()
     page.keyboard.press("Escape")
     page.keyboard.press("?")  # who has one of its own all the same

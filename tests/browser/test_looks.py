@@ -129,13 +129,9 @@ def test_every_page_is_accessible_and_fits_the_screen(visit, cluster):
 
 
 def test_dialogs_and_high_contrast_are_accessible_too(visit, cluster):
-    page = visit(color_scheme="light", contrast="more", tour=True).open("/c/demo/")
-    tour = page.get_by_role("dialog", name="The board")
-    expect(tour).to_be_visible()
-    found = violations(page)
-    page.keyboard.press("Escape")
+    page = visit(color_scheme="light", contrast="more").open("/c/demo/")
     page.keyboard.press("?")
-    found += violations(page)
+    found = violations(page)
     keep(page, "keys in high contrast")
     page.keyboard.press("Escape")
     page.keyboard.press("Control+k")
@@ -148,34 +144,6 @@ def test_dialogs_and_high_contrast_are_accessible_too(visit, cluster):
     keep(page, "board in high contrast")
     found += violations(page, ["color-contrast"])
     assert not found, "\n".join(found)
-
-
-def test_the_tour_is_shown_once_walked_by_arrows_and_found_again(visit, cluster):
-    visitor = visit(color_scheme="light", tour=True)
-    page = visitor.open("/c/demo/")
-    tour = page.locator("dialog.tour")
-    expect(tour).to_contain_text("1 of 9")
-    expect(tour).to_be_focused()
-    page.keyboard.press("Space")  # runs, as the tour says
-    expect(page.locator("run-note:visible").first).to_contain_text("Log in")
-    expect(tour).to_contain_text("1 of 9")
-    before = page.locator("#cycle").bounding_box()
-    for step in range(2, 10):
-        page.keyboard.press("ArrowRight")
-        expect(tour).to_contain_text(f"{step} of 9")
-    assert page.locator("#cycle").bounding_box() == before
-    page.keyboard.press("Escape")
-    expect(tour).not_to_be_visible()
-    page.reload()
-    settle(page)
-    expect(tour).to_have_count(0)
-    page.keyboard.press("?")
-    page.get_by_role("button", name="Take the tour").click()
-    expect(tour).to_contain_text("1 of 9")
-    page.set_viewport_size(PHONE)
-    expect(tour).to_contain_text("of 9")
-    assert tour.bounding_box()["x"] >= 0
-    assert not too_wide(page, (390,))
 
 
 def test_high_contrast_is_chosen_from_the_menu_and_kept(visit, cluster):

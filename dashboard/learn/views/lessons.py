@@ -103,7 +103,7 @@ def _build_picture(lesson: Lesson, *, is_revealed: bool) -> dict[str, Any]:
 
 @require_safe
 def journey_json(request: HttpRequest, slug: str) -> HttpResponse:
-    """Return the way of a lesson's pod through the queues as JSON. The tour plays that of the first lesson."""
+    """Return the way of a lesson's pod through the queues as JSON."""
     return json_response({"frames": load_journey(get_lesson_or_404(slug, request.user).lesson)})
 
 

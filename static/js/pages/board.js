@@ -4,7 +4,6 @@ import { explainer } from '../explain.js';
 import { MAP_REDUCE } from '../elements/board-view.js';
 import '../elements/board-tabs.js';
 import '../elements/queue-lanes.js';
-import '../elements/queue-journey.js'; // for the tour
 import '../elements/cycle-head.js';
 import '../elements/run-wait.js';
 import '../elements/incoming-nodes.js';

@@ -5,7 +5,6 @@ import '../elements/queue-lanes.js';
 import '../elements/lane-table.js';
 import '../elements/queue-diagram.js';
 import '../elements/move-table.js';
-import '../elements/queue-journey.js';
 import '../elements/incoming-nodes.js';
 import '../elements/leaving-pods.js';
 
@@ -19,7 +18,6 @@ export function queueSections(sample) {
   const backoff = { backoff_start_us: now - 2 * SECOND, backoff_end_us: now + 2 * SECOND };
   const card = (text, lane, one, arrived = false) => ({ text, make: () => cardOf(one, lane, now, arrived) });
   const empty = board.lanes.map((lane) => ({ ...lane, count: 0, cards: [] }));
-  const frame = { now_us: now, place: 'backoff', card: { ...first('backoff'), ...backoff }, sentence: 'The pod moves to BackoffQ: a node was added.' };
   const leaving = { count: 1, pods: [{ pod: 'batch/report-1', node: 'node-004', due_us: now + 27 * SECOND }] };
   const incoming = { count: 1, nodes: [{ name: 'general-dpcg6', machine: 'demo.small, north-1a', due_us: now + 42 * SECOND, has_joined: false }] };
   return [
@@ -68,11 +66,6 @@ export function queueSections(sample) {
       specimens: [{ text: 'with pods', tag: 'queue-diagram' }],
     },
     { title: 'move-table', note: 'moves by event and hint', wide: true, specimens: [{ text: 'with moves', tag: 'move-table' }] },
-    {
-      title: 'queue-journey',
-      note: 'in the tour',
-      specimens: [{ text: 'in backoff', tag: 'queue-journey', draw: (element) => Object.assign(element, { frames: [frame] }).show(0) }],
-    },
     { title: 'leaving-pods', note: 'grace periods and tolerations', specimens: [{ text: 'one of each', tag: 'leaving-pods', state: { cluster: { ...board.cluster, terminating: leaving, tolerating: leaving } } }] },
     { title: 'incoming-nodes', note: 'from an autoscaler', specimens: [{ text: 'one node', tag: 'incoming-nodes', state: { cluster: { ...board.cluster, incoming } } }] },
   ];

@@ -71,6 +71,6 @@ def test_wrong_tokens_and_head_requests_do_not_use_up_the_link(token):
 
 
 def test_the_link_leads_to_the_demo_until_there_is_another_cluster(client, admin_user):
-    for name, target in (("rollout", "/"), ("demo", "/c/demo/"), ("mine", "/")):
+    for name, target in (("rollout", "/"), ("demo", "/c/demo/"), ("tour", "/c/tour/"), ("mine", "/")):
         a_cluster(name=name)
         assert client.get("/login/link/", {"token": create_token(admin_user)}).url == target
