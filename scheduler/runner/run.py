@@ -4,6 +4,7 @@ import time
 from collections.abc import Sequence
 
 from scheduler import execution, store
+from scheduler.analysis.idle import Failures, format_idle_reason, format_settled_reason
 from scheduler.engine.commands import AdvanceClock
 from scheduler.engine.events import Event
 from scheduler.engine.simulation import until
@@ -13,7 +14,6 @@ from scheduler.execution import live_clock, precedence
 from scheduler.execution.ranges import choose_range_size
 from scheduler.models import Cluster
 from scheduler.runner import lease
-from scheduler.runner.idle import Failures, format_idle_reason, format_settled_reason
 from scheduler.runner.pace import Pace, is_stepwise, is_watchable
 from scheduler.runner.slices import SLICE_SECONDS, StopConditions, next_due_us, run_slice
 from scheduler.services import run_pause, write
@@ -36,6 +36,7 @@ class Run:
         self._seq = 0
         self._began = self._sleep_until = 0.0
         self._over, self._is_settled, self._reason = False, False, ""
+        self._note = ""
         self._looked_seq: int | None = None
         self._waits_since: float | None = None
 
@@ -112,18 +113,25 @@ class Run:
         pace = self._update_pace(simulation, cluster.speed)
         stop = self._load_stop_conditions(simulation, cluster)
         decide = self._choose_decide(pace.speed, simulation.settings.cycle_us)
+        had_controllers = simulation.settings.controllers
         events = run_slice(simulation, pace, self._failures, self._seconds, stop, decide)
+        if simulation.settings.controllers and not had_controllers:
+            self._note = "Controllers were switched on, because a workload needed them."
         done = stop.is_done(simulation, self._failures, pace.flat_out)
         idle = done and not events
         self._over = idle or stop.met is not None
         self._is_settled = idle and stop.met is None and stop.on_settled and len(simulation.queue) > 0
-        describe = format_settled_reason if stop.on_settled else format_idle_reason
-        self._reason = stop.reason() or (describe(simulation) if idle else "")
+        self._reason = stop.reason() or (self._describe_end(simulation, stop) if idle else "")
         if done:  # the next slice ends the run; start it now, or the clock would advance and then jump back
             self._sleep_until = time.monotonic()
         else:
             self._plan_sleep(simulation, pace, stop.at_us)
         return events
+
+    def _describe_end(self, simulation: Simulation, stop: StopConditions) -> str:
+        if stop.on_done:  # the pages say how things stand
+            return self._note
+        return format_settled_reason(simulation) if stop.on_settled else format_idle_reason(simulation)
 
     def _choose_decide(self, speed: float, cycle_us: int) -> Decide | None:
         """Return the function that decides a cycle on the workers, or None if the run is too fast for them."""

@@ -5,13 +5,14 @@ from __future__ import annotations
 import time
 from collections.abc import Sequence
 
+from scheduler.analysis.idle import Failures, is_idle, is_settled
+from scheduler.analysis.stepping import may_concern_controllers, start_needed_controllers
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event
 from scheduler.engine.simulation import until
 from scheduler.engine.simulation.driver import Decide, Driver
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.simulation.until import Condition
-from scheduler.runner.idle import Failures, is_idle, is_settled
 from scheduler.runner.pace import Pace
 
 SLICE_SECONDS = 0.2
@@ -30,6 +31,7 @@ def run_slice(
     Raises Refused only if the first step is refused; otherwise the steps before it count.
     """
     stop = stop or StopConditions()
+    events = stop.start_controllers(simulation, ())
     deadline = time.monotonic() + seconds
 
     def should_yield() -> bool:
@@ -42,11 +44,11 @@ def run_slice(
             return None
         return next_due_us(simulation, stop.at_us)
 
-    events: list[Event] = []
     try:
         for step in Driver(simulation, wait=wait, decide=decide).iterate_steps(should_yield):
             failures.observe(step)
             events += step
+            events += stop.start_controllers(simulation, step)
             stop.check(simulation, step)
     except Refused:
         if not events:
@@ -71,7 +73,10 @@ class StopConditions:
         self.conditions = conditions
         self.at_us = until.stop_us(conditions)
         self.on_idle = any(condition.what == "idle" for condition in conditions)
-        self.on_settled = not self.on_idle and any(condition.what == until.SETTLED for condition in conditions)
+        self.on_done = any(condition.what == until.DONE for condition in conditions)
+        is_settled_asked = any(condition.what == until.SETTLED for condition in conditions)
+        self.on_settled = not self.on_idle and (is_settled_asked or self.on_done)
+        self._are_workloads_checked = False
         self.reads_log = any(condition.is_momentary for condition in conditions)
         self.met: Condition | None = None
 
@@ -79,6 +84,17 @@ class StopConditions:
         """Evaluate the stop conditions after the new `events`, update `met`, and return whether the run should stop."""
         self.met = until.find_met_condition(self.conditions, simulation, events)
         return self.met is not None
+
+    def start_controllers(self, simulation: Simulation, events: Sequence[Event]) -> list[Event]:
+        """In a run until `done`, switch the controllers on if they are needed after `events`. Return what that adds."""
+        if not self.on_done or simulation.settings.controllers:
+            return []
+        if may_concern_controllers(events):
+            self._are_workloads_checked = False
+        if self._are_workloads_checked or simulation.can_schedule:
+            return []
+        self._are_workloads_checked = True
+        return start_needed_controllers(simulation)
 
     def is_done(self, simulation: Simulation, failures: Failures, flat_out: bool) -> bool:
         """Return whether the run has nothing left to do."""

@@ -51,7 +51,7 @@ def describe_change(cluster_id: int, first: int, last: int) -> Change:
     kind = _split_key(lead.object_key)[0]
     alike = [row for row in objects if (row.kind, _split_key(row.object_key)[0]) == (lead.kind, kind)]
     keys = tuple(_split_key(row.object_key) for row in alike[:_MAX_COMPARED])
-    subject = format_name(keys[0]) if len(alike) == 1 else count(len(alike), kind, _pluralize(api_kind(kind)))
+    subject = format_name(keys[0]) if len(alike) == 1 else count(len(alike), kind, pluralize_kind(api_kind(kind)))
     action = _VERBS[lead.kind]
     if lead.kind == "ObjectDeleted":
         is_back = any((row.kind, row.object_key) == ("ObjectAdded", lead.object_key) for row in objects)
@@ -69,7 +69,7 @@ def describe_change(cluster_id: int, first: int, last: int) -> Change:
     return Change(action, subject, keys, cordons=action.startswith(_CORDON))
 
 
-def _pluralize(kind: str) -> str:
+def pluralize_kind(kind: str) -> str:
     return kind[:-1] + guess_plural("", kind)[len(kind) - 1 :]  # keeps the capitals
 
 

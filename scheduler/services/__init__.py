@@ -20,6 +20,7 @@ from scheduler.services.profiles import profile_change
 from scheduler.services.redo import NOTHING_TO_REDO, Redoable, redo, redoable
 from scheduler.services.runs import run_pause, run_speed, run_start
 from scheduler.services.scenarios import scenario_cancel, scenario_load
+from scheduler.services.steps import take_step
 from scheduler.services.undo import Undoable, undo, undo_to, undoable, undoables
 from scheduler.services.workloads import controllers_step, controllers_switch
 
@@ -61,6 +62,7 @@ __all__ = [
     "run_start",
     "scenario_cancel",
     "scenario_load",
+    "take_step",
     "undo",
     "undo_to",
     "undoable",

@@ -14,7 +14,7 @@ from django.db import connection
 from scheduler import execution, store
 from scheduler.engine.commands import FinishCycle, PopPod, ReachPhase
 from scheduler.engine.cycle.decision import Decision
-from scheduler.engine.cycle.phases import PHASES, UNSCHEDULABLE_PHASES
+from scheduler.engine.cycle.phases import PHASES, SCORING_PHASES, UNSCHEDULABLE_PHASES
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
@@ -25,7 +25,7 @@ from scheduler.services.notifications import send
 
 QUIET_SECONDS = 0.1  # a cycle that finishes sooner sends no partial scores
 POP = "Pop"
-SCORING = ("PreScore", "Map", "Reduce", "Sum")
+SCORING = SCORING_PHASES
 Result = TypeVar("Result")
 _locks: dict[int, threading.RLock] = {}
 _mutex = threading.Lock()
@@ -52,12 +52,12 @@ def cycle_step(cluster_id: int, actor: str = "") -> Stepped | None:
     return _step_with_retries(cluster_id, lambda: _step(cluster_id, actor))
 
 
-def cycle_step_phase(cluster_id: int, actor: str = "") -> Stepped | None:
-    """Advance the open scheduling cycle by one phase, finishing it after the last, or else pop the next pod.
+def cycle_step_phase(cluster_id: int, actor: str = "", stops: Sequence[str] = PHASES) -> Stepped | None:
+    """Advance the open cycle to its next phase in `stops`, finishing it after the last, or else pop the next pod.
 
     Return None if no pod can be popped now.
     """
-    return _step_with_retries(cluster_id, lambda: _step_phase(cluster_id, actor))
+    return _step_with_retries(cluster_id, lambda: _step_phase(cluster_id, actor, stops))
 
 
 def _step(cluster_id: int, actor: str) -> Stepped | None:
@@ -65,16 +65,16 @@ def _step(cluster_id: int, actor: str) -> Stepped | None:
     return _finish(cluster_id, cycle, actor) if cycle else None
 
 
-def _step_phase(cluster_id: int, actor: str) -> Stepped | None:
+def _step_phase(cluster_id: int, actor: str, stops: Sequence[str]) -> Stepped | None:
     reached = ""
-    _preview_next_phase(cluster_id)
+    _preview_next_phase(cluster_id, stops)
 
     def decide(simulation: Simulation) -> Sequence[Happened]:
         nonlocal reached
         if simulation.open_cycle is None:
             reached = POP
             return simulation.handle(PopPod())
-        reached = _find_next_phase(simulation.open_cycle.phase or POP, simulation.cycle_for_open())
+        reached = find_next_phase(simulation.open_cycle.phase or POP, simulation.cycle_for_open(), stops)
         return simulation.handle(ReachPhase(reached)) if reached else ()
 
     committed = write(cluster_id, decide, actor, is_step=True)
@@ -86,7 +86,7 @@ def _step_phase(cluster_id: int, actor: str) -> Stepped | None:
     return Stepped(cycle.number, cycle.pod.key, reached, None, committed)
 
 
-def _preview_next_phase(cluster_id: int) -> None:
+def _preview_next_phase(cluster_id: int, stops: Sequence[str]) -> None:
     """If the open cycle's next phase is Map or Reduce, run it now so that the dashboard can
     show its tasks and workers.
     """
@@ -94,7 +94,7 @@ def _preview_next_phase(cluster_id: int) -> None:
         if simulation.open_cycle is None:
             return
         cycle = simulation.cycle_for_open()
-        coming = _find_next_phase(simulation.open_cycle.phase or POP, simulation.cycle_for_open())
+        coming = find_next_phase(simulation.open_cycle.phase or POP, simulation.cycle_for_open(), stops)
     if coming in ("Map", "Reduce"):
         execution.preview_phase(
             cycle, coming, cluster_id=cluster_id, observe=partial(_send_progress, cluster_id), quiet=QUIET_SECONDS
@@ -105,13 +105,11 @@ def _send_progress(cluster_id: int, progress: Progress) -> None:
     send(cluster_id, dict(progress))
 
 
-def _find_next_phase(phase: str, cycle: Cycle) -> str:
-    """Return the phase that follows `phase` in this cycle, or an empty string if it only
-    remains to finish the cycle.
-    """
+def find_next_phase(phase: str, cycle: Cycle, stops: Sequence[str]) -> str:
+    """Return the first of `stops` that follows `phase` in this cycle, or "" if it only remains to finish the cycle."""
     phases = phases_of(cycle)
     place = phases.index(phase) + 1 if phase in phases else len(phases)
-    return phases[place] if place < len(phases) else ""
+    return next((name for name in phases[place:] if name in stops), "")
 
 
 def phases_of(cycle: Cycle) -> tuple[str, ...]:

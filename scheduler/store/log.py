@@ -138,6 +138,12 @@ def lineage(cluster_id: int, seq: int) -> list[EventRange]:
     return [first, *(EventRange(after + 1, last) for after, last in later if after + 1 < last or last == seq)]
 
 
+def clip_ranges(ranges: Sequence[EventRange], after: int) -> list[EventRange]:
+    """Return the parts of the ranges that follow event `after`, without empty ones."""
+    clipped = (EventRange(max(part.after, after), part.last) for part in ranges)
+    return [part for part in clipped if part.after < part.last]
+
+
 def first_seq(cluster_id: int) -> int:
     """Return the number of the first event in the log, which is 1 unless the log was pruned."""
     return int(_rows(f"SELECT MIN(seq) {_LOG}", cluster_id)[0][0] or 1)

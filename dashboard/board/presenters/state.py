@@ -17,7 +17,7 @@ from scheduler import execution, store
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation import until
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.simulation.until import SETTLED
+from scheduler.engine.simulation.until import DONE, SETTLED
 from scheduler.models import Cluster
 from scheduler.runner.pace import is_watchable, waiting_rate
 from scheduler.selectors.clock import present_us
@@ -164,7 +164,7 @@ def _find_executor(cluster: Cluster, seen: BoardSnapshot) -> Literal["celery", "
 
 def describe_run_target(cluster: Cluster) -> list[Until]:
     """Return the stop conditions of the current run, or [] if it has only the default or is not running."""
-    if cluster.wanted != Cluster.Wanted.RUNNING or cluster.until in ("", SETTLED) or hasattr(cluster, "at"):
+    if cluster.wanted != Cluster.Wanted.RUNNING or cluster.until in ("", SETTLED, DONE) or hasattr(cluster, "at"):
         return []
     with store.reading(cluster.pk, cluster.seq) as simulation:
         return [

@@ -8,6 +8,11 @@ from scheduler.engine.errors import PluginError
 PHASES = ("PreEnqueue", "Pop", "PreFilter", "Filter", "PreScore", "Map", "Reduce", "Sum", "Select", "Reserve", "Bind")
 """The phases of a successful scheduling attempt, in order."""
 
+MAIN_PHASES = ("Pop", "Filter", "Map", "Reduce", "Sum", "Select", "Bind")
+"""The phases with a result to show, at which Step stops."""
+
+SCORING_PHASES = ("PreScore", "Map", "Reduce", "Sum")
+
 UNSCHEDULABLE_PHASES = ("PreEnqueue", "Pop", "PreFilter", "Filter", "PostFilter")
 """The phases of an attempt that finds no feasible node, in order."""
 

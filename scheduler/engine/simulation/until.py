@@ -2,6 +2,7 @@
 
 idle                      the scheduler has nothing left to do
 settled                   as idle, but also waits for controllers, and for the retry of a pod that would fit by now
+done                      as settled, but switches the controllers on if a workload needs them, as Step does
 bound  bound:ns/pod       any pod, or this pod, is scheduled; refused and deleted take the same forms
 active=0  backoff>=5      the number of pods in a queue: active, backoff, unschedulable, gated or waiting (all queues)
 time=90s  time=+30s       virtual time since the cluster was created, or from now; also an RFC 3339 time
@@ -31,6 +32,7 @@ if TYPE_CHECKING:
 
 MAX_CONDITIONS = 5
 SETTLED = "settled"
+DONE = "done"
 QUEUE_LABELS = {"active": "ActiveQ", "backoff": "BackoffQ", "unschedulable": "Unschedulable", "gated": "Gated"}
 COUNTS = {**QUEUE_LABELS, "waiting": "the queue"}
 _COMPARED: dict[str, Callable[[int, int], bool]] = {
@@ -85,7 +87,7 @@ class Condition(msgspec.Struct, frozen=True):
         if self.what == "time":
             return f"it is {to_rfc3339(self.number)}"
         phrases = {"idle": "the scheduler is idle", "scenario": "the scenario finishes"}
-        phrases[SETTLED] = "nothing more can be scheduled"
+        phrases[SETTLED] = phrases[DONE] = "nothing more can be scheduled"
         return phrases.get(self.what) or self.describe_result()
 
     def describe_progress(self, simulation: Simulation) -> str:
@@ -100,7 +102,7 @@ class Condition(msgspec.Struct, frozen=True):
         return "" if reached is None else f"{max(0, self.number - reached):,} remaining"
 
     def holds(self, simulation: Simulation, events: Iterable[Event]) -> bool:
-        """Return whether the state or an event meets the condition. The runner detects `idle` and `settled`."""
+        """Return whether the state or an event meets the condition. The runner detects `idle`, `settled` and `done`."""
         if self.what in _POD_EVENT_VERBS:
             return any(self._matches_event(event) for event in events)
         if self.what in COUNTS:
@@ -148,7 +150,7 @@ def parse(text: str, simulation: Simulation) -> tuple[Condition, ...]:
 def _parse_condition(part: str, simulation: Simulation) -> Condition:
     found = _PART.fullmatch(part)
     what, sign, value = (found["what"], found["sign"] or "", found["value"] or "") if found else ("", "", "")
-    if what in ("idle", SETTLED, "scenario") and not sign:
+    if what in ("idle", SETTLED, DONE, "scenario") and not sign:
         return Condition(what)
     if what in _POD_EVENT_VERBS and sign in ("", ":"):
         return Condition(what, pod=value if "/" in value or not value else f"default/{value}")

@@ -33,9 +33,9 @@ CHANGES = (CycleFinished, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdat
 class Failures:
     """Counts each pod's failed scheduling attempts since the cluster last changed, to detect useless retries."""
 
-    def __init__(self) -> None:
+    def __init__(self, bound_us: int | None = None) -> None:
         self._count: Counter[str] = Counter()
-        self._bound_us: int | None = None
+        self._bound_us = bound_us
 
     def observe(self, events: Iterable[Event]) -> None:
         for event in events:

@@ -1,0 +1,124 @@
+"""What Step does while no pod can be popped: it starts the controllers if needed, and waits for a visible change."""
+
+from collections.abc import Iterable
+
+import msgspec
+
+from scheduler.analysis.expansion import is_expandable
+from scheduler.analysis.idle import Failures, is_settled
+from scheduler.analysis.workloads import WorkloadSummary, summarize_workloads
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.commands import AdvanceToNextTimer, ChangeProfile
+from scheduler.engine.controllers.writing import read_status_count, status_of
+from scheduler.engine.events import (
+    Event,
+    EventRecorded,
+    ObjectAdded,
+    ObjectDeleted,
+    ObjectPatched,
+    ObjectUpdated,
+    PodMoved,
+    Reconciled,
+    ScenarioStepPlayed,
+    read_termination,
+)
+from scheduler.engine.objects import ObjectKey, get_kind
+from scheduler.engine.simulation.dispatch import run_due
+from scheduler.engine.simulation.fork import fork
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.owners import MANAGED, controller_of
+
+_MAX_QUIET_EVENTS = 20_000
+_POD_COUNTS = ("replicas", "active", "currentNumberScheduled")
+_OBJECT_EVENTS = (ObjectAdded, ObjectUpdated, ObjectPatched, ObjectDeleted)
+
+
+def is_visible(event: Event) -> bool:
+    """Return whether Step stops after this event. Statuses and the controllers' bookkeeping are no reason to."""
+    change = event.happening
+    if isinstance(change, PodMoved):
+        return change.source != change.target
+    if isinstance(change, ObjectPatched):
+        return "spec" in change.patch or read_termination(change.patch) is not None
+    if isinstance(change, _OBJECT_EVENTS):
+        return change.object_kind != "ControllerRevision"
+    if isinstance(change, EventRecorded):
+        return change.type == "Warning"
+    return isinstance(change, ScenarioStepPlayed)
+
+
+def wait_for_change(state: Simulation, failures: Failures) -> list[Event]:
+    """Advance from timer to timer until something visible happens or a run would end, and return the events."""
+    events = start_needed_controllers(state)
+    while len(events) < _MAX_QUIET_EVENTS and not state.can_schedule and not is_settled(state, failures):
+        instant = state.handle(AdvanceToNextTimer())
+        failures.observe(instant)
+        events += instant
+        if not instant or any(map(is_visible, instant)):
+            break
+    return events
+
+
+def preview_change(state: Simulation, failures: Failures) -> list[Event]:
+    """Return the events of `wait_for_change`, and leave the state as it is."""
+    trial = fork(state, autoscalers=True)
+    trial.stops_at_once = False
+    return wait_for_change(trial, failures)
+
+
+def may_concern_controllers(events: Iterable[Event]) -> bool:
+    """Return whether `start_needed_controllers` can decide otherwise after these events."""
+    for event in events:
+        change = event.happening
+        is_new_pod = isinstance(change, ObjectAdded) and change.object_kind == "Pod"
+        if isinstance(change, _OBJECT_EVENTS) and not is_new_pod:
+            return True
+    return False
+
+
+def start_needed_controllers(state: Simulation) -> list[Event]:
+    """Switch the controllers on if the scheduler has nothing to do and one of them has. Return the events."""
+    if state.settings.controllers or state.can_schedule:
+        return []
+    if not any(state.cluster.objects.get(kind) for kind in MANAGED):
+        return []
+    summaries = summarize_workloads(state).values()
+    held = [key for summary in summaries if _is_held(state, summary) for key in summary.members]
+    trial = fork(state)
+    _start_controllers(trial, held)
+    horizon_us = trial.now_us + SECOND_US + 3 * trial.settings.controller_us  # for a Job, or three levels of owners
+    while (due_us := trial.work.next_us()) is not None and due_us <= horizon_us:
+        trial.clock.now_us = due_us
+        run_due(trial)
+        if any(map(is_visible, trial.take_emitted())):
+            return _start_controllers(state, held)
+    return []
+
+
+def _start_controllers(state: Simulation, held: Iterable[ObjectKey]) -> list[Event]:
+    settings = msgspec.to_builtins(state.settings) | {"controllers": True}
+    events = state.handle(ChangeProfile(state.configuration, settings))
+    for key in sorted(held):
+        state.emit(Reconciled(*key))  # takes it off the work queue until it changes
+    return events + state.take_emitted()
+
+
+def _is_held(state: Simulation, summary: WorkloadSummary) -> bool:
+    """Return whether a simulated controller would duplicate the workload's pods, or hide why it is really stuck."""
+    if summary.reported_failure or summary.is_too_large or not summary.has_template:
+        return True
+    for owner in filter(None, map(controller_of, summary.pods)):
+        if owner not in summary.members or not get_kind(owner[0]).owns_pods:
+            return True
+    workload = summary.members.get(summary.key)
+    if workload is None:
+        return False
+    status = status_of(workload)
+    observed = read_status_count(status, "observedGeneration")
+    if observed and observed != workload.metadata.generation:
+        return False
+    if summary.desired and not summary.pods:
+        return not is_expandable(state, summary)
+    # The real controller has seen this spec and these pods, and could not make them agree.
+    reported = max(read_status_count(status, name) for name in _POD_COUNTS)
+    return bool(observed) and reported == len(summary.pods) != summary.desired

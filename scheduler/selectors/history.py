@@ -1,0 +1,163 @@
+"""Divides a cluster's log into the steps that Back and Step move by.
+
+Nothing about steps is stored, so the history of a run, a mirror or an older release divides in the same way.
+"""
+
+from collections.abc import Iterator, Sequence
+from itertools import takewhile
+from typing import NamedTuple
+
+from scheduler import store
+from scheduler.analysis.stepping import is_visible
+from scheduler.engine.cycle.phases import MAIN_PHASES, PHASES, SCORING_PHASES
+from scheduler.engine.events import CycleFinished, CycleStarted, Event, PhaseReached
+from scheduler.models import Cluster
+from scheduler.models.edit import Edit
+from scheduler.services.edit_marks import get_snapshot_seq
+
+_FIRST_WINDOW = 64  # events
+
+
+class Position(NamedTuple):
+    """The state at event `seq`. With `phase`, its open cycle is shown after that phase, which has no event."""
+
+    seq: int
+    phase: str = ""
+
+    @property
+    def order(self) -> tuple[int, int]:
+        return self.seq, PHASES.index(self.phase) if self.phase else -1
+
+
+class Step(NamedTuple):
+    """The events that lead to the position `end`. An edit's events are not loaded: `edit` has their range."""
+
+    end: Position
+    events: Sequence[Event] = ()
+    edit: store.EventRange | None = None
+
+
+class History:
+    """The steps from a cluster's `start` to its `end`, seen from the position `here`. Undone events are left out.
+
+    If `here` was undone itself, the history ends where that happened.
+    """
+
+    def __init__(self, cluster: Cluster, position: Position, *, by_phase: bool = False) -> None:
+        self._cluster_id, self._by_phase = cluster.pk, by_phase
+        self.here = position._replace(seq=_list_ranges(cluster.pk, position.seq)[-1].last)
+        self._ranges = _list_ranges(cluster.pk, cluster.seq)
+        self.is_undone = not any(after < self.here.seq <= last for after, last in self._ranges)
+        if self.is_undone:
+            undo = min(seq for seq in store.read_resets(cluster.pk, cluster.seq) if seq > self.here.seq)
+            self._ranges = _list_ranges(cluster.pk, undo - 1)
+        oldest = max(get_snapshot_seq(cluster), store.pruned_seq(cluster.pk))
+        self.start = Position(max(min(oldest, last) for after, last in self._ranges if after < oldest))
+        self.end = Position(self._ranges[-1].last)
+        self._edits = dict(Edit.objects.filter(cluster_id=cluster.pk).values_list("first_seq", "last_seq"))
+
+    def find_last_step(self) -> tuple[Position, Step] | None:
+        """Return the position that Back goes to and the step from there to here, or None at the start."""
+        if self.here.seq <= self.start.seq:
+            return None
+        window = _FIRST_WINDOW
+        while True:
+            after = self._find_boundary(self.here.seq - window)
+            previous = self.start if after == self.start.seq else None
+            for step in self._iterate_steps(after):
+                if step.end.order >= self.here.order:
+                    break
+                previous = step.end
+            if previous is not None:
+                events = list(takewhile(lambda event: event.seq <= self.here.seq, step.events))
+                return previous, Step(self.here, events, step.edit)
+            window *= 8
+
+    def iterate_next_steps(self) -> Iterator[Step]:
+        """Yield the recorded steps after this position."""
+        if self.here.seq < self.start.seq:
+            yield Step(self.start)
+        for step in self._iterate_steps(self._find_boundary(self.here.seq - _FIRST_WINDOW)):
+            if step.end.order > self.here.order:
+                yield step._replace(events=[event for event in step.events if event.seq > self.here.seq])
+
+    def _find_boundary(self, seq: int) -> int:
+        """Return an event at or before `seq` after which no cycle or edit is under way."""
+        started = self._find_newest("CycleStarted", seq)
+        if started > self._find_newest("CycleFinished", seq):
+            seq = started - 1
+        for first, last in self._edits.items():
+            if first <= seq < last:
+                seq = first - 1
+        return max(seq, self.start.seq)
+
+    def _find_newest(self, kind: str, seq: int) -> int:
+        for after, last in reversed(self._ranges):
+            if after < seq and (rows := store.newest_of_kind(self._cluster_id, kind, after, min(last, seq))):
+                return rows[0].seq
+        return 0
+
+    def _iterate_entries(self, since: int) -> Iterator[Event | store.EventRange]:
+        """Yield the events after `since`, with one range in place of each edit's."""
+        window = 2 * _FIRST_WINDOW
+        for after, last in store.clip_ranges(self._ranges, since):
+            seq = after
+            while seq < last:
+                if edit_end := self._edits.get(seq + 1):
+                    yield store.EventRange(seq, min(edit_end, last))
+                    seq = edit_end
+                    continue
+                end = min(last, seq + window, *(first - 1 for first in self._edits if first > seq))
+                yield from store.events_between(self._cluster_id, seq, end)
+                seq, window = end, 2 * window
+
+    def _iterate_steps(self, after: int) -> Iterator[Step]:
+        events: list[Event] = []
+        is_complete = False  # whether the step ends with the current instant
+        phase = ""  # of the open cycle
+        paused_seq = 0  # where the open cycle last waited
+        for entry in self._iterate_entries(after):
+            if events and _begins_step(entry, events[-1], is_complete):
+                yield Step(Position(events[-1].seq), events)
+                events, is_complete = [], False
+            if not isinstance(entry, Event):
+                paused_seq = entry.last
+                yield Step(Position(entry.last), edit=entry)
+                continue
+            events.append(entry)
+            change = entry.happening
+            if isinstance(change, CycleStarted | PhaseReached):
+                phase = change.phase if isinstance(change, PhaseReached) else "Pop"
+                paused_seq = entry.seq
+                if self._by_phase and phase in MAIN_PHASES:
+                    yield Step(Position(entry.seq), events)
+                    events = []
+            elif isinstance(change, CycleFinished):
+                if self._by_phase and phase in PHASES:
+                    yield from (Step(Position(paused_seq, name)) for name in _list_later_phases(change, phase))
+                phase, is_complete = "", True
+            elif not phase and is_visible(entry):
+                is_complete = True
+        if events:
+            yield Step(Position(events[-1].seq), events)
+
+
+def _list_ranges(cluster_id: int, seq: int) -> list[store.EventRange]:
+    return store.clip_ranges(store.lineage(cluster_id, seq), 0)
+
+
+def _begins_step(entry: Event | store.EventRange, previous: Event, is_complete: bool) -> bool:
+    if not isinstance(entry, Event) or isinstance(entry.happening, CycleStarted):
+        return True
+    return is_complete and entry.at_us > previous.at_us
+
+
+def _list_later_phases(cycle: CycleFinished, reached: str) -> list[str]:
+    """Return the main phases that a cycle passed through between `reached` and its end."""
+    feasible = cycle.decision.get("feasible", 0)
+    names = [name for name in MAIN_PHASES[:-1] if PHASES.index(name) > PHASES.index(reached)]
+    if feasible == 0:
+        return [name for name in names if name == "Filter"]
+    if feasible == 1:
+        return [name for name in names if name not in SCORING_PHASES]
+    return names

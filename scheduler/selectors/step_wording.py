@@ -1,0 +1,193 @@
+"""Says what the events of a step do. The present tense suits the last step and the next one alike."""
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from scheduler.analysis.stepping import is_visible
+from scheduler.engine.events import (
+    CycleFinished,
+    Event,
+    EventPayload,
+    EventRecorded,
+    NodesChecked,
+    ObjectAdded,
+    ObjectDeleted,
+    ObjectPatched,
+    ObjectUpdated,
+    PodMoved,
+    ProfileChanged,
+    Reconciled,
+    ScenarioStepPlayed,
+    get_subject_key,
+    read_termination,
+)
+from scheduler.engine.formatting import capitalize, count, format_name, join_words, list_names
+from scheduler.engine.objects import ObjectKey, api_kind
+from scheduler.engine.queue.entry import ERROR_BACKOFF, IN_FLIGHT
+from scheduler.engine.simulation.until import QUEUE_LABELS
+from scheduler.engine.state.work import AUTOSCALER
+from scheduler.selectors.edit_wording import pluralize_kind
+
+_MAX_SENTENCES = 4
+_SCENARIO: ObjectKey = ("The scenario", "", "")
+_NODE_CONTROLLER: ObjectKey = ("The node controller", "", "")
+_QUEUES = {**QUEUE_LABELS, ERROR_BACKOFF: "BackoffQ"}
+_MOVE_REASONS = {"BackoffComplete": ": the backoff is over", "UnschedulableTimeout": " for the periodic retry"}
+_PARTICIPLES = {"create": "created", "delete": "deleted", "scale": "scaled", "update": "updated"}
+_ObjectChange = ObjectAdded | ObjectUpdated | ObjectPatched | ObjectDeleted
+
+
+class _Clause(NamedTuple):
+    """`subject` does `verb`, an infinitive with any words that follow it, to `target`."""
+
+    subject: ObjectKey
+    verb: str
+    target: ObjectKey | None = None
+
+
+def describe_events(events: Sequence[Event], *, starts_controllers: bool = False) -> str:
+    """Return a few sentences, with names in backticks."""
+    sentences = ["Controllers are switched on."] if starts_controllers else []
+    for event in events:
+        if isinstance(event.happening, CycleFinished):
+            sentences.append(_describe_cycle(event.happening, events))
+    groups: defaultdict[tuple[str, str, str], list[_Clause]] = defaultdict(list)
+    for clause in _iterate_clauses(events):
+        groups[clause.subject[0], clause.verb, clause.target[0] if clause.target else ""].append(clause)
+    sentences += map(_join_clauses, groups.values())
+    if len(sentences) > _MAX_SENTENCES + 1:
+        sentences[_MAX_SENTENCES:] = [f"And {len(sentences) - _MAX_SENTENCES} other changes."]
+    return " ".join(sentences) or _describe_quiet(events)
+
+
+def _describe_cycle(cycle: CycleFinished, events: Sequence[Event]) -> str:
+    decision = cycle.decision
+    if decision["outcome"] == "bound":
+        return f"`{cycle.pod}` is scheduled to `{decision['node']}`."
+    if decision.get("victims"):
+        return f"`{cycle.pod}` preempts {list_names(decision['victims'])} on `{decision['nominated_node']}`."
+    failure = "fits no node" if decision["outcome"] == "unschedulable" else "is not scheduled"
+    for event in events:
+        move = event.happening
+        if isinstance(move, PodMoved) and move.source == IN_FLIGHT and move.target in _QUEUES:
+            return f"`{cycle.pod}` {failure} in attempt {move.entry.attempts} and moves to {_QUEUES[move.target]}."
+    return f"`{cycle.pod}` {failure}."
+
+
+def _describe_quiet(events: Sequence[Event]) -> str:
+    kinds = {type(event.happening) for event in events}
+    if Reconciled in kinds:
+        return "Controllers reconcile, and create or delete no pod."
+    if ProfileChanged in kinds:
+        return "The settings change."
+    if NodesChecked in kinds:
+        return "The node controller checks the nodes that are not ready."
+    return "Statuses are updated." if ObjectPatched in kinds else "The clock advances."
+
+
+def _iterate_clauses(events: Sequence[Event]) -> Iterator[_Clause]:
+    actor: ObjectKey | None = None
+    played: ObjectKey | None = None
+    at_us = None
+    for event in events:
+        change = event.happening
+        if event.at_us != at_us or isinstance(change, CycleFinished):
+            actor, played, at_us = None, None, event.at_us
+        if isinstance(change, Reconciled):
+            actor, played = _read_key(change), None
+        elif isinstance(change, NodesChecked):
+            actor = _NODE_CONTROLLER
+        elif isinstance(change, ScenarioStepPlayed):
+            actor, played = None, (change.object_kind, change.namespace, change.name)
+            yield _Clause(_SCENARIO, f"fail to {change.action}" if change.refused else change.action, played)
+        elif _makes_ready(change):
+            yield _Clause(_read_key(change), "become Ready")
+        elif not is_visible(event):
+            continue
+        elif isinstance(change, PodMoved) and change.source in _QUEUES and change.target in _QUEUES:
+            reason = _MOVE_REASONS.get(change.cause, "")
+            yield _Clause(_read_key(change), f"move to {_QUEUES[change.target]}{reason}")
+        elif isinstance(change, EventRecorded):
+            yield _Clause(_read_key(change), f"report {change.reason}")
+        elif isinstance(change, _ObjectChange) and _read_key(change) != played:
+            yield from _iterate_object_clauses(change, actor)
+
+
+def _iterate_object_clauses(change: _ObjectChange, actor: ObjectKey | None) -> Iterator[_Clause]:
+    key = _read_key(change)
+    verb, cause = _name_change(change)
+    if isinstance(change, ObjectDeleted) and change.has_stopped:
+        yield _Clause(key, "stop")
+    elif cause == "completed":
+        yield _Clause(key, "complete")
+    elif cause == "evicted":
+        yield _Clause(key, "be evicted")
+    elif cause == "preempted":  # the cycle's sentence names it
+        return
+    elif actor is None or actor == key:
+        yield _Clause(key, f"be {_PARTICIPLES[verb]}")
+    else:
+        yield _Clause(actor, verb, key)
+
+
+def _name_change(change: _ObjectChange) -> tuple[str, str]:
+    """Return the verb for a change and, if it is a deletion, its cause."""
+    if isinstance(change, ObjectAdded):
+        return "create", ""
+    if isinstance(change, ObjectDeleted):
+        return "delete", change.cause
+    if isinstance(change, ObjectPatched):
+        if termination := read_termination(change.patch):
+            return "delete", termination[0]
+        if list(change.patch.get("spec") or ()) == ["replicas"]:
+            return "scale", ""
+    return "update", ""
+
+
+def _makes_ready(change: EventPayload) -> bool:
+    if not isinstance(change, ObjectPatched) or change.object_kind != "Pod" or list(change.patch) != ["status"]:
+        return False
+    conditions = (change.patch["status"] or {}).get("conditions") or ()
+    statuses = {condition.get("type"): condition.get("status") for condition in conditions}
+    return statuses == {"PodScheduled": "True", "Ready": "True"}
+
+
+def _read_key(change: EventPayload) -> ObjectKey:
+    kind, namespace, name = get_subject_key(change).split("/", 2)
+    return kind, namespace, name
+
+
+def _join_clauses(clauses: Sequence[_Clause]) -> str:
+    subjects = list(dict.fromkeys(clause.subject for clause in clauses))
+    targets = list(dict.fromkeys(clause.target for clause in clauses if clause.target))
+    verb, _, rest = clauses[0].verb.partition(" ")
+    if verb == "be":
+        verb = "is" if len(subjects) == 1 else "are"
+    elif len(subjects) == 1:
+        verb += "s"
+    words = [_name_objects(subjects), verb, rest]
+    if targets:  # a generated name says little, and a preview may not know it
+        words.append(_count_objects(targets) if clauses[0].verb == "create" else _name_objects(targets))
+    return capitalize(" ".join(filter(None, words))) + "."
+
+
+def _name_objects(keys: Sequence[ObjectKey]) -> str:
+    kind = keys[0][0]
+    if keys[0] in (_SCENARIO, _NODE_CONTROLLER):
+        return kind
+    if kind == AUTOSCALER:
+        return join_words([key[2] for key in keys])
+    if len(keys) > 1:
+        return _count_objects(keys)
+    name = f"`{format_name(keys[0])}`"
+    return name if kind == "Pod" else f"{_name_kind(kind)} {name}"
+
+
+def _count_objects(keys: Sequence[ObjectKey]) -> str:
+    noun = _name_kind(keys[0][0])
+    return count(len(keys), noun, pluralize_kind(noun))
+
+
+def _name_kind(kind: str) -> str:
+    return kind.lower() if kind in ("Pod", "Node") else api_kind(kind)

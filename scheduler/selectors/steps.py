@@ -1,0 +1,164 @@
+"""Says what the last step did and what the next one will do, at any position in a cluster's history."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from scheduler import store
+from scheduler.analysis.stepping import preview_change
+from scheduler.analysis.workloads import summarize_workloads
+from scheduler.engine.clock import SECOND_US
+from scheduler.engine.cycle.phases import MAIN_PHASES
+from scheduler.engine.events import CycleFinished, CycleStarted, Event, ProfileChanged
+from scheduler.engine.formatting import age, count, format_name, join_sentences, list_names
+from scheduler.engine.queue.entry import ACTIVE
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models import Cluster
+from scheduler.selectors.edits import load_edits
+from scheduler.selectors.history import History, Position, Step
+from scheduler.selectors.step_wording import describe_events
+from scheduler.services.cycles import find_next_phase
+from scheduler.services.steps import recall_failures
+
+_MIRROR = "This cluster follows a live one. Step continues in a branch."
+
+
+class _Outlook(NamedTuple):
+    text: str
+    is_done: bool = False
+    has_problems: bool = False
+    has_timer: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class StepSummary:
+    """Sentences with names in backticks. `last` is "" at the start.
+
+    If nothing is left (`is_done`), `next` says how things stand, `has_problems` whether pods are Pending or missing,
+    and `has_timer` whether the clock could still be advanced to a retry.
+    """
+
+    last: str
+    next: str
+    is_done: bool
+    has_problems: bool
+    has_timer: bool
+
+
+def summarize_step(cluster: Cluster, position: Position, *, by_phase: bool = False) -> StepSummary:
+    history = History(cluster, position, by_phase=by_phase)
+    behind = history.find_last_step()
+    ahead = next(history.iterate_next_steps(), None)
+    with store.reading(cluster.pk, position.seq) as state:
+        phase = position.phase or _get_phase(state)
+        last = _describe_last(cluster, state, behind[1], phase) if behind else ""
+        if ahead is not None:
+            outlook = _Outlook(_describe_recorded(cluster, state, ahead, phase, by_phase))
+        elif history.is_undone:
+            outlook = _Outlook("These steps were undone. Step goes to the latest state.")
+        elif hasattr(cluster, "mirror"):
+            outlook = _Outlook(_MIRROR)
+        else:
+            outlook = _predict_step(cluster, state, phase, by_phase)
+    return StepSummary(last, *outlook)
+
+
+def _get_phase(state: Simulation) -> str:
+    if state.open_cycle is None:
+        return ""
+    return state.open_cycle.phase or "Pop"
+
+
+def _describe_last(cluster: Cluster, state: Simulation, step: Step, phase: str) -> str:
+    if step.edit:
+        return _describe_edit(cluster, step.edit)
+    if state.open_cycle is not None:
+        return f"{phase} for `{state.open_cycle.pod.key}`."
+    starts_controllers = False
+    if _sets_controllers(step.events):
+        before = store.borrow(cluster.pk, step.events[0].seq - 1)[1]
+        starts_controllers = not before.settings.controllers
+    return describe_events(step.events, starts_controllers=starts_controllers)
+
+
+def _describe_edit(cluster: Cluster, events: store.EventRange) -> str:
+    edit = load_edits(cluster.pk, events.last).edits[-1]
+    subject = f": `{edit.subject}`" if edit.subject else ""
+    return f"Edit {edit.number}. {edit.action}{subject}."
+
+
+def _sets_controllers(events: Sequence[Event]) -> bool:
+    changes = (event.happening for event in events)
+    return any(isinstance(change, ProfileChanged) and (change.settings or {}).get("controllers") for change in changes)
+
+
+def _describe_recorded(cluster: Cluster, state: Simulation, step: Step, phase: str, by_phase: bool) -> str:
+    if step.edit:
+        return _describe_edit(cluster, step.edit)
+    if state.open_cycle is not None:
+        return _describe_open_cycle(state, phase, by_phase)
+    if not step.events:
+        return "The rest of the cluster is loaded."
+    first = step.events[0].happening
+    if isinstance(first, CycleStarted | CycleFinished):
+        return _describe_pop(state, first.pod, by_phase)
+    return _describe_wait(state, step.events)
+
+
+def _predict_step(cluster: Cluster, state: Simulation, phase: str, by_phase: bool) -> _Outlook:
+    if state.open_cycle is not None:
+        return _Outlook(_describe_open_cycle(state, phase, by_phase))
+    if (head := state.queue.head()) is not None:
+        return _Outlook(_describe_pop(state, head.key, by_phase))
+    if events := preview_change(state, recall_failures(cluster.pk, state.seq)):
+        return _Outlook(_describe_wait(state, events))
+    return _describe_ending(state)
+
+
+def _describe_open_cycle(state: Simulation, phase: str, by_phase: bool) -> str:
+    cycle = state.cycle_for_open()
+    if not by_phase:
+        return f"Finish scheduling `{cycle.pod.key}`."
+    coming = find_next_phase(phase, cycle, MAIN_PHASES)
+    last = "Bind" if len(cycle.feasible) else "PostFilter"
+    return f"{coming or last} for `{cycle.pod.key}`."
+
+
+def _describe_pop(state: Simulation, pod: str, by_phase: bool) -> str:
+    action = f"{'Pop' if by_phase else 'Schedule'} `{pod}`"
+    head = state.queue.head()
+    if head is None or head.key != pod:  # a real scheduler's choice
+        return f"{action}."
+    if head.place != ACTIVE:
+        return f"{action} before its backoff ends, because ActiveQ is empty."
+    _, *others = state.queue.list_queue(ACTIVE, 2)
+    if not others:
+        return f"{action}."
+    if head.pod.priority > others[0].pod.priority:
+        return f"{action}, which has the highest priority in ActiveQ ({head.pod.priority:,})."
+    return f"{action}, which was queued first at priority {head.pod.priority:,}."
+
+
+def _describe_wait(state: Simulation, events: Sequence[Event]) -> str:
+    starts_controllers = not state.settings.controllers and _sets_controllers(events)
+    text = describe_events(events, starts_controllers=starts_controllers)
+    wait_us = events[-1].at_us - state.now_us
+    return f"In {_format_wait(wait_us)}: {text}" if wait_us >= SECOND_US // 2 else text
+
+
+def _format_wait(wait_us: int) -> str:
+    return f"{round(wait_us / SECOND_US, 1):g}s" if wait_us < 60 * SECOND_US else age(wait_us)
+
+
+def _describe_ending(state: Simulation) -> _Outlook:
+    pods = [pod for pod in state.pods.values() if not pod.is_finished]
+    pending = sorted(pod.key for pod in pods if not pod.node_name)
+    short = sorted(format_name(key) for key, summary in summarize_workloads(state).items() if summary.missing)
+    sentences = [f"{count(len(pods) - len(pending), 'pod')} on nodes." if pods else "The cluster has no pods."]
+    if not any(state.objects("Node")):
+        sentences = ["The cluster has no nodes."]
+    if pending:
+        sentences.append(f"Still Pending: {list_names(pending)}.")
+    if short:
+        sentences.append(f"Short of pods: {list_names(short)}.")
+    return _Outlook(join_sentences(*sentences), True, bool(pending or short), state.next_timer_us is not None)

@@ -1,0 +1,57 @@
+"""The Step that always goes on: a cycle or one of its phases, or else the next visible change."""
+
+from collections.abc import Sequence
+
+from scheduler import store
+from scheduler.analysis.idle import Failures
+from scheduler.analysis.stepping import wait_for_change
+from scheduler.engine.cycle.phases import MAIN_PHASES
+from scheduler.engine.events import Event
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models import Cluster
+from scheduler.models import Event as EventRow
+from scheduler.models.edit import Edit
+from scheduler.services.commit import write
+from scheduler.services.cycles import cycle_step, cycle_step_phase
+from scheduler.services.edit_marks import get_snapshot_seq
+
+_MAX_OBSERVED = 5_000  # events
+
+
+def take_step(cluster_id: int, actor: str = "", *, by_phase: bool = False) -> int | None:
+    """Do the next thing that a person can see. Return the number of its last event, or None if nothing is left."""
+    stepped = cycle_step_phase(cluster_id, actor, MAIN_PHASES) if by_phase else cycle_step(cluster_id, actor)
+    if stepped is not None:
+        return stepped.committed.last_seq
+
+    def decide(state: Simulation) -> Sequence[Event]:
+        return wait_for_change(state, recall_failures(cluster_id, state.seq))
+
+    committed = write(cluster_id, decide, actor, is_step=True)
+    return committed.last_seq if committed.events else None
+
+
+def recall_failures(cluster_id: int, seq: int) -> Failures:
+    """Return what a run from the last edit to event `seq` would have observed, so that steps end where it ends."""
+    lineage = store.lineage(cluster_id, seq)
+    rows = EventRow.objects.filter(cluster_id=cluster_id)
+    since = _find_last_progress(cluster_id, lineage)
+    failures = Failures(rows.filter(seq=since).values_list("at_us", flat=True).first())
+    failures.observe(store.events_in(cluster_id, store.clip_ranges(lineage, max(since, seq - _MAX_OBSERVED))))
+    return failures
+
+
+def _find_last_progress(cluster_id: int, lineage: Sequence[store.EventRange]) -> int:
+    """Return the number of the last event of the snapshot, an edit, a binding or a scenario's step."""
+    snapshot = get_snapshot_seq(Cluster.objects.get(pk=cluster_id))
+    for after, last in reversed(store.clip_ranges(lineage, snapshot)):
+        edits = Edit.objects.filter(cluster_id=cluster_id, last_seq__gt=after, last_seq__lte=last)
+        rows = EventRow.objects.filter(cluster_id=cluster_id, seq__gt=after, seq__lte=last)
+        numbers = (
+            edits.values_list("last_seq", flat=True).last(),
+            rows.filter(outcome__gt="", outcome="bound").order_by("seq").values_list("seq", flat=True).last(),
+            rows.filter(kind="ScenarioStepPlayed").order_by("seq").values_list("seq", flat=True).last(),
+        )
+        if any(numbers):
+            return max(filter(None, numbers))
+    return snapshot
