@@ -1,8 +1,8 @@
 """The JSON endpoint behind the board's buttons: POST /c/<cluster>/commands/ with `{"command": …}`.
 
-Commands: step, step-phase, event (the next cycle or timer), run (with `speed`, `until`), pause, speed (with `speed`),
-advance (to `to_us`, or the next timer), undo and redo (`seq`: the latest event the client saw), reset and branch
-(`seq`), cordon and uncordon (`node`).
+Commands: next (the page's Step, with `by_phase`), step (a cycle), step-phase, event (the next cycle or timer),
+run (with `speed`, `until`), pause, speed (with `speed`), advance (to `to_us`, or the next timer), undo and redo
+(`seq`: the latest event the client saw), reset and branch (`seq`), cordon and uncordon (`node`).
 The response is `{"ok": true, "seq": n, …}`, or `{"ok": false, "error": message}` with a status of 400…415, 503 if the
 database fails, or 500.
 """
@@ -39,6 +39,7 @@ class CommandRequest(msgspec.Struct, forbid_unknown_fields=True):
     seq: int | None = None
     node: str = ""
     at: int | None = None  # set if the page shows a past event
+    by_phase: bool = False
 
 
 @require_POST
@@ -95,6 +96,13 @@ def _make_step_handler(
         return {"seq": seq, "cycle": stepped.number, "pod": stepped.pod, "phase": stepped.phase}
 
     return carry_out
+
+
+def _take_step(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    seq = services.take_step(cluster_id, actor, by_phase=order.by_phase)
+    if seq is None:
+        return {**_read_head_seq(cluster_id), "has_stepped": False}
+    return {"seq": seq, "has_stepped": True}
 
 
 def _start_run(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
@@ -158,6 +166,7 @@ def _read_head_seq(cluster_id: int) -> dict[str, Any]:
 
 
 COMMANDS: dict[str, Callable[[int, CommandRequest, str], dict[str, Any]]] = {
+    "next": _take_step,
     "step": _make_step_handler(services.cycle_step),
     "step-phase": _make_step_handler(services.cycle_step_phase),
     "run": _start_run,

@@ -2,11 +2,13 @@
 
 from django.urls import path
 
-from dashboard.board import commands, views
+from dashboard.board import commands, steps, views
 
 cluster_patterns = [
     path("", views.board, name="board"),
     path("state.json", views.state_json, name="state"),
+    path("step.json", steps.get_step, name="step"),
+    path("position.json", steps.find_position, name="position"),
     path("marks.json", views.marks_json, name="marks"),
     path("lanes/<slug:lane>.json", views.lane_json, name="lane"),
     path("commands/", commands.commands, name="commands"),

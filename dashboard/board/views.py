@@ -7,11 +7,11 @@ from django.utils.http import quote_etag
 
 from dashboard.board.presenters.pod_fit import preview_pod_fit
 from dashboard.board.presenters.state import board_state
+from dashboard.board.steps import read_phase
 from dashboard.clusters.presenters.timeline import list_marks
 from dashboard.common.formatting import format_clock
 from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number, show
 from dashboard.queue.presenters import cards as building
-from dashboard.queue.presenters.summary import list_pending_workloads
 from dashboard.queue.schemas import LaneName
 from scheduler import store
 from scheduler.execution import live_clock
@@ -22,14 +22,9 @@ from scheduler.services.access import may_write
 @cluster_view
 def board(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     at = read_at_seq(request, cluster)
-    state = board_state(cluster, at, can_write=may_write(request.user))
+    state = board_state(cluster, at, can_write=may_write(request.user), phase=read_phase(request))
     seen = format_clock(state["cluster"]["now_us"], cluster.start_us)
-    makers = (
-        [one._asdict() for one in list_pending_workloads(cluster)]
-        if at is None and not state["cluster"]["pod_count"]
-        else []
-    )
-    return show(request, "board/board.html", "board", cluster, state=state, at=at, clock=seen, makers=makers)
+    return show(request, "board/board.html", "board", cluster, state=state, at=at, clock=seen)
 
 
 @cluster_view
@@ -43,7 +38,7 @@ def state_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     )
     if request.headers.get("If-None-Match") == etag:
         return HttpResponse(status=304, headers={"ETag": etag})
-    response = json_response(board_state(cluster, at, can_write=writes))
+    response = json_response(board_state(cluster, at, can_write=writes, phase=read_phase(request)))
     response["ETag"] = etag
     return response
 

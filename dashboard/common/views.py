@@ -2,7 +2,7 @@
 
 Every template receives `cluster` (the model, or None), `page` (the active navigation entry), `clusters` (names),
 `can_write`, `may_import` (also true for guests, who are asked to log in), `at` (the past event being shown, or None),
-`clock`, `scheduler_names`, `edit_log` and `origin` (a branch's parent, or None).
+`clock`, `edit_log` and `origin` (a branch's parent, or None).
 """
 
 from collections.abc import Callable
@@ -99,7 +99,6 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
         "at": at,
         "is_stepping": cluster is not None and page in STEPPING_PAGES,
         "clock": format_clock(cluster.now_us, cluster.start_us) if cluster else "",
-        "scheduler_names": scheduler_names(cluster) if cluster else [],
         "edit_log": SimpleLazyObject(lambda: cluster and load_edits(cluster.pk, at or cluster.seq)),
         "origin": find_origin(cluster, request) if cluster else None,
     }
@@ -107,7 +106,7 @@ def show(request: HttpRequest, template: str, page: str, cluster: Cluster | None
 
 
 def scheduler_names(cluster: Cluster) -> list[str]:
-    """Return the scheduler names of the cluster's profiles, for the page header."""
+    """Return the scheduler names of the cluster's profiles."""
     return list(Profile.objects.filter(cluster=cluster).values_list("scheduler_name", flat=True))
 
 

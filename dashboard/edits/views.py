@@ -18,11 +18,10 @@ from dashboard.common.edits import (
     settle_and_redirect,
 )
 from dashboard.common.links import find_surviving_url
-from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, show
-from scheduler import services, store
+from dashboard.common.views import PageNotFound, cluster_or_404, cluster_view, json_response, read_at_seq, show
+from scheduler import services
 from scheduler.engine.errors import PodiumError, Refused
 from scheduler.engine.formatting import count
-from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
@@ -47,7 +46,14 @@ def _get_edit(cluster: Cluster, last_seq: int | None) -> Edit:
 def show_menu(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Render the header's list of edits, for a page that follows the cluster."""
     page = "board" if "stepping" in request.GET else "problems"
-    return show(request, "edits/_menu.html", page, cluster, here=_get_next_url(request, cluster))
+    return show(
+        request,
+        "edits/_menu.html",
+        page,
+        cluster,
+        here=_get_next_url(request, cluster),
+        at=read_at_seq(request, cluster),
+    )
 
 
 @require_POST
@@ -59,17 +65,13 @@ def finish_edit(request: HttpRequest, cluster: str) -> HttpResponseBase:
     if asks_to_settle(request):
         return settle_and_redirect(request, row, edit.last_seq, address)
     listed = load_edits(row.pk, edit.last_seq).edits[-1]
-    with store.reading(row.pk) as state:
-        needs_controllers = not state.settings.controllers and any(key[0] in MANAGED for key in listed.keys)
     context = {
         "edit": listed,
         "cluster": row,
         "requeued": format_requeued_pods(row.pk, edit.first_seq, edit.last_seq),
-        "needs_controllers": needs_controllers,
         "undo": render_undo_button(edit.first_seq, edit.last_seq),
     }
-    level = messages.WARNING if needs_controllers else messages.SUCCESS
-    messages.add_message(request, level, render_to_string("edits/_saved.html", context))
+    messages.success(request, render_to_string("edits/_saved.html", context))
     return redirect(address)
 
 

@@ -67,9 +67,8 @@ def locate_form(context: Any, kind: str, namespace: str = "", name: str = "", li
     """
     cluster, user, model = context["cluster"], context["request"].user, _MODELS.get(kind, KubeObject)
     noun, action = model._meta.model_name, "change" if name else "add"
-    if context.get("at") or not (
-        may_write(user) and may_use_admin(user) and user.has_perm(f"scheduler.{action}_{noun}")
-    ):
+    is_frozen = context.get("at") and not context.get("is_stepping")  # a page that steps offers a branch
+    if is_frozen or not (may_write(user) and may_use_admin(user) and user.has_perm(f"scheduler.{action}_{noun}")):
         return ""
     if not name:
         query = {"cluster": cluster.name, "workload": kind if model is KubeObject else "", "like": like}

@@ -23,13 +23,11 @@ from scheduler.admin.origin import FILTERS
 from scheduler.admin.read_only import ReadOnlyForm, viewed
 from scheduler.admin.redirects import ReturningAdmin, link
 from scheduler.admin.undoing import record_commit, render_undo_buttons
-from scheduler.analysis.workloads import WORKLOAD_KINDS
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.formatting import age, count, join_words
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.karpenter import CATALOG_KIND, SUPPLIED_TYPES
 from scheduler.engine.values.integers import parse_whole_number
-from scheduler.models import Cluster
 from scheduler.services import object_create, objects_delete
 from scheduler.services.access import may_view_sensitive
 from scheduler.services.admit import kind_of
@@ -160,8 +158,6 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin):
         cluster_id, actor = obj.cluster_id or form.cleaned_data["cluster"].pk, actor_of(request)
         if not change:
             record_commit(request, cluster_id, object_create(cluster_id, form.result, actor))
-            if kind_of(form.result) in WORKLOAD_KINDS and not is_in_drawer(request):
-                _warn_if_controllers_are_off(request, Cluster.objects.get(pk=cluster_id))
         elif form.result != form.stored:
             record_commit(request, cluster_id, object_replace(cluster_id, form.result, form.stored, actor))
         obj.__dict__.update(self.row_of(cluster_id, key_of(kind_of(form.result), form.result)).__dict__)
@@ -305,11 +301,3 @@ def by_cluster(rows: models.QuerySet[Any]) -> dict[int, list[Any]]:
 def events_url(obj: Any, key: ObjectKey) -> str:
     """Return the URL of the admin's event list, filtered to one object."""
     return f"{reverse('admin:scheduler_event_changelist')}?cluster__id__exact={obj.cluster_id}&q={'/'.join(key)}"
-
-
-def _warn_if_controllers_are_off(request: HttpRequest, cluster: Cluster) -> None:
-    with store.reading(cluster.pk) as simulation:
-        if simulation.settings.controllers:
-            return
-    text = 'Controllers are off, so this workload creates no pods. <a href="{}">Switch them on</a>.'
-    messages.warning(request, format_html(text, reverse("workloads", args=(cluster.name,))))

@@ -21,6 +21,7 @@ from scheduler.admin.redirects import link
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
 from scheduler.engine.profile import Profiles
+from scheduler.engine.settings import Settings
 from scheduler.engine.state.tally import TallyData
 from scheduler.models import Cluster
 from scheduler.services import cluster_create, cluster_delete, run_pause
@@ -76,7 +77,7 @@ class ClusterAdmin(ServiceAdmin):
             return
         check_cluster_name(request.user, obj.name)
         options = {name: form.cleaned_data[name] for name in ("seed", "configuration", "description")}
-        obj.pk = cluster_create(obj.name, actor=actor_of(request), **options).pk
+        obj.pk = cluster_create(obj.name, actor=actor_of(request), settings=Settings(controllers=True), **options).pk
 
     def delete_model(self, request: HttpRequest, obj: Cluster) -> None:
         cluster_delete(obj.pk)

@@ -17,7 +17,6 @@ from scheduler.admin.redirects import ReturningAdmin
 from scheduler.admin.suggestions import list_suggestions
 from scheduler.admin.summaries import summarize_fields
 from scheduler.admin.undoing import get_written_range
-from scheduler.selectors.edits import load_edits
 
 
 def is_in_drawer(request: HttpRequest) -> bool:
@@ -81,8 +80,6 @@ class DrawerAdmin(ReturningAdmin):
             response.template_name = "drawer/form.html"
             form = context["adminform"].form
             form.label_suffix = ""
-            if cluster := _find_cluster(form):
-                context["edit_number"] = load_edits(cluster.pk, cluster.seq).total + 1
         return response
 
     def _saved(self, request: HttpRequest, obj: Any, done: str) -> HttpResponse | None:

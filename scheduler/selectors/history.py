@@ -10,7 +10,7 @@ from typing import NamedTuple
 from scheduler import store
 from scheduler.analysis.stepping import is_visible
 from scheduler.engine.cycle.phases import MAIN_PHASES, PHASES, SCORING_PHASES
-from scheduler.engine.events import CycleFinished, CycleStarted, Event, PhaseReached
+from scheduler.engine.events import CycleFinished, CycleStarted, Event, PhaseReached, ProfileChanged
 from scheduler.models import Cluster
 from scheduler.models.edit import Edit
 from scheduler.services.edit_marks import get_snapshot_seq
@@ -57,7 +57,7 @@ class History:
         self._edits = dict(Edit.objects.filter(cluster_id=cluster.pk).values_list("first_seq", "last_seq"))
 
     def find_last_step(self) -> tuple[Position, Step] | None:
-        """Return the position that Back goes to and the step from there to here, or None at the start."""
+        """Return the position that Back goes to and the step from there, with its events up to here, or None."""
         if self.here.seq <= self.start.seq:
             return None
         window = _FIRST_WINDOW
@@ -70,7 +70,7 @@ class History:
                 previous = step.end
             if previous is not None:
                 events = list(takewhile(lambda event: event.seq <= self.here.seq, step.events))
-                return previous, Step(self.here, events, step.edit)
+                return previous, step._replace(events=events)
             window *= 8
 
     def iterate_next_steps(self) -> Iterator[Step]:
@@ -149,7 +149,7 @@ def _list_ranges(cluster_id: int, seq: int) -> list[store.EventRange]:
 def _begins_step(entry: Event | store.EventRange, previous: Event, is_complete: bool) -> bool:
     if not isinstance(entry, Event) or isinstance(entry.happening, CycleStarted):
         return True
-    return is_complete and entry.at_us > previous.at_us
+    return is_complete and (entry.at_us > previous.at_us or isinstance(entry.happening, ProfileChanged))
 
 
 def _list_later_phases(cycle: CycleFinished, reached: str) -> list[str]:

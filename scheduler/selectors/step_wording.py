@@ -109,7 +109,7 @@ def _iterate_clauses(events: Sequence[Event]) -> Iterator[_Clause]:
             reason = _MOVE_REASONS.get(change.cause, "")
             yield _Clause(_read_key(change), f"move to {_QUEUES[change.target]}{reason}")
         elif isinstance(change, EventRecorded):
-            yield _Clause(_read_key(change), f"report {change.reason}")
+            yield _Clause(_read_key(change), f"get the warning {change.reason}")
         elif isinstance(change, _ObjectChange) and _read_key(change) != played:
             yield from _iterate_object_clauses(change, actor)
 

@@ -52,7 +52,9 @@ def summarize_step(cluster: Cluster, position: Position, *, by_phase: bool = Fal
     with store.reading(cluster.pk, position.seq) as state:
         phase = position.phase or _get_phase(state)
         last = _describe_last(cluster, state, behind[1], phase) if behind else ""
-        if ahead is not None:
+        if behind and behind[1].end != history.here and state.open_cycle is None:
+            outlook = _Outlook("Finish this step.")
+        elif ahead is not None:
             outlook = _Outlook(_describe_recorded(cluster, state, ahead, phase, by_phase))
         elif history.is_undone:
             outlook = _Outlook("These steps were undone. Step goes to the latest state.")
@@ -136,7 +138,9 @@ def _describe_pop(state: Simulation, pod: str, by_phase: bool) -> str:
         return f"{action}."
     if head.pod.priority > others[0].pod.priority:
         return f"{action}, which has the highest priority in ActiveQ ({head.pod.priority:,})."
-    return f"{action}, which was queued first at priority {head.pod.priority:,}."
+    if head.entry.timestamp_us < others[0].entry.timestamp_us:
+        return f"{action}, which was queued first at priority {head.pod.priority:,}."
+    return f"{action}, which is on top of ActiveQ's heap."
 
 
 def _describe_wait(state: Simulation, events: Sequence[Event]) -> str:
@@ -161,4 +165,9 @@ def _describe_ending(state: Simulation) -> _Outlook:
         sentences.append(f"Still Pending: {list_names(pending)}.")
     if short:
         sentences.append(f"Short of pods: {list_names(short)}.")
-    return _Outlook(join_sentences(*sentences), True, bool(pending or short), state.next_timer_us is not None)
+    return _Outlook(
+        join_sentences("Nothing is left to step.", *sentences),
+        True,
+        bool(pending or short),
+        state.next_timer_us is not None,
+    )

@@ -8,17 +8,17 @@ export function csrf() {
 // Why a command cannot be given now; '' if it can.
 export function blocked(state, name) {
   const { cluster } = state;
-  if (state.past) return name !== 'branch' ? 'The past is read-only. Go to the latest event first' : document.documentElement.dataset.user ? '' : LOG_IN;
+  if (state.past && name !== 'branch' && name !== 'speed') return IN_THE_PAST;
+  if (state.past) return document.documentElement.dataset.user ? '' : LOG_IN;
   if (!cluster.can_write) return mayNot();
   if (isMirror() && name !== 'branch' && !ON_A_BRANCH.includes(name)) return 'A mirror is read-only. Step or edit it in a branch';
-  if (cluster.wanted === 'running' && ['step', 'step-phase', 'event', 'advance', 'undo', 'redo', 'reset'].includes(name))
-    return 'Pause the simulation first';
   return '';
 }
 
 const isMirror = () => Boolean(globalThis.document?.documentElement?.dataset.mirror);
-const ON_A_BRANCH = ['step', 'step-phase', 'event', 'advance', 'cordon', 'uncordon'];
+const ON_A_BRANCH = ['next', 'cordon', 'uncordon'];
 
+export const IN_THE_PAST = 'The past cannot be changed. Branch from here to edit a copy, or go to the latest state.';
 export const LOG_IN = 'Log in to step, run or branch.';
 const NO_PERMISSION =
   'Read-only: you need the “Can change cluster” permission. An administrator can grant it under Admin, Users.';
@@ -72,14 +72,14 @@ async function give(store, base, body) {
     store.dispatch({ type: 'command', command: { error: why, note: '' } });
     return null;
   }
-  store.dispatch({ type: 'command', command: { pending: body.command, error: '', note: '', undone: false } });
+  store.dispatch({ type: 'command', command: { pending: body.command, error: '', note: '' } });
   let error = '';
   let answer = null;
   try {
     const response = await fetch(`${base}commands/`, {
       method: 'POST',
       headers: { 'content-type': 'application/json', 'x-csrftoken': csrf() },
-      body: JSON.stringify(body.command === 'run' ? { until: 'settled', ...body } : body),
+      body: JSON.stringify(body.command === 'run' ? { until: 'done', ...body } : body),
     });
     const json = response.headers.get('content-type')?.startsWith('application/json');
     answer = json
@@ -89,15 +89,15 @@ async function give(store, base, body) {
   } catch {
     error = 'The server did not respond. The command may not have been applied.';
   }
-  store.dispatch({ type: 'command', command: { pending: '', error, note: told(answer), undone: Boolean(answer?.undone), seq: answer?.seq ?? 0 } });
+  store.dispatch({ type: 'command', command: { pending: '', error, seq: answer?.seq ?? 0 } });
+  if (answer?.ok && body.command === 'speed' && store.state.past) // no news reaches the past
+    store.dispatch({ type: 'part', part: { cluster: { ...store.state.cluster, speed: body.speed } } });
   return answer;
 }
-
-const told = (answer) => (answer?.undone ? `Undone: ${answer.undone}.` : answer?.redone ? `Redone: ${answer.redone}.` : '');
 
 // A new cluster from the event on screen, and there.
 export async function branch(store, base) {
   const { cluster, past } = store.state;
   const answer = await send(store, base, { command: 'branch', seq: past ? cluster.seq : undefined });
-  if (answer?.ok) location.href = answer.address;
+  if (answer?.ok) location.href = answer.address + location.pathname.slice(base.length).replace(/^(mirror|cycles|what-if)\/.*/, '');
 }

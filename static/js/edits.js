@@ -1,6 +1,7 @@
 // @ts-check
 // Ends an edit that the drawer saved, and keeps the header's list of edits current.
 import { h } from './dom.js';
+import { then } from './past.js';
 import { fetched, fill, follow } from './swap.js';
 
 const { base, stepping } = document.documentElement.dataset;
@@ -38,7 +39,7 @@ export const cordonAndSettle = (form, node) => !stepping && postEdit(`nodes/${en
 /** @param {HTMLElement} menu */
 async function refreshMenu(menu) {
   const query = new URLSearchParams({ next: getAddress(), ...(stepping && { stepping }) });
-  const fresh = (await fetched(`${menu.dataset.url}?${query}`))?.getElementById(menu.id);
+  const fresh = (await fetched(then(`${menu.dataset.url}?${query}`)))?.getElementById(menu.id);
   if (!fresh || fresh.dataset.key === menu.dataset.key) return;
   menu.dataset.key = fresh.dataset.key;
   fill(menu, fresh);

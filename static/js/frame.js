@@ -6,7 +6,7 @@ import { startKeyboard } from './keyboard.js';
 import { startRows } from './rows.js';
 import { startPalette } from './palette.js';
 import { startTransport } from './transport.js';
-import { startPast, then } from './past.js';
+import { startPast } from './past.js';
 import { startAnchor } from './anchor.js';
 import { startFaults } from './faults.js';
 import { startFocus } from './refocus.js';
@@ -60,35 +60,12 @@ async function copyLink() {
 document.addEventListener('click', ({ target }) => target.closest('[data-copy-link]') && copyLink());
 document.addEventListener('click', ({ target }) => target.closest('code.long')?.classList.toggle('whole')); // cut on a phone
 
-const message = () => document.querySelector('.message [data-copy], scheduler-message:not([hidden]) .message button');
-bind('⇧Y', 'copy the scheduler’s message', () => message().click(), () => message()?.checkVisibility() ?? false);
-
 const search = document.querySelector('main input[type=search]');
 if (search) bind('/', 'search on this page', () => search.focus());
-bind('Y', 'copy the link of this page', copyLink);
-bind('⇧D', 'theme: system, light, dark, with high contrast', cycleTheme);
+offer('copy the link of this page', copyLink);
+offer('theme: system, light, dark, with high contrast', cycleTheme);
 offer('high contrast on or off', turnContrast);
-const now = document.querySelector('a[data-now]');
-if (now) bind('End', 'go to the latest event', () => now.click());
-if (base) {
-  for (const [letter, place, text] of [
-    ['D', 'problems/', 'problems'],
-    ['W', 'workloads/', 'workloads'],
-    ['I', 'what-if/', 'what-if: release, outage, drain, scale up or down, profile'],
-    ['B', '', 'board'],
-    ['Q', 'queue/', 'queue'],
-    ['P', 'pods/', 'pods'],
-    ['N', 'nodes/', 'nodes'],
-    ['U', 'uniteddeployments/', 'UnitedDeployments'],
-    ['C', 'cycles/', 'cycles'],
-    ['T', 'time/', 'time: run until, undo, branch, scenario, settings'],
-  ]) {
-    bind(`G ${letter}`, `go to ${text}`, () => {
-      location.href = then(base + place);
-    });
-  }
-  if (!document.getElementById('state')) startTransport();
-}
+if (base && !document.getElementById('state')) startTransport();
 startRows();
 startClusterMaps();
 startPalette();

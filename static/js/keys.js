@@ -3,14 +3,8 @@ import { h } from './dom.js';
 import { byKeys } from './keyboard.js';
 
 // The order of the list, by what one reaches for first.
-const ORDER = [
-  'S', '⇧S', 'E', 'I', 'Space', 'X', 'B', 'Z', 'Ctrl Z', 'Ctrl ⇧Z', '⇧B', 'N', '[',
-  ']', ',', '.', 'Home', 'End', 'A', 'D', '+', '-', '1', '2', '3', '4',
-  'R', 'T', 'V', 'M', '↑ ↓ ← →', '→', '←', 'Enter', 'J', 'K', 'Esc', '/', 'P', 'F',
-  'Y', '⇧Y', '⇧D', 'Ctrl K', 'G D', 'G W', 'G I', 'G B', 'G Q', 'G P', 'G N', 'G U', 'G C', 'G T', '?',
-];
-const bindings = []; // {key, text, run | null, works()}: key as '⇧S', 'Space', 'G B'
-let pending = '';
+const ORDER = ['S', 'B', 'Space', '⇧R', 'End', '[', ']', '↑ ↓ ← →', '→', '←', 'Enter', 'Esc', '/', 'Ctrl K', '?'];
+const bindings = []; // {key, text, run | null, works()}: key as '⇧S', 'Space'
 
 // `works()`: whether it does anything now; else it is not listed.
 export function bind(key, text, run, works = () => true) {
@@ -30,7 +24,7 @@ const offers = [];
 export const offer = (text, run) => offers.push({ key: '', text, run });
 
 // What the keys do, for those who look for it by name; but not what only moves the hand on.
-const MOVES = new Set(['J', 'K', 'A', 'D', '+', '-', 'Ctrl K', '?']);
+const MOVES = new Set(['Ctrl K', '?']);
 const rank = ({ key }) => (ORDER.indexOf(key) + ORDER.length) % ORDER.length; // an unknown key: before the last
 export const actions = () =>
   [...bindings.filter((one) => one.run && one.text && !MOVES.has(one.key) && one.works()), ...offers]
@@ -53,30 +47,17 @@ function nameOf(event) {
   return event.shiftKey && /^[a-z]$/i.test(event.key) ? `⇧${event.key.toUpperCase()}` : event.key.toUpperCase();
 }
 
-function withControl(event) {
-  const found = bindings.find((binding) => binding.run && binding.key === `Ctrl ${nameOf(event)}` && binding.key !== 'Ctrl K');
-  if (!found) return;
-  event.preventDefault();
-  found.run();
-}
-
 function onKey(event) {
   if (event.altKey || event.defaultPrevented || typing(event.target)) return;
   if (event.key === 'Shift' || document.querySelector('dialog:modal')) return;
-  if (event.ctrlKey || event.metaKey) return withControl(event);
+  if (event.ctrlKey || event.metaKey) return;
   if (event.key.length === 1 && event.key !== '?' && lettersOff()) return;
   if (event.key === ' ' && event.target.closest('button, a, summary, input')) return; // it is theirs
-  const name = pending ? `${pending} ${nameOf(event)}` : nameOf(event);
-  pending = '';
+  const name = nameOf(event);
   const found = bindings.find((one) => one.run && one.key === name && one.works());
   if (found) {
     event.preventDefault();
-    found.run();
-  } else if (name === 'G') {
-    pending = 'G';
-    setTimeout(() => {
-      pending = '';
-    }, 1500);
+    found.run(event);
   }
 }
 

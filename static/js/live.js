@@ -13,7 +13,7 @@ export class Live {
     this.whole = whole;
     this.tries = 0;
     this.fetching = null;
-    addEventListener('online', () => this.open());
+    addEventListener('online', () => store.state.past || this.open());
   }
 
   open() {
@@ -22,10 +22,20 @@ export class Live {
     const scheme = location.protocol === 'https:' ? 'wss' : 'ws';
     const socket = new WebSocket(`${scheme}://${location.host}${ROOT}ws/${this.base.slice(ROOT.length)}`);
     this.socket = socket;
-    socket.addEventListener('message', (event) => this.hear(JSON.parse(event.data)));
+    socket.addEventListener('message', (event) => socket === this.socket && this.hear(JSON.parse(event.data)));
     socket.addEventListener('close', () => {
       if (socket === this.socket) this.lost();
     });
+  }
+
+  // The past has no news.
+  close() {
+    const { socket } = this;
+    clearTimeout(this.timer);
+    this.socket = null;
+    if (socket?.readyState === WebSocket.CONNECTING) socket.addEventListener('open', () => socket.close());
+    else socket?.close();
+    this.store.dispatch({ type: 'link', link: { state: 'past', since: 0 } });
   }
 
   // Waits grow and are spread, so that a restarted server is not met by all browsers at once.
@@ -85,7 +95,7 @@ export class Live {
       const answer = await fetch(`${this.base}state.json`, { headers: { accept: 'application/json' } });
       if (!answer.ok) throw new Error(`state.json answered ${answer.status}`);
       const server = await answer.json();
-      this.store.dispatch({ type: 'loaded', server: this.whole ? server : this.part(server) });
+      if (!this.store.state.past) this.store.dispatch({ type: 'loaded', server: this.whole ? server : this.part(server) });
     } catch {
       this.store.dispatch({ type: 'link', link: { state: 'behind', since: Date.now() } });
     }

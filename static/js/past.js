@@ -1,37 +1,51 @@
-// Who looks at the past stays there: links and filters within the cluster keep ?at=. Only "back to now" leaves it.
-const { at, base } = document.documentElement.dataset;
+// @ts-check
+// The position in the history that a page shows. Links and filters within the cluster keep it as ?at=.
+const { dataset } = document.documentElement;
+const CYCLE_PAGE = /\/cycles\/\d+\/$/; // says the same at every event, and nothing before its cycle
 
-export const past = Boolean(at);
+/** @type {Map<HTMLAnchorElement, [string, string]>} the address of each changed link, before and after */
+const changedLinks = new Map();
 
-// The address of a page of this cluster, at the moment that is shown.
+/** Return the address of a page of this cluster, at the event that is shown. @param {string} address */
 export function then(address) {
   const url = new URL(address, location.href);
-  if (!past || !url.pathname.startsWith(base) || url.searchParams.has('at')) return address;
-  url.searchParams.set('at', at);
+  if (!dataset.at || !url.pathname.startsWith(dataset.base ?? '') || url.searchParams.has('at')) return address;
+  url.searchParams.set('at', dataset.at);
   return url.pathname + url.search + url.hash;
 }
 
-function keep(event) {
-  const link = event.target.closest?.('a[href]');
-  if (!link || link.origin !== location.origin || link.matches('[data-now], event-timeline a, .tl-tip a')) return;
-  const kept = then(link.href);
-  if (kept !== link.href) link.setAttribute('href', kept);
+/** Return the address of this page at another position. @param {number | null} at null for the latest state */
+export function locatePosition(at, upto = '') {
+  const url = new URL(CYCLE_PAGE.test(location.pathname) ? (dataset.base ?? '') : location.href, location.href);
+  for (const name of ['page', 'at', 'upto']) url.searchParams.delete(name);
+  if (at !== null) url.searchParams.set('at', String(at));
+  if (upto) url.searchParams.set('upto', upto);
+  return url.pathname + url.search;
+}
+
+/** Record that the page has moved to another position. @param {number | null} at @param {string} upto */
+export function showPosition(at, upto) {
+  history.replaceState(history.state, '', locatePosition(at, upto));
+  if (at === null) delete dataset.at;
+  else dataset.at = String(at);
+  for (const [link, [before, after]] of changedLinks) if (link.getAttribute('href') === after) link.href = before;
+  changedLinks.clear();
+}
+
+/** @param {Event} event */
+function keepPosition({ target }) {
+  const link = target instanceof Element && target.closest('a[href]:not([data-now], .tl-tip a)');
+  if (!(link instanceof HTMLAnchorElement) || link.origin !== location.origin) return;
+  const address = then(link.href);
+  if (address === link.href) return;
+  changedLinks.set(link, [link.getAttribute('href') ?? '', address]);
+  link.href = address;
 }
 
 export function startPast() {
-  if (!past) return;
-  for (const type of ['pointerdown', 'focusin', 'click']) document.addEventListener(type, keep, true);
-  document.addEventListener('submit', ({ target }) => {
-    if (target.method !== 'get' || target.elements.namedItem('at')) return;
-    const field = document.createElement('input');
-    Object.assign(field, { type: 'hidden', name: 'at', value: at });
-    target.append(field);
+  for (const type of ['pointerdown', 'focusin', 'click']) document.addEventListener(type, keepPosition, true);
+  document.addEventListener('formdata', (event) => {
+    const { target, formData } = /** @type {FormDataEvent} */ (event);
+    if (dataset.at && /** @type {HTMLFormElement} */ (target).method === 'get') formData.set('at', dataset.at);
   });
-}
-
-// The address of an earlier event: on the queue page if that is open, else on the board.
-export function locateEvent(seq) {
-  const url = new URL(document.documentElement.dataset.page === 'queue' ? location.href : base ?? '', location.href);
-  url.searchParams.set('at', seq);
-  return url.pathname + url.search;
 }

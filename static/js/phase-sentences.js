@@ -1,6 +1,8 @@
 // @ts-check
 // What each phase of a scheduling cycle does, as the rest of a sentence that starts with its name.
 
+export const MAIN_PHASES = ['Pop', 'Filter', 'Map', 'Reduce', 'Sum', 'Select', 'Bind'];
+
 /** @type {Record<string, string>} */
 export const PHASE_SENTENCES = {
   PreEnqueue: 'keeps a pod out of ActiveQ while it has scheduling gates.',

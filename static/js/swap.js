@@ -47,13 +47,13 @@ function sameAs(element) {
 
 const LEAST_MS = 1000;
 
-// Calls `look` when the log has grown, no more often than the server can bear. `told`: what else is worth a look.
+// Calls `look` when another event is shown, no more often than the server can bear. `told`: what else is worth a look.
 export function follow(store, look, told = ({ seq }) => seq) {
   let known = told(store.state.cluster);
   let timer = 0;
   let took = 0;
   const later = () => {
-    if (store.state.past || timer || told(store.state.cluster) === known) return;
+    if (timer || told(store.state.cluster) === known) return;
     timer = setTimeout(async () => {
       known = told(store.state.cluster);
       const began = performance.now();

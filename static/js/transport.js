@@ -2,21 +2,19 @@
 import { Store, initial } from './store.js';
 import { Live } from './live.js';
 import { paintOn } from './paint.js';
-import { bind, order } from './keys.js';
-import { branch, runs, send } from './commands.js';
-import { runFlatOut, restoreSpeed } from './flat-out.js';
+import { bind, offer, order } from './keys.js';
+import { IN_THE_PAST, branch, send } from './commands.js';
 import { startAges } from './ages.js';
 import { startWaysBack } from './way-back.js';
 import { startTicking } from './ticking.js';
 import { cordonAndSettle, startEditMenu } from './edits.js';
-import { IDLE } from './until.js';
-import { locateEvent, past as inPast } from './past.js';
+import { asked } from './query.js';
+import { Stepper, wasByPhase } from './stepper.js';
 import './elements/cluster-clock.js';
 import './elements/connection-chip.js';
 import './elements/run-controls.js';
 import './elements/run-note.js';
-import './elements/run-until.js';
-import './elements/profile-name.js';
+import './elements/step-bar.js';
 import './elements/event-timeline.js';
 
 let begun;
@@ -25,17 +23,20 @@ export const running = new Promise((resolve) => {
   begun = resolve;
 });
 
-const FRAME = 'cluster-clock, connection-chip, run-controls, run-note, run-until, profile-name, event-timeline';
+const FRAME = 'cluster-clock, connection-chip, run-controls, run-note, step-bar, event-timeline';
 
 // `server`: a BoardState or a part with `cluster`; without it the figures that the frame's HTML carries.
+// `inPlace`: whether the page follows its store into the past and back.
 export function startTransport(
   server = { cluster: fromHtml() },
-  { ui = {}, panels = '', whole = false, past = inPast, explain = null } = {},
+  { ui = {}, panels = '', whole = false, inPlace = false, explain = null } = {},
 ) {
-  const base = document.documentElement.dataset.base;
-  const store = new Store({ ...initial(server, ui), past });
+  const { base, at, stepping } = document.documentElement.dataset;
+  const past = Boolean(at);
+  const store = new Store({ ...initial(server, ui), past, upto: (past && asked().get('upto')) || '', byPhase: wasByPhase() });
   const live = new Live(store, base, whole);
-  const room = { base, live, explain: explain?.(store, base) };
+  const stepper = new Stepper(store, live, inPlace);
+  const room = { base, live, stepper, explain: explain?.(store, base) };
   const all = [];
   // Panels may hold others (the phone's transport stands in the timeline), so look again until none is new.
   for (
@@ -47,38 +48,24 @@ export function startTransport(
     all.push(...found);
     for (const panel of found) panel.start?.(store, room);
   }
-  if (past) store.dispatch({ type: 'link', link: { state: 'past' } });
-  else {
-    live.open();
-    restoreSpeed(store, base);
-    startTicking(store);
-    if (!whole) startAges(store); // on the board the server writes none
-    startWaysBack(store);
-    startEditMenu(store);
-  }
+  if (past) live.close();
+  else live.open();
+  startTicking(store);
+  if (!whole && !past) startAges(store); // on the board the server writes none
+  startWaysBack(store);
+  startEditMenu(store);
   paintOn(store, all);
-  const give = (command) => () => send(store, base, { command });
-  if (document.documentElement.dataset.stepping) {
-    bind('B', 'back one event', () => {
-      if (store.state.cluster.seq > 1) location.href = locateEvent(store.state.cluster.seq - 1);
-    });
-    bind('E', 'step one event', give('event'));
-    bind('I', 'run at max speed until idle (up to 1,000 cycles)', () => runFlatOut(store, base, IDLE));
-    bind('S', 'step one cycle', give('step'));
-    bind('⇧S', 'step one phase', give('step-phase'));
-    bind('X', 'advance to the next timer', give('advance'));
-    bind('Space', 'run or pause', () =>
-      send(store, base, { command: runs(store.state) ? 'pause' : 'run' }),
-    );
+  if (stepping) {
+    const isHeld = (event) => event?.repeat && stepper.waiting; // a held key must not go on after it is released
+    bind('S', 'step', (event) => isHeld(event) || stepper.step());
+    bind('B', 'back', (event) => isHeld(event) || stepper.back());
+    bind('Space', 'run or pause', () => stepper.toggleRun());
+    bind('⇧R', 'restart: reset the view to the start', () => stepper.restart());
     order('run until', 'bound, idle, cycle=+10, time=+30s, active=0 …', (until) => send(store, base, { command: 'run', until }));
   }
-  bind('Z', 'undo the last action', give('undo'));
-  bind('Ctrl Z', 'undo the last action', give('undo')); // listed beside Z
-  bind('Ctrl ⇧Z', 'redo the last undone action', give('redo'));
-  bind('N', 'create a named branch from here', () => {
-    location.href = `${base}time/${past ? `?at=${store.state.cluster.seq}` : ''}#h-undo`;
-  });
-  bind('⇧B', 'create a branch from here immediately', () => branch(store, base));
+  bind('End', 'go to the latest state', () => stepper.goTo(null), () => store.state.past);
+  offer('create a branch from here', () => branch(store, base));
+  document.addEventListener('click', (event) => store.state.past && handlePastClick(event, store, room), true);
   for (const command of ['cordon', 'uncordon'])
     order(command, 'node', (node) => cordonAndSettle(command, node) || send(store, base, { command, node }));
   for (const verb of ['drain', 'edit', 'clone', 'delete'])
@@ -86,6 +73,21 @@ export function startTransport(
   begun({ store, live, base });
   return { store, live, base };
 }
+
+// An edit would change the latest state and not the one on screen, so a branch is offered instead.
+function handlePastClick(event, store, { base, stepper }) {
+  const control = event.target.closest?.('a, button');
+  const isEdit = control?.matches('[data-opens-drawer], [data-picks-node]') || (stepper.inPlace && isSubmitted(control));
+  if (control?.matches('[data-branch]')) branch(store, base);
+  else if (control?.matches('step-bar [data-now]')) stepper.goTo(null);
+  else if (isEdit) store.dispatch({ type: 'command', command: { error: IN_THE_PAST } });
+  else return;
+  control.closest('details.menu')?.removeAttribute('open');
+  event.preventDefault();
+  event.stopPropagation();
+}
+
+const isSubmitted = (button) => button?.type === 'submit' && button.form?.method === 'post' && !button.closest('.topbar');
 
 function fromHtml() {
   const { seq, at, now, start, wanted, speed, rate, write } = document.documentElement.dataset;

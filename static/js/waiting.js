@@ -40,6 +40,3 @@ const inAll = (seconds) => age(Math.ceil(seconds) * SECOND);
 
 export const waitWords = ({ what, at_us: at, seconds, shortened }, startUs) =>
   `Idle until ${what} at ${clock(at, startUs, false)}, in ${inAll(seconds)}${shortened ? ' (idle time is shortened).' : ' at this speed.'}`;
-
-// Beside the transport.
-export const waitBrief = ({ brief, seconds }) => `Idle: ${brief} in ${inAll(seconds)}`;

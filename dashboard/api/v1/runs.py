@@ -13,7 +13,10 @@ from dashboard.api.v1.parameters import TEXT_PATTERN, ClusterName, Input
 from dashboard.board.commands import NO_RUNNER, NOTHING_TO_POP
 from scheduler import execution, services
 from scheduler.engine.errors import Refused
+from scheduler.engine.formatting import strip_markup
 from scheduler.selectors.cycles import cycle_record
+from scheduler.selectors.history import Position
+from scheduler.selectors.steps import summarize_step
 from scheduler.services.access import WRITE
 from scheduler.services.commit import check_writable
 from scheduler.services.runs import FASTEST
@@ -24,6 +27,13 @@ router = Router(tags=["Step and run"])
 class StepResult(Schema):
     seq: int = Field(description="Number of the latest event after the step.")
     cycle: Cycle
+
+
+class NextResult(Schema):
+    seq: int = Field(description="Number of the latest event after the step.")
+    happened: str = Field(description="What the step did. Empty if nothing was left to do.")
+    next: str = Field(description="What the next step will do, or how things stand.")
+    is_done: bool = Field(description="Whether no further step is left.")
 
 
 class RunOptions(Input):
@@ -47,6 +57,20 @@ def step_cluster(request: HttpRequest, cluster: ClusterName) -> Any:
     record = cycle_record(row.pk, stepped.number, seq)
     assert record is not None
     return {"seq": seq, "cycle": describe_cycle(record)}
+
+
+@router.post("/clusters/{cluster}/next", response=describe_responses(200, NextResult))
+def take_next_step(request: HttpRequest, cluster: ClusterName) -> Any:
+    """Step as the dashboard does: run a cycle, or else advance to the next visible change.
+
+    This switches the controllers on if a workload needs them.
+    """
+    row = get_cluster(request, cluster, WRITE)
+    seq = services.take_step(row.pk, request.user.get_username())
+    row.refresh_from_db()
+    summary = summarize_step(row, Position(seq or row.seq))
+    happened = strip_markup(summary.last) if seq else ""
+    return {"seq": seq or row.seq, "happened": happened, "next": strip_markup(summary.next), "is_done": summary.is_done}
 
 
 @router.post("/clusters/{cluster}/run", response=describe_responses(202, ClusterStatus))

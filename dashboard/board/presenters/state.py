@@ -57,17 +57,22 @@ _past: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(
 )  # apart, so that history cannot evict the present
 
 
-def build_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False) -> BoardSnapshot:
-    """Return the board's snapshot at event `seq`, cached. Raise `LookupError` if the event is not in the log."""
+def build_snapshot(cluster: Cluster, seq: int, *, is_past: bool = False, phase: str = "") -> BoardSnapshot:
+    """Return the board's snapshot at event `seq`, cached. Raise `LookupError` if the event is not in the log.
+
+    With `phase`, an open cycle is shown as it would be after that phase.
+    """
     # All users and sockets share it. It has queues, nodes and scores, none of which reads a sensitive value.
     with reveal_values():
-        if found := get_cached_snapshot(cluster, seq):
+        if not phase and (found := get_cached_snapshot(cluster, seq)):
             return found
-        cycle = load_latest_cycle(cluster, seq)  # load this first: replaying forward is cheap, going back is not
+        cycle = load_latest_cycle(cluster, seq, phase)  # first: replaying forward is cheap, going back is not
         with store.reading(cluster.pk, seq) as simulation:
             found = _assemble_snapshot(
                 simulation, cluster.pk, cycle.view if cycle else None, cycle.marks if cycle else Marks()
             )
+        if phase:
+            return found
         return (_past if is_past else _cache).put((cluster.pk, cluster.created, seq), found)
 
 
@@ -99,9 +104,9 @@ def _assemble_snapshot(
     )
 
 
-def board_state(cluster: Cluster, at: int | None = None, *, can_write: bool = False) -> BoardState:
+def board_state(cluster: Cluster, at: int | None = None, *, can_write: bool = False, phase: str = "") -> BoardState:
     """Return the full state of the board at the cluster's latest event, or at the earlier event `at`."""
-    seen = build_snapshot(cluster, cluster.seq if at is None else at, is_past=at is not None)
+    seen = build_snapshot(cluster, cluster.seq if at is None else at, is_past=at is not None, phase=phase)
     return {
         "cluster": cluster_state(cluster, seen, can_write=can_write and at is None),
         "lanes": seen.lanes,

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from typing import Any, NamedTuple
 
 from dashboard.cycles.presenters.cycle import build_cycle_view
@@ -46,12 +47,12 @@ def load_cycle_view(cluster: Cluster, record: CycleRecord) -> PresentedCycle:
         return _cache.put(key, PresentedCycle(build_cycle_view(made), build_tile_marks(made)))
 
 
-def load_latest_cycle(cluster: Cluster, seq: int) -> PresentedCycle | None:
-    """Return the view of the cycle in progress at event `seq`, else of the last finished cycle,
-    or None if none exists.
-    """
+def load_latest_cycle(cluster: Cluster, seq: int, phase: str = "") -> PresentedCycle | None:
+    """Return the view of the cycle that is open at event `seq` (after `phase`, if given), or else of the last one."""
     number = last_cycle(cluster.pk, seq)
     record = cycle_record(cluster.pk, number, seq) if number is not None else None
+    if record and record.decision is None and phase:
+        record = replace(record, phase=phase)
     return load_cycle_view(cluster, record) if record else None
 
 

@@ -145,8 +145,10 @@ def _scale(state: SimulationState, sets: dict[str, ReplicaSet], sizes: dict[str,
     for name, size in sizes.items():
         one = sets[name]
         is_noted = not size or all(one.annotations.get(label) == text for label, text in annotations.items())
-        if one.spec.replicas != size or not is_noted:
+        if one.spec.replicas != size:
             patch(state, "ReplicaSet", one, {"spec": {"replicas": size}, "metadata": {"annotations": annotations}})
+        elif not is_noted:
+            patch(state, "ReplicaSet", one, {"metadata": {"annotations": annotations}})
 
 
 def _prune_replica_sets(

@@ -1,4 +1,4 @@
-"""`manage.py step CLUSTER`: advance a cluster by one scheduling cycle, phase or event, like the dashboard's buttons."""
+"""`manage.py step CLUSTER`: advance a cluster by one cycle, phase or event, or as the dashboard's Step does."""
 
 from argparse import ArgumentParser
 from typing import Any
@@ -6,21 +6,30 @@ from typing import Any
 from django.core.management.base import CommandError
 
 from scheduler.engine.errors import PodiumError
+from scheduler.engine.formatting import strip_markup
 from scheduler.management.output import PodiumCommand
 from scheduler.management.running import cluster_named
 from scheduler.management.version_option import add_version_option, warn_if_unsupported
-from scheduler.services import cycle_step, cycle_step_phase, event_step
+from scheduler.models import Cluster
+from scheduler.selectors.history import Position
+from scheduler.selectors.steps import summarize_step
+from scheduler.services import cycle_step, cycle_step_phase, event_step, take_step
 from scheduler.services.profiles import change_version
 
 
 class Command(PodiumCommand):
-    help = "Advance a cluster by one scheduling cycle, phase or event."
+    help = "Advance a cluster by one scheduling cycle, phase or event, or to the next visible change."
     requires_system_checks: list[str] = []
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         parser.add_argument("cluster", help="cluster name")
         add_version_option(parser, "the cluster's, which this option changes")
-        parser.add_argument("--by", choices=("cycle", "phase", "event"), default="cycle")
+        parser.add_argument(
+            "--by",
+            choices=("cycle", "phase", "event", "next"),
+            default="cycle",
+            help="next: as the dashboard's Step (default: cycle)",
+        )
         parser.add_argument("-n", "--count", type=int, default=1, metavar="N", help="number of steps (default 1)")
 
     def handle(self, *args: Any, **options: Any) -> None:
@@ -44,6 +53,9 @@ def _step(cluster_id: int, by: str) -> str:
     """Advance the cluster by one cycle, phase or event, and return a line describing it, or "" if
     there is nothing to do.
     """
+    if by == "next":
+        seq = take_step(cluster_id)
+        return strip_markup(summarize_step(Cluster.objects.get(pk=cluster_id), Position(seq)).last) if seq else ""
     if by == "event":
         events = event_step(cluster_id).events
         return f"event {events[0].seq}: {events[0].kind}" if events else ""

@@ -1,21 +1,17 @@
-// The virtual clock and the number of the event on screen.
-import { h, setProp, setText } from '../dom.js';
-import { clock, count } from '../format.js';
-import { momentOf } from './timeline-travel.js';
+// The virtual clock.
+import { h, setText } from '../dom.js';
+import { clock } from '../format.js';
 
 const MINUTE_US = 60_000_000;
 
 class ClusterClock extends HTMLElement {
-  start(store, { base }) {
-    this.base = base;
+  start(store) {
     this.date = h('span', { class: 'hide-s' });
     this.hours = h('span');
     this.whole = h('span');
     this.millis = h('span', { class: 'hide-s' });
-    this.event = h('a', { class: 'hide-m', title: 'Permanent link to this event' });
     this.replaceChildren(
       h('span', { title: store.state.cluster.start_us ? 'Virtual time since the simulation started' : 'Time in UTC' }, this.date, this.hours, this.whole, this.millis),
-      this.event,
     );
   }
 
@@ -32,8 +28,6 @@ class ClusterClock extends HTMLElement {
     const young = cluster.now_us - cluster.start_us < MINUTE_US; // the milliseconds are all that moves
     this.hours.classList.toggle('hide-s', young);
     this.millis.classList.toggle('hide-s', !young);
-    setText(this.event, `event ${count(cluster.seq)}`);
-    setProp(this.event, 'href', momentOf(this.base, cluster.seq));
   }
 }
 

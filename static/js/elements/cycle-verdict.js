@@ -1,10 +1,7 @@
 // The cycle page's answer: one sentence, one line of facts.
 import { h, icon, sentence } from '../dom.js';
-import { bind } from '../keys.js';
-import { bindPhaseKeys } from './phase-keys.js';
 import { clock, count, milliseconds, plural } from '../format.js';
 import { timed } from '../timed.js';
-import { momentOf } from './timeline-travel.js';
 
 const OUTCOMES = {
   open: ['acc', 'run', 'open'],
@@ -18,22 +15,16 @@ const SPENT = 'Total cycle duration, measured in Podium, not kube-scheduler';
 class CycleVerdict extends HTMLElement {
   start(store, { base }) {
     Object.assign(this, { store, base });
-    bindPhaseKeys(store);
-    if (!store.state.past) bind('End', 'go to the end of the cycle', () => store.dispatch({ type: 'shown', cycle: null }));
   }
 
-  update({ shown, cycle: whole, cluster }) {
-    const cycle = shown ?? whole;
+  update({ cycle, cluster }) {
     if (cycle === this.drawn) return;
     this.drawn = cycle;
     const [looks, sign, word] = OUTCOMES[cycle.outcome];
     const spent = timed(cycle).span;
     const unknown = cycle.lost || (cycle.outcome === 'error' && !cycle.evaluated);
-    const back = () => this.store.dispatch({ type: 'shown', cycle: null });
     const facts = [
-      shown
-        ? h('span', { class: 'acc' }, `state after ${cycle.phase} `, h('button', { class: 'button button-quiet', type: 'button', onclick: back }, 'Show result'))
-        : h('span', { class: looks }, icon(sign), ` ${word}`),
+      h('span', { class: looks }, icon(sign), ` ${word}`),
       h('span', {}, `attempt ${cycle.attempt}`),
       unknown ? '' : h('span', {}, `${count(cycle.feasible)} of ${plural(cycle.node_count, 'node')} feasible`),
       !unknown && cycle.evaluated < cycle.node_count
@@ -41,7 +32,7 @@ class CycleVerdict extends HTMLElement {
         : '',
       spent ? h('span', { class: 'mono', title: SPENT }, milliseconds(spent)) : '',
       h('span', {}, 'at ', h('span', { class: 'mono' }, clock(cycle.popped_us, cluster.start_us))),
-      h('a', { href: momentOf(this.base, cycle.popped_seq), title: 'View the cluster at the start of this cycle' }, 'event ', h('span', { class: 'mono' }, count(cycle.popped_seq))),
+      h('a', { href: `${this.base}?at=${cycle.popped_seq}`, title: 'View the cluster at the start of this cycle' }, 'event ', h('span', { class: 'mono' }, count(cycle.popped_seq))),
       cycle.tie ? h('span', { class: 'hide-s' }, 'seed ', h('span', { class: 'mono' }, cycle.tie.seed)) : '',
     ];
     this.replaceChildren(h('h1', {}, sentence(cycle.sentence)), h('div', { class: 'verdict-facts' }, facts));

@@ -1,42 +1,31 @@
-// Every event as a mark, in the order of the log, with the clock where it turns. On every page: whoever goes to a mark sees
-// that page as it was then. The board has all three tracks, other pages and phones one line.
-import { keyed, s, setProps, setText } from '../dom.js';
-import { morph } from '../morph.js';
-import { branch } from '../commands.js';
-import { clock, count, plural } from '../format.js';
-import { shape, times, undone, walk } from './timeline-marks.js';
-import { signsOf } from './timeline-legend.js';
-import { timelineFrame } from './timeline-frame.js';
+// Every event as a mark on one line, in the order of the log. Going to a mark shows the page as it was then.
+import { h, keyed, s, setProps } from '../dom.js';
+import { locatePosition } from '../past.js';
+import { part, shape, undone, walk } from './timeline-marks.js';
 import { TimelineHand } from './timeline-hand.js';
-import { bindView, turn } from './timeline-keys.js';
 import { OlderMarks, wholeLog } from './timeline-older.js';
-import { momentOf, rememberKeys, wasByKeys } from './timeline-travel.js';
-import { TimelineView } from './timeline-view.js';
 
-const TRACKS = { events: 9, cycles: 26, moves: 43 };
-const ROOMY = 8; // px from mark to mark at which signs have their full size
+const PITCH = 9; // px from mark to mark, at least
+const EDGES = 24; // px beside the marks, both together
+const FEW = 48; // fewer marks than this are not spread over the whole width
+const TALL = { y1: 1, y2: 19 };
 
 class EventTimeline extends HTMLElement {
   static aside = true;
 
-  start(store, { base }) {
-    this.store = store;
-    this.base = base;
-    this.small = this.dataset.size === 's' || matchMedia('(max-width: 600px)').matches;
-    this.rules = s('g');
-    this.ghost = s('line', { class: 'ghost', visibility: 'hidden' });
+  start(store, { base, stepper }) {
+    Object.assign(this, { base, stepper });
+    this.ghost = s('line', { class: 'ghost', visibility: 'hidden', ...TALL });
     this.marks = s('g');
-    this.head = s('line', { class: 'head' });
-    this.end = s('g', {}, s('line', { class: 'now' }), s('circle', { class: 'now-h', r: 4 }));
-    this.plot = s('svg', { class: 'tl', role: 'group' }, this.rules, this.ghost, this.marks, this.head, this.end);
-    this.view = new TimelineView();
+    this.head = s('line', { class: 'head', ...TALL });
+    this.end = s('line', { class: 'now', ...TALL });
+    const rule = s('line', { class: 'base', x2: '100%', y1: 10, y2: 10 });
+    const label = 'Events. Use the arrow keys or drag to move, Enter to view an event, O to open its cycle';
+    this.plot = s('svg', { class: 'tl', role: 'group', 'aria-label': label }, rule, this.ghost, this.marks, this.head, this.end);
     this.older = new OlderMarks(base);
-    const { root, ...parts } = timelineFrame(this.plot, this.dataset.size === 's', () => branch(store, base), (by) => turn(this, by));
-    Object.assign(this, parts);
-    this.replaceChildren(root);
-    bindView(this, base);
+    const onPhones = [h('run-note', { class: 'only-m', hidden: true }), h('run-controls', { class: 'only-m' })];
+    this.replaceChildren(h('section', { class: 'time-foot', 'aria-label': 'Timeline' }, onPhones, h('span', { class: 'dim hide-s' }, 'Timeline'), this.plot));
     this.plot.addEventListener('keydown', (event) => walk(this.plot, event));
-    this.plot.addEventListener('click', rememberKeys);
     this.hand = new TimelineHand(this);
     [this.shown, this.place] = [[], () => 0];
     this.width = 0; // px, as it was last seen: asking here would have the page laid out in the middle of its changes
@@ -49,60 +38,36 @@ class EventTimeline extends HTMLElement {
 
   update(state) {
     this.state = state;
-    const { width } = this;
-    const head = Math.max(state.head_seq ?? 0, state.cluster.head_seq);
-    const past = state.past && state.cluster.seq < head;
-    setText(this.total, plural(head, 'event'));
-    setText(this.time, clock(state.cluster.now_us, state.cluster.start_us, !this.small));
-    setText(this.now.lastChild, past ? `event ${count(state.cluster.seq)}` : 'Latest');
-    this.now.className = past ? 'chip chip-warn' : 'chip chip-ok';
-    if (!state.marks || !width || (state.marks === this.drawnMarks && width === this.drawnWidth)) return;
-    [this.drawnMarks, this.drawnWidth] = [state.marks, width];
-    this.draw(state, width, past, head);
+    const seq = state.past ? state.cluster.seq : Infinity;
+    const key = `${seq} ${this.width}`;
+    if (!state.marks || !this.width || (state.marks === this.drawnMarks && key === this.drawn)) return;
+    [this.drawnMarks, this.drawn] = [state.marks, key];
+    this.draw(this.older.with(state.marks), seq, this.width);
   }
 
-  draw({ marks: given, cluster }, width, past, last) {
-    const marks = this.older.with(given);
-    const { shown, at, atHead, place } = this.view.of(marks, past ? cluster.seq : Infinity, width);
-    for (const [button, by] of this.zooms) button.disabled = !this.view.can(by);
-    this.zoom.hidden = this.zooms.every(([button]) => button.disabled);
+  draw(marks, seq, width) {
+    const room = Math.max(8, Math.floor((width - EDGES) / PITCH));
+    const { shown, at, first, atHead } = part(marks, seq, room);
+    const place = (index) => 12 + (index * (width - EDGES)) / Math.max(shown.length, Math.min(FEW, room));
     const off = undone(marks);
     Object.assign(this, { shown, place, atHead });
-    this.legend.show(signsOf(shown, off));
-    this.lean = shown.length < 2 ? 1 : Math.min(1, (place(1) - place(0)) / ROOMY).toFixed(2); // signs that stand close are narrow
-    const rule = (y, name) => s('line', { class: name, x1: 0, x2: width, y1: y, y2: y });
-    const grid = () => [...times(shown, off, place, cluster, width), ...Object.values(TRACKS).map((y) => rule(y, 'grid'))];
-    morph(this.rules, ...(this.small ? [rule(10, 'base')] : grid()));
     const held = this.plot.contains(document.activeElement) ? document.activeElement : null;
     keyed(
       this.marks,
-      shown.map((mark, at) => ({ mark, x: place(at), last: at === shown.length - 1, off: off.has(mark.seq) })),
+      shown.map((mark, index) => ({ mark, x: place(index), last: index === Math.max(0, at), off: off.has(mark.seq) })),
       ({ mark }) => mark.seq,
       ({ mark }) => this.mark(mark),
       (link, { mark, x, last, off }) => this.put(link, mark, x, last, off),
     );
     if (held) (held.isConnected ? held : this.marks.lastChild)?.focus();
-    else if (shown.length && wasByKeys()) this.marks.children[Math.max(0, Math.min(at, shown.length - 1))].focus();
-    const end = Math.min(width - 6, place(shown.length - 1) + 8);
-    const inSight = at < shown.length && (at >= 0 || this.view.seen.first === 0);
-    this.stand = past ? (at < 0 ? 2 : place(at)) : end;
-    setProps(this.end, { visibility: inSight ? null : 'hidden' });
-    this.pin(this.stand);
-    setProps(this.head, { x1: end, x2: end, ...this.tall(), visibility: past && atHead ? null : 'hidden' });
-    this.plot.setAttribute(
-      'aria-label',
-      `${past ? `Event ${count(cluster.seq)} is shown. ` : ''}${atHead ? 'The last ' : ''}${shown.length} marks of ${plural(last, 'event')}. Use the arrow keys or drag to move, Enter to view an event, O to open its cycle`,
-    );
-  }
-
-  tall() {
-    return { y1: this.small ? 1 : -2, y2: this.small ? 19 : 52 };
+    this.pin(at < 0 ? 2 : place(at + 0.5));
+    const end = place(shown.length - 0.5);
+    setProps(this.head, { x1: end, x2: end, visibility: seq < Infinity && atHead ? null : 'hidden' });
+    if (first === 0 && at >= 0 && !atHead) this.older.more(marks).then((any) => any && this.redraw());
   }
 
   pin(x) {
-    const [line, knob] = this.end.children;
-    setProps(line, { x1: x, x2: x, ...this.tall() });
-    setProps(knob, { cx: x, cy: this.small ? 10 : -2 });
+    setProps(this.end, { x1: x, x2: x });
   }
 
   redraw() {
@@ -111,14 +76,12 @@ class EventTimeline extends HTMLElement {
   }
 
   put(link, mark, x, last, off) {
-    const y = this.small ? 10 : TRACKS[mark.track];
-    setProps(link.firstChild, { transform: `translate(${x.toFixed(1)} ${y}) scale(${this.lean} ${this.small ? this.lean : 1})` });
+    setProps(link.firstChild, { transform: `translate(${x.toFixed(1)} 10)` });
     setProps(link, { tabindex: last ? '0' : '-1', 'data-undone': off, 'aria-label': words(mark, off) });
   }
 
   mark(mark) {
-    const wide = mark.track === 'cycles' && !this.small;
-    const link = s('a', { href: momentOf(this.base, mark.seq) }, s('g', {}, shape(mark.sign, wide)));
+    const link = s('a', { href: locatePosition(mark.seq) }, s('g', {}, shape(mark.sign)));
     link.mark = mark;
     return link;
   }

@@ -1,84 +1,46 @@
-// The cycle as a ruler: each phase filled as it completes, with its time or its note.
+// @ts-check
+// The phases at which Step stops, each filled as the cycle completes it.
 import { h, icon } from '../dom.js';
 import { morph } from '../morph.js';
-import { milliseconds } from '../format.js';
-import { PHASE_SENTENCES } from '../phase-sentences.js';
-import { showPhase } from './phase-keys.js';
+import { MAIN_PHASES, PHASE_SENTENCES } from '../phase-sentences.js';
 
-const NAMES = [
-  'PreEnqueue',
-  'Pop',
-  'PreFilter',
-  'Filter',
-  'PreScore',
-  'Map',
-  'Reduce',
-  'Sum',
-  'Select',
-  'Reserve',
-  'Bind',
-];
-const WHOSE = 'measured in Podium, not kube-scheduler';
-const NOTE_LENGTH = 18;
+/** @typedef {{name: string, state: string, note?: string}} Phase */
+
+/** @type {Record<string, string>} */
 const SIGNS = { done: 'tick', fail: 'cross', skip: 'skip' };
 
-class PhaseStrip extends HTMLElement {
-  start(store) {
-    this.addEventListener('click', ({ target }) => {
-      const name = target.closest('.phase')?.dataset.name;
-      if (name) showPhase(store, name);
-    });
-  }
-
-  update(state) {
-    const cycle = state.shown ?? state.cycle;
-    const ahead =
-      !state.shown && state.progress && (!cycle || state.progress.cycle > cycle.number) ? state.progress : cycle;
-    if (ahead?.phases === this.drawn) return;
-    this.drawn = ahead?.phases;
-    const phases = ahead ? complete(ahead.phases) : [];
-    this.hidden = !phases.length;
-    const now = phases.findIndex((phase) => phase.state === 'run');
-    const last = phases.findLastIndex((phase) => phase.state === 'done' || phase.state === 'fail');
-    const items = phases.map((phase, at) => item(phase, at === (now >= 0 ? now : last), now));
-    const about = cycle?.outcome === 'open' ? h('p', { class: 'phase-about' }, h('b', {}, cycle.phase), ` ${PHASE_SENTENCES[cycle.phase]}`) : '';
-    morph(this, h('nav', { class: 'phase-strip', 'aria-label': 'Phases of this cycle' }, h('ol', {}, items)), about);
-  }
-}
-
-// Phases that are still to come are shown as well, so that the strip keeps its shape; what was not timed has passed.
-function complete(phases) {
+/** Return the main phases and any other that failed. Progress messages name only the timed ones. @param {Phase[]} phases */
+function selectPhases(phases) {
   const known = new Map(phases.map((phase) => [phase.name, phase]));
-  if (phases.length >= NAMES.length || known.has('PostFilter')) return phases;
-  const last = NAMES.findLastIndex((name) => known.has(name));
-  return NAMES.map((name, at) => known.get(name) ?? { name, state: at < last ? 'done' : 'idle', ms: null, note: '' });
+  if (known.has('Bind') || known.has('PostFilter')) {
+    return phases.filter(({ name, state }) => MAIN_PHASES.includes(name) || name === 'PostFilter' || state === 'fail');
+  }
+  const last = MAIN_PHASES.findLastIndex((name) => known.has(name));
+  return MAIN_PHASES.map((name, index) => known.get(name) ?? { name, state: index < last ? 'done' : 'idle' });
 }
 
-function item(phase, current, running) {
-  const sign = SIGNS[phase.state];
-  const note = phase.note.length <= NOTE_LENGTH ? phase.note : ''; // a longer one is told by the title
-  const figure = phase.state === 'run' || phase.ms === null ? note : milliseconds(phase.ms);
-  return h(
-    'li',
-    {
-      class: 'phase',
-      'data-state': phase.state,
-      'data-now': current && running < 0,
-      'aria-current': current && running >= 0 ? 'step' : null,
-      'data-name': phase.state === 'idle' ? null : phase.name,
-      title: `${phase.name} ${PHASE_SENTENCES[phase.name]}\n${[phase.name, phase.note, timeOf(phase)].filter(Boolean).join(', ')}${phase.state === 'idle' ? '' : ': click to view the cycle after this phase ([ and ])'}`,
-    },
-    h(
-      'span',
-      { class: 'phase-name' },
-      sign && icon(sign),
-      h('span', {}, phase.name),
-      h('span', { class: 'vh' }, ` ${phase.state}`),
-    ),
-    h('span', { class: 'phase-time', 'data-ms': figure !== note }, figure || '\u00a0'),
-  );
+/** @param {Phase} phase @param {boolean} isCurrent */
+function drawPhase({ name, state, note }, isCurrent) {
+  const title = `${name} ${PHASE_SENTENCES[name]}\n${note ?? ''}`.trim();
+  const look = { class: 'phase', 'data-state': state, 'data-name': name, 'aria-current': isCurrent && 'step', title };
+  return h('li', look, SIGNS[state] && icon(SIGNS[state]), name, h('span', { class: 'vh' }, ` ${state}`));
 }
 
-const timeOf = ({ ms }) => ms !== null && ms !== undefined && `${milliseconds(ms)} (${WHOSE})`;
+class PhaseStrip extends HTMLElement {
+  /** @type {Phase[] | undefined | null} */
+  drawn = null;
+
+  /** @param {any} state */
+  update({ cycle, progress }) {
+    const newest = progress && (!cycle || progress.cycle > cycle.number) ? progress : cycle;
+    if (newest?.phases === this.drawn) return;
+    this.drawn = newest?.phases;
+    this.hidden = !newest;
+    const current = cycle?.outcome === 'open' ? cycle.phase : '';
+    const items = selectPhases(newest?.phases ?? []).map((phase) => drawPhase(phase, phase.name === current));
+    const about = current && h('p', { class: 'phase-about' }, h('b', {}, current), ` ${PHASE_SENTENCES[current]}`);
+    morph(this, h('ol', { class: 'phase-strip', 'aria-label': 'Phases of this cycle' }, items), about);
+  }
+}
 
 customElements.define('phase-strip', PhaseStrip);

@@ -1,113 +1,56 @@
-// Back one event, step a phase, step a cycle, next timer, run or pause, speed. A button that cannot be used says why.
-import { h, icon, setProps } from '../dom.js';
-import { morph } from '../morph.js';
+// @ts-check
+// Restart, Back, Step and Run, the "by phase" switch and the speed. A control that cannot be used says why.
 import { blocked, runs, send } from '../commands.js';
+import { h, icon, setProps } from '../dom.js';
 import { shortcut, withKey } from '../keyboard.js';
-import { locateEvent } from '../past.js';
+import { morph } from '../morph.js';
 import { SPEED_TITLE, offerSpeeds } from '../speeds.js';
 
-const AT_ONCE_MS = 100; // what is done so soon needs no sign that it is being done: it would only flicker
-const NAMES = {
-  'step-phase': ['phase', 'Step one phase', '⇧S'],
-  step: ['step', 'Step one cycle', 'S'],
-  advance: ['clock', 'Advance to the next timer', 'X'],
-};
+const PHASE_TITLE = 'Step and Back move by one phase of a cycle';
+
+/** @param {HTMLElement} button @param {string} sign @param {string} text @param {string} key @param {string} obstacle */
+function labelButton(button, sign, text, key, obstacle) {
+  morph(button, icon(sign), h('span', {}, text));
+  setProps(button, { 'aria-keyshortcuts': shortcut(key), title: obstacle || withKey(text, key), 'aria-disabled': obstacle ? 'true' : null });
+}
 
 class RunControls extends HTMLElement {
-  start(store, { base }) {
-    this.give = (body) => send(store, base, body);
-    this.buttons = Object.entries(NAMES).map(([command, [sign]]) =>
-      h(
-        'button',
-        {
-          class: 'button button-icon',
-          type: 'button',
-          'data-command': command,
-          onclick: () => this.give({ command }),
-        },
-        icon(sign),
-      ),
-    );
-    this.back = h(
-      'a',
-      { class: 'button button-icon', 'aria-label': 'Back one event', 'aria-keyshortcuts': 'B', title: withKey('Back one event', 'B') },
-      icon('back'),
-    );
-    this.base = base;
-    this.run = h('button', {
-      class: 'button button-icon button-primary',
-      type: 'button',
-      onclick: () => this.give({ command: runs(this.state) ? 'pause' : 'run' }),
-    });
-    this.speed = h('select', {
-      class: 'select select-quiet run-speed',
-      'aria-label': 'Speed',
-      title: SPEED_TITLE,
-      onchange: () => {
-        this.chosen = true;
-        this.give({ command: 'speed', speed: Number(this.speed.value) });
-      },
-      onblur: () => {
-        this.chosen = false;
-      },
-      onkeydown: (event) => this.spaceRuns(event),
-    });
-    this.more = h(
-      'a',
-      {
-        class: 'button button-quiet hide-m',
-        href: `${base}time/`,
-        'aria-label': 'Time: run until, undo, branch, scenario, settings',
-        title: withKey('Run until, undo, branch, scenario, settings', 'G T'),
-      },
-      'Time',
-    );
+  buttons = ['', '', ' button-primary', ''].map((look) => h('button', { class: `button${look}`, type: 'button' }));
+  byPhase = h('input', { type: 'checkbox', role: 'switch' });
+  speed = h('select', { class: 'select select-quiet run-speed', 'aria-label': 'Speed', title: SPEED_TITLE });
+  drawn = '';
+
+  /** @param {import('../store.js').Store} store @param {{base: string, stepper: import('../stepper.js').Stepper}} room */
+  start(store, { base, stepper }) {
+    const [restart, back, step, run] = this.buttons;
+    restart.onclick = () => stepper.restart();
+    back.onclick = () => stepper.back();
+    step.onclick = () => stepper.step();
+    run.onclick = () => stepper.toggleRun();
+    this.byPhase.onchange = () => stepper.setByPhase(this.byPhase.checked);
+    this.speed.onchange = () => send(store, base, { command: 'speed', speed: Number(this.speed.value) });
     this.replaceChildren(
-      h('div', { class: 'transport', role: 'group', 'aria-label': 'Simulation controls' }, this.back, this.buttons, this.run),
+      h('div', { class: 'transport', role: 'group', 'aria-label': 'Simulation controls' }, this.buttons),
+      h('label', { class: 'switch', title: PHASE_TITLE }, this.byPhase, 'by phase'),
       this.speed,
-      this.more,
     );
   }
 
+  /** @param {any} state */
   update(state) {
-    const { cluster, command } = state;
-    this.state = state;
-    const first = cluster.seq <= 1;
-    setProps(this.back, { href: first ? null : locateEvent(cluster.seq - 1), role: first ? 'link' : null, 'aria-disabled': first ? 'true' : null });
-    const key = [cluster.wanted, cluster.speed, cluster.can_write, command.pending, command.next, state.past].join('|');
+    const { cluster, past, byPhase } = state;
+    const isRunning = past ? state.isReplaying : runs(state);
+    const atStart = state.step?.last === '' && !isRunning ? 'This is the start' : '';
+    const key = [isRunning, atStart, past, byPhase, cluster.speed, cluster.can_write].join('|');
     if (key === this.drawn) return;
     this.drawn = key;
-    this.running = cluster.wanted === 'running';
-    for (const button of this.buttons) {
-      const [, text, letter] = NAMES[button.dataset.command];
-      this.label(button, state, button.dataset.command, text, letter);
-    }
-    morph(this.run, icon(this.running ? 'pause' : 'play'));
-    this.label(this.run, state, this.running ? 'pause' : 'run', this.running ? 'Pause' : 'Run', 'Space');
+    const [restart, back, step, run] = this.buttons;
+    labelButton(restart, 'undo', 'Restart', '⇧R', atStart);
+    labelButton(back, 'back', 'Back', 'B', atStart);
+    labelButton(step, 'step', 'Step', 'S', past ? '' : blocked(state, 'next'));
+    labelButton(run, isRunning ? 'pause' : 'play', isRunning ? 'Pause' : 'Run', 'Space', past ? '' : blocked(state, 'run'));
+    this.byPhase.checked = byPhase;
     offerSpeeds(this.speed, cluster.speed, blocked(state, 'speed'));
-  }
-
-  label(button, state, command, text, letter) {
-    const why = blocked(state, command);
-    const { pending, next } = state.command;
-    const busy = pending === command || next === command;
-    setProps(button, {
-      'aria-label': text,
-      'aria-keyshortcuts': shortcut(letter),
-      title: why ? `${text}: ${why}` : withKey(text, letter),
-      'aria-disabled': why ? 'true' : null,
-      'aria-busy': busy ? 'true' : null,
-    });
-    clearTimeout(button.timer);
-    if (busy) button.timer = setTimeout(() => setProps(button, { 'data-state': 'busy' }), AT_ONCE_MS);
-    else setProps(button, { 'data-state': null });
-  }
-
-  // Once a speed is chosen the next thing wanted is to run: Space does not open the list again.
-  spaceRuns(event) {
-    if (event.key !== ' ' || !this.chosen) return;
-    event.preventDefault();
-    this.give({ command: runs(this.state) ? 'pause' : 'run' });
   }
 }
 

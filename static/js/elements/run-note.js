@@ -1,8 +1,7 @@
-// Why something was refused, what was undone, or why a run stopped: a line of its own, until it is closed or something else
+// Why something was refused, or why a run stopped: a line of its own, until it is closed or something else
 // is done.
-import { LOG_IN, send } from '../commands.js';
+import { LOG_IN } from '../commands.js';
 import { announce, h, icon, setProps, setText } from '../dom.js';
-import { withKey } from '../keyboard.js';
 import { dismiss } from '../messages.js';
 import { close, forget, wasTold } from '../run-told.js';
 import { ROOT } from '../site.js';
@@ -17,11 +16,6 @@ class RunNote extends HTMLElement {
     this.sign = h('span');
     this.text = h('p');
     const look = { class: 'button button-quiet button-icon', type: 'button', 'aria-label': 'Close this note', title: 'Close', onclick: () => this.close() };
-    this.redo = h('button', { class: 'button', type: 'button', title: withKey('Redo', 'Ctrl ⇧Z'), onclick: () => this.again({ command: 'redo' }) }, 'Redo');
-    this.next = [
-      h('a', { href: `${base}problems/` }, 'See problems'),
-      h('button', { class: 'button', type: 'button', onclick: () => this.again({ command: 'run', until: '' }) }, 'Keep retrying'),
-    ];
     this.line = h('div', { class: 'run-note', role: 'note' }, this.sign, this.text, h('button', look, icon('cross')));
     this.replaceChildren(this.line);
     this.hidden = true;
@@ -33,11 +27,7 @@ class RunNote extends HTMLElement {
     if (key === this.drawn) return;
     this.drawn = key;
     if (command.note) document.querySelectorAll('[data-message=""]').forEach(dismiss); // of the deed before
-    if (command.note && command.undone) this.text.after(this.redo);
-    else this.redo.remove();
     const kind = command.error ? 'no' : command.note ? 'note' : 'stop';
-    for (const one of this.next) one.remove();
-    if (kind === 'stop' && cluster.is_settled) this.text.after(...this.next.slice(0, cluster.can_write ? 2 : 1));
     this.say(command.error || command.note || this.stopped(state), kind);
   }
 
@@ -60,11 +50,6 @@ class RunNote extends HTMLElement {
     if (text === LOG_IN) this.text.replaceChildren(loginLink());
     else setText(this.text, text);
     if (this.checkVisibility()) announce(text);
-  }
-
-  again(command) {
-    document.getElementById('page').focus({ preventScroll: true }); // the note goes while it is done
-    send(this.store, this.base, command);
   }
 
   close() {

@@ -42,11 +42,13 @@ export class TimelineDrag {
     return this.show(this.at);
   }
 
-  // A mark is a link and goes by itself; between marks it is to the nearest.
+  // To the mark itself, or to the nearest.
   click(event) {
     if (this.dragged) return event.preventDefault();
-    if (event.target.closest('a') || event.ctrlKey || event.metaKey || event.shiftKey) return null;
-    const at = this.place(event);
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return null;
+    event.preventDefault();
+    const link = event.target.closest('a');
+    const at = link ? [...link.parentNode.children].indexOf(link) : this.place(event);
     return at < 0 ? null : this.go(at);
   }
 

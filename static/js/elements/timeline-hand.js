@@ -1,9 +1,7 @@
 // The hand on the timeline: what it points at is told, where it clicks or lets go is travelled to.
-import { h, setProps } from '../dom.js';
-import { clock, count } from '../format.js';
+import { setProps } from '../dom.js';
 import { TimelineDrag, nearest } from './timeline-drag.js';
 import { TimelineTip } from './timeline-tip.js';
-import { momentOf, travel } from './timeline-travel.js';
 
 export class TimelineHand {
   constructor(timeline) {
@@ -18,18 +16,12 @@ export class TimelineHand {
     });
   }
 
-  // While it is dragged the marker stands at an event, and the chip says at which.
+  // While it is dragged the marker stands at an event, and the tip says at which.
   drag(at) {
     const { timeline } = this;
-    const mark = timeline.shown[at];
-    this.preview(null);
-    this.tip.hide();
-    if (!mark) return timeline.redraw();
-    setProps(timeline.end, { visibility: null });
-    timeline.pin(timeline.place(at));
-    const moment = h('span', { class: 'hide-s' }, `, ${clock(mark.at_us, timeline.state.cluster.start_us)}`);
-    timeline.now.lastChild.replaceChildren(`to event ${count(mark.seq)}`, moment);
-    timeline.now.className = 'chip chip-acc';
+    this.preview(at);
+    if (timeline.shown[at]) timeline.pin(timeline.place(at));
+    else timeline.redraw();
   }
 
   // Where a click would go.
@@ -37,13 +29,14 @@ export class TimelineHand {
     const { timeline } = this;
     const link = timeline.marks.keyedNodes?.get(timeline.shown[at]?.seq);
     const x = link && timeline.place(at);
-    setProps(timeline.ghost, { visibility: link ? null : 'hidden', ...(link && { x1: x, x2: x, ...timeline.tall() }) });
+    setProps(timeline.ghost, { visibility: link ? null : 'hidden', ...(link && { x1: x, x2: x }) });
     if (link) this.tip.show(link);
     else this.tip.later();
   }
 
   go(at) {
-    const { base, shown, atHead } = this.timeline;
-    travel(momentOf(base, atHead && at === shown.length - 1 ? null : shown[at].seq));
+    const { stepper, shown, atHead } = this.timeline;
+    this.timeline.redraw();
+    stepper.goTo(atHead && at === shown.length - 1 ? null : shown[at].seq);
   }
 }

@@ -1,14 +1,7 @@
-// The signs of the timeline, and the clock under them.
+// The signs of the timeline.
 import { s } from '../dom.js';
-import { clock } from '../format.js';
 
-const LABEL_WIDTH = 104;
-const MILLIS_BELOW_US = 20_000_000; // a span this short is told in milliseconds
-export function shape(sign, wide = false) {
-  if (wide && sign !== 'preemption' && sign !== 'error')
-    return sign === 'placed'
-      ? s('rect', { class: 'cyc-ok', x: -3, y: -5, width: 6, height: 10, rx: 1 })
-      : s('rect', { class: 'cyc-no', x: -2.25, y: -4.25, width: 4.5, height: 8.5, rx: 1 });
+export function shape(sign) {
   switch (sign) {
     case 'placed':
       return s('circle', { class: 'ok-m', r: 3 });
@@ -38,13 +31,11 @@ export function shape(sign, wide = false) {
   }
 }
 
-// What there is room for, around the shown event or around `middle` (a seq), and where among it the shown event stands: -1 is
+// What there is room for, around the shown event, and where among it the shown event stands: -1 is
 // before the first. `first`: where it begins in `marks`.
-export function part(marks, seq, room, middle = null) {
-  const before = (at) => marks.findLastIndex((mark) => mark.seq <= at);
-  const at = before(seq);
-  const around = middle === null ? at : before(middle);
-  const first = Math.max(0, Math.min(marks.length - room, around - Math.floor(room / 2)));
+export function part(marks, seq, room) {
+  const at = marks.findLastIndex((mark) => mark.seq <= seq);
+  const first = Math.max(0, Math.min(marks.length - room, at - Math.floor(room / 2)));
   const shown = marks.slice(first, first + room);
   return { shown, at: at - first, first, atHead: first + shown.length === marks.length };
 }
@@ -59,27 +50,6 @@ export function undone(marks) {
     else back = to ?? Infinity;
   }
   return found;
-}
-
-// The clock under the marks that count, where it turned and there is room.
-export function times(all, off, place, cluster, width) {
-  const shown = all.filter((mark) => !off.has(mark.seq));
-  const fine = shown.length > 0 && shown.at(-1).at_us - shown[0].at_us < MILLIS_BELOW_US;
-  const parts = [];
-  let next = 0;
-  let last = null;
-  all.forEach((mark, at) => {
-    if (off.has(mark.seq)) return;
-    const text = clock(mark.at_us, cluster.start_us, fine);
-    const labelWidth = Math.max(LABEL_WIDTH, text.length * 8);
-    if (text === last || place(at) < next || place(at) + labelWidth > width + 16) return;
-    parts.push(
-      s('line', { class: 'grid', x1: place(at), x2: place(at), y1: 0, y2: 50 }),
-      s('text', { x: place(at), y: 62, dx: 3 }, text),
-    );
-    [last, next] = [text, place(at) + labelWidth];
-  });
-  return parts;
 }
 
 // Arrow keys go from mark to mark; the one that was visited last is the stop of Tab.

@@ -5,7 +5,6 @@ import { MAP_REDUCE } from '../elements/board-view.js';
 import '../elements/board-tabs.js';
 import '../elements/queue-lanes.js';
 import '../elements/cycle-head.js';
-import '../elements/run-wait.js';
 import '../elements/incoming-nodes.js';
 import '../elements/leaving-pods.js';
 import '../elements/first-cycle.js';
@@ -22,7 +21,7 @@ import '../elements/pod-answers.js';
 import '../elements/explain-card.js';
 
 const PANELS =
-  'board-tabs, folded-pane, queue-lanes, cycle-head, run-wait, incoming-nodes, leaving-pods, first-cycle, cycle-says, phase-strip, score-matrix, map-reduce, tie-draw, filter-funnel, scheduler-message, refusal-foot, node-grid, pod-answers, explain-card';
+  'board-tabs, folded-pane, queue-lanes, cycle-head, incoming-nodes, leaving-pods, first-cycle, cycle-says, phase-strip, score-matrix, map-reduce, tie-draw, filter-funnel, scheduler-message, refusal-foot, node-grid, pod-answers, explain-card';
 
 const server = JSON.parse(document.getElementById('state').textContent);
 const drawer = document.getElementById('explain');
@@ -34,7 +33,7 @@ startTransport(server, {
   ui: { scores, view: narrow ? 'table' : 'heatmap', ...(picked ? { picked, tab: 'cluster' } : {}) },
   panels: PANELS,
   whole: true,
-  past: server.cluster.seq < server.cluster.head_seq,
+  inPlace: true,
   explain: (store, base) =>
     explainer(store, base, () => {
       if (!drawer.open) drawer.show();

@@ -4,7 +4,6 @@ import { announce, h, sentence, setText } from '../dom.js';
 import { plural } from '../format.js';
 import { bind, tell } from '../keys.js';
 import { startLaneChart } from '../lane-chart.js';
-import { past } from '../past.js';
 import { asked, setQuery } from '../query.js';
 import { followQueues } from '../queue/follow.js';
 import { startTransport } from '../transport.js';
@@ -20,7 +19,7 @@ const server = JSON.parse(find('#state').textContent ?? '');
 const { store, base = '' } = startTransport(server, {
   ui: { view: asked().get('view') === 'table' ? 'table' : 'diagram', filter: '', pod: asked().get('pod') ?? '' },
   panels: 'queue-diagram, pod-moves, lane-table, move-table, foreign-pods',
-  past,
+  inPlace: true,
 });
 const [stage, history, heading] = ['.qd-stage', 'pod-moves', '#q-heading'].map(find);
 const buttons = [...document.querySelectorAll('[data-queue-view]')];
@@ -98,4 +97,4 @@ showTable(location.hash);
 startLaneChart(store, base);
 store.addEventListener('painted', describeQueues);
 describeQueues();
-if (!past) followQueues(store, base);
+followQueues(store, base);

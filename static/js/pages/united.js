@@ -9,7 +9,7 @@ import { buildAddress, getSliderLimit, refreshForm, startForm } from '../united-
 import { startLeafing } from '../united-leaf.js';
 
 const REFRESH_MS = 500;
-const { store } = startTransport();
+const { store } = startTransport(undefined, { inPlace: true });
 let loading = /** @type {Promise<void> | null} */ (null);
 let isStale = false;
 let isEdited = false;
@@ -93,7 +93,7 @@ let lastDuration = 0;
 
 // A server that takes long to render the page is asked less often.
 function followCluster() {
-  if (store.state.past || refreshTimer || store.state.cluster.seq === shownSeq) return;
+  if (refreshTimer || store.state.cluster.seq === shownSeq) return;
   refreshTimer = setTimeout(
     async () => {
       shownSeq = store.state.cluster.seq;
@@ -103,7 +103,7 @@ function followCluster() {
       refreshTimer = 0;
       followCluster();
     },
-    Math.max(REFRESH_MS, 4 * lastDuration),
+    store.state.cluster.wanted === 'running' || document.documentElement.dataset.mirror ? Math.max(REFRESH_MS, 4 * lastDuration) : 0,
   );
 }
 

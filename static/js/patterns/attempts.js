@@ -26,7 +26,7 @@ export function cycleSections(sample) {
   const cell = { node: sample.cell.node, algorithm: sample.cell.algorithm };
   const explained = (text, value) => ({ text, tag: 'explain-card', state: { explained: value } });
   return [
-    { title: 'phase-strip', note: 'filled as it completes', wide: true, specimens: every('phase-strip', { popped: 'popped', running: 'reducing', placed: 'placed', 'rejected, then PostFilter': 'refused' }) },
+    { title: 'phase-strip', note: 'filled as it completes', wide: true, specimens: every('phase-strip', { running: 'reducing', placed: 'placed', 'rejected, then PostFilter': 'refused' }) },
     {
       title: 'score-matrix',
       note: 'distinct styles for 0, not scored, failed and in progress',
@@ -81,7 +81,7 @@ export function cycleSections(sample) {
     { title: 'refusal-table', note: 'by reason', specimens: every('refusal-table', { refused: 'refused', 'none rejected': 'welcome', lost: 'lost' }) },
     { title: 'preemption-table', note: 'candidates and victims', wide: true, section: true, specimens: every('preemption-table', { nominated: 'preempting', 'no candidates': 'refused', 'not allowed': 'ineligible' }) },
     { title: 'topology-tables', note: 'spread by domain, affinity by term', section: true, specimens: [{ text: 'both', tag: 'topology-tables', draw: (element) => element.draw(sample.topology) }] },
-    { title: 'scheduler-message', note: 'as kubectl describe prints it', specimens: every('scheduler-message', { scheduled: 'placed', failed: 'refused', open: 'popped' }) },
+    { title: 'scheduler-message', note: 'as kubectl describe prints it', specimens: every('scheduler-message', { scheduled: 'placed', failed: 'refused' }) },
     { title: 'task-gantt', note: 'one row per worker', specimens: every('task-gantt', { 'two workers': 'placed', 'no timings': 'untimed' }, { props: { tabindex: 0, role: 'group', 'aria-label': 'Chart of timings' } }) },
     { title: 'cycle-verdict', note: 'cycle summary', wide: true, specimens: every('cycle-verdict', { placed: 'placed', 'tie-break': 'tied', refused: 'refused', open: 'reducing' }, { looks: 'verdict' }) },
   ];

@@ -1,19 +1,14 @@
 // Cycles in every state that a screen may meet them in, made of the four that were recorded. Pure.
-import { asOf } from '../phase-view.js';
 import { without } from '../reveal.js';
 
 export function cyclesOf({ placed, tied, refused, preempting }) {
-  const at = (name) => placed.phases.findIndex((phase) => phase.name === name);
-  const mapped = asOf(placed, at('Map'));
-  const reduced = asOf(placed, at('Reduce'));
   return {
     placed,
     tied,
     refused,
     preempting,
-    popped: asOf(placed, at('Pop')),
-    mapping: without(mapped, [{ rows: [2, 3] }]),
-    reducing: running(without(reduced, [{ algorithm: 'PodTopologySpread' }, { algorithm: 'InterPodAffinity' }])),
+    mapping: without(placed, [{ rows: [2, 3] }]),
+    reducing: running(without(placed, [{ algorithm: 'PodTopologySpread' }, { algorithm: 'InterPodAffinity' }])),
     single: single(placed),
     failed: failed(placed),
     lost: { ...refused, lost: 'The plugin QuietNodes is no longer installed.' },

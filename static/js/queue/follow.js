@@ -1,6 +1,7 @@
 // @ts-check
 // Keeps the queue page's data current. The WebSocket says that the log has grown; each request then asks for the
 // moves since the diagram on the screen, so none is skipped however many messages were merged or lost.
+import { then } from '../past.js';
 
 /** @import {Store} from '../store.js' */
 
@@ -11,9 +12,11 @@ export function followQueues(store, base) {
   let isBusy = false;
 
   async function catchUp() {
-    if (isBusy || store.state.diagram.seq >= store.state.cluster.seq) return;
+    const { diagram, cluster, past } = store.state;
+    if (isBusy || diagram.seq === cluster.seq || (!past && diagram.seq > cluster.seq)) return;
     isBusy = true;
-    const response = await fetch(`${base}queue/diagram.json?after=${store.state.diagram.seq}`).catch(() => null);
+    const after = diagram.seq < cluster.seq ? diagram.seq : 0;
+    const response = await fetch(then(`${base}queue/diagram.json?after=${after}`)).catch(() => null);
     const part = response?.ok ? await response.json().catch(() => null) : null;
     if (part) {
       store.dispatch({ type: 'part', part });

@@ -1,0 +1,74 @@
+"""The JSON endpoints behind Restart, Back and Step that only read.
+
+Both take a position: `?at=SEQ` (default: the latest event) and `?upto=PHASE`. `?by=phase` makes each phase a step.
+"""
+
+from itertools import islice
+
+from django.http import Http404, HttpRequest, HttpResponse
+
+from dashboard.common.views import cluster_view, json_response, read_at_seq, read_number
+from scheduler.engine.cycle.phases import MAIN_PHASES
+from scheduler.models import Cluster
+from scheduler.selectors.history import History, Position
+from scheduler.selectors.steps import summarize_step
+
+_MAX_SKIPPED = 1_000  # steps
+
+
+def read_phase(request: HttpRequest) -> str:
+    """Return the phase after which the open cycle of a past event is to be shown, or ""."""
+    phase = request.GET.get("upto", "")
+    if phase and phase not in MAIN_PHASES[:-1]:
+        raise Http404(f"`upto` must be one of {', '.join(MAIN_PHASES[:-1])}.")
+    return phase if request.GET.get("at") else ""
+
+
+def _read_position(request: HttpRequest, cluster: Cluster) -> Position:
+    return Position(read_at_seq(request, cluster) or cluster.seq, read_phase(request))
+
+
+@cluster_view
+def get_step(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """Say what the last step did and what the next one will do."""
+    by_phase = request.GET.get("by") == "phase"
+    return json_response(summarize_step(cluster, _read_position(request, cluster), by_phase=by_phase))
+
+
+@cluster_view
+def find_position(request: HttpRequest, cluster: Cluster) -> HttpResponse:
+    """Return the position `?to=` the `start`, one step `back` or `forward`, or at the `end` of the present step.
+
+    `at` is null for the latest state. Going forward takes steps until `?span_ms=` of virtual time have passed.
+    """
+    history = History(cluster, _read_position(request, cluster), by_phase=request.GET.get("by") == "phase")
+    direction = request.GET.get("to")
+    if direction == "start":
+        target = history.start
+    elif direction == "forward":
+        target = _go_forward(history, 1_000 * read_number(request, "span_ms", 0))
+    elif direction not in ("back", "end"):
+        raise Http404("`to` must be start, back, forward or end.")
+    elif behind := history.find_last_step():
+        previous, step = behind
+        target = previous if direction == "back" else step.end
+    else:
+        target = history.here
+    is_latest = target == history.end and not history.is_undone
+    has_moved = target != history.here
+    if direction == "forward" and history.is_undone and not has_moved:
+        is_latest = has_moved = True
+    return json_response({"at": None if is_latest else target.seq, "upto": target.phase, "has_moved": has_moved})
+
+
+def _go_forward(history: History, span_us: int) -> Position:
+    target, first_us = history.here, None
+    for step in islice(history.iterate_next_steps(), _MAX_SKIPPED):
+        if step.events:
+            first_us = first_us or step.events[0].at_us
+            if target != history.here and step.events[-1].at_us - first_us > span_us:
+                break
+        target = step.end
+        if not span_us or not step.events:
+            break
+    return target

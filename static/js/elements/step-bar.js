@@ -1,0 +1,78 @@
+// @ts-check
+// What the last step did and what the next one will do; at the end, how things stand. See common/_step_bar.html.
+import { send } from '../commands.js';
+import { announce, sentence, setProps, setText } from '../dom.js';
+import { morph } from '../morph.js';
+import { fetchWithRetry } from '../retry.js';
+import { describePosition } from '../stepper.js';
+import { untilWords } from '../until.js';
+import { waitOf, waitWords } from '../waiting.js';
+
+const UNKNOWN = { last: 'Unknown.', next: 'Unknown: the server did not answer.' };
+
+/** @param {any} state */
+const identifyPosition = (state) => `${state.cluster.seq} ${state.link.since} ${describePosition(state)}`;
+
+class StepBar extends HTMLElement {
+  static aside = true;
+  /** @type {any} */
+  store = null;
+  base = '';
+  isLoading = false;
+
+  /** @param {import('../store.js').Store} store @param {{base: string}} room */
+  start(store, { base }) {
+    Object.assign(this, { store, base });
+    this.querySelector('[data-when=timer]')?.addEventListener('click', () => send(store, base, { command: 'advance' }));
+  }
+
+  /** @param {any} state */
+  update(state) {
+    const { step, past, cluster } = state;
+    const isRunning = !past && cluster.wanted === 'running';
+    const isStale = !isRunning && step?.position !== identifyPosition(state);
+    const isUnderWay = state.isMoving || (!past && state.command.seq > cluster.seq);
+    if (isStale && !state.command.pending) this.load(state);
+    setProps(this, { 'aria-busy': String(Boolean(isStale || isUnderWay)), 'data-past': past });
+    const isDone = !isRunning && !past && step?.is_done;
+    /** @type {Record<string, unknown>} */
+    const conditions = { past, done: isDone, problems: isDone && step.has_problems, timer: isDone && step.has_timer };
+    for (const offer of this.querySelectorAll('[data-when]')) {
+      const isHidden = !conditions[offer.getAttribute('data-when') ?? ''];
+      if (isHidden && offer.contains(document.activeElement)) document.getElementById('page')?.focus({ preventScroll: true });
+      offer.toggleAttribute('hidden', isHidden);
+    }
+    if (isRunning) this.drawRun(state);
+    else if (step) this.draw(['Last', step.last || 'This is the start.'], [step.is_done ? 'End' : 'Next', step.next]);
+  }
+
+  /** @param {any} state */
+  drawRun(state) {
+    const goals = untilWords(state.cluster);
+    const wait = waitOf(state);
+    const goal = goals.length ? `Running until ${goals.join(', or until ')}.` : 'Running.';
+    this.draw(['Now', goal], wait ? ['Next', `${waitWords(wait, state.cluster.start_us)} Step skips the wait.`] : ['', '']);
+  }
+
+  /** @param {...string[]} lines a label and a text each */
+  draw(...lines) {
+    this.querySelectorAll('p').forEach((line, index) => {
+      setText(line.firstElementChild, lines[index][0]);
+      morph(line.lastElementChild, ...sentence(lines[index][1]));
+    });
+  }
+
+  /** @param {any} state */
+  async load(state) {
+    if (this.isLoading) return;
+    this.isLoading = true;
+    const response = await fetchWithRetry(`${this.base}step.json?${describePosition(state)}`).catch(() => null);
+    const step = response?.ok ? await response.json().catch(() => UNKNOWN) : UNKNOWN;
+    this.isLoading = false;
+    const isFollowing = state.isReplaying || (!state.past && document.documentElement.dataset.mirror);
+    if (state.step && state.step.next !== step.next && !isFollowing) announce(`${step.last} Next: ${step.next}`.replaceAll('`', ''));
+    this.store.dispatch({ type: 'part', part: { step: { ...step, position: identifyPosition(state) } } });
+  }
+}
+
+customElements.define('step-bar', StepBar);

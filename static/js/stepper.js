@@ -1,0 +1,167 @@
+// @ts-check
+// Restart, Back, Step and Run. In the past they move through the history; at its end they extend it.
+import { runs, send } from './commands.js';
+import { locatePosition, showPosition } from './past.js';
+import { fetchWithRetry } from './retry.js';
+
+/** @typedef {{at: number | null, upto?: string, has_moved?: boolean}} Position */
+
+const BY_PHASE = 'podium-by-phase';
+const RESUME = '#run';
+const FRAME_MS = 250;
+const LONGEST_FRAME_MS = 1000;
+const UNREACHABLE = 'The history could not be loaded. Try again.';
+
+/** Return the query that names the position on screen. @param {any} state */
+export function describePosition({ past, upto, byPhase, cluster }) {
+  return new URLSearchParams({ ...(past && { at: cluster.seq }), ...(upto && { upto }), ...(byPhase && { by: 'phase' }) });
+}
+
+export const wasByPhase = () => sessionStorage.getItem(BY_PHASE) === 'true';
+
+export class Stepper {
+  /** @type {Promise<unknown>} */
+  queue = Promise.resolve();
+  waiting = 0;
+  replayTimer = 0;
+
+  /**
+   * @param {import('./store.js').Store} store
+   * @param {import('./live.js').Live} live
+   * @param {boolean} inPlace whether the page can show another position without being loaded again
+   */
+  constructor(store, live, inPlace) {
+    this.store = store;
+    this.live = live;
+    this.inPlace = inPlace;
+    if (location.hash !== RESUME || !store.state.past || !document.referrer.startsWith(`${location.origin}/`)) return;
+    history.replaceState(history.state, '', location.pathname + location.search);
+    this.toggleRun();
+  }
+
+  restart() {
+    this.enqueue(() => this.move({ to: 'start' }));
+  }
+
+  back() {
+    this.enqueue(() => this.move({ to: 'back' }));
+  }
+
+  step() {
+    this.enqueue(async () => {
+      await this.pause();
+      if (this.store.state.past && (await this.move({ to: 'forward' }))) return;
+      await send(this.store, this.live.base, { command: 'next', by_phase: this.store.state.byPhase });
+    });
+  }
+
+  /** Go to the end of the step that has this event, or to the latest state. @param {number | null} seq */
+  goTo(seq) {
+    if (seq === null) this.show({ at: null });
+    else this.enqueue(() => this.move({ to: 'end', at: String(seq), upto: '' }));
+  }
+
+  /** @param {Position} position */
+  show(position) {
+    this.enqueue(() => {
+      this.stopReplay();
+      return this.load(position);
+    });
+  }
+
+  toggleRun() {
+    this.enqueue(() => {
+      const { state } = this.store;
+      if (state.past ? state.isReplaying : runs(state)) return this.pause();
+      if (!state.past) return send(this.store, this.live.base, { command: 'run' });
+      if (!this.inPlace) return location.assign(`${this.live.base}?at=${state.cluster.seq}${RESUME}`);
+      this.store.dispatch({ type: 'part', part: { isReplaying: true } });
+      return this.replay();
+    });
+  }
+
+  /** @param {boolean} byPhase */
+  setByPhase(byPhase) {
+    sessionStorage.setItem(BY_PHASE, String(byPhase));
+    this.store.dispatch({ type: 'part', part: { byPhase } });
+  }
+
+  /** Run actions one after another, so that each starts where the last one ended. @param {() => unknown} action */
+  enqueue(action) {
+    this.waiting += 1;
+    this.store.dispatch({ type: 'part', part: { isMoving: true } });
+    this.queue = this.queue
+      .then(action)
+      .catch(() => {
+        this.stopReplay();
+        this.store.dispatch({ type: 'command', command: { error: UNREACHABLE } });
+      })
+      .then(() => {
+        this.waiting -= 1;
+        if (!this.waiting) this.store.dispatch({ type: 'part', part: { isMoving: false } });
+      });
+  }
+
+  async pause() {
+    this.stopReplay();
+    const { state } = this.store;
+    if (!state.past && state.cluster.can_write && runs(state)) await send(this.store, this.live.base, { command: 'pause' });
+  }
+
+  stopReplay() {
+    clearTimeout(this.replayTimer);
+    if (this.store.state.isReplaying) this.store.dispatch({ type: 'part', part: { isReplaying: false } });
+  }
+
+  /** Show the next frame of the history at the chosen speed. At its end, start the simulation. */
+  async replay() {
+    const { cluster, isReplaying, byPhase } = this.store.state;
+    if (!isReplaying) return;
+    const span = byPhase ? 0 : Math.floor(cluster.speed * FRAME_MS);
+    await this.load(cluster.speed ? await this.find({ to: 'forward', span_ms: String(span) }) : { at: null });
+    const { past, cluster: shown } = this.store.state;
+    if (past) {
+      const realMs = (shown.now_us - cluster.now_us) / 1000 / cluster.speed;
+      const delay = Math.min(LONGEST_FRAME_MS, Math.max(FRAME_MS, realMs));
+      this.replayTimer = setTimeout(() => this.enqueue(() => this.replay()), delay);
+      return;
+    }
+    this.stopReplay();
+    const mayRun = shown.can_write && !document.documentElement.dataset.mirror;
+    if (mayRun && shown.wanted !== 'running') await send(this.store, this.live.base, { command: 'run' });
+  }
+
+  /** Return whether there was anywhere to go. @param {Record<string, string>} way */
+  async move(way) {
+    await this.pause();
+    const position = await this.find(way);
+    await this.load(position);
+    return position.has_moved;
+  }
+
+  /** @param {Record<string, string>} way @returns {Promise<Position>} */
+  find(way) {
+    return this.fetchJson('position.json', { ...Object.fromEntries(describePosition(this.store.state)), ...way });
+  }
+
+  /** @param {Position} position */
+  async load({ at, upto = '' }) {
+    const { store, live } = this;
+    const past = at !== null;
+    if (!past && !store.state.past) return;
+    if (!this.inPlace) return location.assign(locatePosition(at, upto));
+    const server = await this.fetchJson('state.json', past ? { at: String(at), upto } : {});
+    showPosition(at, upto);
+    store.dispatch({ type: 'loaded', server: { ...(live.whole ? server : live.part(server)), past, upto } });
+    store.dispatch({ type: 'command', command: { error: '', note: '' } });
+    if (past) live.close();
+    else live.open();
+  }
+
+  /** @param {string} path @param {Record<string, string>} query */
+  async fetchJson(path, query) {
+    const response = await fetchWithRetry(`${this.live.base}${path}?${new URLSearchParams(query)}`);
+    if (!response.ok) throw new Error(`${path} answered ${response.status}`);
+    return response.json();
+  }
+}
