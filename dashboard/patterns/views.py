@@ -112,11 +112,6 @@ CARDS = [
     ("empty", {"cluster": Cluster(name="new"), "nodes": 0, "pods": 0, "waiting": 0, "cycles": 0}),
 ]
 LESSON = "taint"
-UNITED_PODS = [
-    {"state": "Ready"},
-    {"state": "Pending", "queue": "active"},
-    {"state": "Pending", "queue": "unschedulable", "is_reserved": True},
-]
 
 
 @require_safe
@@ -130,7 +125,6 @@ def patterns(request: HttpRequest) -> HttpResponse:
         **load_samples(),
         **build_specimens(),
         pods=PODS,
-        united_pods=UNITED_PODS,
         nodes=NODES,
         steps=STEPS,
         report=REPORT,

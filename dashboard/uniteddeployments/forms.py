@@ -32,6 +32,10 @@ class Field:
     error: str = ""
 
     @property
+    def label(self) -> str:
+        return _format_field_name(self.name).removesuffix(":")
+
+    @property
     def is_changed(self) -> bool:
         return self.value != self.stored
 

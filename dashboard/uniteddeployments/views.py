@@ -3,6 +3,7 @@
 import io
 from functools import partial
 from typing import Any
+from urllib.parse import urlencode
 
 import yaml
 from django.contrib import messages
@@ -22,7 +23,7 @@ from dashboard.common.views import (
     read_at_seq,
     show,
 )
-from dashboard.uniteddeployments.forms import attach_errors, parse_desired_spec
+from dashboard.uniteddeployments.forms import Field, attach_errors, parse_desired_spec
 from dashboard.uniteddeployments.presenters import export, listing, page
 from dashboard.uniteddeployments.presenters import pagination as part
 from dashboard.uniteddeployments.presenters.generated import compare_with_template
@@ -40,19 +41,19 @@ from scheduler.selectors.reconciles import locate_reconcile
 from scheduler.services.access import mask_for_user, may_write
 
 EXPORTED = ("name", "namespace", "labels", "annotations")
+_NOT_LINKED = ("open", "sums", "scale")
 
 
 @past_view
 def united_list(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     with store.reading(cluster.pk, cluster.seq) as simulation:
-        rows, on = listing.build_rows(simulation, cluster.now_us), simulation.settings.controllers
+        rows = listing.build_rows(simulation, cluster.now_us)
     return show(
         request,
         "uniteddeployments/list.html",
         "uniteddeployments",
         cluster,
         rows=rows,
-        controllers=on,
         **listing.sum_rows(rows),
     )
 
@@ -85,7 +86,7 @@ def _apply_edits(request: HttpRequest, row: Cluster, namespace: str, name: str) 
         return desired.manifest
 
     try:
-        committed = services.objects_change(row.pk, [build_key(namespace, name)], edit, request.user.get_username())
+        services.objects_change(row.pk, [build_key(namespace, name)], edit, request.user.get_username())
     except _SameError:
         messages.info(request, "No changes to apply.")
         return redirect("uniteddeployment", cluster=row.name, namespace=namespace, name=name)
@@ -97,15 +98,8 @@ def _apply_edits(request: HttpRequest, row: Cluster, namespace: str, name: str) 
     except Refused as error:
         messages.error(request, str(error))
         return redirect("uniteddeployments", cluster=row.name)
-    messages.success(request, f"Applied (event {committed.last_seq}). {_describe_next_step(row)}")
+    messages.success(request, "Applied. Step or Run to see it take effect.")
     return redirect("uniteddeployment", cluster=row.name, namespace=namespace, name=name)
-
-
-def _describe_next_step(row: Cluster) -> str:
-    with store.reading(row.pk) as simulation:
-        if not simulation.settings.controllers:
-            return "Controllers are disabled, so no pods will change."
-    return "Plans take effect when the simulation runs or steps to the next reconcile."
 
 
 def _step_controllers(request: HttpRequest, row: Cluster, namespace: str, name: str) -> HttpResponseBase:
@@ -203,6 +197,13 @@ def _build_not_found(cluster: Cluster, key: ObjectKey) -> PageNotFound:
     return PageNotFound(f"{message} at event {at}.", *links)
 
 
+def _list_edits_without_input(context: dict[str, Any]) -> list[Field]:
+    """Return the edited fields that the page has no input for. An address can name any field."""
+    lanes = context["flow"]["subsets"] if context["rows"] else []
+    inputs = {"replicas", "image", "strategy", *(f"partition.{lane['name']}" for lane in lanes)}
+    return [field for field in context["changed"] if field.name not in inputs]
+
+
 def _render_page(
     request: HttpRequest,
     cluster: Cluster,
@@ -235,7 +236,9 @@ def _render_page(
             mask_for_user(request.user, stored), Dumper=yaml.CSafeDumper, sort_keys=False, allow_unicode=True
         ),
         row=row,
-        query=request.GET.urlencode(),
+        may_apply=may_write(request.user),
+        elsewhere=_list_edits_without_input(context),
+        query=urlencode({name: value for name, value in request.GET.items() if name not in _NOT_LINKED}),
         kept=[(name, value) for name, value in request.GET.items() if name not in ("find", "page", "scale")],
         **(part.restrict_to_page(context["part"], context) if "part" in context else context),
     )

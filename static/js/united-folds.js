@@ -1,7 +1,6 @@
 // @ts-check
-// The folded sections of a UnitedDeployment's page, with the open phase and calculations. The address records them.
+// The folded sections of a UnitedDeployment's page, with the open phase. The address records them.
 import { announce, setProp } from './dom.js';
-import { bind } from './keys.js';
 
 /** @param {string} selector */
 const findAll = (selector) => /** @type {HTMLElement[]} */ ([...document.querySelectorAll(`main :is(${selector})`)]);
@@ -39,69 +38,29 @@ function openPhase(slug) {
   }
   for (const panel of findAll('[data-panel]')) panel.hidden = panel.dataset.panel !== slug;
   setParameter('phase', slug);
-  setFold('reconcile', true);
+  document.getElementById('reconcile')?.scrollIntoView({ block: 'nearest' });
   announce(document.querySelector(`[data-panel="${slug}"] .ud-rule`)?.textContent ?? slug);
 }
 
-/** @param {number} offset */
-function stepPhase(offset) {
-  const links = findAll('[data-phase]');
-  const current = links.findIndex((link) => link.hasAttribute('aria-current'));
-  const slug = (links[current + offset] ?? links[current])?.dataset.phase;
-  if (slug) openPhase(slug);
-}
-
-/**
- * Show or hide the calculation under a subset's row. With many subsets, the server renders only the open ones.
- * @param {Element} row
- * @param {() => void} refresh
- */
-function toggleCalculation(row, refresh) {
-  const isOpen = row.toggleAttribute('data-open');
-  row.querySelector('[aria-controls]')?.setAttribute('aria-expanded', String(isOpen));
-  row.nextElementSibling?.toggleAttribute('hidden', !isOpen);
-  setParameter('sums', findAll('[data-row][data-open]').map((open) => open.dataset.row).join(',') || null);
-  if (isOpen && !row.nextElementSibling?.querySelector('.formula')) refresh();
-}
-
-/**
- * @param {MouseEvent} event
- * @param {() => void} refresh
- */
-function followLink(event, refresh) {
-  const link = /** @type {Element} */ (event.target).closest('[data-sums], [data-phase], [data-opens]');
+/** @param {MouseEvent} event */
+function followLink(event) {
+  const link = /** @type {Element} */ (event.target).closest('main :is([data-phase], [data-opens])');
   if (!(link instanceof HTMLElement) || event.ctrlKey || event.metaKey) return;
-  const { sums, phase, opens, opensPhase } = link.dataset;
-  const row = sums && document.querySelector(`[data-row="${CSS.escape(sums)}"]`);
-  if (sums && !row) return; // on another page of subsets
   event.preventDefault();
-  const slug = phase ?? opensPhase;
-  if (slug) {
-    openPhase(slug);
-    findAll(`[data-phase="${slug}"]`)[0]?.focus({ preventScroll: true });
-    return;
-  }
-  setFold(opens ?? 'subsets', true);
-  if (row && !row.hasAttribute('data-open')) toggleCalculation(row, refresh);
-  (row || document.getElementById(`fold-${opens}`))?.querySelector('button')?.focus();
+  setFold('why', true);
+  const slug = link.dataset.phase ?? link.dataset.opensPhase;
+  if (slug) openPhase(slug);
+  findAll(slug ? `[data-phase="${slug}"]` : '#subsets [role=region]')[0]?.focus();
 }
 
-/** @param {() => void} refresh */
-export function startFolds(refresh) {
+export function startFolds() {
   document.addEventListener('click', (event) => {
-    const target = /** @type {Element} */ (event.target);
-    const button = target.closest('[data-fold]');
+    const button = /** @type {Element} */ (event.target).closest('[data-fold]');
     if (button) setFold(button.getAttribute('data-fold') ?? '', button.ariaExpanded !== 'true');
-    const row = target.closest('main [data-row]');
-    if (row && target.closest('td.n, [aria-controls]')) toggleCalculation(row, refresh);
-    followLink(event, refresh);
+    followLink(event);
   });
   const linked = document.getElementById(location.hash.slice(1))?.closest('.ud-panel[hidden]');
   if (linked) setFold(linked.id.replace('fold-', ''), true);
-  bind('[', 'previous reconcile phase', () => stepPhase(-1));
-  bind(']', 'next reconcile phase', () => stepPhase(1));
-  bind(',', 'earlier reconcile', () => findAll('#u-passes a[rel=prev]')[0]?.click());
-  bind('.', 'later reconcile', () => findAll('#u-passes a[rel=next]')[0]?.click());
 }
 
 /**

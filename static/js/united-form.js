@@ -8,7 +8,8 @@ const VIEW_PARAMETERS = ['subset', 'open', 'phase', 'view', 'sums', 'find', 'pag
 const form = /** @type {HTMLFormElement} */ (document.querySelector('[data-plan]'));
 const slider = /** @type {HTMLInputElement} */ (form.querySelector('[data-slider]'));
 const replicas = /** @type {HTMLInputElement} */ (form.elements.namedItem('replicas'));
-const fields = /** @type {HTMLInputElement[]} */ ([...form.elements].filter((field) => field.hasAttribute('data-stored')));
+const listFields = () => /** @type {HTMLInputElement[]} */ ([...form.elements].filter((field) => field.hasAttribute('data-stored')));
+let fields = listFields(); // as of the last render, so that a swapped field can hand over what was typed
 let typingTimer = 0;
 
 const listEdited = () => fields.filter((field) => field.value.trim() !== field.dataset.stored);
@@ -32,12 +33,17 @@ export function buildAddress() {
  */
 export function refreshForm(page) {
   const edited = listEdited();
+  const previous = new Map(fields.map((field) => [field.name, field]));
+  fields = listFields();
   for (const field of fields) {
-    const stored = page.querySelector(`[name="${CSS.escape(field.name)}"][data-stored]`)?.getAttribute('data-stored');
-    if (stored === null || stored === undefined) continue;
+    const before = previous.get(field.name) ?? field;
+    const stored = page.getElementById(field.id)?.dataset.stored ?? field.dataset.stored ?? '';
+    const value = edited.includes(before) ? before.value : stored;
     field.dataset.stored = stored;
-    if (!edited.includes(field) && field.value.trim() !== stored) field.value = stored;
+    if (field.value.trim() !== value.trim()) field.value = value;
+    if (field !== before && field === document.activeElement) field.setSelectionRange(before.selectionStart, before.selectionEnd);
   }
+  form.querySelector('fieldset')?.toggleAttribute('disabled', Boolean(page.querySelector('#ud-form fieldset:disabled')));
   slider.max = page.querySelector('[data-slider]')?.getAttribute('max') ?? slider.max;
   showState();
 }
@@ -75,10 +81,7 @@ export function startForm(preview) {
   });
   document.addEventListener('input', ({ target }) => {
     if (target === slider) return setReplicas(slider.value);
-    const field = fields.find((candidate) => candidate === target);
-    if (!field) return;
-    if (field.name === 'strategy')
-      for (const part of document.querySelectorAll('[data-adaptive]')) part.toggleAttribute('hidden', field.value === 'Fixed');
+    if (!fields.some((field) => field === target)) return;
     showState();
     clearTimeout(typingTimer);
     typingTimer = setTimeout(preview, TYPING_MS);

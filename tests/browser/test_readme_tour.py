@@ -121,7 +121,7 @@ def test_the_tour(demo, visit):
     open_section(page, "UnitedDeployments")
     click_and_load(page.locator("main").get_by_role("link", name="storefront").first)
     page.locator("main input[type=range]").fill("5")
-    expect(page.locator("#u-planned-spot-pool")).to_have_text("1")
+    expect(page.locator("[data-subset=spot-pool] > .num")).to_have_text("1")
     click_and_load(page.get_by_role("button", name="Apply plan").first)
     wait_until_live(page)
     banner = page.locator("[data-message]")

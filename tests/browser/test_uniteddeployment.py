@@ -38,7 +38,7 @@ def press_when_loaded(page: Page, key: str) -> None:
 
 
 def planned(page: Page, subset: str) -> Any:
-    return page.locator(f"#u-planned-{subset}")
+    return page.locator(f"[data-subset={subset}] > .num")
 
 
 def unfold(page: Page, *titles: str) -> None:
@@ -63,9 +63,6 @@ def test_the_page_is_quiet_accessible_and_fits_a_phone(visit, running, query):
     in_both = IS_FULL or "image=" in query
     assert (violations_in_both(page) if in_both else violations(page, but="color-contrast")) == []
     assert too_wide(page, (390,)) == []
-    for column in ("planned", "change", "ready"):
-        box = page.locator(f"#u-{column}-default-pool").bounding_box()
-        assert 0 <= box["x"] < box["x"] + box["width"] <= 390
 
 
 def test_what_is_typed_is_planned_at_once_and_nothing_is_written(visit, running):
@@ -73,19 +70,12 @@ def test_what_is_typed_is_planned_at_once_and_nothing_is_written(visit, running)
     expect(page.get_by_role("heading", level=1)).to_have_text("shop/storefront has 8 pods over 3 subsets: 4, 3 and 1.")
     seq = elsewhere(services.execute, running.pk).last_seq
     replicas(page).fill("13")
-    expect(planned(page, "elastic-pool")).to_have_text("6")
-    expect(page.locator("#u-wait-elastic-pool")).to_have_text("2")
+    expect(planned(page, "elastic-pool")).to_have_text("1 → 6")
     expect(page.locator("#u-plan")).to_contain_text("Pending: Insufficient cpu")
     expect(page).to_have_url(re.compile(r"\?replicas=13&open=why%2Csubsets$"))
-    planned(page, "elastic-pool").click()
+    click_and_load(page.locator("#u-split").get_by_role("link", name="1 → 6"))
     expect(page.get_by_role("group", name="elastic-pool: planned replicas")).to_contain_text("1 + 5")
-    page.locator("[data-sums=default-pool]").click()
-    expect(page.get_by_role("button", name="Calculation of default-pool")).to_be_focused()
-    page.get_by_role("button", name="Calculation of default-pool").press("Enter")
-    page.get_by_role("button", name="Calculation of spot-pool").press("Enter")
-    expect(page).to_have_url(re.compile("sums=spot-pool%2Celastic-pool"))
-    page.reload()
-    expect(planned(page, "elastic-pool")).to_have_text("6")
+    expect(planned(page, "elastic-pool")).to_have_text("1 → 6")
     assert elsewhere(services.execute, running.pk).last_seq == seq
 
 
@@ -100,7 +90,14 @@ def test_the_demo_fits_the_screen_and_works_by_keyboard_without_motion(visit, ru
     expect(slider).to_have_attribute("aria-valuetext", "9 replicas: default-pool 4, spot-pool 3, elastic-pool 2")
     expect(page.locator("#live")).to_contain_text("A plan for 9 splits them 4, 3, 2")
     assert (page.evaluate(height), page.evaluate(MOVING)) == (DESK["height"], [])
-    for control in ("[data-apply]", "[data-discard]", "[data-flow-view]", "#u-lane-default-pool"):
+    for control in (
+        "#image",
+        "#strategy",
+        "[data-apply]",
+        "[data-discard]",
+        "[data-flow-view]",
+        "#u-lane-default-pool",
+    ):
         page.keyboard.press("Tab")
         expect(page.locator(control)).to_be_focused()
     for key in ("ArrowDown", "ArrowDown", "ArrowRight"):
@@ -113,8 +110,9 @@ def test_the_demo_fits_the_screen_and_works_by_keyboard_without_motion(visit, ru
     expect(workload).to_contain_text(re.compile("replicas: 2.*eu-west-1c", re.DOTALL))
     page.keyboard.press("Escape")
     expect(page.locator("#u-lane-elastic-pool")).to_be_focused()
-    page.keyboard.press("Tab")
-    expect(page.locator("#u-step-read")).to_be_focused()
+    for control in ("[name='partition.elastic-pool']", "#u-step-read"):
+        page.keyboard.press("Tab")
+        expect(page.locator(control)).to_be_focused()
     click_and_load(page.locator("#u-workload"))
     expect(page.locator("body")).to_contain_text("kind: CloneSet")
 
@@ -136,23 +134,22 @@ def test_a_column_of_the_curve_is_planned(visit, running):
     page = visit().open(ADDRESS)
     page.locator("[data-replicas='5']").click()
     expect(replicas(page)).to_have_value("5")
-    expect(page.locator("#u-total")).to_contain_text("-3")
     expect(page.locator("#u-plan")).to_contain_text("would be deleted")
 
 
-def test_a_fault_is_told_at_its_field_in_the_webhooks_words(visit, running, writer):
+def test_an_invalid_partition_is_explained_and_corrected_in_place(visit, running, writer):
     page = visit().log_in().open(ADDRESS)
     apply = page.get_by_role("button", name="Apply plan")
-    unfold(page, "Subsets")
-    field = page.get_by_label("Minimum of spot-pool")
-    field.fill("9")
-    expect(page.locator("[id='e-min.spot-pool']")).to_contain_text("must be less than or equal to maxReplicas")
+    field, error = page.get_by_label("Partition of spot-pool"), page.locator("#u-faults")
+    field.fill("1x2")
+    field.press("ArrowLeft")
+    expect(error).to_contain_text("partition of spot-pool: Enter a whole number.")
     expect(field).to_have_attribute("aria-invalid", "true")
     expect(apply).to_be_disabled()
-    expect(apply).to_have_attribute("title", re.compile("Cannot apply: .*must be less than or equal"))
-    field.fill("1")
+    page.keyboard.press("Backspace")  # the flow was rendered again, and the caret has stayed
     expect(apply).to_be_enabled()
-    expect(page.locator("[id='e-min.spot-pool']")).to_be_empty()
+    expect(field).to_have_value("12")
+    expect(error).to_be_hidden()
     expect(field).not_to_have_attribute("aria-invalid", "true")
 
 
@@ -166,22 +163,14 @@ def test_a_plan_is_applied_and_reconciled_step_by_step(visit, cluster, writer):
     expect(planned(page, "default-pool")).to_have_text("3")
     click_and_load(page.get_by_role("button", name="Apply plan"))
     expect(page.locator(".banner-ok")).to_contain_text("Applied")
-    click_and_load(page.get_by_role("button", name="Step to next reconcile"))
-    expect(page.locator("#u-events")).to_contain_text("Create 3 Subset (CloneSet)")
-    click_and_load(page.get_by_role("button", name="Step to next reconcile"))
-    unfold(page, "Pods")
-    pods = page.get_by_role("region", name="Table of pods")
-    expect(pods.get_by_text("Pending · active")).to_have_count(3)
-    for _ in range(3):
-        elsewhere(services.cycle_step, cluster.pk)
-    expect(pods.get_by_text("Not ready")).to_have_count(3)
-    pods.get_by_role("link", name="storefront-default-pool").first.click()
-    expect(page.get_by_role("heading", level=1)).to_contain_text("shop/storefront-default-pool")
+    for _ in range(2):
+        elsewhere(services.controllers_step, cluster.pk)
+    click_and_load(page.locator(".ud-lanes").get_by_role("link", name="Pending"))
+    expect(page.locator("main td.name").get_by_role("link", name="storefront-default-pool")).to_have_count(3)
 
 
 def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, running, writer):
     page = visit().log_in().open(ADDRESS)
-    unfold(page, "Strategy and image", "Subsets")
     page.get_by_label("Image", exact=True).fill("shop/storefront:2.0")
     page.get_by_label("Partition of default-pool", exact=True).fill("3")
     expect(page.locator("#u-plan")).to_contain_text("its revision differs, partition 0 → 3")
@@ -189,12 +178,8 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     expect(page.locator(".banner-ok")).to_be_visible()
     elsewhere(run, running.pk, 200)
     expect(page.locator("#u-facts")).to_contain_text("8 of 8 ready")
-    expect(page.locator("#u-updated-default-pool")).to_have_text("1")
-    expect(page.locator("#u-updated-spot-pool")).to_have_text("3")
     old = page.locator(".ud-lanes [data-state=old]")
     expect(old).to_have_count(3)
-    expect(page.locator("#u-pods td.mono.no")).to_have_count(3)
-    unfold(page, "Subsets")
     page.get_by_label("Partition of default-pool", exact=True).fill("")
     click_and_load(page.get_by_role("button", name="Apply plan"))
     expect(page.get_by_label("Partition of default-pool", exact=True)).to_have_value("")
@@ -208,10 +193,8 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     page.wait_for_load_state()
     page.locator(".ud-strip").get_by_role("link", name="Update").click()
     expect(page.get_by_role("region", name="Phase update")).to_contain_text("its revision differs")
-    press_when_loaded(page, "]")
+    page.locator("[data-phase=status]").click()
     expect(page.get_by_role("region", name="Phase status")).to_contain_text("updatedRevision")
-    page.keyboard.press(".")
-    expect(page.get_by_role("region", name="Phase status")).to_be_hidden()
     press_when_loaded(page, "End")
     page.locator("body:has(#u-due:not(:has-text('at event')))").wait_for()
     press_when_loaded(page, "t")
@@ -220,16 +203,8 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     expect(page.get_by_role("heading", level=1)).to_contain_text("b-1")
 
 
-def test_controllers_are_turned_on_where_they_are_off(visit, cluster, writer):
-    elsewhere(lambda: services.controllers_switch(cluster.pk, on=False))
-    page = visit().log_in().open(ADDRESS)
-    expect(page.get_by_text("Controllers are disabled:")).to_be_visible()
-    page.get_by_role("button", name="Enable").click()
-    expect(page.get_by_text("Controllers are disabled:")).to_have_count(0)
-
-
 def test_the_list_leads_to_the_page(visit, cluster):
-    page = visit().open("/c/rollout/time/")  # a light page: nothing of it is in the way of the next
+    page = visit().open("/c/rollout/export/")  # a light page: nothing of it is in the way of the next
     page.get_by_role("link", name="UnitedDeployments").or_(page.get_by_role("link", name="UDs")).first.click()
     page.wait_for_url("**/uniteddeployments/", wait_until="domcontentloaded")
     page.get_by_role("region", name="Table of UnitedDeployments").get_by_role("link", name="storefront").click()
@@ -239,7 +214,7 @@ def test_the_list_leads_to_the_page(visit, cluster):
 
 def test_who_discards_a_wrong_wish_by_keys_goes_on_in_the_first_field(visit, cluster):
     page = visit().open(f"{ADDRESS}?critical=soon&find=nothing")
-    expect(page.locator("#critical")).to_have_attribute("aria-invalid", "true")
+    expect(page.locator("#u-faults")).to_contain_text("Enter a whole number")
     page.get_by_role("link", name="Discard").press("Enter")
-    expect(page.locator("#critical")).to_have_value("30")
+    expect(page.locator("#u-faults")).to_be_hidden()
     expect(replicas(page)).to_be_focused()

@@ -1,4 +1,4 @@
-"""Build the conditions, events, revisions and pods sections of a UnitedDeployment's page."""
+"""Build the readiness, conditions and events of a UnitedDeployment's page."""
 
 from collections.abc import Iterable
 from itertools import groupby
@@ -6,19 +6,14 @@ from typing import Any
 
 from dashboard.common.ages import render_age
 from dashboard.common.formatting import format_clock, parse_timestamp
-from dashboard.uniteddeployments.presenters.status import shorten_revision
 from scheduler import store
-from scheduler.engine.controllers.united_deployments import stored_revisions
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.uniteddeployment_status import Condition, Status
-from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.state.objects import owners_of
 from scheduler.engine.uniteddeployment.state import ExistingSubset
-from scheduler.engine.workloads.owned import OwnedPod
 from scheduler.models import Cluster, Event
 from scheduler.selectors.reconciles import build_in_effect_filter
 
-EVENTS, PODS, WORKLOADS = 30, 200, 100
+EVENTS, WORKLOADS = 30, 100
 
 
 def summarize_readiness(ready: int, pods: int, wanted: int, planned: int) -> dict[str, Any]:
@@ -76,50 +71,3 @@ def find_last_error(found: Iterable[dict[str, Any]], last_look: int | None) -> s
     `found` lists the events, newest first.
     """
     return next((one["message"] for one in found if one["seq"] > (last_look or 0) and one["type"] == "Warning"), "")
-
-
-def list_revisions(simulation: Simulation, key: ObjectKey, status: Status) -> list[dict[str, Any]]:
-    """Return table rows for the UnitedDeployment's stored revisions, newest first."""
-    found = sorted(stored_revisions(simulation, key, owners_of(simulation)), key=lambda one: -one.number)
-    return [
-        {
-            "number": one.number,
-            "name": one.name,
-            "is_current": one.name == status.current_revision,
-            "is_updated": one.name == status.updated_revision,
-        }
-        for one in found
-    ]
-
-
-def list_pods(
-    simulation: Simulation, namespace: str, subsets: Iterable[ExistingSubset], now_us: int
-) -> list[dict[str, Any]]:
-    """Return table rows for the first `PODS` pods, in subset order."""
-    found = [(one, pod) for one in subsets for pod in one.pods]
-    return [_build_pod_row(simulation, namespace, subset, pod, now_us) for subset, pod in found[:PODS]]
-
-
-def _build_pod_row(
-    simulation: Simulation, namespace: str, subset: ExistingSubset, pod: OwnedPod, now_us: int
-) -> dict[str, Any]:
-    queued = simulation.queued(f"{namespace}/{pod.name}")
-    return {
-        "name": pod.name,
-        "subset": subset.name,
-        "node": pod.node_name,
-        "state": _format_pod_state(pod),
-        "queue": queued.place if queued is not None else "",
-        "revision": shorten_revision(pod.revision),
-        "is_old": pod.revision != subset.revision,
-        "is_reserved": pod.reserved == "true",
-        "age": "" if pod.created_us is None else render_age(now_us, pod.created_us),
-    }
-
-
-def _format_pod_state(pod: OwnedPod) -> str:
-    if pod.deleting:
-        return "Terminating"
-    if not pod.node_name:
-        return "Pending"
-    return "Ready" if pod.ready else "Not ready"

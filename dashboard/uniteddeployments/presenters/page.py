@@ -4,7 +4,6 @@ from collections.abc import Mapping
 from typing import Any
 
 from dashboard.common.ages import render_countdown as ahead_of
-from dashboard.uniteddeployments.forms import FAILURE_OPERATIONS
 from dashboard.uniteddeployments.presenters import caveats as notes
 from dashboard.uniteddeployments.presenters import curve, flow, history, phases, plan, subsets
 from dashboard.uniteddeployments.presenters import details as facts
@@ -22,7 +21,6 @@ from scheduler.engine.objects import uniteddeployment as united
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.uniteddeployment.reasons import summarize_allocation
 from scheduler.engine.uniteddeployment.reconcile import ReconcileResult
-from scheduler.engine.uniteddeployment.state import ExistingSubset
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.models import Cluster
 from scheduler.selectors.reconciles import ReconcilePosition
@@ -45,7 +43,7 @@ def build_context(
     `subset` selects the generated workload, and `scale` is the least maximum of the slider.
     """
     found, status = _build_base_context(cluster, simulation, key, view), view.ud.status
-    found |= {"passes": passes, "folds": list_folds(given, view.wish.fields.values())}
+    found |= {"passes": passes, "folds": list_folds(given)}
     found["slider"] = _choose_slider_limit(view, given)
     if view.planned is None:
         ready = facts.summarize_readiness(status.ready_replicas, status.replicas, status.replicas, 0)
@@ -83,7 +81,6 @@ def build_context(
         "is_how_long": steps > LINES,
         "curve": curve.build_curve(planned, done, found["slider"]),
         "flow": _build_flow(read, allocation["rows"], shown, selected),
-        "pods": facts.list_pods(simulation, key[1], _list_shown_subsets(done, shown), cluster.now_us),
         "phases": made,
         "phase": phases.select_phase(made, given.get("phase", "")),
         **_build_history(read, passes.head),
@@ -93,6 +90,7 @@ def build_context(
 def _build_base_context(cluster: Cluster, simulation: Simulation, key: ObjectKey, view: Preview) -> dict[str, Any]:
     """Return the part of the template context that does not depend on a planned reconcile."""
     ud, status = view.ud, view.ud.status
+    events = facts.list_events(cluster, key)
     return {
         "ud": ud,
         "wish": view.wish,
@@ -104,10 +102,8 @@ def _build_base_context(cluster: Cluster, simulation: Simulation, key: ObjectKey
         "controllers": simulation.settings.controllers,
         "due": _format_next_reconcile(simulation, key, cluster.now_us),
         "conditions": facts.list_conditions(status, cluster.now_us),
-        "events": facts.list_events(cluster, key),
-        "revisions": facts.list_revisions(simulation, key, status),
-        "revision_limit": ud.spec.revision_history_limit,
-        "are_revisions_kept": ud.workload_kind is united.WorkloadKind.CLONE_SET,
+        "events": events,
+        "warning_events": [event for event in events if event["type"] == "Warning"],
         "rehearsed": view.rehearsed,
     }
 
@@ -136,13 +132,9 @@ def _list_upcoming_timers(
 
 
 def _build_controls(view: Preview) -> dict[str, Any]:
-    fields, subsets = view.wish.fields, view.ud.subsets
-    given = any(one.min_replicas is not None or one.max_replicas is not None for one in subsets)
-    injections = [fields[f"fail-{what}"] for what in FAILURE_OPERATIONS]
+    fields = view.wish.fields
     return {
         "strategies": STRATEGY_WORDS,
-        "injections": [(f"Failing {what}s", one) for what, one in zip(FAILURE_OPERATIONS, injections, strict=True)],
-        "is_bounded": given or view.ud.adaptive or fields["strategy"].value != "Fixed",
         "changed": [one for one in fields.values() if one.is_changed],
     }
 
@@ -160,10 +152,6 @@ def _format_next_reconcile(simulation: Simulation, key: ObjectKey, now_us: int) 
         return None
     left_us = at_us - simulation.now_us
     return f"{left_us / 1000:g} ms" if left_us < SECOND_US else ahead_of(now_us, at_us)
-
-
-def _list_shown_subsets(done: ReconcileResult, shown: part.Part) -> list[ExistingSubset]:
-    return [one for one in done.existing.values() if one.name in shown.shown]
 
 
 def _build_flow(read: PageData, rows: list[dict[str, Any]], shown: part.Part, selected: str) -> dict[str, Any]:
@@ -194,7 +182,7 @@ def _build_strip(read: PageData, due: str | None) -> dict[str, Any]:
     elif read.number:
         title, note = f"Reconcile {read.number}", f"at {read.moment.clock}"
     elif not simulation.settings.controllers:
-        title, note = "Dry run", "controllers are off"
+        title, note = "Next reconcile", "dry run"
     else:
         title, note = "Next reconcile", "not scheduled" if due is None else "dry run"
     is_settled = not (read.has_valid_edits or read.number or done.error or plan.changes_workloads(done))

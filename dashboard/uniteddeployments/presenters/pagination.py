@@ -55,17 +55,15 @@ def restrict_to_page(one: Part, found: Mapping[str, Any]) -> dict[str, Any]:
     shown = one.shown
     rows = [row for row in found["rows"] if row["name"] in shown]
     if one.is_all:
-        return {**found, "shown": rows, "elsewhere": []}
+        return {**found, "shown": rows}
     derivation = found["derivation"]
     if derivation is not None:
         passes = [_filter_steps(given, shown) for given in derivation["passes"]]
         derivation = {**derivation, "passes": [given for given in passes if given["steps"]]}
     others = set(one.names) - shown
-    fields = [field for field in found["changed"] if field.name.partition(".")[2] in others]
     return {
         **found,
         "shown": rows,
-        "elsewhere": fields,
         "derivation": derivation,
         "phases": [_filter_phase(given, others) for given in found["phases"]],
     }

@@ -6,7 +6,6 @@ import { startTransport } from '../transport.js';
 import { restoreFlow, startFlow } from '../united-flow.js';
 import { showNow, startFolds } from '../united-folds.js';
 import { buildAddress, getSliderLimit, refreshForm, startForm } from '../united-form.js';
-import { startLeafing } from '../united-leaf.js';
 
 const REFRESH_MS = 500;
 const { store } = startTransport(undefined, { inPlace: true });
@@ -38,7 +37,6 @@ async function loadUntilCurrent() {
     const text = response?.ok ? await response.text().catch(() => '') : '';
     if (!text || document.documentElement.dataset.editing === 'saved') continue; // the drawer is loading its result
     const page = new DOMParser().parseFromString(text, 'text/html');
-    if (listSubsets(page) !== listSubsets(document)) return reload();
     swapParts(page);
   }
   if (readHeading() !== heading && (isEdited || store.state.cluster.wanted !== 'running')) announce(readHeading());
@@ -54,9 +52,6 @@ function reload() {
 }
 
 const readHeading = () => document.getElementById('u-sentence')?.textContent ?? '';
-
-/** @param {Document} page */
-const listSubsets = (page) => [...page.querySelectorAll('main [data-row]')].map((row) => row.getAttribute('data-row')).join(' ');
 
 /** @param {Document} page */
 function swapParts(page) {
@@ -109,8 +104,7 @@ function followCluster() {
 
 startForm(preview);
 startFlow(refresh);
-startFolds(refresh);
-startLeafing(buildAddress);
+startFolds();
 startCopying();
 store.addEventListener('change', followCluster);
 store.addEventListener('change', () => showNow(store.state.cluster.now_us));

@@ -90,9 +90,7 @@ def test_a_page_shows_its_subsets_pods_and_events(browser, cluster):
     answer = browser.get(ADDRESS)
     found = {name: (row["pods"], row["ready"], row["change"]) for name, row in rows(answer).items()}
     assert found == {"a": (2, 2, 0), "b": (2, 2, 0)}
-    assert len(answer.context["pods"]) == 4
     assert answer.context["events"][0]["message"] == "Create 2 Subset (CloneSet)"
-    assert [(one["number"], one["is_current"]) for one in answer.context["revisions"]] == [(1, True)]
     assert answer.context["groups"][0].title == "unchanged"
 
 
@@ -157,8 +155,8 @@ def test_every_number_of_a_subset_opens_its_arithmetic(browser, cluster):
         told[name][1] == str(row[{"pending after": "wait", "desired": "asked"}.get(name, name)]) for name in columns
     )
     page = answer.content.decode()
-    assert 'id="sums-a" data-swap hidden' in page
-    assert 'id="sums-b" data-swap>' in page
+    assert 'id="sums-a"' not in page
+    assert 'id="sums-b"' in page
     assert row["reason"] == "an even share of 7 over 2 subsets (3), and the one left over"
 
 
@@ -190,7 +188,7 @@ def test_what_the_controller_says_time_and_again_is_one_line(browser):
     assert line["count"] > 3
     assert f"×{line['count']}" in answer.content.decode()
     assert answer.context["plan_summary"] == "fails before making changes"
-    split = answer.content.decode().partition('id="u-planned-a" data-swap>')[2]
+    split = answer.content.decode().partition('title="Show calculation">')[2]
     assert split.startswith("–")  # nothing is planned, which is not 0
 
 
@@ -240,8 +238,8 @@ def test_a_search_that_finds_no_subset_says_so_wherever_subsets_are_told(browser
     run(Cluster.objects.get(name="demo").pk, 12)
     page = browser.get(ADDRESS, {"find": "nothing", "replicas": "31"}).content.decode()
     told = page.count("No subset name contains <code>nothing</code>.")
-    assert told > 4  # table, steps, flow, phases, pods
-    assert page.count('<a href="?replicas=31#subsets" data-all>Show all 30</a>') == told
+    assert told > 1  # steps and phases
+    assert page.count('<a href="?replicas=31#subsets">Show all 30</a>') == told
     assert "No pods" not in page
     assert "these 0 subsets" not in page
 
@@ -431,19 +429,17 @@ def test_nothing_can_be_written_in_the_past(cluster, admin_client):
     assert answer.context["can_write"] is False
     page = answer.content.decode()
     assert "<fieldset disabled" in page
-    assert page.count('form="ud-form" disabled title="The past is read-only') == page.count('class="input ud-num"') > 0
+    assert page.count('data-stored="" disabled') == page.count('class="ud-partition"') == 2
     assert "This view is read-only." in page
     assert "data-replicas=" not in page
     assert "the past" not in admin_client.get(ADDRESS, SERVER_NAME="localhost").content.decode()
 
 
-def test_controllers_are_turned_on_from_the_page_and_stepped(admin_client):
+def test_controllers_are_turned_on_and_stepped_by_the_former_forms(admin_client):
     cluster = made(controllers=False)
     answer = admin_client.get(ADDRESS, SERVER_NAME="localhost")
-    assert "workloads do not create pods" in answer.content.decode()
     assert {name: row["planned"] for name, row in rows(answer).items()} == {"a": 2, "b": 2}
     admin_client.post(ADDRESS, {"form": "controllers", "on": "1"}, SERVER_NAME="localhost")
-    assert "workloads do not create pods" not in admin_client.get(ADDRESS, SERVER_NAME="localhost").content.decode()
     admin_client.post(ADDRESS, {"form": "reconcile"}, SERVER_NAME="localhost")
     assert Event.objects.filter(cluster=cluster, kind="Reconciled").count() == 1
 

@@ -102,15 +102,15 @@ def test_each_side_of_a_comparison_is_the_yaml_of_its_value(left, right):
     assert yaml.safe_load("\n".join(line.right for line in lines)) == {"spec": right}
 
 
-def test_folds_open_for_the_query_and_for_invalid_fields(browser):
+def test_folds_open_for_the_query_and_by_their_former_names(browser):
     made(controllers=False)
 
     def list_open(query):
         return [name for name, fold in browser.get(ADDRESS, query).context["folds"].items() if fold["is_open"]]
 
     assert list_open({"replicas": "9"}) == []
-    assert list_open({"image": "app:2", "phase": "update"}) == ["strategy", "reconcile"]
-    assert list_open({"image": "app:2", "partition.a": "x", "open": "pods"}) == ["subsets", "pods"]
+    assert list_open({"image": "app:2", "phase": "update"}) == ["why"]
+    assert list_open({"phase": "update", "open": "pods,events,manifest"}) == ["history", "manifest"]
 
 
 def test_the_lesson_pictures_the_reconcile_that_it_explains():

@@ -2,7 +2,7 @@
 
 import pytest
 
-from scheduler.models import Cluster
+from scheduler.models import Cluster, Pod
 from tests.dashboard.uniteddeployments.test_united import ADDRESS, made, rows
 from tests.dashboard.uniteddeployments.test_united_history import told
 from tests.scheduler.test_controllers_tables import run
@@ -31,14 +31,14 @@ def test_what_only_waits_for_its_partition_is_told_apart_from_what_is_under_way(
     )
     assert answer.context["sentence"].endswith("; 5 of them updated, 3 pods are held back by partitions.")
     (group,) = answer.context["groups"]
-    old = [one["name"] for one in answer.context["pods"] if one["is_old"]]
+    old = [pod.name for pod in Pod.objects.all() if pod.manifest["spec"]["containers"][0]["image"] != "app:2"]
     assert sorted(line.name for line in group.lines if line.is_pod) == sorted(old)
     assert len(old) == 3
     assert all(line.note.startswith("on n") for line in group.lines if line.is_pod)
     assert {name: row["held_back"] for name, row in rows(answer).items()} == {"a": 1, "b": 2}
     page = answer.content.decode()
     assert "it is still updating" not in page
-    assert "The partition is the number of pods kept at the old revision" in page
+    assert "2 held back by the partition" in page
 
 
 def test_a_batch_that_partitions_hold_back_is_told_where_a_later_one_goes_on(browser, admin_client):
@@ -88,7 +88,7 @@ def test_updated_pods_are_counted_of_those_asked_for(browser, rolled):
 
 def test_pods_that_would_go_are_named_with_their_nodes(browser, rolled):
     answer = browser.get(ADDRESS, {"replicas": "6"})
-    there = {one["name"]: one["node"] for one in answer.context["pods"]}
+    there = dict(Pod.objects.values_list("name", "node_name"))
     lost = [line for one in answer.context["groups"] for line in one.lines if line.op == "del"]
     assert len(lost) == 2
     assert all(line.note == f"on {there[line.name]}, would be deleted" for line in lost)
