@@ -203,7 +203,7 @@ def run(cluster_id: int, pages: list[Any]) -> dict[str, Any]:
         running = wanted == Cluster.Wanted.RUNNING
     seconds, pods = changed - began, Pod.objects.filter(cluster=cluster_id)
     for page in pages:
-        page.wait_for_function(SHOWN, arg=f"{last:,}")
+        page.wait_for_function(SHOWN, arg=last)
     painted = time.monotonic()
     bound = pods.exclude(node_name="").count()
     return {
@@ -228,7 +228,7 @@ FIRST_PICTURE = """
   });
   look();
 """
-SHOWN = "count => document.querySelector('cluster-clock').textContent.includes(`event ${count}`)"
+SHOWN = "count => document.querySelector('cluster-clock').dataset.seq >= count"
 
 
 def opened(page: Any, site: str, cluster_id: int, count: int) -> dict[str, Any]:

@@ -22,6 +22,7 @@ from scheduler.engine.events import (
     get_subject_key,
     read_termination,
 )
+from scheduler.engine.explain.unknown import is_unsupported
 from scheduler.engine.formatting import capitalize, count, format_name, join_words, list_names
 from scheduler.engine.objects import ObjectKey, api_kind
 from scheduler.engine.queue.entry import ERROR_BACKOFF, IN_FLIGHT
@@ -53,7 +54,11 @@ def describe_events(events: Sequence[Event], *, starts_controllers: bool = False
         if isinstance(event.happening, CycleFinished):
             sentences.append(_describe_cycle(event.happening, events))
     groups: defaultdict[tuple[str, str, str], list[_Clause]] = defaultdict(list)
-    for clause in _iterate_clauses(events):
+    clauses = list(_iterate_clauses(events))
+    created = {clause.target for clause in clauses if clause.verb == "create"}
+    for clause in clauses:
+        if clause.target in created and clause.verb in ("scale", "update"):
+            continue
         groups[clause.subject[0], clause.verb, clause.target[0] if clause.target else ""].append(clause)
     sentences += map(_join_clauses, groups.values())
     if len(sentences) > _MAX_SENTENCES + 1:
@@ -67,6 +72,8 @@ def _describe_cycle(cycle: CycleFinished, events: Sequence[Event]) -> str:
         return f"`{cycle.pod}` is scheduled to `{decision['node']}`."
     if decision.get("victims"):
         return f"`{cycle.pod}` preempts {list_names(decision['victims'])} on `{decision['nominated_node']}`."
+    if is_unsupported(decision.get("message", "")):
+        return f"Where `{cycle.pod}` goes is unknown: it uses a feature that is not simulated."
     failure = "fits no node" if decision["outcome"] == "unschedulable" else "is not scheduled"
     for event in events:
         move = event.happening
@@ -106,7 +113,7 @@ def _iterate_clauses(events: Sequence[Event]) -> Iterator[_Clause]:
         elif not is_visible(event):
             continue
         elif isinstance(change, PodMoved) and change.source in _QUEUES and change.target in _QUEUES:
-            reason = _MOVE_REASONS.get(change.cause, "")
+            reason = _MOVE_REASONS.get(change.cause, f" after the event {change.cause}")
             yield _Clause(_read_key(change), f"move to {_QUEUES[change.target]}{reason}")
         elif isinstance(change, EventRecorded):
             yield _Clause(_read_key(change), f"get the warning {change.reason}")

@@ -23,6 +23,14 @@ def create_page(chromium: Browser, **options: Any) -> Page:
     return page
 
 
+def press_and_wait(page: Page, *keys: str) -> None:
+    """Press keys such as `s` and `b`, and wait until the page shows where they lead."""
+    for key in keys:
+        page.keyboard.press(key)
+    page.evaluate("() => new Promise(requestAnimationFrame)")
+    page.wait_for_function("() => document.querySelector('step-bar').ariaBusy === 'false'")
+
+
 def _await_scripts(act, find_page):
     """Make an action wait for the page's scripts. They run after its text is visible, and earlier input is lost."""
 

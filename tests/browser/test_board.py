@@ -40,7 +40,7 @@ def step_phase(page: Page) -> None:
 def test_step_and_see(visit, cluster, writer):
     page = board(visit().log_in())
     expect(lane(page, "active")).to_have_text("4")
-    page.get_by_role("button", name="Step one cycle").click()
+    page.get_by_role("button", name="Step", exact=True).click()
     expect(page.locator("cycle-says")).to_contain_text("default/web-0 was scheduled to node-")
     expect(page.locator(PAINTED).first).to_be_visible()
     expect(lane(page, "active")).to_have_text("3")
@@ -81,7 +81,7 @@ def test_phase_by_phase_nothing_is_told_too_early(visit, cluster, writer):
         step_phase(page)
     expect(figures.first).to_be_visible()
     expect(page.locator("cycle-says")).not_to_contain_text("leads")
-    page.get_by_role("button", name="Step one cycle").click()
+    page.get_by_role("button", name="Step", exact=True).click()
     expect(page.locator("cycle-says")).to_contain_text("was scheduled to node-")
 
 
@@ -110,7 +110,7 @@ def test_map_cells_appear_range_by_range_as_the_workers_returned_them(visit, clu
 def test_two_browsers_stay_in_step(visit, cluster, writer):
     first, second = board(visit().log_in()), board(visit())
     for pods in ("3", "2", "1"):
-        first.get_by_role("button", name="Step one cycle").click()
+        first.get_by_role("button", name="Step", exact=True).click()
         for page in (first, second):
             expect(lane(page, "active")).to_have_text(pods)
     expect(second.locator("cycle-says")).to_have_text(first.locator("cycle-says").text_content())
@@ -191,7 +191,7 @@ def test_an_added_pod_appears_in_its_lane(visit, cluster):
 
 def test_who_may_only_look_cannot_press(visit, cluster):
     page = board(visit())
-    step = page.get_by_role("button", name="Step one cycle")
+    step = page.get_by_role("button", name="Step", exact=True)
     expect(step).to_have_attribute("aria-disabled", "true")
     step.click(force=True)
     expect(lane(page, "active")).to_have_text("4")

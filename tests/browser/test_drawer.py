@@ -29,7 +29,7 @@ def find_field(page: Page, name: str) -> Locator:
 
 
 def find_save(page: Page) -> Locator:
-    return page.get_by_role("button", name="Add as edit")
+    return page.get_by_role("button", name="Save", exact=True)
 
 
 def choose_on_board(page: Page, action: str) -> None:

@@ -177,7 +177,7 @@ def test_back_one_event_and_to_now_again(visit, cluster, writer):
     page.keyboard.press("b")
     page.wait_for_url(f"**/c/demo/?at={seq - 1}")
     expect(page.locator("connection-chip")).to_contain_text("History")
-    expect(page.get_by_role("button", name="Step one cycle")).to_have_attribute("aria-disabled", "true")
+    expect(page.get_by_role("button", name="Step", exact=True)).to_have_attribute("aria-disabled", "true")
     page.keyboard.press("End")
     page.wait_for_url("**/c/demo/")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()

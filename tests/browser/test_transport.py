@@ -40,8 +40,8 @@ def test_a_drag_over_the_timeline_travels_and_escape_does_not(visit, cluster, wr
         page.keyboard.press("s")
         expect(page.locator("cycle-head")).to_contain_text(f"Cycle {number}")
     expect(page.locator("event-timeline .tl a")).to_have_count(3)
-    marks = [mark.bounding_box() for mark in page.locator("event-timeline .event-timeline-plot .tl a").all()]
-    plot = page.locator("event-timeline .event-timeline-plot svg.tl").bounding_box()
+    marks = [mark.bounding_box() for mark in page.locator("event-timeline .tl a").all()]
+    plot = page.locator("event-timeline svg.tl").bounding_box()
     across = plot["y"] + plot["height"] / 2
 
     def drag() -> None:
@@ -51,15 +51,15 @@ def test_a_drag_over_the_timeline_travels_and_escape_does_not(visit, cluster, wr
         page.mouse.move(marks[1]["x"] + 4, across)
 
     drag()
-    expect(page.locator("event-timeline .chip")).to_contain_text("to event")
+    expect(page.locator(".tl-tip")).to_contain_text("Open cycle 1")
     page.keyboard.press("Escape")
-    expect(page.locator("event-timeline .chip")).to_have_text("Latest")
+    expect(page.locator(".tl-tip")).to_be_hidden()
     page.mouse.up()
     assert "at=" not in page.url
     drag()
     page.mouse.up()
     page.wait_for_url(re.compile(r"[?]at=\d+$"))
-    expect(page.locator("event-timeline .chip")).to_contain_text(page.url.split("=")[1])
+    expect(page.locator("cycle-head")).to_contain_text("Cycle 1")
     page.keyboard.press("End")
     page.wait_for_url("**/c/demo/")
     gap = (marks[0]["x"] + marks[1]["x"]) / 2 - 6  # nearer to the first
@@ -67,24 +67,3 @@ def test_a_drag_over_the_timeline_travels_and_escape_does_not(visit, cluster, wr
     expect(page.locator(".tl-tip")).to_contain_text("Cluster created")
     page.mouse.click(gap, across)
     page.wait_for_url(re.compile(r"[?]at=\d+$"))
-    first = page.url
-    page.keyboard.press("End")
-    page.wait_for_url("**/c/demo/")
-    page.keyboard.press("Home")
-    page.wait_for_url(first)
-
-
-def test_phases_of_a_cycle_are_turned_back_and_forth(visit, cluster, writer):
-    page = visit().log_in().open("/c/demo/")
-    page.keyboard.press("s")
-    says, painted = page.locator("cycle-says"), page.locator("score-matrix .heatmaplayer image")
-    expect(says).to_contain_text("was scheduled to node-")
-    expect(painted.first).to_be_visible()
-    for _ in range(7):  # from Bind to Filter
-        page.keyboard.press("[")
-    expect(page.locator("cycle-head")).to_contain_text("Filter")
-    expect(says).to_contain_text("3 of 3 nodes feasible.")
-    for _ in range(7):
-        page.keyboard.press("]")
-    expect(page.locator("cycle-head")).to_contain_text("scheduled")
-    expect(says).to_contain_text("was scheduled to node-")

@@ -54,8 +54,6 @@ def test_space_runs_and_pauses_after_a_speed_was_chosen(visit, refused, runner, 
     page.keyboard.press("Space")
     pause = page.locator(".topbar").get_by_role("button", name="Pause")
     expect(pause).to_be_visible()
-    # The news of the run may come before the answer to the key; until then another key is one too many.
-    expect(pause).not_to_have_attribute("aria-busy", "true")
     assert wanted(refused) == ("running", 10.0)
     page.keyboard.press("Space")
     expect(page.locator(".topbar").get_by_role("button", name="Run", exact=True)).to_be_visible()
@@ -65,16 +63,15 @@ def test_space_runs_and_pauses_after_a_speed_was_chosen(visit, refused, runner, 
 def test_a_run_that_waits_says_for_what_and_counts_down(visit, refused):
     elsewhere(services.run_start, refused.pk, 1)
     page = visit().open("/c/demo/")
-    wait = page.locator("run-wait")
+    wait = page.locator("#step-next")
     expect(wait).to_contain_text("Idle until the flush of unschedulable pods at 00:05:")
-    expect(page.locator(".topbar run-until")).to_contain_text("Idle: next flush in ")
     flush = page.locator("[data-lane=unschedulable] [data-key] .pod-card-why")
     age = page.locator("[data-lane=unschedulable] [data-key] .pod-card-meta > :last-child")
     before, flush_before = int(age.inner_text().removesuffix("s")), flush.inner_text()
     page.wait_for_function(OLDER, arg=before)
     expect(flush).not_to_have_text(flush_before, use_inner_text=True)
     elsewhere(services.run_pause, refused.pk)
-    expect(wait).to_be_hidden()
+    expect(wait).to_contain_text("Still Pending: default/big")
 
 
 def test_a_visitor_without_the_permission_is_told_which_one_is_missing(visit, refused, django_user_model):

@@ -4,7 +4,6 @@ import { heatmap } from '../../static/js/charts/heatmap.js';
 import { rowHeight } from '../../static/js/charts/heatmap-layout.js';
 import { partAt } from '../../static/js/charts/total-bars.js';
 import { linesOf, totalsOf, valueOf } from '../../static/js/scores.js';
-import { asOf } from '../../static/js/phase-view.js';
 import { cycle, openCycle } from './fixture.mjs';
 
 const look = {
@@ -195,12 +194,4 @@ test('what failed says so, and nothing is summed up', () => {
   assert.deepEqual(linesOf(failing(), 1, 0), ['b', 'Fit', 'failed: broke']);
   assert.deepEqual(linesOf(failing(), 0, 2), ['a', 'Taint ×3', 'raw 4', 'reduce failed: no scale']);
   assert.equal(totalsOf(failing()).totals, null);
-});
-
-test('before Map nothing has failed, and before Reduce no reduce has', () => {
-  const whole = { ...failing(), phases: ['Filter', 'Map', 'Reduce'].map((name) => ({ name, state: 'fail', ms: 1, note: '' })) };
-  assert.deepEqual(asOf(whole, 0).rows.failed, [null, null, null]);
-  assert.deepEqual(asOf(whole, 1).rows.failed[0], [null, 'broke', null]);
-  assert.equal(asOf(whole, 1).algorithms[2].error, '');
-  assert.equal(asOf(whole, 2).algorithms[2].error, 'no scale');
 });

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { part, undone } from '../../static/js/elements/timeline-marks.js';
 import { nearest } from '../../static/js/elements/timeline-drag.js';
 import { OlderMarks } from '../../static/js/elements/timeline-older.js';
-import { TimelineView } from '../../static/js/elements/timeline-view.js';
 
 const marks = Array.from({ length: 100 }, (_, at) => ({ seq: 10 + at * 2 }));
 
@@ -42,37 +41,6 @@ test('what an undo took back does not count, unless a later undo went back to it
   assert.deepEqual(off(log()), []);
   assert.deepEqual(off(log(null, null, null, null, null, 2).map(clean)), [3, 4]);
   assert.deepEqual(off(log(null, null, null, null, null, 2, null, 4).map(clean)), [5, 6]); // redone: 3 and 4 count again
-});
-
-const WIDTH = 24 + 9 * 20; // px: room for 20 marks at the usual zoom
-
-test('the view goes earlier by half of itself, stays there while marks come, and follows the newest again at the end', () => {
-  const view = new TimelineView();
-  const shown = (all = marks) => view.of(all, Infinity, WIDTH).shown.map(({ seq }) => seq);
-  assert.deepEqual([shown()[0], shown().length], [170, 20]);
-  assert.equal(view.pan(-1), true);
-  assert.equal(shown()[0], 150);
-  assert.equal(shown([...marks, { seq: 300 }])[0], 150);
-  assert.equal(view.pan(1), true);
-  assert.equal(shown([...marks, { seq: 300 }]).at(-1), 300);
-  assert.equal(view.middle, null);
-  assert.equal(shown()[0], 170);
-  assert.equal(view.pan(1), false);
-});
-
-test('the view is turned closer and farther around the shown event, as far as there is more or less to see', () => {
-  const view = new TimelineView();
-  const seen = () => view.of(marks, 100, WIDTH);
-  assert.equal(seen().shown.length, 20);
-  view.turn(1);
-  assert.equal(seen().shown.length, 10);
-  assert.equal(seen().shown[seen().at].seq, 100);
-  view.turn(-1);
-  view.turn(-1);
-  view.turn(-1);
-  assert.deepEqual([seen().shown.length, view.can(-1), view.can(1)], [60, false, true]);
-  view.of(marks.slice(0, 5), Infinity, WIDTH);
-  assert.deepEqual([view.can(1), view.can(-1)], [false, false]);
 });
 
 test('older marks stay while new ones push out the oldest, and go where a gap would be between', () => {

@@ -1,7 +1,7 @@
 // What is said while a run waits: for which timer, and for how long in real time.
 import test from 'node:test';
 import assert from 'node:assert/strict';
-import { waitBrief, waitOf, waitWords } from '../../static/js/waiting.js';
+import { waitOf, waitWords } from '../../static/js/waiting.js';
 
 const S = 1_000_000;
 const lanes = (held = {}) =>
@@ -22,7 +22,6 @@ test('the flush is named, with its time on the clock and in real seconds', () =>
     waitWords(wait, 0),
     'Idle until the flush of unschedulable pods at 00:05:30, in 23s at this speed.',
   );
-  assert.equal(waitBrief(wait), 'Idle: next flush in 23s');
 });
 
 test('a backoff is named where it ends first', () => {

@@ -18,6 +18,7 @@ class ClusterClock extends HTMLElement {
   update({ cluster }) {
     if (cluster === this.drawn) return;
     this.drawn = cluster;
+    this.dataset.seq = cluster.seq;
     const text = clock(cluster.now_us, cluster.start_us);
     const split = text.indexOf(':') + 1;
     const time = text.lastIndexOf(' ') + 1; // a mirror's clock begins with the date

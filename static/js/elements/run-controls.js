@@ -29,6 +29,11 @@ class RunControls extends HTMLElement {
     run.onclick = () => stepper.toggleRun();
     this.byPhase.onchange = () => stepper.setByPhase(this.byPhase.checked);
     this.speed.onchange = () => send(store, base, { command: 'speed', speed: Number(this.speed.value) });
+    this.speed.onkeydown = (/** @type {KeyboardEvent} */ event) => {
+      if (event.key !== ' ') return;
+      event.preventDefault(); // Space runs here too; the arrow keys choose a speed
+      stepper.toggleRun();
+    };
     this.replaceChildren(
       h('div', { class: 'transport', role: 'group', 'aria-label': 'Simulation controls' }, this.buttons),
       h('label', { class: 'switch', title: PHASE_TITLE }, this.byPhase, 'by phase'),

@@ -33,7 +33,10 @@ async function loadUntilCurrent() {
     if (isEdited) history.replaceState(null, '', url);
     url.searchParams.set('scale', getSliderLimit());
     const response = await fetch(url, { headers: { accept: 'text/html' } }).catch(() => null);
-    if (response?.status === 404) return reload(); // it was deleted, which its page explains
+    const isAbsent = response?.status === 404;
+    document.getElementById('u-absent')?.toggleAttribute('hidden', !isAbsent);
+    document.querySelector('.ud-page')?.toggleAttribute('hidden', isAbsent);
+    if (isAbsent && !url.searchParams.has('at')) return reload(); // it was deleted, which its page explains
     const text = response?.ok ? await response.text().catch(() => '') : '';
     if (!text || document.documentElement.dataset.editing === 'saved') continue; // the drawer is loading its result
     const page = new DOMParser().parseFromString(text, 'text/html');

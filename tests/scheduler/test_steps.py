@@ -1,0 +1,131 @@
+"""The Step that always goes on, what it says, and the history that Back moves through."""
+
+import io
+from itertools import pairwise
+
+import pytest
+from django.core.management import call_command
+
+from scheduler import services, store
+from scheduler.selectors.history import History, Position
+from scheduler.selectors.steps import summarize_step
+from scheduler.services.imports import DEMOS
+from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.running import runner, turns
+from tests.what_if.manifests import deployment
+
+__all__ = ["runner"]
+pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("no_redis")]
+
+
+def summarize(cluster, position=None, **options):
+    cluster.refresh_from_db()
+    return summarize_step(cluster, position or Position(cluster.seq), **options)
+
+
+def step_to_end(cluster, **options):
+    """Return what was said at each position, from the first to the last."""
+    summaries = {}
+    for _ in range(40):
+        summary = summarize(cluster, **options)
+        summaries[Position(cluster.seq)] = summary
+        assert summary.is_done == (services.take_step(cluster.pk, **options) is None)
+        if summary.is_done:
+            return summaries
+    raise AssertionError("the steps do not end")
+
+
+def walk_history(cluster, **options):
+    """Return the positions that Back visits, oldest first. Step must visit the same ones."""
+    cluster.refresh_from_db()
+    positions = [History(cluster, Position(cluster.seq)).here]
+    while behind := History(cluster, positions[0], **options).find_last_step():
+        assert next(History(cluster, behind[0], **options).iterate_next_steps()).end == positions[0]
+        positions.insert(0, behind[0])
+    return positions
+
+
+def test_the_tour_does_what_each_step_announces_and_its_history_repeats_it():
+    cluster = DEMOS["tour"]()
+    summaries = step_to_end(cluster)
+    said = list(summaries.values())
+    assert len(said) <= 31
+    for before, after in pairwise(said):
+        if before.next.startswith("Schedule"):
+            assert after.last.startswith(f"`{before.next.split('`')[1]}`")
+        else:
+            assert before.next.endswith(after.last)
+    assert "In 8s: `shop/report` moves to ActiveQ: the backoff is over." in [summary.next for summary in said]
+    assert "`shop/payments` preempts `shop/preview` on `node-c2`." in [summary.last for summary in said]
+    assert walk_history(cluster) == list(summaries)
+    assert {position: summarize(cluster, position) for position in summaries} == summaries
+
+
+@pytest.mark.parametrize("by_phase", [True, False], ids=["stepped by phase", "stepped whole"])
+@pytest.mark.parametrize(
+    ("nodes", "cpu", "phases"),
+    [(2, "1", "Pop Filter Map Reduce Sum Select"), (1, "1", "Pop Filter Select"), (2, "99", "Pop Filter")],
+)
+def test_the_history_of_a_cycle_has_its_main_phases(nodes, cpu, phases, by_phase):
+    cluster = a_cluster(nodes, 0, 0, more=[a_pod("web", cpu)])
+    stepped = step_to_end(cluster, by_phase=by_phase)
+    positions = walk_history(cluster, by_phase=True)
+    assert [summarize(cluster, at, by_phase=True).last.split()[0] for at in positions[1:-1]] == phases.split()
+    assert walk_history(cluster) == [positions[0], positions[-1]]
+    assert (positions == list(stepped)) == by_phase
+
+
+def test_an_edit_is_one_step_and_undone_steps_leave_the_history():
+    cluster = a_cluster(2, 2, 0)
+    start = cluster.seq
+    first, undone = services.take_step(cluster.pk), services.take_step(cluster.pk)
+    services.undo(cluster.pk)
+    assert walk_history(cluster) == [Position(start), Position(first)]
+    edited = services.objects_apply(cluster.pk, [a_pod(f"new-{number}") for number in range(50)]).last_seq
+    assert summarize(cluster).last == "Edit 1. Add: `50 Pods`."
+    last = services.take_step(cluster.pk)
+    assert [position.seq for position in walk_history(cluster)] == [start, first, edited, last]
+    assert summarize(cluster, Position(undone)).next.startswith("These steps were undone")
+
+
+def test_step_and_a_run_until_done_switch_the_controllers_on_and_say_so(runner):
+    stepped, run, settled = (a_cluster(2, 1, 0, more=[deployment("api", 2)]) for _ in range(3))
+    summaries = step_to_end(stepped)
+    said = list(summaries.values())
+    assert said[1].next == said[2].last == "Controllers are switched on. Deployment `default/api` creates 1 ReplicaSet."
+    assert said[-1].next == "Nothing is left to step. 3 pods on nodes."
+    services.run_start(run.pk, 0, "done")
+    assert turns(runner, run).wanted_reason.startswith("Controllers were switched on")
+    assert walk_history(run) == walk_history(stepped) == list(summaries)
+    services.run_start(settled.pk, 0, "settled")
+    assert not store.state_at(turns(runner, settled).pk).settings.controllers
+
+
+def test_a_workload_that_is_stuck_in_the_real_cluster_stays_short():
+    stuck = deployment("stuck", 2)
+    stuck["status"] = {"conditions": [{"type": "ReplicaFailure", "status": "True", "message": "webhook denied"}]}
+    cluster = a_cluster(2, 0, 0, more=[stuck])
+    assert services.take_step(cluster.pk) is None
+    services.objects_apply(cluster.pk, [deployment("api", 1)])
+    *_, ending = step_to_end(cluster).values()
+    assert ending.next == "Nothing is left to step. 1 pod on nodes. Short of pods: `default/stuck`."
+    assert ending.has_problems
+
+
+def test_steps_end_where_a_run_ends_although_a_controller_retries_for_ever(runner):
+    quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "none"}, "spec": {"hard": {"pods": "0"}}}
+    stepped, run = (a_cluster(1, 0, 0, more=[quota, deployment("api", 1)]) for _ in range(2))
+    *_, ending = step_to_end(stepped).values()
+    assert ending.has_timer
+    services.run_start(run.pk, 0, "done")
+    assert turns(runner, run).seq == stepped.seq
+
+
+def test_the_command_steps_past_an_empty_active_queue():
+    cluster = a_cluster(0, 0, 0, more=[a_node("n1"), deployment("api", 1)])
+    output = io.StringIO()
+    call_command("step", cluster.name, "--by=next", "-n", "9", stdout=output)
+    *_, scheduled, ready, end = output.getvalue().splitlines()
+    assert scheduled.endswith(" is scheduled to n1.")
+    assert ready.endswith(" becomes Ready.")
+    assert end == "No more steps to run."
