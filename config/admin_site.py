@@ -14,7 +14,7 @@ from django.views.decorators.cache import never_cache
 
 GROUPS = {
     "Cluster state": ("Cluster", "Node", "Pod", "UnitedDeployment", "KubeObject", "Profile"),
-    "Records": ("Event", "QueueEntry", "Checkpoint", "Job"),
+    "Records": ("Event", "QueueEntry", "Job"),
     "People": ("User", "Group", "Restriction", "ApiToken"),
 }
 

@@ -42,7 +42,8 @@ EXPENSIVE_POST_ROUTES = frozenset(
     }
 )
 """The admin's node actions, the results of branches, and changes to workloads or instance types: slow POST requests."""
-_LARGE_FORM_BYTES = 64 << 10  # of the Time page, which parses uploaded instance types and scenarios
+_UPLOAD_ROUTES = ("time", "profiles", "scenario", "branch")  # they parse uploaded instance types and scenarios
+_LARGE_FORM_BYTES = 64 << 10
 MAX_WAIT_SECONDS = 30
 RETRY_AFTER_SECONDS = 2
 REJECTION_DELAY_SECONDS = 0.25  # slows down a client that ignores Retry-After
@@ -59,7 +60,7 @@ def is_expensive(scope: Message) -> bool:
         route = resolve(scope["path"]).url_name
     except Resolver404:
         return False
-    if route == "time" and not is_read:  # its small forms, such as Undo, must not wait
+    if route in _UPLOAD_ROUTES and not is_read:  # their small forms, such as Undo, must not wait
         length = parse_whole_number(dict(scope.get("headers", ())).get(b"content-length", b"").decode("latin-1"))
         return (length or 0) > _LARGE_FORM_BYTES
     return route in (EXPENSIVE_ROUTES if is_read else EXPENSIVE_POST_ROUTES)

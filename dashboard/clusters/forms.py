@@ -18,7 +18,7 @@ from scheduler.engine.versions import CLASSIC_VERSIONS, DEFAULT_VERSION, normali
 
 SWITCHES = {
     "queueing_hints": "Queueing hints: retry a pod only on relevant events",
-    "pop_from_backoff": "Pop from BackoffQ while ActiveQ is empty",
+    "pop_from_backoff": "Early Pop: take a pod from BackoffQ while ActiveQ is empty",
     "async_preemption": "Asynchronous preemption (since v1.33)",
     "single_backoff_queue": "Single backoff queue for rejections and errors (before v1.33)",
     "fulfilled_nominations_wake": "Retry lower-priority pods when a nominated pod is bound",
@@ -51,12 +51,15 @@ BACKOFF_DEFAULTS = {"podInitialBackoffSeconds": 1, "podMaxBackoffSeconds": 10}
 
 @dataclass
 class Line:
-    """A form field. `value` is its text, or a boolean for a checkbox."""
+    """A form field. `value` is its text, or a boolean for a checkbox. `saved` keeps the initial value."""
 
     name: str
     label: str
     value: Any
     error: str = ""
+
+    def __post_init__(self) -> None:
+        self.saved = self.value
 
 
 def format_duration(us: int) -> str:
@@ -70,9 +73,9 @@ def format_duration(us: int) -> str:
 def build_fields(settings: Settings, configuration: Mapping[str, Any]) -> tuple[list[Line], list[Line]]:
     """Return the form's text fields and its checkboxes, filled with the current values."""
     texts = [Line("kube_version", "Kubernetes version", _get_shown_version(settings))]
-    texts += [Line(name, label, format_duration(getattr(settings, name))) for name, label in DURATIONS.items()]
     for name, label in BACKOFF.items():
         texts.append(Line(name, f"{label}, s", str(configuration.get(name) or BACKOFF_DEFAULTS[name])))
+    texts += [Line(name, label, format_duration(getattr(settings, name))) for name, label in DURATIONS.items()]
     names = [name for name in SWITCHES if not (settings.behavior.is_classic and name in _NEWER_SWITCHES)]
     labels = dict(SWITCHES)
     if not settings.has_node_lifecycle:

@@ -15,6 +15,8 @@ cluster_patterns = [
     path("delete/", manage.cluster_remove, name="cluster-delete"),
     path("undo/", time.undo_events, name="undo"),
     path("time/", time.time_page, name="time"),
+    path("scenario/", time.time_page, {"page": "scenario"}, name="scenario"),
+    path("branch/", time.time_page, {"page": "branch"}, name="branch"),
 ]
 
 urlpatterns = [

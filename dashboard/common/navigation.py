@@ -39,6 +39,12 @@ class Navigation:
 
 
 _GROUPS = {
+    "Simulate": (
+        Page("board", "Board", "board"),
+        Page("queue", "Queue", "wait"),
+        Page("cycles", "Cycles", "cycle"),
+        Page("uniteddeployments", "UnitedDeployments", "ud", "UDs"),
+    ),
     "Diagnose": (
         Page("problems", "Problems", "warn"),
         Page("workloads", "Workloads", "table"),
@@ -46,15 +52,14 @@ _GROUPS = {
         Page("nodes", "Nodes", "node"),
         Page("what-if", "What-if", "compare"),
     ),
-    "Simulate": (
-        Page("board", "Board", "board"),
-        Page("queue", "Queue", "wait"),
-        Page("cycles", "Cycles", "cycle"),
-        Page("uniteddeployments", "UnitedDeployments", "ud", "UDs"),
-    ),
 }
-_SETTINGS = (Page("profiles", "Profiles", "profile"), Page("time", "Time", "clock"), Page("export", "Export", "export"))
-STEPPING_PAGES = frozenset({*(page.name for page in _GROUPS["Simulate"]), "time"})
+_SETTINGS = (
+    Page("profiles", "Profiles", "profile"),
+    Page("scenario", "Scenario", "clock"),
+    Page("branch", "Branch", "branch"),
+    Page("export", "Export", "export"),
+)
+STEPPING_PAGES = frozenset(page.name for page in _GROUPS["Simulate"])
 """The pages that have the clock, the transport, the timeline and their keys."""
 
 

@@ -90,7 +90,7 @@ class ImportForm(forms.Form):
                 self.add_error("context", "A mirror cannot be anonymised or rescheduled.")
             elif data["instance_types"] or data["node_groups"]:
                 self.add_error(
-                    "context", "Give a mirror instance types and node groups on its Time page, once it is in sync."
+                    "context", "Give a mirror instance types and node groups on its Profiles page, once it is in sync."
                 )
         if data.get("name") and not may_use_name(self.user, data["name"]):
             self.add_error("name", f"The name {data['name']} is not available. Choose another name.")

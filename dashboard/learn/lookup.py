@@ -49,4 +49,17 @@ def find_neighbours(slug: str, user: Reader = None) -> tuple[Neighbour | None, N
     return (shelf[place - 1] if place else None), (shelf[place + 1] if place + 1 < len(shelf) else None)
 
 
-__all__ = ["CaseError", "Found", "Neighbour", "find_lesson", "find_neighbours"]
+def search_lessons(text: str, user: Reader = None) -> list[Neighbour]:
+    """Return the lessons with every word of the text in their title, then the built-in ones that discuss it."""
+    words, library = text.lower().split(), load_library()
+    titles = {slug: lesson.head.title for slug, lesson in library.items()}
+    titles.update(get_visible_cases(user).values_list("slug", "title"))
+    passages = list(titles.items())
+    for slug, lesson in library.items():
+        head = lesson.head
+        passages.append((slug, f"{head.title} {head.theme} {head.question} {head.explanation}"))
+    slugs = dict.fromkeys(slug for slug, passage in passages if all(word in passage.lower() for word in words))
+    return [Neighbour(slug, titles[slug]) for slug in slugs]
+
+
+__all__ = ["CaseError", "Found", "Neighbour", "find_lesson", "find_neighbours", "search_lessons"]

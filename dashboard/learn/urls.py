@@ -10,6 +10,7 @@ cluster_patterns = [
 
 urlpatterns = [
     path("learn/", lessons.learn, name="learn"),
+    path("learn/find.json", lessons.find_lessons, name="lesson-find"),
     path("learn/new/", editor.case_new, name="case-new"),
     path("learn/<slug:slug>/", lessons.lesson_page, name="lesson"),
     path("learn/<slug:slug>.yaml", editor.case_file, name="case-file"),

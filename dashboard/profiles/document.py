@@ -47,7 +47,7 @@ class Document:
         except config.InvalidConfiguration as error:
             self.errors = [self._located(one) for one in error.errors[:MAX_ERRORS]]
         except Invalid as error:
-            self.errors = [f"{error}. Change the version on the Time page first."]
+            self.errors = [f"{error}. Change the Kubernetes version above first."]
         else:
             return normalize_configuration(configuration)
         return {}

@@ -10,6 +10,8 @@ from django.http import HttpRequest, HttpResponse, HttpResponseBase
 from django.shortcuts import redirect
 from django.views.decorators.http import require_http_methods
 
+from dashboard.clusters.presenters.settings import build_settings_context
+from dashboard.clusters.views.time import FormErrors, submit_form
 from dashboard.common.actions import announce_change as tell_done
 from dashboard.common.downloads import download, file_stem
 from dashboard.common.formatting import join_words
@@ -48,7 +50,7 @@ class Edited:
 
 
 @require_http_methods(["GET", "HEAD", "POST"])
-def profile_page(request: HttpRequest, cluster: str) -> HttpResponse:
+def profile_page(request: HttpRequest, cluster: str) -> HttpResponseBase:
     row = cluster_or_404(cluster)
     at = read_at_seq(request, row)
     edited = _load_editor_state(row if at is None else as_of(row, at))
@@ -58,6 +60,9 @@ def profile_page(request: HttpRequest, cluster: str) -> HttpResponse:
         raise PermissionDenied("You do not have permission to change clusters.")
     if at is not None:
         raise PermissionDenied(f"Event {at} is in the past and read-only.")
+    if request.POST.get("form") in ("settings", "autoscalers"):
+        errors = FormErrors()
+        return submit_form(request, row, errors) or _render_editor(request, edited, status=400, errors=errors)
     save = _save_yaml if "document" in request.POST else _save_forms
     return save(request, edited) or _render_editor(request, edited, status=400)
 
@@ -130,7 +135,10 @@ def _describe_unsaved(forms: list[Form], profiles: list[Profile]) -> str:
     return f"Saving now would change {join_words([*named[:CHANGES], *more])}."
 
 
-def _render_editor(request: HttpRequest, edited: Edited, status: int = 200) -> HttpResponse:
+def _render_editor(
+    request: HttpRequest, edited: Edited, status: int = 200, errors: FormErrors | None = None
+) -> HttpResponse:
+    errors = errors or FormErrors()
     behavior = edited.shared.first.behavior
     offered = list_presets(behavior)
     response = show(
@@ -152,6 +160,9 @@ def _render_editor(request: HttpRequest, edited: Edited, status: int = 200) -> H
         level=3 if len(edited.forms) > 1 else 2,
         wrong=sum(form.wrong for form in edited.forms) + len(edited.document.errors),
         missing=sorted({name for form in edited.forms for name in form.faults if name}),
+        may_write=may_write(request.user),
+        faults=errors.by_form,
+        **build_settings_context(edited.row, errors.lines, errors.autoscalers),
     )
     response.status_code = status
     return response

@@ -106,6 +106,10 @@ class CheckpointAdmin(ReadOnlyAdmin):
     def number(self, checkpoint: Checkpoint) -> str:
         return f"{checkpoint.seq:,}"
 
+    def get_model_perms(self, request: HttpRequest) -> dict[str, bool]:
+        """Keep checkpoints out of the index and the navigation. Their pages still open."""
+        return {}
+
     def get_queryset(self, request: HttpRequest) -> models.QuerySet[Checkpoint]:
         return super().get_queryset(request).defer("blob")
 

@@ -13,6 +13,9 @@ const PAGES = [
 const ofCluster = (base) =>
   base
     ? [
+        { icon: 'profile', text: 'Profiles: scheduler settings', note: '', href: `${base}profiles/` },
+        { icon: 'clock', text: 'Scenario: load or cancel timed changes', note: '', href: `${base}scenario/` },
+        { icon: 'branch', text: 'Branch: create a named copy', note: '', href: `${base}branch/` },
         { icon: 'export', text: 'Export: objects, Chrome trace, event log, tables', note: '', href: `${base}export/` },
         { icon: 'learn', text: 'Save as lesson: create a question from this state', note: '', href: `${base}case/` },
       ]
@@ -36,6 +39,8 @@ export function itemsFor(text, { base, state, found = null, actions, verbs = [],
     { title: 'Time', items: moments(needle, base, state) },
     { title: 'Actions', items: matching(needle, doing.map(actionItem)).slice(0, needle ? EACH : 12) },
     { title: 'Pages', items: matching(needle, [...going.map(actionItem), ...(imports ? [IMPORT] : []), ...PAGES, ...ofCluster(base)]) },
+    { title: 'Settings', items: foundPages(found?.settings, 'profile') },
+    { title: 'Lessons', items: foundPages(found?.lessons, 'learn') },
     { title: 'Search', items: needle ? searches(text.trim(), base) : [] },
   ];
   return groups.filter((group) => group.items.length);

@@ -4,6 +4,7 @@ import { actions, verbs } from './keys.js';
 import { mayImport } from './origin.js';
 import { itemsFor } from './palette-items.js';
 import { then } from './past.js';
+import { ROOT } from './site.js';
 
 const { base, at } = document.documentElement.dataset;
 const FIND_AFTER_MS = 150; // since the last letter
@@ -27,7 +28,7 @@ class Palette {
   constructor() {
     this.input = h('input', {
       type: 'text',
-      placeholder: 'Workload, pool, pod, node, cycle or action',
+      placeholder: 'Workload, pod, node, setting, lesson or action',
       'aria-label': 'Search or command',
       role: 'combobox',
       'aria-expanded': 'true',
@@ -61,15 +62,15 @@ class Palette {
   typed() {
     clearTimeout(this.timer);
     this.list();
-    if (base && this.input.value.trim()) this.timer = setTimeout(() => this.find(this.input.value.trim()), FIND_AFTER_MS);
+    if (this.input.value.trim()) this.timer = setTimeout(() => this.find(this.input.value.trim()), FIND_AFTER_MS);
   }
 
   // Only what was found for the text that stands there counts; what is chosen already stays chosen.
   async find(text) {
     const query = new URLSearchParams({ q: text, ...(at ? { at } : {}) });
-    const answer = await fetch(`${base}find.json?${query}`).catch(() => null);
-    const found = answer?.ok ? await answer.json() : null;
-    if (!found || text !== this.input.value.trim()) return;
+    const ask = (path) => fetch(`${path}find.json?${query}`).then((answer) => (answer.ok ? answer.json() : null)).catch(() => null);
+    const found = Object.assign({}, ...(await Promise.all([base && ask(base), ask(`${ROOT}learn/`)])));
+    if (text !== this.input.value.trim()) return;
     this.found = { text, found };
     const chosen = this.at > 0 ? this.items[this.at] : null;
     this.list();

@@ -153,7 +153,7 @@ def test_a_mirror_follows_pools_and_keeps_them_through_a_new_list(api, transacti
     mirror = create_mirror("prod", "prod")
     with watching(api, mirror) as lines:
         wait_until(lambda: "In sync." in lines)
-        assert admin_client.post("/c/prod/time/", FORM | {"instance_types": upload()}).status_code == 302
+        assert admin_client.post("/c/prod/profiles/", FORM | {"instance_types": upload()}).status_code == 302
         assert load("prod").cluster.get("NodePool", "", "general").parsed
     Mirror.objects.update(cursors={})
     api.lists["/apis/karpenter.sh/v1/nodepools"] = []

@@ -147,7 +147,7 @@ def test_the_admin_links_a_catalogue_that_it_cannot_save_to_the_upload(admin_cli
     assert 'name="_save"' in open_form(2).text
     page = open_form(1350)
     assert (page.status_code, 'name="_save"' in page.text) == (200, False)
-    assert 'href="/c/shop/time/#h-autoscalers"' in page.text
+    assert 'href="/c/shop/profiles/#h-autoscalers"' in page.text
 
 
 def build_scenario(steps, count, pod):

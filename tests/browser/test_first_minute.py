@@ -72,7 +72,7 @@ def test_every_page_has_the_same_frame_and_it_fits(visit, writer):
     branch = elsewhere(services.cluster_branch, cluster.pk, None, name)
     elsewhere(services.run_start, branch.pk, 1, "time=+10m")
     visitor = visit().log_in()
-    for path in ("", "time/", "problems/"):
+    for path in ("", "problems/"):
         page = visitor.open(f"/c/{name}/{path}")
         expect(page.locator("connection-chip")).to_contain_text("Simulating")
         for width in (1280, 1440, 1700, 1900):

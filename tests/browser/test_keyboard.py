@@ -113,7 +113,7 @@ def test_a_case_from_its_question_to_the_next_case_by_keys_alone(visit, site):
     [
         ("profiles/", "Weight of NodeAffinity", "4"),
         ("cycles/", "Pod", "default/nothing"),
-        ("time/", "Max backoff, s", "20"),
+        ("profiles/", "Max backoff, s", "20"),
     ],
 )
 def test_a_form_sent_by_enter_gives_the_field_its_focus_back(visit, cluster, address, field, typed):

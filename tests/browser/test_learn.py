@@ -68,7 +68,9 @@ def test_a_case_file_is_dropped_and_mended(visit: Any, writer: Any) -> None:
 
 def test_the_first_two_lessons_use_the_queue_diagram_and_the_heatmap(visit: Any) -> None:
     visitor = visit(color_scheme="light", reduced_motion="reduce")
-    page = visitor.open("/learn/three-queues/?guess=BackoffQ")
+    page = visitor.open("/learn/three-queues/?guess=ActiveQ")
+    expect(page.locator("#verdict")).to_have_text("incorrect You answered ActiveQ. The answer is BackoffQ.")
+    expect(page.locator("#verdict")).to_be_in_viewport()
     for place in ("active", "unschedulable", "backoff"):
         expect(page.locator(f"[data-box={place}] [data-pod]")).to_contain_text("shop/web")
         page.get_by_role("button", name="Next move").click()

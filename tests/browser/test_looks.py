@@ -35,7 +35,7 @@ UNITED = {"c/demo/uniteddeployments/<str:namespace>/<str:name>": "c/rollout/unit
 MORE = (
     "/c/demo/cycles/2/",
     "/c/demo/?at=5",
-    "/c/demo/time/?at=5",
+    "/c/demo/scenario/",
     "/c/demo/pods/default/web-0/",
     "/c/demo/nodes/?view=map",
     "/c/autoscaled/workloads/Deployment/batch/render/?yaml=1",

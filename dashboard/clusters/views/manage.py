@@ -10,6 +10,7 @@ from django.http import HttpRequest, HttpResponse
 from django.shortcuts import redirect
 from django.views.decorators.http import require_http_methods, require_POST, require_safe
 
+from dashboard.clusters.presenters.settings import search_settings
 from dashboard.common.formatting import format_clock
 from dashboard.common.links import get_object_url
 from dashboard.common.search import search_rows
@@ -138,7 +139,7 @@ def find_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     """Search for `?q=`: pods and nodes with the syntax of their lists, and workloads and pools by kind and name.
 
     Return `{"pods": [{"key", "note"}], "nodes": [{"name", "note"}]}` with the first few matches of each.
-    `workloads` and `pools` are lists of `{"name", "note", "url"}`.
+    `workloads`, `pools` and `settings` are lists of `{"name", "note", "url"}`.
     """
     text = request.GET.get("q", "").strip()[:TEXT_LIMIT]
     found = {"pods": _search_pods(cluster, text), "nodes": _search_nodes(cluster, text), "workloads": [], "pools": []}
@@ -146,6 +147,7 @@ def find_json(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         workloads = ((key, f"{key[0]}, {own.ready} ready") for key, own in get_workloads(cluster).items())
         pools = ((pool.key, f"{pool.noun}, {count(len(pool.nodes), 'node')}") for pool in get_pools(cluster))
         found |= {"workloads": _find_named(cluster, text, workloads), "pools": _find_named(cluster, text, pools)}
+    found["settings"] = search_settings(cluster, text)[:EACH] if text else []
     return json_response(found)
 
 

@@ -21,7 +21,7 @@ from dashboard.cycles.presenters.today import recompute_today
 from dashboard.learn.bounds import SIZE_LIMITS
 from dashboard.learn.journey import load_journey
 from dashboard.learn.lesson import THEMES, Lesson, load_library
-from dashboard.learn.lookup import CaseError, Found, find_lesson, find_neighbours
+from dashboard.learn.lookup import CaseError, Found, find_lesson, find_neighbours, search_lessons
 from dashboard.learn.page import explain_score, load_outcome
 from dashboard.learn.picture import build_initial_state
 from dashboard.learn.reconcile import load_reconcile
@@ -40,6 +40,7 @@ from scheduler.services.scenarios import scenario_load
 
 STAGES = ("filter", "score", "pick", "answer")
 _IN_PROCESS = "Lessons are scored in process."
+_MAX_MATCHES, _MAX_QUERY_LENGTH = 4, 200
 _MAX_ROWS = SIZE_LIMITS["nodes"]
 
 
@@ -58,6 +59,15 @@ def learn(request: HttpRequest) -> HttpResponse:
         own=own,
         may_create=may_create(request.user),
     )
+
+
+@require_safe
+def find_lessons(request: HttpRequest) -> HttpResponse:
+    """Search for `?q=`. Return the best matches as `{"lessons": [{"name", "note", "url"}]}`."""
+    text = request.GET.get("q", "").strip()[:_MAX_QUERY_LENGTH]
+    matches = search_lessons(text, request.user)[:_MAX_MATCHES] if text else []
+    links = [{"name": title, "note": "", "url": reverse("lesson", args=(slug,))} for slug, title in matches]
+    return json_response({"lessons": links})
 
 
 @require_safe

@@ -27,7 +27,6 @@ function show() {
     parts.findLast((part) => !part.hidden).after(on);
     on.querySelector('[data-next-text]').textContent = `Next: ${bar.querySelector(`[data-go="${stage + 1}"]`).dataset.name}`;
   }
-  if (stage >= LAST) keep(page.dataset.lesson, page.dataset.right);
 }
 
 function go(to) {
@@ -50,13 +49,15 @@ if (bar) {
   bind(']', 'next stage', () => go(stage + 1), () => stage < LAST);
   bind('[', 'previous stage', () => go(stage - 1), () => stage > 1);
   show();
-} else if (page.dataset.right) keep(page.dataset.lesson, page.dataset.right);
+}
+if (page.dataset.right) keep(page.dataset.lesson, page.dataset.right);
 
 // To the arithmetic of a cell the browser leads by itself.
 const guessed = asked.has('guess') && document.referrer.split('?')[0] === location.origin + location.pathname;
-if (parts.length && asked.has('guess') && !asked.has('cell')) {
-  if (guessed) lead(parts.find((part) => Number(part.dataset.stage) === (bar ? stage : LAST)));
-  (bar ?? parts[0]).scrollIntoView({ block: 'start' });
+const verdict = document.getElementById('verdict');
+if (verdict && !asked.has('cell')) {
+  if (guessed) lead(verdict);
+  verdict.scrollIntoView({ block: 'start' });
 }
 
 // The same stage, large.

@@ -3,7 +3,8 @@ import { announce } from '../dom.js';
 import { fetched, follow, swap } from '../swap.js';
 import { running } from '../transport.js';
 
-const [form, yaml] = ['profiles', 'document'].map((id) => document.getElementById(id));
+const forms = ['profiles', 'settings', 'autoscalers', 'document'].map((id) => document.getElementById(id));
+const [form] = forms;
 const told = document.getElementById('p-unsaved');
 const presets = JSON.parse(document.getElementById('presets').textContent);
 let settled = []; // forms that are being sent or discarded
@@ -16,16 +17,15 @@ const isChanged = (part) => [...part.querySelectorAll('[data-saved]')].some((one
 function filledBy(button) {
   const { profile } = button.closest('[data-profile]').dataset;
   const pairs = Object.entries(presets[button.dataset.preset]).map(([name, text]) => [form.elements.namedItem(`${profile}-${name}`), text]);
-  return pairs.filter(([field]) => field);
+  return pairs.filter(([field]) => field && field.type !== 'hidden');
 }
 
-// The order of scores changes no total, and what is switched off moves to the end once it is saved.
-const holds = ([field, text]) => /-score-.*-position$/.test(field.name) || textOf(field) === text;
+const holds = ([field, text]) => textOf(field) === text;
 
 function mark() {
   if (!told) return;
-  told.hidden = ![form, yaml].some(isChanged);
-  document.getElementById('p-save').setAttribute('form', isChanged(yaml) && !isChanged(form) ? yaml.id : form.id);
+  told.hidden = !forms.some(isChanged);
+  document.getElementById('p-save').setAttribute('form', (forms.find(isChanged) ?? form).id);
   for (const row of form.querySelectorAll('[data-row]')) row.toggleAttribute('data-changed', isChanged(row));
   for (const button of form.querySelectorAll('[data-preset]')) button.setAttribute('aria-pressed', filledBy(button).every(holds));
 }
@@ -56,27 +56,27 @@ form.addEventListener('input', ({ target }) => {
   const weight = target.checked && target.closest('[data-row]').querySelector('[name$="-weight"]');
   if (weight) weight.value ||= weight.dataset.saved; // a preset empties the weight of what it switches off
 });
-for (const one of [form, yaml]) {
+for (const one of forms) {
   one.addEventListener('input', mark);
   one.addEventListener('submit', () => {
     settled = [one];
   });
 }
 document.querySelector('[data-discard]')?.addEventListener('click', () => {
-  settled = [form, yaml];
+  settled = forms;
 });
 addEventListener('beforeunload', (event) => {
-  if ([form, yaml].some((one) => !settled.includes(one) && isChanged(one))) event.preventDefault();
+  if (forms.some((one) => !settled.includes(one) && isChanged(one))) event.preventDefault();
   settled = [];
 });
 addEventListener('pageshow', mark); // the browser may have put back what was typed
 mark();
 
 const { store } = await running;
-const baseOf = (page) => page.querySelector('#profiles [name=base]').value;
+const baseOf = (page) => page.querySelector('#profiles [name=base]').value + page.getElementById('t-settings').dataset.key;
 follow(store, async () => {
-  const page = [form, yaml].some(isChanged) ? null : await fetched(location.href);
-  if (!page?.getElementById(form.id) || [form, yaml].some(isChanged) || baseOf(page) === baseOf(document)) return;
+  const page = forms.some(isChanged) ? null : await fetched(location.href);
+  if (!page?.getElementById(form.id) || forms.some(isChanged) || baseOf(page) === baseOf(document)) return;
   swap(page);
   mark();
 });

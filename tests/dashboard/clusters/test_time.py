@@ -10,7 +10,8 @@ from dashboard.clusters.forms import KIND
 from scheduler import services, store
 from scheduler.engine.settings import CLASSIC, Settings
 from scheduler.models import Cluster, Event, Node, Pod
-from scheduler.services import cycle_step, node_delete, run_start
+from scheduler.services import cycle_step, node_delete
+from scheduler.services.mirrors import create_mirror
 from tests.scheduler.builders import a_cluster
 
 pytestmark = pytest.mark.django_db(transaction=True)
@@ -87,9 +88,9 @@ def test_a_wrong_setting_is_told_beside_its_field_and_nothing_is_saved(admin_cli
 def test_a_scenario_is_planned_shown_and_cancelled(admin_client):
     cluster = a_cluster()
     assert post(admin_client, cluster, "scenario", text=STEP).status_code == 302
-    assert admin_client.get(f"/c/{cluster.name}/time/").context["to_come"] == 1
+    assert admin_client.get(f"/c/{cluster.name}/scenario/").context["to_come"] == 1
     assert post(admin_client, cluster, "cancel").status_code == 302
-    assert admin_client.get(f"/c/{cluster.name}/time/").context["to_come"] == 0
+    assert admin_client.get(f"/c/{cluster.name}/scenario/").context["to_come"] == 0
 
 
 def test_a_wrong_scenario_is_told_by_line_and_kept_in_the_field(admin_client):
@@ -101,10 +102,10 @@ def test_a_wrong_scenario_is_told_by_line_and_kept_in_the_field(admin_client):
     assert "- at: never" in text
 
 
-def test_the_page_says_what_undo_would_take_back_and_takes_it_back(admin_client):
+def test_the_undo_form_takes_back_the_last_action(admin_client):
     cluster = a_cluster(pods=1)
     cycle_step(cluster.pk)
-    undo = admin_client.get(f"/c/{cluster.name}/time/").context["undo"]
+    undo = services.undoable(cluster.pk)
     assert undo.text.startswith("cycle 1: default/web-0 scheduled to")
     assert post(admin_client, cluster, "undo", head=str(undo.head)).status_code == 302
     assert order(admin_client, cluster, "undo").status_code == 409
@@ -115,19 +116,19 @@ def test_several_deeds_are_taken_back_at_once_and_that_is_one_deed(admin_client)
     begun = Cluster.objects.get(pk=cluster.pk).seq
     for _ in range(3):
         cycle_step(cluster.pk)
-    told = admin_client.get(f"/c/{cluster.name}/time/").context
-    second = told["further"][0]
-    assert [one.text.partition(":")[0] for one in (told["undo"], *told["further"])][:3] == [
+    actions = services.undoables(cluster.pk, 3)
+    second = actions[1]
+    assert [one.text.partition(":")[0] for one in actions] == [
         "cycle 3",
         "cycle 2",
         "cycle 1",
     ]
-    assert [one.to_seq for one in told["further"]][1] == begun
+    assert actions[2].to_seq == begun
     fields = {"form": "undo", "head": str(second.head), "to": str(second.to_seq)}
     admin_client.post(f"/c/{cluster.name}/time/", fields)
     placed = Pod.objects.filter(cluster=cluster).exclude(node_name="")
     assert placed.filter(name__startswith="web").count() == 1
-    redo = admin_client.get(f"/c/{cluster.name}/time/").context["redo"]
+    redo = services.redoable(cluster.pk)
     assert redo.text.startswith("all up to cycle 3: default/web-")
     assert post(admin_client, cluster, "undo", redo="1", head=str(redo.head)).status_code == 302
     assert placed.filter(name__startswith="web").count() == 3
@@ -136,10 +137,7 @@ def test_several_deeds_are_taken_back_at_once_and_that_is_one_deed(admin_client)
 def test_redo_is_offered_only_while_it_brings_something_back(admin_client):
     cluster = a_cluster(pods=2)
     cycle_step(cluster.pk)
-    address = f"/c/{cluster.name}/time/"
-    assert b"Redo restores" not in admin_client.get(address).content
     undone = order(admin_client, cluster, "undo").json()
-    assert b"Redo restores <b>cycle 1: default/web-0 scheduled to" in admin_client.get(address).content
     cycle_step(cluster.pk)
     assert post(admin_client, cluster, "undo", redo="1", head=str(undone["seq"])).status_code == 400
     told = order(admin_client, cluster, "redo")
@@ -162,7 +160,7 @@ def test_a_message_that_tells_of_an_undo_carries_its_redo(admin_client):
 def test_what_one_did_meanwhile_is_not_told_as_somebody_elses(admin_client):
     cluster = a_cluster(pods=3)
     cycle_step(cluster.pk)
-    seen = admin_client.get(f"/c/{cluster.name}/time/").context["undo"].head
+    seen = services.undoable(cluster.pk).head
     order(admin_client, cluster, "step")
     own = post(admin_client, cluster, "undo", head=str(seen)).context["faults"]["undo"]
     assert own[0].startswith("You changed the cluster after")
@@ -189,10 +187,10 @@ def test_every_page_of_a_branch_says_where_it_comes_from_and_leads_to_the_same_p
     for place in ("", "pods/default/web-0/", "time/"):
         page = admin_client.get(f"/c/early/{place}").content.decode()
         assert f'<a class="topbar-origin hide-m" href="/c/{cluster.name}/{place}"' in page
-        event = "" if place.startswith("pods") else " at event 2"
+        event = "" if place else " at event 2"
         assert f'of </span>{cluster.name}<span class="topbar-origin-more">{event}, Uncordon n-1</span>' in page
     assert "topbar-origin" not in admin_client.get(f"/c/{cluster.name}/").content.decode()
-    assert admin_client.get(f"/c/{cluster.name}/time/").context["branches"] == ["early"]
+    assert admin_client.get(f"/c/{cluster.name}/branch/").context["branches"] == ["early"]
     services.cluster_delete(cluster.pk)
     assert "topbar-origin" not in admin_client.get("/c/early/").content.decode()
 
@@ -223,9 +221,8 @@ def test_a_condition_that_cannot_be_read_is_told(admin_client, monkeypatch):
     cluster = a_cluster()
     answer = order(admin_client, cluster, "run", until="soon")
     assert (answer.status_code, "invalid condition" in answer.json()["error"]) == (400, True)
-    page = post(admin_client, cluster, "run", until="soon", cap="7").content.decode()  # what was typed stays
-    assert 'value="soon"' in page
-    assert 'value="7"' in page
+    page = post(admin_client, cluster, "run", until="soon", cap="7").content.decode()
+    assert "invalid condition" in page
     assert post(admin_client, cluster, "run", until="bound:web-0", cap="5").status_code == 302
     cluster.refresh_from_db()
     assert cluster.until == "bound:default/web-0,cycle=5"
@@ -247,63 +244,36 @@ def test_a_backoff_is_a_number_of_seconds(admin_client, seconds):
     assert "podInitialBackoffSeconds" not in settings_of(cluster)[1]
 
 
-def test_run_until_offers_the_speed_only_where_there_is_one(admin_client):
-    cluster = a_cluster()
-    Cluster.objects.update(speed=10)
-    assert "Run at max speed" in admin_client.get(f"/c/{cluster.name}/time/").content.decode()
-    Cluster.objects.update(speed=0)
-    assert "Run at max speed" not in admin_client.get(f"/c/{cluster.name}/time/").content.decode()
+@pytest.mark.parametrize("is_on", [True, False])
+def test_profiles_saves_the_settings_and_keeps_the_controllers(admin_client, is_on):
+    cluster = a_cluster(name="demo", settings=Settings(controllers=is_on))
+    rejected = admin_client.post("/c/demo/profiles/", {"form": "settings", "ready_us": "soon"})
+    assert rejected.status_code == 400
+    assert 'data-saved="1s" name="ready_us" value="soon"' in rejected.text
+    assert 'name="controllers"' not in rejected.text
+    assert admin_client.post("/c/demo/profiles/", {"form": "settings", "ready_us": "2s"}).url == "/c/demo/profiles/"
+    settings, _ = settings_of(cluster)
+    assert (settings.controllers, settings.ready_us) == (is_on, 2_000_000)
 
 
-def test_in_the_past_the_page_tells_the_time_of_then_and_not_why_the_run_stopped_since(admin_client):
-    cluster = a_cluster(pods=1)
-    cluster.refresh_from_db()
-    then, now_us = cluster.seq, cluster.now_us
-    cycle_step(cluster.pk)
-    Cluster.objects.update(wanted_reason="Nothing left to do: no pod waits.")
-    cluster.refresh_from_db()
-    page = admin_client.get(f"/c/{cluster.name}/time/", {"at": then}).content.decode()
-    assert f'data-now="{now_us}"' in page
-    assert cluster.now_us > now_us
-    assert f"Event {then} of {cluster.seq}</h1>" in page
-    assert "Nothing left to do" not in page
-    assert "Nothing left to do" in admin_client.get(f"/c/{cluster.name}/time/").content.decode()
+def test_settings_are_disabled_in_the_past_and_a_mirror_can_change_only_its_autoscalers(admin_client):
+    def list_disabled(client, address):
+        return [bool(word) for word in re.findall(r'<fieldset class="time[^"]*"( disabled)?', client.get(address).text)]
+
+    a_cluster(name="demo")
+    create_mirror("prod", "prod")
+    assert list_disabled(admin_client, "/c/demo/profiles/") == [False, False]
+    assert list_disabled(admin_client, "/c/demo/profiles/?at=2") == [True, True]
+    assert list_disabled(writer(), "/c/demo/profiles/") == [True, True]
+    assert list_disabled(admin_client, "/c/prod/profiles/") == [True, False]
 
 
-def test_steps_to_come_are_something_left_to_do(admin_client):
-    cluster = a_cluster()
-    post(admin_client, cluster, "scenario", text=STEP)
-    Cluster.objects.update(wanted_reason="Nothing left to do: no pod waits.")
-    assert "Nothing left to do" not in admin_client.get(f"/c/{cluster.name}/time/").content.decode()
-
-
-def test_fields_that_are_off_give_their_reason(admin_client):
-    cluster = a_cluster()
-    address = f"/c/{cluster.name}/time/"
-    past, guest = "The past is read-only", "with permission to change clusters"
-    reasons = {
-        ("The past is read-only. Go to the latest event first.", past): admin_client.get(
-            address, {"at": cluster.seq - 1}
-        ),
-        ("Log in as a user with permission to change clusters.", guest): Client(SERVER_NAME="localhost").get(address),
-        ("Read-only: you need", "“Can change cluster” permission"): writer().get(address),
-    }
-    for (reason, said), response in reasons.items():
-        page = response.content.decode()
-        assert re.search(rf'name="until"[^>]* disabled\s+title="{reason}', page)
-        main = page.partition("<main")[2].partition("</main")[0]
-        assert re.sub(r' title="[^"]*"', "", main).count(said) == 1  # once is enough
-        assert not re.search(r" disabled(?!\s+title=)", main)
-    assert (
-        " disabled" not in admin_client.get(address).content.decode().partition("<main")[2].partition('id="h-undo"')[0]
-    )
-
-
-def test_what_a_run_stops_at_is_told_in_words(admin_client):
-    cluster = a_cluster(pods=1)
-    run_start(cluster.pk, 10, "time=+90s,cycle=+5")
-    page = admin_client.get(f"/c/{cluster.name}/time/").content.decode()
-    assert "Runs until it is <code>00:01:30</code>, or until cycle 5 is complete (5 remaining)" in page
+def test_the_branch_page_copies_the_event_that_it_shows(admin_client):
+    a_cluster(name="demo")
+    assert 'name="seq" value=""' in admin_client.get("/c/demo/branch/").text
+    taken = admin_client.post("/c/demo/branch/?at=2", {"form": "branch", "seq": "2", "name": "demo"}).text
+    assert "already exists" in taken
+    assert 'name="seq" value="2"' in taken
 
 
 def test_a_fault_of_a_scenario_is_told_by_its_line(admin_client):

@@ -24,7 +24,13 @@ def test_only_the_pages_that_simulate_have_the_clock_and_the_transport(browser, 
 def test_the_pages_are_in_two_groups_and_keep_the_event_that_is_shown(browser, cluster):
     page = browser.get(f"/c/{cluster.name}/pods/?at={cluster.seq}").content.decode()
     rail = page[page.index('<nav class="rail"') :].partition("</nav>")[0]
-    diagnose, simulate = re.findall(r'role="group" aria-label="(\w+)">(.*?)</div>', rail, re.DOTALL)
+    simulate, diagnose = re.findall(r'role="group" aria-label="(\w+)">(.*?)</div>', rail, re.DOTALL)
     assert (diagnose[0], simulate[0]) == ("Diagnose", "Simulate")
     assert re.findall(r"/([\w-]+)/\?at=\d", diagnose[1]) == ["problems", "workloads", "pods", "nodes", "what-if"]
     assert "/api/v1/docs" in rail
+
+
+def test_the_time_page_and_the_checkpoints_are_unlisted_but_open(admin_client, cluster):
+    for index, address in ((f"/c/{cluster.name}/", "time/"), ("/admin/", "scheduler/checkpoint/")):
+        assert index + address not in admin_client.get(index).text
+        assert admin_client.get(index + address).status_code == 200

@@ -71,7 +71,7 @@ def test_nodes_are_found(cluster, text, found):
 def test_the_palette_finds_a_few_pods_and_nodes_of_any_page(cluster):
     client = Client(SERVER_NAME="localhost")
     ask = partial(client.get, f"/c/{cluster.name}/find.json")
-    nothing = {"pods": [], "nodes": [], "workloads": [], "pools": []}
+    nothing = {"pods": [], "nodes": [], "workloads": [], "pools": [], "settings": []}
     assert ask({"q": "web-9"}).json() == nothing | {"pods": [{"key": "shop/web-9", "note": "Running, node-0"}]}
     assert [one["name"] for one in ask({"q": "spot"}).json()["nodes"]] == ["spot-1"]
     assert ask({"q": " "}).json() == nothing
@@ -79,3 +79,21 @@ def test_the_palette_finds_a_few_pods_and_nodes_of_any_page(cluster):
     many = a_cluster(nodes=9, pods=9, bound=0)
     found = client.get(f"/c/{many.name}/find.json?q=-").json()
     assert (len(found["pods"]), len(found["nodes"])) == (EACH, EACH)
+
+
+def test_the_palette_finds_settings_that_the_profiles_page_has(browser, cluster):
+    page = browser.get(f"/c/{cluster.name}/profiles/").text
+    expected = {"backoff": "Initial backoff", "Version": "Kubernetes version", "preempt": "Asynchronous preemption"}
+    for text, name in (expected | {"plugins": "Score", "karpenter": "Node autoscalers", "yaml": "Kube"}).items():
+        links = browser.get(f"/c/{cluster.name}/find.json", {"q": text}).json()["settings"]
+        assert links[0]["name"].startswith(name)
+        assert all(f'id="{link["url"].partition("#")[2]}"' in page for link in links)
+
+
+def test_the_palette_finds_lessons_by_title_and_then_by_text(browser):
+    def search(text):
+        return [link["name"] for link in browser.get("/learn/find.json", {"q": text}).json()["lessons"]]
+
+    assert search("preempt")[:2] == ["Preemption victims", "Preemption and disruption budgets"]
+    assert search("backoff")[0] == "The three queues"
+    assert search(" ") == search("preempt zebra") == []

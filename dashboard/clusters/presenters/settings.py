@@ -1,0 +1,73 @@
+"""Shows and searches a cluster's version, queue, clock and autoscaler settings."""
+
+import zlib
+from datetime import datetime
+from typing import Any
+
+from django.urls import reverse
+
+from dashboard.clusters.forms import AutoscalersForm, Line, build_fields, preset_of
+from scheduler import store
+from scheduler.analysis.ignored_fields import IgnoredFields
+from scheduler.engine.autoscalers.karpenter.instance_types import get_supplied_catalog
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.versions import CLASSIC_VERSIONS, get_behavior
+from scheduler.models import Cluster
+from scheduler.store.cache import LRUCache
+
+_SECTIONS = {
+    "h-score-0": "Score plugins and weights",
+    "h-filter-0": "Filter plugins",
+    "h-arguments-0": "Plugin arguments: scoring strategy, preemption, topology spread",
+    "h-older": "The scheduler of versions 1.16 and 1.17",
+    "h-autoscalers": "Node autoscalers: Karpenter, node groups, instance types",
+    "yaml": "KubeSchedulerConfiguration as YAML",
+}
+_ignored: LRUCache[tuple[int, datetime, int], list[str]] = LRUCache(8)
+
+
+def omit_controllers(switches: list[Line]) -> list[Line]:
+    """Return the switches that pages offer. Step and Run turn the controllers on."""
+    return [line for line in switches if line.name != "controllers"]
+
+
+def build_settings_context(
+    cluster: Cluster, lines: tuple[list[Line], list[Line]] | None, autoscalers: AutoscalersForm | None
+) -> dict[str, Any]:
+    """Return the context of the settings forms. `lines` and `autoscalers` hold rejected values to show again."""
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        texts, switches = lines or build_fields(simulation.settings, simulation.configuration)
+        switches = omit_controllers(switches)
+        saved_autoscalers = AutoscalersForm.from_settings(simulation.settings.get_autoscaling())
+        state_key = cluster.pk, cluster.created, simulation.seq
+        return {
+            "texts": texts,
+            "switches": switches,
+            "settings_key": zlib.crc32(repr([(line.name, line.saved) for line in (*texts, *switches)]).encode()),
+            "preset": preset_of(simulation.settings),
+            "classic_versions": CLASSIC_VERSIONS,
+            "max_backoff": simulation.profiles.max_backoff_seconds,
+            "ignored": _ignored.get_or_create(state_key, lambda: _list_ignored(simulation)),
+            "autoscalers": autoscalers or saved_autoscalers,
+            "saved_autoscalers": saved_autoscalers.initial,
+            "catalog": get_supplied_catalog(simulation),
+        }
+
+
+def _list_ignored(simulation: Simulation) -> list[str]:
+    ignored = IgnoredFields(get_behavior(CLASSIC_VERSIONS[0]), simulation.configuration)
+    ignored.add_objects(simulation)
+    return ignored.list_names()
+
+
+def search_settings(cluster: Cluster, text: str) -> list[dict[str, str]]:
+    """Return a link to each field and section of the Profiles page whose label has every word of the text."""
+    with store.reading(cluster.pk, cluster.seq) as simulation:
+        texts, switches = build_fields(simulation.settings, simulation.configuration)
+    labels = {f"s-{line.name}": line.label for line in (*texts, *omit_controllers(switches))} | _SECTIONS
+    page, words = reverse("profiles", args=(cluster.name,)), text.lower().split()
+    return [
+        {"name": label, "note": "Profiles", "url": f"{page}#{anchor}"}
+        for anchor, label in labels.items()
+        if all(word in label.lower() for word in words)
+    ]
