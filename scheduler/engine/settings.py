@@ -162,7 +162,7 @@ class Settings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             return (
                 f"Kubernetes {self.kube_version} is simulated as {self.behavior.version}, because an earlier Podium "
                 "stored this cluster. To change that for new cycles, set the version again with --kube-version or on "
-                "the Time page."
+                "the Profiles page."
             )
         source = f", detected from {self.kube_version_source}" if self.kube_version_source else ""
         return describe_unsupported(self.kube_version) or f"Simulating Kubernetes {self.kube_version}{source}."

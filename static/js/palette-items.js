@@ -3,30 +3,17 @@ import { age, plural } from './format.js';
 import { ROOT } from './site.js';
 
 const EACH = 6; // hits a group
-const IMPORT = { icon: 'import', text: 'Import a cluster: file, text or sample', note: '', href: `${ROOT}import/` };
-const PAGES = [
+
+const listOtherPages = (base) => [
   { icon: 'board', text: 'All clusters', note: '', href: ROOT },
-  { icon: 'learn', text: 'Learn: scheduling lessons', note: '', href: `${ROOT}learn/` },
-  { icon: 'admin', text: 'Admin: edit nodes, pods and users', note: '', href: `${ROOT}admin/` },
+  { icon: 'learn', text: 'Save as lesson: create a question from this state', note: '', href: `${base}case/` },
 ];
 
-const ofCluster = (base) =>
-  base
-    ? [
-        { icon: 'profile', text: 'Profiles: scheduler settings', note: '', href: `${base}profiles/` },
-        { icon: 'clock', text: 'Scenario: load or cancel timed changes', note: '', href: `${base}scenario/` },
-        { icon: 'branch', text: 'Branch: create a named copy', note: '', href: `${base}branch/` },
-        { icon: 'export', text: 'Export: objects, Chrome trace, event log, tables', note: '', href: `${base}export/` },
-        { icon: 'learn', text: 'Save as lesson: create a question from this state', note: '', href: `${base}case/` },
-      ]
-    : [];
-
 // `known`: {base, state (a BoardState or null), found (what the server found for this text, or null), actions: [{key, text,
-// run}], imports (whether importing is offered)}. Gives [{title, items: [{icon, text, note, href | run}]}].
-export function itemsFor(text, { base, state, found = null, actions, verbs = [], imports = false }) {
+// run}], pages (the navigation's links, as items)}. Gives [{title, items: [{icon, text, note, href | run}]}].
+export function itemsFor(text, { base, state, found = null, actions, verbs = [], pages = [] }) {
   const needle = text.trim().toLowerCase();
   const said = spoken(text.trim(), verbs, state);
-  const [doing, going] = [false, true].map((leads) => actions.filter(({ key }) => key.startsWith('G ') === leads));
   const groups = [
     { title: 'Commands', items: said },
     { title: 'Workloads', items: foundPages(found?.workloads, 'table') },
@@ -37,8 +24,8 @@ export function itemsFor(text, { base, state, found = null, actions, verbs = [],
     ]),
     { title: 'Cycles', items: cycles(needle, base, state) },
     { title: 'Time', items: moments(needle, base, state) },
-    { title: 'Actions', items: matching(needle, doing.map(actionItem)).slice(0, needle ? EACH : 12) },
-    { title: 'Pages', items: matching(needle, [...going.map(actionItem), ...(imports ? [IMPORT] : []), ...PAGES, ...ofCluster(base)]) },
+    { title: 'Actions', items: matching(needle, actions.map(actionItem)).slice(0, needle ? EACH : 12) },
+    { title: 'Pages', items: matching(needle, [...pages, ...(base ? listOtherPages(base) : [])]) },
     { title: 'Settings', items: foundPages(found?.settings, 'profile') },
     { title: 'Lessons', items: foundPages(found?.lessons, 'learn') },
     { title: 'Search', items: needle ? searches(text.trim(), base) : [] },

@@ -1,7 +1,6 @@
 // The command palette: Ctrl K, type, arrows, Enter. One dialog, made when first wanted.
 import { h, icon } from './dom.js';
 import { actions, verbs } from './keys.js';
-import { mayImport } from './origin.js';
 import { itemsFor } from './palette-items.js';
 import { then } from './past.js';
 import { ROOT } from './site.js';
@@ -23,6 +22,9 @@ function open() {
   palette ??= new Palette();
   palette.show();
 }
+
+const listPages = () =>
+  [...document.querySelectorAll('.rail a')].map((link) => ({ icon: 'right', text: link.dataset.label, note: '', href: link.pathname }));
 
 class Palette {
   constructor() {
@@ -80,7 +82,7 @@ class Palette {
 
   list() {
     const found = this.found?.text === this.input.value.trim() ? this.found.found : null;
-    this.groups = itemsFor(this.input.value, { base, state: this.state, found, actions: actions(), verbs: verbs(), imports: mayImport() });
+    this.groups = itemsFor(this.input.value, { base, state: this.state, found, actions: actions(), verbs: verbs(), pages: listPages() });
     this.items = this.groups.flatMap((group) => group.items);
     this.at = 0;
     let place = 0;

@@ -1,6 +1,6 @@
 // @ts-check
 // The flow from a UnitedDeployment's replicas to its pods: selecting a subset, the arrow keys, and its table.
-import { bind, tell } from './keys.js';
+import { tell } from './keys.js';
 import { setParameter } from './united-folds.js';
 
 const sheet = /** @type {HTMLElement} */ (document.querySelector('[data-flow]'));
@@ -59,6 +59,5 @@ export function startFlow(refresh) {
   tell('↑ ↓ ← →', 'move among subsets and nodes');
   tell('Enter', "open a subset's workload");
   tell('Esc', 'return to the subset');
-  bind('T', 'pod placement: flow or table', toggleTable);
   restoreFlow();
 }

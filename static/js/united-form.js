@@ -43,7 +43,6 @@ export function refreshForm(page) {
     if (field.value.trim() !== value.trim()) field.value = value;
     if (field !== before && field === document.activeElement) field.setSelectionRange(before.selectionStart, before.selectionEnd);
   }
-  form.querySelector('fieldset')?.toggleAttribute('disabled', Boolean(page.querySelector('#ud-form fieldset:disabled')));
   slider.max = page.querySelector('[data-slider]')?.getAttribute('max') ?? slider.max;
   showState();
 }

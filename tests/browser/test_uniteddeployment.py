@@ -197,7 +197,7 @@ def test_a_new_image_rolls_by_partitions_from_the_page_to_the_nodes(visit, runni
     expect(page.get_by_role("region", name="Phase status")).to_contain_text("updatedRevision")
     press_when_loaded(page, "End")
     page.locator("body:has(#u-due:not(:has-text('at event')))").wait_for()
-    press_when_loaded(page, "t")
+    page.locator("[data-flow-view]").click()
     where = page.get_by_role("region", name="Table of pod placement")
     where.get_by_role("link", name="b-1").first.click()
     expect(page.get_by_role("heading", level=1)).to_contain_text("b-1")

@@ -83,7 +83,7 @@ def test_the_profile_page_accepts_a_policy(admin_client):
 def test_a_policy_is_refused_for_a_newer_version(admin_client):
     create(version="1.34")
     refused = admin_client.post("/c/demo/profiles/", {"document": json.dumps(POLICY)})
-    assert (refused.status_code, b"Change the version on the Time page first." in refused.content) == (400, True)
+    assert (refused.status_code, b"Change the Kubernetes version above first." in refused.content) == (400, True)
 
 
 def test_the_profile_page_names_the_arguments_that_are_ignored(admin_client):

@@ -6,7 +6,7 @@ import { board } from './fixture.mjs';
 const known = (state = board()) => ({
   base: '/c/demo/',
   state,
-  imports: true,
+  pages: [{ text: 'Import', href: '/import/' }],
   actions: [{ key: 'S', text: 'step one cycle', run: () => {} }],
 });
 const titles = (text, with_ = known()) => itemsFor(text, with_).map((group) => group.title);
@@ -16,24 +16,15 @@ test('without a text actions and pages are offered', () => {
   assert.deepEqual(titles(''), ['Actions', 'Pages']);
 });
 
-test('what leads to a page stands among the pages', () => {
-  const actions = [...known().actions, { key: 'G Q', text: 'go to queue', run: () => {} }];
-  const [doing, pages] = itemsFor('', { ...known(), actions });
-  assert.deepEqual(doing.items.map(({ text }) => text), ['Step one cycle']);
-  assert.equal(pages.items[0].text, 'Go to queue');
-});
-
-test('importing is found by its name, in a cluster and outside of one', () => {
+test('the pages of the navigation are found by name, in a cluster and outside of one', () => {
   assert.equal(hits('impor', 'Pages')[0].href, '/import/');
-  const outside = itemsFor('import', { base: undefined, state: null, actions: [], imports: true });
-  assert.deepEqual(
-    outside.map((group) => [group.title, group.items[0].href]),
-    [['Pages', '/import/']],
-  );
+  assert.deepEqual(titles('import', { ...known(null), base: undefined }), ['Pages']);
+  assert.deepEqual(titles('import', { ...known(), pages: [] }), ['Search']);
 });
 
-test('importing is not offered to those who may not', () => {
-  assert.deepEqual(titles('import', { ...known(), imports: false }).filter((title) => title === 'Pages'), []);
+test('settings and lessons come before the search of the tables', () => {
+  const links = [{ name: 'Max backoff', note: '', url: '/' }];
+  assert.deepEqual(titles('max b', { ...known(), found: { settings: links, lessons: links } }), ['Settings', 'Lessons', 'Search']);
 });
 
 test('a pod is found by a part of its name, also as kubectl writes it', () => {
