@@ -2,7 +2,8 @@
 
 Commands: next (the page's Step, with `by_phase`), step (a cycle), step-phase, event (the next cycle or timer),
 run (with `speed`, `until`), pause, speed (with `speed`), advance (to `to_us`, or the next timer), undo and redo
-(`seq`: the latest event the client saw), reset and branch (`seq`), cordon and uncordon (`node`).
+(`seq`: the latest event the client saw), reset and branch (`seq`), cordon and uncordon (`node`),
+early-pop-on and early-pop-off.
 The response is `{"ok": true, "seq": n, …}`, or `{"ok": false, "error": message}` with a status of 400…415, 503 if the
 database fails, or 500.
 """
@@ -22,6 +23,7 @@ from scheduler import execution, services
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster
 from scheduler.services.access import may_create, may_write
+from scheduler.services.profiles import set_early_pop
 
 BODY_LIMIT = 10_000
 NO_RUNNER = f"No runner is available. Start one with `{PROGRAM} runner`."
@@ -161,6 +163,10 @@ def _set_cordon(cluster_id: int, order: CommandRequest, actor: str) -> dict[str,
     return {"seq": services.nodes_cordon(cluster_id, [order.node], actor, cordoned=cordoned).last_seq}
 
 
+def _switch_early_pop(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    return {"seq": set_early_pop(cluster_id, actor, enabled=order.command == "early-pop-on").last_seq}
+
+
 def _read_head_seq(cluster_id: int) -> dict[str, Any]:
     return {"seq": Cluster.objects.values_list("seq", flat=True).get(pk=cluster_id)}
 
@@ -179,5 +185,7 @@ COMMANDS: dict[str, Callable[[int, CommandRequest, str], dict[str, Any]]] = {
     "reset": _reset_cluster,
     "cordon": _set_cordon,
     "uncordon": _set_cordon,
+    "early-pop-on": _switch_early_pop,
+    "early-pop-off": _switch_early_pop,
     "branch": _create_branch,
 }

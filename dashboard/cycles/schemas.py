@@ -2,7 +2,7 @@
 
 from typing import Any, Literal, NotRequired, TypedDict
 
-from scheduler.selectors.cycles import Outcome
+from scheduler.selectors.cycles import Eviction, Outcome
 
 PhaseState = Literal["idle", "run", "done", "skip", "fail"]
 PluginState = Literal["skip", "waiting", "mapping", "raw", "reducing", "set", "as_is", "fail", "not_scored"]
@@ -60,6 +60,7 @@ class PreemptionView(TypedDict):
     ineligible: str
     nominated: str  # "" if preemption found no way
     decided_by: str  # a rule, or how a tie was broken
+    reason: str  # why that node, as a sentence
     rules: list[str]  # in order
     deciding: int  # index of the rule that left one candidate, -1 if none did
     tied: int  # candidates that no rule told apart, the nominated one included
@@ -144,6 +145,13 @@ class PodiumPlace(TypedDict):
     differences: list[dict[str, Any]]  # against the winner: {"algorithm": short, "by": int}, non-zero only
 
 
+class PodNeed(TypedDict):
+    """Something that a pod asks for, in a few words: "prefers" and "zone=a (50)", where 50 is the weight."""
+
+    label: str
+    text: str
+
+
 class CycleView(TypedDict):
     number: int
     pod: str
@@ -173,7 +181,9 @@ class CycleView(TypedDict):
     message: str  # FitError or "Successfully assigned …", as kube-scheduler prints it
     unschedulable_plugins: list[str]
     note: str  # what did not go the usual way ("No worker was there, so …"), "" if nothing
+    needs: list[PodNeed]
     preemption: NotRequired[PreemptionView]
+    evictions: NotRequired[list[Eviction]]  # by this attempt and the pod's earlier ones, newest first
 
 
 class StepLine(TypedDict):

@@ -8,11 +8,11 @@ from typing import Any, NamedTuple
 from dashboard.common.formatting import count
 from dashboard.cycles.presenters.explain import explain_cell
 from dashboard.cycles.presenters.node_results import list_node_results
-from dashboard.cycles.presenters.phases import abbreviate_plugin
 from dashboard.cycles.presenters.summary import summarize_cycle
 from dashboard.learn.lesson import Lesson, get_namespaced_name
 from dashboard.learn.play import Played, simulate_lesson
 from scheduler.analysis.rollout import get_pod_subsets
+from scheduler.engine.explain.plugin_names import abbreviate_plugin
 from scheduler.selectors.attempts import Attempt
 from scheduler.store.cache import LRUCache
 

@@ -235,6 +235,7 @@ class Why(TypedDict):
     reasons: list[WhyReason]
     nodes: WhyNodes | None
     preemption: PreemptionView | None
+    popped_seq: int | None
     popped_us: int | None
     request: list[RequestLine]
     demands: list[Demand]

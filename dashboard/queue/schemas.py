@@ -18,6 +18,9 @@ class Card(TypedDict):
     wakes: NotRequired[str]  # unschedulable: the events that it waits for, e.g. "Pod/Delete and 6 more"
     backoff_start_us: NotRequired[int]
     backoff_end_us: NotRequired[int]
+    backoff: NotRequired[str]  # "Attempt 3: 4s (1, 2, 4), released at 12.0s"
+    release_us: NotRequired[int]  # the flush that moves it from BackoffQ to ActiveQ, if there will be one
+    may_pop_early: NotRequired[bool]
     flush_us: NotRequired[int]  # when the five-minute flush takes it
     gate: NotRequired[str]
     nominated_node: NotRequired[str]
@@ -81,6 +84,7 @@ class QueueRules(TypedDict):
     hints: bool
     without_hints: dict[str, str]  # what retries a pod then, as `short` and `whole`
     pop_from_backoff: bool
+    is_classic: bool  # 1.16 or 1.17, which have no Early Pop
     initial_backoff_us: int
     max_backoff_us: int
     leftover_flush_us: int
@@ -100,6 +104,7 @@ class DiagramPod(TypedDict):
     node: NotRequired[str]  # bound
     since_us: NotRequired[int]  # in BackoffQ: when its attempt failed
     release_us: NotRequired[int]  # in BackoffQ: the flush that moves it to ActiveQ, if there will be one
+    backoff: NotRequired[str]  # as on its card
     is_error: NotRequired[bool]  # in BackoffQ: in the heap for errors
 
 
@@ -197,4 +202,5 @@ class Diagram(TypedDict):
     bound: BoundBox
     arrows: list[Arrow]
     batches: list[Batch]
+    latest: list[Batch]  # the moves of the last cause or cycle, whichever event the client gave
     coverage: Literal["all", "some", "last"]

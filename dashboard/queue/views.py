@@ -14,7 +14,7 @@ from dashboard.common.views import cluster_view, json_response, past_view, read_
 from dashboard.queue.presenters.chart import build_queue_chart
 from dashboard.queue.presenters.diagram import load_diagram
 from dashboard.queue.presenters.flow import build_flow, build_rules, list_rules
-from dashboard.queue.presenters.summary import describe_next_pod, list_pending_workloads, summarize_queue
+from dashboard.queue.presenters.summary import describe_next_pod, summarize_queue
 from scheduler import store
 from scheduler.engine.explain.causes import describe_cause, describe_cause_for_plugin
 from scheduler.engine.simulation.simulation import Simulation
@@ -69,7 +69,6 @@ def queue_page(request: HttpRequest, cluster: Cluster) -> HttpResponse:
         lanes=LANES,
         views=VIEWS,
         view=_read_chart_view(request),
-        makers=list_pending_workloads(cluster) if at is None and not frame["pod_count"] else [],
         at=at,
         clock=format_clock(frame["now_us"], cluster.start_us),
     )

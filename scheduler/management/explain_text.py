@@ -11,6 +11,7 @@ from scheduler.diagnosis.pods import Diagnosis
 from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.explain.pending.conflict import Conflict
 from scheduler.engine.explain.placement import describe_outcome
+from scheduler.engine.explain.preemption import describe_nomination
 from scheduler.engine.formatting import count, join_sentences, strip_controls, strip_markup
 from scheduler.engine.framework import Constraint
 from scheduler.engine.runtime.diagnosis import merge_rejections
@@ -146,6 +147,8 @@ def _describe_skipped_pod(explained: Explained) -> Iterator[str]:
 def _search(cycle: Cycle) -> Iterator[str]:
     decision = cycle.decision
     assert decision is not None
+    if cycle.trace.took_nominated_node:
+        return
     if decision.evaluated < decision.node_count and not cycle.pre_filter_status.is_rejected:
         yield f"Evaluated {decision.evaluated:,} of {count(decision.node_count, 'node')}, starting from the first."
 
@@ -168,4 +171,7 @@ def _preemption(cycle: Cycle) -> list[str]:
         return []
     evicted = format_names(victims[:MAX_VICTIMS_SHOWN], len(victims))
     node = cycle.post_filter_result.nominated_node
-    return section("Preemption", [f"  Would preempt {evicted} on {node}."])
+    return section(
+        "Preemption",
+        format_sentences([join_sentences(f"Would preempt {evicted} on {node}.", describe_nomination(cycle))]),
+    )

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import islice
-from typing import Literal
+from typing import Literal, TypedDict
 
 import msgspec
 from django.db.models import Q, QuerySet
@@ -55,6 +55,30 @@ def find_finished_record(cluster_id: int, record: CycleRecord) -> CycleRecord | 
     rows = Event.objects.filter(cluster_id=cluster_id, cycle=record.number, kind__in=CYCLE_KINDS)
     found = _build_records(rows.filter(seq__gte=record.popped_seq).order_by("seq")).get(record.number)
     return found if found is not None and found.popped_seq == record.popped_seq and found.decision else None
+
+
+class Eviction(TypedDict):
+    """The pods that a cycle preempted on a node."""
+
+    cycle: int
+    node: str
+    victims: list[str]
+
+
+def list_evictions(cluster_id: int, record: CycleRecord) -> list[Eviction]:
+    """Return whom the pod preempted in this attempt and in its recent earlier ones, newest first."""
+    decisions = [(record.number, record.decision)] if record.decision else []
+    if record.attempt > 1:
+        events = Event.objects.filter(build_lineage_filter(cluster_id, record.popped_seq), cluster_id=cluster_id)
+        finished = events.filter(object_key=f"Pod/{record.pod}").exclude(outcome="").order_by("-seq")
+        # Any cycles before its first attempt belong to another pod of the same name.
+        payloads = finished.values_list("payload", flat=True)[: min(record.attempt - 1, RECENT_CYCLES)]
+        decisions += [(payload["number"], Decision.from_data(payload["decision"])) for payload in payloads]
+    return [
+        Eviction(cycle=number, node=decision.nominated_node or "", victims=list(decision.victims))
+        for number, decision in decisions
+        if decision.victims
+    ]
 
 
 def build_lineage_filter(cluster_id: int, up_to: int, *, after: int = 0, before: int | None = None) -> Q:

@@ -5,7 +5,7 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.commands import ChangeProfile
-from scheduler.engine.errors import Invalid
+from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event
 from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import Settings, set_version
@@ -34,6 +34,20 @@ def profile_change(
         if wanted and simulation.settings.has_node_lifecycle:
             wanted = wanted.default_grace_periods(simulation.has_grace_periods)
         return simulation.handle(ChangeProfile(configuration, msgspec.to_builtins(wanted)))
+
+    return write(cluster_id, decide, actor=actor)
+
+
+def set_early_pop(cluster_id: int, actor: str = "", *, enabled: bool) -> Committed:
+    """Set whether Pop takes a pod from BackoffQ while ActiveQ is empty. Raises `Refused` in 1.16 and 1.17."""
+
+    def decide(simulation: Simulation) -> list[Event]:
+        if simulation.settings.pop_from_backoff == enabled:
+            return []
+        if simulation.settings.behavior.is_classic:
+            raise Refused("Kubernetes 1.16 and 1.17 have no Early Pop.")
+        settings = msgspec.structs.replace(simulation.settings, pop_from_backoff=enabled)
+        return simulation.handle(ChangeProfile(simulation.configuration, msgspec.to_builtins(settings)))
 
     return write(cluster_id, decide, actor=actor)
 

@@ -31,7 +31,7 @@ function timerOf(lanes, at) {
 
 // How far a backoff has run, 0 to 1, and how long it still has, in virtual µs. One whose end is past but not yet told
 // stands at its end.
-export function backoffOf({ backoff_start_us: start, backoff_end_us: end }, nowUs) {
+export function backoffOf({ backoff_start_us: start, backoff_end_us: expiry, release_us: end = expiry }, nowUs) {
   const share = end > start ? Math.min(1, Math.max(0, (nowUs - start) / (end - start))) : 1;
   return { share, left: Math.max(0, end - nowUs) };
 }

@@ -81,7 +81,7 @@ def test_deleting_it_and_adding_it_again_comes_to_the_same():
 def test_preemption_is_told():
     low = a_pod("low", cpu="4", nodeName="n0")
     scenario = world(low, a_pod("mine", cpu="3", priority=9, nodeName="gone"), nodes=("4",))
-    assert told(scenario).endswith(" Preempting 1 lower-priority pod on `n0`.")
+    assert told(scenario).endswith(" Preempting `default/low` on `n0`.")
 
 
 @pytest.mark.parametrize(

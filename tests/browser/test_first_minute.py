@@ -39,15 +39,9 @@ def test_the_login_link_and_one_key_lead_to_a_heatmap_with_folded_timings(visit,
     page.keyboard.press("s")
     for name in ("NodeAff", "Spread", "PodAff"):
         expect(page.locator(".matrix-head-name", has_text=name)).to_be_in_viewport(ratio=1)
-    timings = page.locator(".phase-time[data-ms]").first, page.get_by_role("link", name="Chart of timings")
-    expect(timings[0]).to_be_attached()
-    for timing in timings:
-        expect(timing).to_be_hidden()
+    expect(page.get_by_text("+ payments-hotfix")).to_be_in_viewport(ratio=1)
     keep(page, "first-minute")
-    page.locator(".cyc-tasks summary").press("Enter")
-    for timing in timings:
-        expect(timing).to_be_visible()
-    timings[1].click()
+    page.get_by_role("link", name="Timings").click()
     expect(page.locator("task-gantt")).to_be_visible()
 
 

@@ -29,7 +29,7 @@ def test_candidates_victims_and_the_deciding_rule_are_shown(visit):
     preempting(a_pod("kept-1", cpu="4", nodeName="left"), a_pod("run-1", cpu="4", nodeName="right"))
     page = visit().open("/c/demo/cycles/1/")
     section = page.get_by_role("region", name="Preemption")
-    expect(section).to_contain_text("1 pod of lower priority must be evicted from right, chosen over 1 other node")
+    expect(section).to_contain_text("1 pod of lower priority must be evicted from right. Chosen over left: fewer")
     rows = section.get_by_role("table", name="Candidates").locator("tbody tr")
     expect(rows).to_have_count(2)
     expect(rows.nth(0)).to_contain_text("default/run-1")
@@ -45,19 +45,23 @@ def test_where_it_helps_nowhere_the_reasons_are_shown(visit):
     expect(table).to_contain_text("No preemption victims found for incoming pod")
 
 
-def test_a_pod_that_fits_has_no_such_section(visit):
-    preempting()
-    page = visit().open("/c/demo/cycles/1/")
-    expect(page.locator("cycle-verdict h1")).to_contain_text("was scheduled to")
-    expect(page.locator("#preemption")).to_be_hidden()
-
-
 def test_the_board_shows_whom_the_preemptor_waits_for_until_that_pod_has_stopped(visit):
     preempting(a_pod("kept-1", cpu="4", nodeName="left"), a_pod("run-1", cpu="4", nodeName="right"))
     page = visit().open("/c/demo/")
     expect(page.locator("leaving-pods")).to_have_text("1 pod is Terminating. default/run-1 on right stops in 30s.")
     expect(page.locator("queue-lanes")).to_contain_text("waits for default/run-1 to stop")
     expect(page.locator("a[data-node=right].node-tile")).to_contain_text("1 stopping")
+    expect(page.locator("cycle-says")).to_contain_text("default/high evicts default/run-1 from right.")
+    expect(page.locator("cycle-head .chip")).to_have_text("preempts")
+    expect(page.get_by_role("table", name="Candidates").get_by_text("decided")).to_be_in_viewport(ratio=1)
+    expect(page.get_by_text("See suggested fixes")).to_have_count(0)
     elsewhere(lambda: services.clock_advance(Cluster.objects.get().pk))
     expect(page.locator("leaving-pods")).to_be_hidden()
     expect(page.locator("queue-lanes")).not_to_contain_text("waits for")
+    expect(page.locator("[data-node=right][data-state=preempt] .node-landing")).to_have_text("run-1 evicted")
+    elsewhere(lambda: services.cycle_step(Cluster.objects.get().pk))
+    expect(page.locator("[data-node=right] .node-landing")).to_have_text("+ high")
+    expect(page.locator(".cyc-pod")).to_contain_text("priority 100 preempted default/run-1 on right")
+    page.goto(f"{page.url}cycles/2/")
+    expect(page.locator("cycle-verdict h1")).to_contain_text("its nominated node")
+    expect(page.locator("#preemption")).to_be_hidden()

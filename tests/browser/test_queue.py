@@ -70,7 +70,7 @@ def test_the_tables_fit_a_phone(visit, crowded):
 
 def test_a_count_in_the_table_opens_its_moves(visit, cluster):
     page = visit().open("/c/demo/queue/")
-    page.keyboard.press("t")
+    page.get_by_role("group", name="View", exact=True).get_by_text("Table").click()
     expect(page.locator("queue-diagram")).to_be_hidden()
     page.get_by_role("row", name="In flight Unschedulable ScheduleAttemptFailure").get_by_role("link").click()
     expect(page.get_by_role("heading", level=1)).to_contain_text("1 move from In flight to Unschedulable by")

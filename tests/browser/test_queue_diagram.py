@@ -77,7 +77,8 @@ def test_a_pod_is_followed_through_all_three_queues(visit, site, version, flush,
     expect(page.locator("h1")).to_have_text("default/big moves to BackoffQ: a node was added (large).")
     expect(page.locator(".qd-event")).to_have_text("A node was addedlarge")
     act(services.clock_advance, START_US + 500_000)
-    expect(page.get_by_role("timer")).to_have_text("1.5s left")
+    expect(page.get_by_role("timer")).to_have_text("in 1.5s")
+    expect(page.locator(".qd-backoffs p")).to_have_text("Attempt 1: 1s, released at 2.0s")
     act(services.clock_advance)
     act(services.cycle_step)
     assert places == ["active", "unschedulable", "backoff", "backoff", "active", "bound"]
@@ -113,7 +114,7 @@ def test_the_diagram_catches_up_after_a_reconnect_and_steps_back_without_motion(
     assert check_against_engine(page, cluster) == "backoff"
     assert page.evaluate("trips") == []
     expect(page.locator("[data-wire=wait]")).to_have_attribute("data-used", "")
-    expect(page.get_by_role("timer")).to_have_text("2s left")
+    expect(page.get_by_role("timer")).to_have_text("in 2s")
     for place in ("backoff", "unschedulable"):  # the last event records that the queue handled the new node
         with page.expect_navigation():
             page.keyboard.press("b")
@@ -140,6 +141,11 @@ def test_the_diagram_is_one_tab_stop_whose_cursor_follows_a_pod(visit, site, wri
     for key in ("Shift+Tab", "ArrowRight", "Enter"):
         page.keyboard.press(key)
     expect(page.locator("#lane-backoff")).to_be_focused()
+    early_pop = page.get_by_role("switch", name="Early Pop")
+    expect(early_pop).to_be_checked()
+    early_pop.press("Space")
+    expect(early_pop).not_to_be_checked()
+    expect(page.locator("#q-rules")).to_contain_text("Early popoff")
 
 
 def test_the_demo_fits_the_screen_with_every_arrow_and_is_accessible(visit, site, monkeypatch):

@@ -5,13 +5,13 @@ from dataclasses import replace
 import numpy as np
 import pytest
 
+from scheduler.compat.placement import describe_deciding_plugins, describe_runner_up
 from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.explain.pending.diagnosis import list_capacities
 from scheduler.engine.explain.pending.text import count_reasons
 from scheduler.engine.explain.placement import (
-    describe_deciding_plugins,
+    describe_lead,
     describe_outcome,
-    describe_runner_up,
     find_rival,
     list_gains,
     rank_nodes,
@@ -58,6 +58,11 @@ def test_the_deciding_plugins_are_those_whose_removal_changes_the_winner():
             assert (name in sentence) == (scores.winner not in rest.tied)
             named += name in sentence
     assert named > 50
+
+
+def test_the_lead_is_in_weighted_points_and_omits_equal_plugins():
+    scores = scored({"NodeAffinity": 2}, NodeResourcesFit=[9, 5, 8], Same=[0, 50, 50], NodeAffinity=[0, 9, 5])
+    assert describe_lead(["a", "b", "c"], scores) == "Beat `c` by 5: NodeAff +8, Fit −3"
 
 
 @pytest.mark.parametrize("third", [3, 9])

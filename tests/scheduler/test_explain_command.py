@@ -67,7 +67,7 @@ def test_table_of_a_placed_pod(capsys, tmp_path):
     # LeastAllocated of a: cpu (4 - 1) / 4 = 75, memory (8 - 1) / 8 = 87, mean 81; of c: 50 and 75, mean 62
     assert ran.out == (
         """\
-shop/web would be scheduled to a. Score 474 (next best 449 on c). Without TaintToleration, it would be a tie.
+shop/web would be scheduled to a. Score 474. Beat c by 25: Fit +19, Balanced +6.
 
 Ranking of 3 feasible nodes
       node  total  points behind, by plugin

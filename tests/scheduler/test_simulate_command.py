@@ -112,7 +112,7 @@ def test_table(capsys, tmp_path):
         "  shop/low         1  a            1 of 1  only feasible node; scoring skipped",
         "  shop/high        1  –            0 of 1  preempts shop/low on a",
         "  shop/big         1  –            0 of 1  1 Insufficient cpu",
-        "  shop/high        2  a            1 of 1  only feasible node; scoring skipped",
+        "  shop/high        2  a            1 of 1  nominated node; scoring skipped",
         "  shop/big         2  –            0 of 1  1 Insufficient cpu",
         "  shop/big         3  –            0 of 1  1 Insufficient cpu",
         "",

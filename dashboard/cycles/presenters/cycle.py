@@ -7,12 +7,12 @@ import numpy as np
 from dashboard.cycles.presenters.filters import build_funnel, get_winner, group_rejections
 from dashboard.cycles.presenters.phases import (
     LOST,
-    ONLY_ONE,
-    abbreviate_plugin,
+    explain_skipped_scoring,
     list_phases,
     list_plugin_columns,
     list_tasks,
 )
+from dashboard.cycles.presenters.pod_needs import list_pod_needs
 from dashboard.cycles.presenters.preemption import build_preemption_view
 from dashboard.cycles.presenters.scores import ScoreMatrix, compute_ranks, row_order, score_rows, search_score_rows
 from dashboard.cycles.presenters.summary import summarize_cycle
@@ -21,6 +21,7 @@ from scheduler.engine.cycle.decision import LISTED_TIES
 from scheduler.engine.cycle.phases import PHASES
 from scheduler.engine.cycle.scores import Scores, select_node
 from scheduler.engine.explain.placement import describe_score_errors
+from scheduler.engine.explain.plugin_names import abbreviate_plugin
 from scheduler.selectors.attempts import Attempt
 
 SEEDS = 10
@@ -42,6 +43,7 @@ def _build_base_view(made: Attempt) -> CycleView:
     return {
         "number": record.number,
         "pod": record.pod,
+        "needs": list_pod_needs(cycle.pod.pod),
         "attempt": record.attempt,
         "popped_seq": record.popped_seq,
         "popped_us": record.popped_us,
@@ -57,7 +59,7 @@ def _build_base_view(made: Attempt) -> CycleView:
         "evaluated": made.trace.diagnosis.evaluated if knows_filter else 0,
         "feasible": len(cycle.feasible) if knows_filter else 0,
         "lost": made.lost,
-        "scoring_skipped": LOST if made.lost else ONLY_ONE if knows_filter and len(cycle.feasible) == 1 else "",
+        "scoring_skipped": LOST if made.lost else explain_skipped_scoring(made) if knows_filter else "",
         "score_failures": describe_score_errors(made.errors) if made.errors else "",
         "winner": get_winner(made),
         "tie": build_tie(made),

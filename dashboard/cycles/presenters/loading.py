@@ -13,7 +13,7 @@ from scheduler import execution, store
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.selectors.attempts import Attempt, recompute_attempt
-from scheduler.selectors.cycles import CycleRecord, cycle_record, last_cycle
+from scheduler.selectors.cycles import CycleRecord, cycle_record, last_cycle, list_evictions
 from scheduler.store.cache import LRUCache
 
 CACHE_SIZE = 16
@@ -44,7 +44,10 @@ def load_cycle_view(cluster: Cluster, record: CycleRecord) -> PresentedCycle:
     if found := _cache.get(key):
         return found
     with open_attempt(cluster, record) as made:
-        return _cache.put(key, PresentedCycle(build_cycle_view(made), build_tile_marks(made)))
+        view, marks = build_cycle_view(made), build_tile_marks(made)
+    if evictions := list_evictions(cluster.pk, record):
+        view["evictions"] = evictions
+    return _cache.put(key, PresentedCycle(view, marks))
 
 
 def load_latest_cycle(cluster: Cluster, seq: int, phase: str = "") -> PresentedCycle | None:

@@ -1,31 +1,21 @@
 """The state and duration of each phase of a cycle, and the plugin column headers of its score heatmap."""
 
 from dashboard.cycles.schemas import Phase, PhaseState, PluginColumn, PluginState, Task
-from scheduler.engine import plugins as known
 from scheduler.engine.cycle.phases import PHASES, UNSCHEDULABLE_PHASES
+from scheduler.engine.explain.plugin_names import abbreviate_plugin
 from scheduler.engine.formatting import count
-from scheduler.engine.versions import CLASSIC_VERSIONS, get_behavior
 from scheduler.selectors.attempts import Attempt
 
 SCORING = ("PreScore", "Map", "Reduce", "Sum")
-SHORT = {
-    "TaintToleration": "TaintTol",
-    "NodeAffinity": "NodeAff",
-    "NodeResourcesFit": "Fit",
-    "NodeResourcesBalancedAllocation": "Balanced",
-    "ImageLocality": "Image",
-    "PodTopologySpread": "Spread",
-    "InterPodAffinity": "PodAff",
-    "VolumeBinding": "VolBind",
-}
 LOST = "this cycle can no longer be recomputed"
 ONLY_ONE = "scoring skipped: only one feasible node"
 
 
-def abbreviate_plugin(algorithm: str) -> str:
-    """Return a plugin's abbreviated name for narrow columns, or its full name if it has no abbreviation."""
-    plugin = known.registry().get(algorithm) or known.get_registry(get_behavior(CLASSIC_VERSIONS[0])).get(algorithm)
-    return SHORT.get(algorithm) or (plugin.short if plugin else "") or algorithm
+def explain_skipped_scoring(made: Attempt) -> str:
+    """Say why a node was chosen without scores, or return "" if none was."""
+    if made.trace.took_nominated_node:
+        return "scoring skipped: the pod fits its nominated node"
+    return ONLY_ONE if made.trace.scoring_bypassed else ""
 
 
 def list_phases(made: Attempt) -> list[Phase]:
@@ -52,7 +42,7 @@ def _get_phase_state(made: Attempt, name: str, failed: str) -> tuple[PhaseState,
     if failures := _describe_failures(made, name):
         return "fail", failures
     if name in SCORING and not made.scored and not failed:
-        return "skip", ONLY_ONE if name == "PreScore" and len(made.cycle.feasible) == 1 else ""
+        return "skip", explain_skipped_scoring(made) if name == "PreScore" else ""
     return "done", ""
 
 

@@ -1,6 +1,7 @@
 """The view model of a preemption attempt: candidate nodes, their victims, and the rules that chose among them."""
 
 from dashboard.cycles.schemas import PreemptionCandidate, PreemptionView, RejectionSummary, Victim
+from scheduler.engine.explain.preemption import describe_nomination
 from scheduler.engine.framework.reasons import decode_reason
 from scheduler.engine.plugins.default_preemption.choice import RULES
 from scheduler.engine.plugins.default_preemption.importance import NOW, start_us
@@ -26,6 +27,7 @@ def build_preemption_view(made: Attempt) -> PreemptionView | None:
         "ineligible": record.ineligible,
         "nominated": record.nominated,
         "decided_by": record.decided_by,
+        "reason": describe_nomination(made.cycle),
         "rules": [name for name, _, _ in RULES],
         "deciding": len(record.comparisons) - 1 if len(record.tied) == 1 else -1,
         "tied": len(record.tied),

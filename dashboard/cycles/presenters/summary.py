@@ -4,7 +4,9 @@ from scheduler.analysis.agreement import describe_reasons
 from scheduler.engine.events import Observation
 from scheduler.engine.explain import placement as finished
 from scheduler.engine.explain.pending.text import summarize_pending
-from scheduler.engine.formatting import count
+from scheduler.engine.explain.preemption import describe_eviction, describe_nomination
+from scheduler.engine.explain.unknown import uses_described
+from scheduler.engine.formatting import count, join_sentences
 from scheduler.selectors.attempts import Attempt
 
 
@@ -19,6 +21,8 @@ def summarize_cycle(made: Attempt) -> str:
         return f"{went}. Details can no longer be recomputed. {made.lost}"
     if made.record.observation is not None:
         return _describe_observed(made, made.record.observation)
+    if decision is not None and decision.victims and not uses_described(made.cycle):
+        return join_sentences(describe_eviction(made.record.pod, decision), describe_nomination(made.cycle))
     if not made.is_open:
         return finished.describe_outcome(made.cycle)
     if not made.shows("Filter"):
@@ -26,6 +30,8 @@ def summarize_cycle(made: Attempt) -> str:
     feasible, nodes = len(made.cycle.feasible), len(made.cycle.snapshot)
     if not feasible:
         return summarize_pending(made.cycle)
+    if made.trace.took_nominated_node:
+        return f"Scheduling {pod}: it fits its nominated node, `{made.feasible_names[0]}`."
     scores = made.scores
     if scores is None:
         return f"Scheduling {pod}: {feasible} of {count(nodes, 'node')} feasible."
@@ -34,8 +40,7 @@ def summarize_cycle(made: Attempt) -> str:
     if len(scores.tied) > 1:
         return f"Scheduling {pod}: {count(len(scores.tied), 'node')} tied at score {int(scores.totals.max())}."
     lead = made.feasible_names[int(scores.tied[0])]
-    ahead = finished.describe_runner_up(made.feasible_names, scores)
-    return f"Scheduling {pod}: `{lead}` leads with score {int(scores.totals.max())}{ahead}."
+    return f"Scheduling {pod}: `{lead}` leads with score {int(scores.totals.max())}."
 
 
 def _describe_observed(made: Attempt, observation: Observation) -> str:
@@ -77,4 +82,4 @@ def _describe_selection(made: Attempt, pod: str) -> str:
             f"Selected `{chosen}` for {pod} by random tie-break among {count(len(scores.tied), 'node')} with "
             f"score {total}."
         )
-    return f"Selected `{chosen}` for {pod}. Score {total}{finished.describe_runner_up(made.feasible_names, scores)}."
+    return f"Selected `{chosen}` for {pod}. Score {total}. {finished.describe_lead(made.feasible_names, scores)}."

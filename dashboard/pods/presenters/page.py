@@ -3,6 +3,7 @@
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
+from django.urls import reverse
 from django.utils.html import format_html, strip_tags
 
 from dashboard.common.ages import render_age, render_countdown
@@ -26,11 +27,12 @@ from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.explain.pending.text import describe_pending
 from scheduler.engine.explain.placement import describe_victims
 from scheduler.engine.explain.unknown import is_unsupported
+from scheduler.engine.formatting import list_some
 from scheduler.engine.objects import Pod as TypedPod
 from scheduler.engine.queue.entry import ACTIVE, GATED, IN_FLIGHT, UNSCHEDULABLE
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster, Pod
-from scheduler.selectors.cycles import CycleRecord
+from scheduler.selectors.cycles import CycleRecord, Eviction, list_evictions
 from scheduler.selectors.problems import get_diagnoses
 
 NAMED = 3
@@ -161,6 +163,9 @@ def build_pod_page(
         is_diagnosed = is_last and needs_diagnosis(pod)
         diagnosis = get_diagnoses(cluster, simulation, [pod], wait=wait).get(pod.key) if is_diagnosed else None
         owner, pod = format_owner(simulation, row.key), simulation.adapt_pod(pod)
+    if records:
+        evictions = [_describe_eviction(cluster, eviction) for eviction in list_evictions(cluster.pk, records[0])]
+        stands = stands._replace(facts=[*stands.facts, *evictions])
     if diagnosis and not is_foreign and row.queue != IN_FLIGHT:
         if diagnosis.overrides_simulation:
             stands, current_fit = stands._replace(sentence=diagnosis.build_headline(pod), sign="wait"), NOTHING
@@ -191,6 +196,12 @@ def build_pod_page(
         devices=devices,
         awaits_dry_run=is_diagnosed and diagnosis is None,
     )
+
+
+def _describe_eviction(cluster: Cluster, eviction: Eviction) -> str:
+    address = reverse("cycle", args=(cluster.name, eviction["cycle"]))
+    template = 'preempted {} on {} in <a href="{}#preemption">cycle {}</a>'
+    return format_html(template, list_some(eviction["victims"]), eviction["node"], address, eviction["cycle"])
 
 
 def compare_with_node(cluster: Cluster, one: PodPage, other: str) -> Versus | None:
@@ -258,6 +269,7 @@ def export_pod_page(cluster: Cluster, one: PodPage, versus: Versus | None) -> Wh
         "nodes": build_node_columns(one.found, one.before) if one.found is not None else None,
         "preemption": one.found.preemption if one.found is not None else None,
         "popped_us": one.chosen.popped_us if one.chosen is not None else None,
+        "popped_seq": one.chosen.popped_seq if one.chosen is not None else None,
         "request": _list_request_lines(one.pod),
         "demands": [
             {"plugin": each.plugin, "must": each.must, "text": each.text} for each in list_constraints(one.pod)

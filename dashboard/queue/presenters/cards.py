@@ -5,6 +5,7 @@ from functools import lru_cache
 from itertools import chain, islice
 from typing import NamedTuple, cast
 
+from dashboard.queue.presenters.backoff import describe_backoff
 from dashboard.queue.schemas import Card, Lane, LaneName
 from scheduler.analysis.pending_reasons import ReasonFinder
 from scheduler.analysis.reported import read_rejections
@@ -16,7 +17,7 @@ from scheduler.engine.hints.table import events_of
 from scheduler.engine.queue.entry import ACTIVE, BACKOFF, ERROR_BACKOFF, GATED, IN_FLIGHT, UNSCHEDULABLE, QueuedPod
 from scheduler.engine.settings import Settings
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.simulation.time import get_leftover_flush_us
+from scheduler.engine.simulation.time import get_backoff_release_us, get_leftover_flush_us
 from scheduler.engine.state.termination import list_awaited_pods
 from scheduler.models.mirror import Mirror
 from scheduler.selectors.rejections import Rejection, get_last_rejections, get_latest_events
@@ -93,9 +94,11 @@ def _add_rejection_details(made: list[Lane], cluster_id: int, simulation: Simula
         if pod and (words := found.summarize(pod)):
             refused[key]["reason"] = words
     is_mirror = not simulation.start_us and Mirror.objects.filter(pk=cluster_id).exists()
+    if is_mirror:  # the real scheduler's timers cannot be seen
+        for card in chain.from_iterable(lane["cards"] for lane in made):
+            card.pop("flush_us", None)
+            card.pop("backoff", None)
     for one in chain.from_iterable(lane["cards"] for lane in made if lane["name"] == "unschedulable"):
-        if is_mirror:  # the real scheduler's timers cannot be seen
-            one.pop("flush_us", None)
         one["wakes"] = describe_retry_events(simulation.settings, one.get("plugins", ()), 1).short
 
 
@@ -116,6 +119,10 @@ def build_card(simulation: Simulation, queued: QueuedPod, move: EventRow | None)
     if queued.place in (BACKOFF, ERROR_BACKOFF):
         made["backoff_start_us"] = entry.timestamp_us
         made["backoff_end_us"] = released_us(simulation, entry.backoff_expiry_us)
+        made["backoff"] = describe_backoff(simulation, queued)
+        made["may_pop_early"] = queued.place == BACKOFF and simulation.settings.pop_from_backoff
+        if release_us := get_backoff_release_us(simulation, queued):
+            made["release_us"] = release_us
     if queued.place == UNSCHEDULABLE and (flush := get_leftover_flush_us(simulation, entry.timestamp_us)):
         made["flush_us"] = flush
     if entry.gating_plugin:

@@ -7,6 +7,7 @@ from typing import Any, Literal
 
 from dashboard.common.formatting import age
 from dashboard.queue.presenters.arrows import list_arrows
+from dashboard.queue.presenters.backoff import describe_backoff
 from dashboard.queue.presenters.batches import EFFECT_KINDS, MAX_CAUSES, LoggedChange, LoggedMove, build_batches
 from dashboard.queue.presenters.groups import build_unschedulable_box, present_pod
 from dashboard.queue.schemas import ActiveBox, BackoffBox, Batch, BoundBox, CycleBox, Diagram, DiagramPod, Share
@@ -19,7 +20,7 @@ from scheduler.engine.state.moves import Move
 from scheduler.models import Event
 from scheduler.selectors.cycles import build_lineage_filter, filter_outcome
 
-_FULL_HEAP, _HEAP_TOP = 7, 3  # pods: three levels, or two above the counts by priority
+_HEAP_TOP = 7  # pods: three levels
 _MAX_PRIORITIES, _MAX_BACKING_OFF, _MAX_BOUND = 4, 10, 3
 
 
@@ -34,15 +35,20 @@ def load_diagram(simulation: Simulation, cluster_id: int, after: int = 0, *, is_
         rows = log.filter(seq__lt=before).exclude(kind__in=EFFECT_KINDS).values_list("kind", "object_key")
         return [LoggedChange(*row) for row in rows[:2]]
 
-    first = after if is_continuous else oldest  # a pruned log starts with moves that never were
-    moved = events.filter(build_lineage_filter(cluster_id, seq, after=first), target__gt="")
-    rows = moved.values_list("seq", "object_key", *Move._fields)
-    moves = (LoggedMove(number, key, Move(*move)) for number, key, *move in rows.iterator(200))
-    limit = MAX_CAUSES if is_continuous else 1
-    batches, is_complete = build_batches(simulation, moves, look_back, limit, is_mirror=is_mirror)
+    def load_batches(first: int, limit: int) -> tuple[list[Batch], bool]:
+        moved = events.filter(build_lineage_filter(cluster_id, seq, after=first), target__gt="")
+        rows = moved.values_list("seq", "object_key", *Move._fields)
+        moves = (LoggedMove(number, key, Move(*move)) for number, key, *move in rows.iterator(200))
+        return build_batches(simulation, moves, look_back, limit, is_mirror=is_mirror)
+
+    latest, _ = load_batches(oldest, 1)  # a pruned log starts with moves that never were
+    batches, is_complete = load_batches(after, MAX_CAUSES) if is_continuous else (latest, False)
+    if latest and latest[0]["source"] == "in_flight":
+        last_two, _ = load_batches(oldest, 2)
+        latest = [batch for batch in last_two if batch["target"] == "in_flight"] + latest
     finished = log.filter(kind="CycleFinished")
     bound = filter_outcome(log, "bound").values_list("object_key", flat=True)[:_MAX_BOUND]
-    return build_diagram(
+    diagram = build_diagram(
         simulation,
         batches,
         finished.values_list("payload", flat=True).first(),
@@ -50,6 +56,8 @@ def load_diagram(simulation: Simulation, cluster_id: int, after: int = 0, *, is_
         ("all" if is_complete else "some") if is_continuous else "last",
         is_mirror=is_mirror,
     )
+    diagram["latest"] = latest
+    return diagram
 
 
 def build_diagram(
@@ -72,19 +80,19 @@ def build_diagram(
         "bound": _build_bound_box(simulation, last_bound),
         "arrows": list_arrows(simulation, is_mirror=is_mirror),
         "batches": batches,
+        "latest": batches,
         "coverage": coverage,
     }
 
 
 def _build_active_box(simulation: Simulation) -> ActiveBox:
     heap = simulation.queue.active
-    shown = _FULL_HEAP if len(heap) <= _FULL_HEAP else _HEAP_TOP
-    counts = sorted(Counter(-queued.order[0] for queued in islice(heap, shown, None)).items(), reverse=True)
+    counts = sorted(Counter(-queued.order[0] for queued in islice(heap, _HEAP_TOP, None)).items(), reverse=True)
     priorities: list[Share] = [{"label": f"{priority:,}", "count": count, "colour": 0} for priority, count in counts]
     if len(counts) > _MAX_PRIORITIES:
         lower = sum(count for _, count in counts[_MAX_PRIORITIES - 1 :])
         priorities[_MAX_PRIORITIES - 1 :] = [{"label": "lower", "count": lower, "colour": 0}]
-    top = [present_pod(queued.pod) for queued in islice(heap, shown)]
+    top = [present_pod(queued.pod) for queued in islice(heap, _HEAP_TOP)]
     return {"count": len(heap), "heap": top, "priorities": priorities}
 
 
@@ -100,18 +108,20 @@ def _build_backoff_box(simulation: Simulation, is_mirror: bool) -> BackoffBox:
             pod["since_us"], pod["is_error"] = queued.entry.timestamp_us, queued.place == ERROR_BACKOFF
             if release_us := releases.get(queued.key):
                 pod["release_us"] = release_us
+            if not is_mirror:
+                pod["backoff"] = describe_backoff(simulation, queued)
             pods.append(pod)
     heaps = "heap" if simulation.settings.single_backoff_queue else "two heaps"
     return {
         "count": len(waiting),
         "structure": f"{heaps}, earliest expiry first",
-        "note": "The real scheduler does not report backoffs." if is_mirror else _describe_backoff(simulation),
+        "note": "The real scheduler does not report backoffs." if is_mirror else _describe_policy(simulation),
         "pods": pods,
         "releases": sorted(map(list, Counter(filter(None, releases.values())).items())),
     }
 
 
-def _describe_backoff(simulation: Simulation) -> str:
+def _describe_policy(simulation: Simulation) -> str:
     backoff, settings = simulation.queue.backoff, simulation.settings
     growth = f"Backoff doubles from {age(backoff.initial_us)} to {age(backoff.max_us)}"
     ending = "and ends at a flush." if settings.backoff_flush_us else "but its flush is off."
@@ -126,7 +136,8 @@ def _build_cycle_box(simulation: Simulation, last: Mapping[str, Any] | None, is_
         box["progress"] = (PHASES.index(phase) + 1 if phase in PHASES else len(PHASES) - 1) / len(PHASES)
     elif last is not None:
         decision = last["decision"]
-        box["number"], box["status"] = last["number"], f"finished: {decision['outcome']}"
+        outcome = "preemption" if decision.get("victims") else decision["outcome"]
+        box["number"], box["status"] = last["number"], f"finished: {outcome}"
         if decision.get("evaluated") and decision["outcome"] != "error" and not is_mirror:
             box["filtered"] = f"{decision.get('feasible', 0):,} of {decision['evaluated']:,} checked nodes passed"
     return box

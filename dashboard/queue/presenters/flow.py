@@ -57,6 +57,7 @@ def build_rules(simulation: Simulation) -> QueueRules:
         "hints": settings.queueing_hints,
         "without_hints": describe_retry_events(settings, (), 0)._asdict(),
         "pop_from_backoff": settings.pop_from_backoff,
+        "is_classic": settings.behavior.is_classic,
         "initial_backoff_us": profiles.initial_backoff_seconds * SECOND_US,
         "max_backoff_us": longest * SECOND_US,
         "leftover_flush_us": settings.leftover_flush_us,

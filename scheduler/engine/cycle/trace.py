@@ -167,6 +167,13 @@ class Trace:
         """
         return len(self.cycle.found.feasible) == 1
 
+    @property
+    def took_nominated_node(self) -> bool:
+        """Whether the pod fitted its nominated node, so that no other was evaluated. 1.16 and 1.17 evaluate all."""
+        if self.cycle.profile.behavior.is_classic or not self.scoring_bypassed:
+            return False
+        return self.feasible == [self.cycle.pod.pod.nominated_node_name]
+
     @cached_property
     def scores(self) -> Scores | None:
         """The raw, normalized and total scores, even if the attempt did not need them.

@@ -13,8 +13,9 @@ from scheduler.engine.cycle.score_errors import ScoreErrors
 from scheduler.engine.cycle.scores import Scores
 from scheduler.engine.explain.pending.nodes import describe_shortfalls
 from scheduler.engine.explain.pending.text import summarize_pending
+from scheduler.engine.explain.plugin_names import abbreviate_plugin
 from scheduler.engine.explain.unknown import DESCRIBE_OMITS, uses_described
-from scheduler.engine.formatting import count, join_words
+from scheduler.engine.formatting import count, join_words, list_names
 from scheduler.engine.framework import Int64Array
 
 
@@ -40,32 +41,39 @@ def describe_score_errors(errors: ScoreErrors) -> str:
     return join_words([*parts, f"Reduce failed for {', '.join(errors.rows)}"] if errors.rows else parts)
 
 
-def describe_runner_up(names: list[str], scores: Scores) -> str:
-    """Format the second-highest total score and its nodes in parentheses, or "". `names` are the feasible nodes."""
-    places = find_runners_up(scores)
-    if not len(places):
-        return ""
-    where = f"`{names[places[0]]}`" if len(places) == 1 else count(len(places), "node")
-    return f" (next best {scores.totals[places[0]]} on {where})"
+def describe_lead(names: list[str], scores: Scores) -> str:
+    """Say why an untied winner won: "Beat `b` by 8: Balanced +9, Fit −1". `names` are the feasible nodes.
+
+    The parts are weighted points, and add up to the margin.
+    """
+    runner_up = int(find_runners_up(scores)[0])
+    differences = sorted(compare_scores(scores, scores.winner, runner_up), key=lambda part: -part.points)
+    margin = sum(part.points for part in differences)
+    parts = [f"{abbreviate_plugin(part.algorithm)} {format_signed(part.points)}" for part in differences if part.points]
+    return f"Beat `{names[runner_up]}` by {margin}: {', '.join(parts)}"
 
 
 def describe_victims(decision: Decision) -> str:
-    victims = count(len(decision.victims), "lower-priority pod")
+    victims = list_names(decision.victims)
     return f" Preempting {victims} on `{decision.nominated_node}`." if decision.victims else ""
 
 
 def _describe_selection(cycle: Cycle) -> str:
     scores, names = cycle.scores, cycle.trace.feasible
+    if cycle.trace.took_nominated_node:
+        return ", its nominated node, which is tried before all others"
+    if not cycle.has_scorers and cycle.trace.diagnosis.evaluated < len(cycle.snapshot):
+        return ", the first feasible node: the profile has no score plugins"
     if len(names) == 1:
         return ", the only feasible node"
     if scores is None or not cycle.needs_scoring:
         return ""
-    score = f". Score {scores.totals.max()}{describe_runner_up(names, scores)}"
+    score = f". Score {scores.totals.max()}"
     if len(tied := scores.tied[scores.tied != scores.winner]):
         more = f" and {len(tied) - 1} more" if len(tied) > 1 else ""
         caveat = "" if cycle.profile.behavior.equal_tie_chances else " (the real chances are unequal in this version)"
         return f"{score}. Random tie-break with `{names[tied[0]]}`{more}{caveat}"
-    return f"{score}. {describe_deciding_plugins(scores)}"
+    return f"{score}. {describe_lead(names, scores)}"
 
 
 def describe_reschedule(cycle: Cycle, here: str) -> str:
@@ -142,15 +150,6 @@ def find_deciding_plugins(totals: Int64Array, winner: int, points: Mapping[str, 
         if catches_up.any():
             trailing[name] = int(rest[catches_up].max() - rest[winner])
     return dict(sorted(trailing.items(), key=lambda item: -item[1]))
-
-
-def describe_deciding_plugins(scores: Scores) -> str:
-    """Name each plugin without which another node would win. The winner must not be tied."""
-    weighted = {name: scores.weighted(name) for name in scores.normalized}
-    trailing = find_deciding_plugins(scores.totals, scores.winner, weighted)
-    if names := [name for name, points in trailing.items() if points]:
-        return f"Deciding plugin{'s' if len(names) > 1 else ''}: {join_words(names)}"
-    return f"Without {join_words(list(trailing), 'or')}, it would be a tie" if trailing else "No single plugin decides"
 
 
 @dataclass(frozen=True, slots=True)

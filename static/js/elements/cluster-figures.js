@@ -11,11 +11,11 @@ export function figures(map, foreign) {
   const stats = [
     ['Pods', count(map.pods_bound), map.pods_waiting ? `+${count(map.pods_waiting)} pending` : '', `scheduled pods, plus queued and gated pods${foreign ? `; ${plural(foreign, 'pod')} Pending for other schedulers` : ''}`],
     ['cpu', percent(map.cpu)],
-    ['memory', percent(map.memory)],
+    ['mem', percent(map.memory)],
   ];
   if (map.extra !== null) stats.push([shortResource(map.extra_name), percent(map.extra)]);
   if (free.node)
-    stats.push(['Most free on a node', `${free.cpu} cpu`, free.node, `Free on ${free.node}: ${free.exact}`]);
+    stats.push(['Most free', `${free.cpu} cpu`, free.node, `Free on ${free.node}: ${free.exact}`]);
   return stats.map(([name, figure, small, title]) =>
     h(
       'div',
@@ -48,7 +48,7 @@ export const noNodes = () =>
     h('p', {}, mayImport() ? [h('a', { href: `${ROOT}import/` }, 'Import'), ' a cluster, or '] : null, h('a', { href: adding('node'), 'data-opens-drawer': true }, mayImport() ? 'add a node' : 'Add a node'), '.'),
   );
 
-const TILES = ['squares: pods by owner; + means more', 'bars: cpu, then memory or the busiest extended resource', 'yellow with a left edge: nearly full (85% or more requested)'];
+const TILES = ['squares: pods by owner; + means more', 'bars: cpu, then memory or extended resource', 'yellow with a left edge: 85% or more requested'];
 const FULL = [{ share: 0.9, look: '', full: true }, 'nearly full'];
 const LEADS = [{ share: 0.2, look: '', chosen: true }, 'chosen'];
 const TIED = [{ share: 0.2, look: '', marked: true }, 'tied with it'];

@@ -1,5 +1,6 @@
 // The head of the board's middle column: which cycle, where it stands.
 import { h, icon } from '../dom.js';
+import { findEviction } from '../landing.js';
 import { morph } from '../morph.js';
 import { MAP_REDUCE, toggleView } from './board-view.js';
 
@@ -22,7 +23,7 @@ class CycleHead extends HTMLElement {
     if (key === this.drawn) return;
     this.drawn = key;
     if (!now) return this.replaceChildren(h('h2', {}, 'Cycle'));
-    const [looks, sign, word] = OUTCOMES[now.outcome] ?? ['chip-acc', 'run', now.phase];
+    const [looks, sign, word] = findEviction(now) ? ['chip-acc', 'bolt', 'preempts'] : OUTCOMES[now.outcome] ?? ['chip-acc', 'run', now.phase];
     morph(
       this,
       h('h2', { class: 'nowrap' }, `Cycle ${now.number}`),

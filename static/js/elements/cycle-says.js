@@ -1,10 +1,10 @@
-// The cycle in one sentence, and who computed it.
+// The cycle in one sentence, what its pod asks for, and who computed it.
 import { announce, h, icon, parted, sentence } from '../dom.js';
 import { morph } from '../morph.js';
 import { plural } from '../format.js';
 import { lostTasks } from '../lost-tasks.js';
 
-const SHOWN = 6; // workers told one by one
+const [MAX_NEEDS, MAX_VICTIMS] = [7, 3];
 
 class CycleSays extends HTMLElement {
   start(store, { base }) {
@@ -26,7 +26,7 @@ class CycleSays extends HTMLElement {
     this.linkPod(say, cycle.pod);
     const lost = lostTasks(cycle);
     const note = lost ? h('p', { class: 'cyc-lost' }, icon('warn'), h('span', {}, lost)) : '';
-    morph(this, h('div', { class: 'cyc-top' }, say, ' ', tasks(cycle, `${this.base}cycles/${cycle.number}/#h-timings`, Boolean(this.querySelector('details')?.open)), note));
+    morph(this, h('div', { class: 'cyc-top' }, say, ' ', createPodCard(cycle, this.base), ' ', tasks(cycle, `${this.base}cycles/${cycle.number}/#h-timings`), note));
   }
 
   // What a step came to is told once. A run would never stop talking, and what stands there at first was not asked for.
@@ -44,8 +44,21 @@ class CycleSays extends HTMLElement {
 
 const notYet = () => h('div', { class: 'empty' }, h('h3', {}, 'No cycles before this event'), h('p', {}, 'Move forward on the timeline to see the first cycle.'));
 
-// Who mapped and reduced. Words are parted by spaces, so that the text reads the same when it is copied.
-function tasks(cycle, timings, open) {
+// The pod as this cycle saw it, and whom it preempted in earlier attempts.
+function createPodCard({ number, pod, popped_seq: seq, needs, evictions = [] }, base) {
+  const createItem = (label, ...value) => h('li', {}, h('span', { class: 'dim' }, label), ' ', ...value, ' ');
+  const items = needs.slice(0, MAX_NEEDS).map(({ label, text }, index) =>
+    createItem(label === needs[index - 1]?.label ? '·' : label, h('span', { title: `${label} ${text}` }, text)));
+  if (needs.length > MAX_NEEDS) items.push(createItem('and', h('a', { href: `${base}pods/${pod}/?tab=request&at=${seq}` }, `${needs.length - MAX_NEEDS} more`)));
+  for (const { cycle, node, victims } of evictions.filter((eviction) => eviction.cycle !== number)) {
+    const names = victims.length > MAX_VICTIMS ? plural(victims.length, 'pod') : victims.join(', ');
+    items.push(createItem('preempted', h('a', { href: `${base}cycles/${cycle}/#preemption` }, `${names} on ${node}`)));
+  }
+  return h('ul', { class: 'cyc-pod', 'aria-label': 'What the pod asks for' }, items);
+}
+
+// Who mapped and reduced.
+function tasks(cycle, timings) {
   const maps = cycle.tasks.filter((task) => task.kind === 'map');
   const reduces = cycle.tasks.filter((task) => task.kind === 'reduce');
   if (!maps.length && !reduces.length) return '';
@@ -57,30 +70,8 @@ function tasks(cycle, timings, open) {
   const reduce = reducing.length
     ? reducing.map((one) => `${one.worker} ${one.name}`).join(', ')
     : plural(reduces.length, 'task');
-  return h(
-    'details',
-    { class: 'cyc-tasks fold label', 'data-timings': true, open },
-    h(
-      'summary',
-      { title: 'Timings' },
-      icon('right', 's turn'),
-      `Map: ${plural(cycle.feasible, 'node')}${mapping ? `, ${sent} finished` : ` in ${sent}`} ${where}. Reduce: ${reduce}.`,
-    ),
-    h(
-      'p',
-      {},
-      [...workers].sort().slice(0, SHOWN).flatMap((worker) => [' ', share(worker, maps)]),
-      ' ',
-      h('a', { href: timings }, 'Chart of timings'),
-    ),
-  );
-}
-
-function share(worker, maps) {
-  const own = maps.filter((task) => task.worker === worker);
-  const ms = own.reduce((sum, task) => sum + task.ms, 0).toFixed(2);
-  const title = `The map tasks of ${worker} and their total time (measured in Podium, not kube-scheduler)`;
-  return h('span', { class: 'mono', title }, `${worker}: ${plural(own.length, 'task')}, ${ms} ms`);
+  const text = `Map: ${plural(cycle.feasible, 'node')}${mapping ? `, ${sent} finished` : ` in ${sent}`} ${where}. Reduce: ${reduce}. `;
+  return h('p', { class: 'cyc-tasks label' }, text, h('a', { href: timings }, 'Timings'));
 }
 
 customElements.define('cycle-says', CycleSays);

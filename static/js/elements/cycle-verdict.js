@@ -1,6 +1,7 @@
 // The cycle page's answer: one sentence, one line of facts.
 import { h, icon, sentence } from '../dom.js';
 import { clock, count, milliseconds, plural } from '../format.js';
+import { findEviction } from '../landing.js';
 import { timed } from '../timed.js';
 
 const OUTCOMES = {
@@ -20,7 +21,7 @@ class CycleVerdict extends HTMLElement {
   update({ cycle, cluster }) {
     if (cycle === this.drawn) return;
     this.drawn = cycle;
-    const [looks, sign, word] = OUTCOMES[cycle.outcome];
+    const [looks, sign, word] = findEviction(cycle) ? ['acc', 'bolt', 'preempts'] : OUTCOMES[cycle.outcome];
     const spent = timed(cycle).span;
     const unknown = cycle.lost || (cycle.outcome === 'error' && !cycle.evaluated);
     const facts = [

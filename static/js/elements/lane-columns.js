@@ -1,7 +1,8 @@
 // The columns of each lane's table. A cell gives text, or new children, or null where it has set its cell itself.
 import { h, icon, meter, setMeter, setText, worded } from '../dom.js';
 import { QUEUED } from './queue-lane.js';
-import { age, clock, count, left, plural, splitKey } from '../format.js';
+import { age, count, left, splitKey } from '../format.js';
+import { backoffOf } from '../waiting.js';
 
 const SHOWN = 3; // events or plugins named in a row; the rest stands below it
 
@@ -43,21 +44,17 @@ const events = {
 };
 
 const remaining = {
-  title: 'backoff left',
+  title: 'time left',
   looks: 'n',
   cell: (card, { nowUs }, td) => {
     if (!td.bar) td.append((td.bar = meter(0)), (td.figure = h('span')));
-    const whole = card.backoff_end_us - card.backoff_start_us;
-    setMeter(td.bar, whole > 0 ? (nowUs - card.backoff_start_us) / whole : 1);
-    setText(td.figure, left(card.backoff_end_us - nowUs));
+    const wait = backoffOf(card, nowUs);
+    setMeter(td.bar, wait.share);
+    setText(td.figure, left(wait.left));
     return null;
   },
 };
-const ends = { title: 'ends at', looks: 'n dim', cell: (card, { startUs }) => clock(card.backoff_end_us, startUs) };
-const after = {
-  title: 'after',
-  cell: (card) => (card.errors ? plural(card.errors, 'error', 'consecutive errors') : `${card.refusals ?? 0} rejected`),
-};
+const backoff = { title: 'backoff', cell: (card) => card.backoff ?? '' };
 const flush = {
   title: 'retry in',
   looks: 'n',
@@ -76,7 +73,7 @@ const phase = {
 export const COLUMNS = {
   in_flight: [pod, priority, { ...attempts, title: 'attempt' }, phase, nominated],
   active: [rank, pod, priority, attempts, queued, why, nominated],
-  backoff: [rank, pod, remaining, ends, priority, attempts, after, plugins, nominated],
+  backoff: [rank, pod, remaining, backoff, priority, plugins, nominated],
   unschedulable: [pod, plugins, events, priority, attempts, queued, flush, nominated],
   gated: [pod, gate, keeper, events, priority, queued],
 };

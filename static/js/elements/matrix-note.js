@@ -2,12 +2,15 @@
 import { h } from '../dom.js';
 import { byKeys } from '../keyboard.js';
 import { plural } from '../format.js';
+import { findEviction } from '../landing.js';
 
 export function noteOf(cycle, base) {
   if (cycle.scoring_skipped) return sentenceCase(cycle.scoring_skipped);
   if (cycle.score_failures) return `${sentenceCase(cycle.score_failures)} The other plugins finished, but no total is available.`;
   if (cycle.rows.names.length) return '';
   if (cycle.outcome === 'error') return 'Scoring skipped: the attempt failed with the error below.';
+  if (findEviction(cycle)) return 'No node passed the filters, so preemption looked for lower-priority pods to evict.';
+  if (cycle.preemption?.ineligible.includes('terminating')) return 'The pod waits for the Terminating pods on its nominated node.';
   if (cycle.feasible === 0 && (cycle.evaluated > 0 || cycle.outcome !== 'open'))
     return unscored(cycle.node_count, `${base}pods/${cycle.pod}/`);
   if (cycle.outcome === 'open') return 'Scores appear once the filters have run.';

@@ -9,9 +9,12 @@ import { naming } from './tile-names.js';
 import { judges, unjudged, verdictsOf } from './verdict-age.js';
 import { VerdictNote } from './verdict-note.js';
 import { answered } from '../answers.js';
+import { findLanding, revealLanding } from '../landing.js';
 import { visit, walkTiles } from './walk.js';
 
 const TILES_UP_TO = 600; // more nodes than this start as a map
+const FEW = 12; // so few nodes get wide tiles
+const WIDE = 30; // letters that such a tile holds
 const VIEWS = [
   ['tiles', 'Tiles'],
   ['map', 'Map'],
@@ -68,7 +71,11 @@ class NodeGrid extends HTMLElement {
     const shown = judges(cycle, ui);
     const map = this.seen(plain, ui.picked ? answers : null, !shown);
     this.note.tell(ui.picked ? [] : plain.groups, verdictsOf(cycle, marks, cluster.seq), shown);
-    if (map === this.drawnMap && ui.map === this.drawnView) return;
+    const landing = ui.picked ? null : findLanding(cycle);
+    this.follow(landing, ui, cluster);
+    if (map === this.drawnMap && ui.map === this.drawnView && landing?.title === this.landing?.title) return;
+    this.landing = landing;
+    this.zones.toggleAttribute('data-few', map.node_count <= FEW);
     const view = ui.map === 'auto' ? (map.node_count > TILES_UP_TO ? 'map' : 'tiles') : ui.map;
     if (view !== this.view) {
       this.fresh();
@@ -93,6 +100,15 @@ class NodeGrid extends HTMLElement {
     if (first) first.tabIndex = 0;
   }
 
+  // A run does not scroll the nodes away from the pointer or the focus, nor at full speed.
+  follow(landing, ui, { wanted, speed }) {
+    const target = landing && [landing.node, landing.title, ui.map, ui.tab].join();
+    if (target === this.followed) return;
+    if (wanted === 'running' && (!speed || this.matches(':hover, :focus-within'))) return;
+    this.followed = target;
+    requestAnimationFrame(() => revealLanding(this.zones.parentElement));
+  }
+
   // The map as the picked pod's answers have it, or without the verdicts that were put away; made once for each pair.
   seen(map, answers, plain) {
     if (!answers && !plain) return map;
@@ -107,6 +123,7 @@ class NodeGrid extends HTMLElement {
   // Where names become longer or shorter, every tile is told anew.
   name(map) {
     const wanted = naming(map.groups);
+    if (map.node_count <= FEW) wanted.letters = WIDE;
     if (this.naming?.whole !== wanted.whole || this.naming.letters !== wanted.letters) this.fresh();
     this.naming = wanted;
     this.zones.style.setProperty('--letters', wanted.letters);
@@ -123,8 +140,9 @@ class NodeGrid extends HTMLElement {
   }
 
   zone(node, group, view, map) {
-    if (node.drawnGroup === group) return;
-    node.drawnGroup = group;
+    const landing = group.tiles.some((tile) => tile.name === this.landing?.node) ? this.landing : null;
+    if (node.drawnGroup === group && node.drawnLanding === landing?.title) return;
+    [node.drawnGroup, node.drawnLanding] = [group, landing?.title];
     const [name, note, shares] = node.firstChild.children;
     const judged = group.tiles.filter((tile) => tile.verdict !== undefined);
     const feasible = judged.filter((tile) => tile.verdict === '').length;
@@ -133,14 +151,14 @@ class NodeGrid extends HTMLElement {
     setText(shares, `cpu ${percent(group.cpu)} mem ${percent(group.memory)}`);
     const grid = node.lastChild;
     setProps(grid, { class: view === 'map' ? 'node-map' : 'node-zone-grid' });
-    if (view === 'map') grid.replaceChildren(nodeMap(group, this.base));
+    if (view === 'map') grid.replaceChildren(nodeMap(group, this.base, landing));
     else
       keyed(
         grid,
         group.tiles,
         (tile) => tile.name,
         (tile) => nodeTile(tile, this.base),
-        (made, tile) => patchTile(made, tile, this.naming),
+        (made, tile) => patchTile(made, tile, this.naming, tile.name === landing?.node ? landing : null),
       );
   }
 }

@@ -2,19 +2,20 @@
 import { h, icon, s } from '../dom.js';
 import { plural } from '../format.js';
 import { shades } from './node-shades.js';
-import { isNearlyFull } from './node-tile.js';
+import { createLandingLabel, isNearlyFull } from './node-tile.js';
 
 const PITCH = 10;
 const ACROSS = 36;
 
-export function nodeMap(group, base) {
+export function nodeMap(group, base, landing) {
+  const lead = group.tiles.find((tile) => tile.lead || tile.name === landing?.node);
   const cells = group.tiles.map((tile) => ({
     share: tile.cpu,
     look: tile.state === 'not_ready' ? 'down' : tile.state === 'cordoned' || tile.verdict ? 'off' : '',
     slash: tile.state === 'cordoned',
     full: isNearlyFull(tile),
     marked: tile.tie,
-    chosen: tile.lead,
+    chosen: tile === lead,
   }));
   const high = Math.ceil(group.tiles.length / ACROSS) * PITCH;
   const picture = s(
@@ -26,7 +27,6 @@ export function nodeMap(group, base) {
     },
     shades(cells, ACROSS, PITCH),
   );
-  const lead = group.tiles.find((tile) => tile.lead);
   const tip = h('p', { class: 'node-map-tip' });
   picture.addEventListener('pointermove', (event) => {
     tip.textContent = words(tileAt(picture, event, group));
@@ -36,7 +36,7 @@ export function nodeMap(group, base) {
     const tile = tileAt(picture, event, group);
     if (tile) location.href = `${base}nodes/${tile.name}/`;
   });
-  return h('div', { class: 'node-map-group' }, picture, lead && h('p', { class: 'node-map-chosen mono' }, icon('star'), lead.name), tip);
+  return h('div', { class: 'node-map-group' }, picture, lead && h('p', { class: 'node-map-chosen mono' }, icon('star'), lead.name, landing && createLandingLabel(landing)), tip);
 }
 
 function tileAt(picture, event, group) {

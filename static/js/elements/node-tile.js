@@ -6,7 +6,7 @@ import { PITCH, podSquares } from './pod-squares.js';
 const [NAME_PX, WORD_PX] = [6.7, 5.4]; // of a letter of the name, and of the word before squares
 const [SIGN_PX, GAP_PX] = [12, 10];
 const NEARLY_FULL = 0.85; // as in dashboard/nodes/presenters/summary.py
-const SIGNS = { lead: 'star', tie: 'star', out: 'cross', cordon: 'cordon', down: 'warn' };
+const SIGNS = { lead: 'star', tie: 'star', preempt: 'bolt', out: 'cross', cordon: 'cordon', down: 'warn' };
 
 export const isNearlyFull = (tile) => Math.max(tile.cpu, tile.memory, tile.extra ?? 0) >= NEARLY_FULL;
 const meterClass = (share) => (share > 1 ? 'm-no' : share >= NEARLY_FULL ? 'm-warn' : '');
@@ -26,12 +26,19 @@ export function nodeTile(tile, base) {
   return node;
 }
 
-// `naming`: see tile-names.js.
-export function patchTile(node, tile, { whole, letters }) {
-  if (node.drawnTile === tile) return;
-  node.drawnTile = tile;
-  const state = stateOf(tile);
-  setProps(node, { 'data-state': state, 'data-full': isNearlyFull(tile), title: title(tile) });
+export const createLandingLabel = ({ state, names }) =>
+  h('span', { class: 'node-landing', 'data-state': state }, state === 'lead' ? `+ ${names[0]}` : names.length > 1 ? `${names.length} evicted: ${names.join(', ')}` : `${names[0]} evicted`);
+
+// `naming`: see tile-names.js. `landing`: see landing.js, if it is on this node.
+export function patchTile(node, tile, { whole, letters }, landing = null) {
+  if (node.drawnTile === tile && node.drawnLanding === landing?.title) return;
+  if (node.drawnLanding !== landing?.title) {
+    node.sign.nextSibling?.remove();
+    if (landing) node.append(createLandingLabel(landing));
+  }
+  [node.drawnTile, node.drawnLanding] = [tile, landing?.title];
+  const state = landing?.state ?? stateOf(tile);
+  setProps(node, { 'data-state': state, 'data-full': isNearlyFull(tile), title: landing ? `${title(tile)}; ${landing.title}` : title(tile) });
   const [name, middle] = node.children;
   setText(name.firstChild, whole ? tile.name : tile.short);
   node.sign.replaceChildren(SIGNS[state] ? icon(SIGNS[state]) : '');

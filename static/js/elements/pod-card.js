@@ -1,10 +1,10 @@
 // One waiting pod: who on the first line, why on the second. Made once, then only what changed is set.
 import { h, icon, meter, setMeter, setProps, setText } from '../dom.js';
 import { morph } from '../morph.js';
-import { age, count, left, splitKey } from '../format.js';
+import { age, count, splitKey } from '../format.js';
 import { backoffOf } from '../waiting.js';
 
-const LONG_NAME = 22; // letters that fit beside the figures
+const LONG_NAME = 17; // letters that fit beside the figures
 
 // Empty, until `patchCard` says whose it is.
 export function podCard(base) {
@@ -28,7 +28,7 @@ function rename(node, key) {
 
 const opens = (card) => `${card.key}: click to check it against all nodes; click again to open it`;
 
-// `context`: {lane, nowUs, arrived: Set of keys, cycle}.
+// `context`: {lane, nowUs, poppedSeq: where the last cycle began, cycle}.
 export function patchCard(node, card, context) {
   const { parts } = node;
   const { lane, nowUs } = context;
@@ -36,21 +36,21 @@ export function patchCard(node, card, context) {
   setText(parts.priority, count(card.priority));
   setText(parts.attempts, String(card.attempts));
   setText(parts.age, age(nowUs - card.since_us));
-  const state = lane === 'in_flight' ? 'flight' : context.arrived.has(card.key) ? 'arrived' : null;
-  setProps(node, { 'data-state': state, title: state === 'arrived' ? `${opens(card)}. Highlighted: moved by the latest event` : opens(card), 'data-next': lane === 'active' && card.rank === 1, 'aria-current': context.picked === card.key ? 'true' : null });
+  const state = lane === 'in_flight' ? 'flight' : card.why && card.moved_seq > context.poppedSeq ? 'arrived' : null;
+  setProps(node, { 'data-state': state, title: state === 'arrived' ? `${opens(card)}. Highlighted: moved in or after the last cycle` : opens(card), 'data-next': lane === 'active' && card.rank === 1, 'aria-current': context.picked === card.key ? 'true' : null });
   if (node.rankOf !== `${lane} ${card.rank}`) {
     node.rankOf = `${lane} ${card.rank}`;
     const sign = { in_flight: 'run', gated: 'lock' }[lane];
     morph(parts.rank, sign ? icon(sign) : String(card.rank ?? ''));
   }
   const cycle = lane === 'in_flight' ? context.cycle : ''; // else every card would be written anew with every cycle
-  const why = [lane, state, card.why, card.plugins?.join(), card.reason, card.wakes, !card.attempts, !card.flush_us, card.gate, card.nominated_node, card.waits_for?.join(), cycle].join('|');
+  const why = [lane, state, card.why, card.plugins?.join(), card.reason, card.wakes, card.backoff, card.may_pop_early, !card.attempts, !card.flush_us, card.gate, card.nominated_node, card.waits_for?.join(), cycle].join('|');
   if (node.why !== why) {
     node.why = why;
     parts.why.replaceChildren(...reasons(node, card, lane, state, context));
     parts.why.hidden = !parts.why.firstChild;
   }
-  if (lane === 'backoff') runBar(node, card, nowUs);
+  if (lane === 'backoff') setMeter(node.bar, backoffOf(card, nowUs).share);
   if (lane === 'unschedulable' && node.flush) setText(node.flush, `retry ${age(card.flush_us - nowUs)}`);
 }
 
@@ -59,10 +59,9 @@ function reasons(node, card, lane, state, { cycle }) {
   if (lane === 'gated') return [h('span', { class: 'clip' }, `waiting for scheduling gates: [${card.gate ?? ''}]`)];
   if (lane === 'backoff') {
     node.bar = meter(0);
-    node.leftFor = h('span', { class: 'mono' });
-    const [first = card.why ?? '', ...others] = card.plugins ?? [];
     const title = [card.plugins?.join(', '), card.reason].filter(Boolean).join(': ') || null;
-    return [node.bar, node.leftFor, h('span', { class: 'clip', title }, others.length ? `${first} +${others.length}` : first)];
+    const early = card.backoff && card.may_pop_early ? '. Pop may take it early.' : '';
+    return [h('span', { class: 'pod-card-reason', title }, card.backoff, early), node.bar];
   }
   if (lane === 'unschedulable' && card.waits_for) return describeWait(node, card);
   if (lane === 'unschedulable') return refusal(node, card);
@@ -88,10 +87,4 @@ function refusal(node, { plugins: [first, ...others] = [], flush_us: flush, reas
     reason && h('span', { class: 'pod-card-reason', title: reason }, reason),
     wakes && h('span', { class: 'pod-card-wakes' }, `retried on ${wakes}`),
   ].filter(Boolean);
-}
-
-function runBar(node, card, nowUs) {
-  const backoff = backoffOf(card, nowUs);
-  setMeter(node.bar, backoff.share);
-  setText(node.leftFor, left(backoff.left));
 }

@@ -3,7 +3,7 @@ import { h, icon } from '../dom.js';
 import { age, count, plural } from '../format.js';
 
 // Heads of the columns, in the order of the engine's rules, and the rules in full.
-const HEADS = ['PDB violations', 'first victim', 'sum of priorities', 'victims', 'earliest start'];
+const HEADS = ['PDB violations', 'first victim’s priority', 'sum of priorities', 'victims', 'earliest start'];
 const NOTES = [
   'Fewest PodDisruptionBudget violations',
   'Lowest priority of the first victim',
@@ -15,7 +15,11 @@ const SUM = 2;
 const START = 4;
 const SHIFT = 2 ** 31;
 
-export function candidateHead(deciding) {
+// A rule that ruled out none of the listed nodes. The board has no room for its column.
+const isIdle = ({ candidates }, at) => !candidates.some((node) => node.out_by === at);
+
+export function candidateHead(tried) {
+  const { deciding } = tried;
   return h(
     'tr',
     {},
@@ -24,7 +28,7 @@ export function candidateHead(deciding) {
     HEADS.map((text, at) =>
       h(
         'th',
-        { class: 'n', scope: 'col', title: NOTES[at], 'data-state': at === deciding ? 'decides' : null },
+        { class: 'n', scope: 'col', title: NOTES[at], 'data-idle': isIdle(tried, at), 'data-state': at === deciding ? 'decides' : null },
         text,
         at === deciding ? h('span', { class: 'chip chip-acc' }, 'decided') : '',
       ),
@@ -32,9 +36,9 @@ export function candidateHead(deciding) {
   );
 }
 
-// `nowUs`: the moment of the attempt, which ages are counted from.
-export function candidateRows(tried, base, nowUs) {
-  const rows = tried.candidates.map((one) => candidate(one, tried, base, nowUs));
+// Ages are counted from the attempt, and a victim's link leads to that moment, because the pod may be gone.
+export function candidateRows(tried, base, { popped_us: nowUs, popped_seq: seq }) {
+  const rows = tried.candidates.map((one) => candidate(one, tried, base, nowUs, seq));
   const more = tried.candidate_count - tried.candidates.length;
   if (more > 0) {
     const text = `and ${plural(more, 'candidate')} more, ruled out or equal`;
@@ -43,7 +47,7 @@ export function candidateRows(tried, base, nowUs) {
   return rows;
 }
 
-function candidate(one, tried, base, nowUs) {
+function candidate(one, tried, base, nowUs, seq) {
   const wins = one.node === tried.nominated;
   const hidden = one.victim_count - one.victims.length;
   return h(
@@ -56,7 +60,7 @@ function candidate(one, tried, base, nowUs) {
       h(
         'ul',
         { class: 'victims' },
-        one.victims.map((victim) => leaving(victim, base, nowUs)),
+        one.victims.map((victim) => leaving(victim, base, nowUs, seq)),
         hidden > 0 ? h('li', { class: 'dim' }, `and ${count(hidden)} more`) : null,
       ),
     ),
@@ -65,22 +69,23 @@ function candidate(one, tried, base, nowUs) {
 }
 
 // Rules after the one that ruled a node out did not look at it any more.
-function compared(one, { rules, deciding }, at, text) {
+function compared(one, tried, at, text) {
+  const { rules, deciding } = tried;
   const out = at === one.out_by;
   const unused = one.out_by >= 0 && at > one.out_by;
   return h(
     'td',
-    { class: out ? 'n ruled-out' : unused ? 'n dim' : 'n', 'data-label': HEADS[at], 'data-state': at === deciding ? 'decides' : null, title: out ? `Eliminated by: ${rules[at]}` : null },
+    { class: out ? 'n ruled-out' : unused ? 'n dim' : 'n', 'data-label': HEADS[at], 'data-idle': isIdle(tried, at), 'data-state': at === deciding ? 'decides' : null, title: out ? `Eliminated by: ${rules[at]}` : null },
     out ? icon('cross') : '',
     text,
   );
 }
 
-const leaving = (victim, base, nowUs) =>
+const leaving = (victim, base, nowUs, seq) =>
   h(
     'li',
     {},
-    h('a', { class: 'mono', href: `${base}pods/${victim.pod}/` }, victim.pod),
+    h('a', { class: 'mono', href: `${base}pods/${victim.pod}/?at=${seq}` }, victim.pod),
     h('span', { class: 'dim' }, `priority ${victim.priority}, ${started(victim.started_us, nowUs)}`),
     victim.breaks_budget ? h('span', { class: 'chip chip-no' }, icon('warn'), 'violates PDB') : '',
   );

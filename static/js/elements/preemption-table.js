@@ -1,6 +1,7 @@
 // Preemption: which nodes could be had, who would have to leave them, and the rule that chose.
-import { h } from '../dom.js';
+import { h, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
+import { findEviction } from '../landing.js';
 import { candidateHead, candidateRows } from './preemption-rows.js';
 
 class PreemptionTable extends HTMLElement {
@@ -8,16 +9,18 @@ class PreemptionTable extends HTMLElement {
     this.base = base;
   }
 
+  // On the board it appears only if pods were evicted, and the cycle's sentence stands in for its own.
   update({ cycle }) {
+    const isOnBoard = this.dataset.when === 'evicted';
     if (cycle === this.drawn) return;
     this.drawn = cycle;
-    const tried = cycle?.preemption;
-    this.closest('section').hidden = !tried;
-    if (!tried) return;
-    const rows = candidateRows(tried, this.base, cycle.popped_us);
+    const tried = isOnBoard && !findEviction(cycle) ? null : cycle?.preemption;
+    (isOnBoard ? this : this.closest('section')).hidden = !tried;
+    if (!tried) return this.replaceChildren();
+    const rows = candidateRows(tried, this.base, cycle);
     this.replaceChildren(
-      h('p', { class: 'preemption-says' }, this.says(tried)),
-      rows.length ? wrapped('Candidates', candidateHead(tried.deciding), rows, ' candidates') : '',
+      h('p', { class: 'preemption-says' }, isOnBoard ? `No node passed the filters. Preemption found ${plural(tried.candidate_count, 'candidate')}:` : this.says(tried)),
+      rows.length ? wrapped('Candidates', candidateHead(tried), rows, ' candidates') : '',
       tried.rejected.length ? this.rejected(tried) : '',
     );
   }
@@ -29,14 +32,10 @@ class PreemptionTable extends HTMLElement {
       return `Preemption was evaluated on ${plural(tried.potential, 'node')} and would not help.`;
     }
     const [best] = tried.candidates;
-    const others = tried.candidate_count - 1;
     return [
       `${plural(best.victim_count, 'pod')} of lower priority must be evicted from `,
       h('a', { class: 'mono', href: `${this.base}nodes/${tried.nominated}/` }, tried.nominated),
-      others ? `, chosen over ${plural(others, 'other node')}: ` : ': ',
-      h('b', {}, tried.decided_by),
-      tried.tied > 1 ? ` (${plural(tried.tied, 'node')} tied)` : '',
-      '.',
+      ...sentence(`. ${tried.reason}`),
       tried.not_tried ? ` ${plural(tried.not_tried, 'more node was', 'more nodes were')} not evaluated: enough candidates were found.` : '',
     ];
   }

@@ -24,7 +24,6 @@ export class QueueDiagram extends HTMLElement {
   /** @type {Diagram | undefined} */ diagram;
   /** @type {Record<string, Rect>} */ rects = {};
   /** @type {Record<string, Wire>} the lines, or none while the boxes are stacked */ wires = {};
-  /** @type {Trip[]} */ trips = [];
   selected = '';
   motion = new Motion();
   marker = `qd-marker-${(diagrams += 1)}`;
@@ -69,19 +68,19 @@ export class QueueDiagram extends HTMLElement {
     const isAnimated = isNew && old && old.seq < diagram.seq && diagram.batches.length && diagram.coverage !== 'last' && !reducedMotion();
     const before = isAnimated && diagram.coverage === 'all' ? locatePods(this.stage) : null;
     boxes.backoff.draw(diagram.backoff, nowUs, reducedMotion());
-    if (isNew) this.draw(diagram, old);
+    if (isNew) this.draw(diagram);
     if (isNew || selected !== this.selected) {
       this.selected = selected;
       for (const chip of this.stage.querySelectorAll('[data-pod]')) setProps(chip, { 'aria-current': chip.dataset.pod === selected ? 'true' : null });
     }
     if (isNew && (diagram.batches.length || diagram.coverage === 'last')) this.motion.stop();
     const route = (/** @type {Trip} */ trip) => this.findRoute(trip);
-    if (before) this.motion.playInOrder(this.trips, route, before, locatePods(this.stage));
-    else if (isAnimated) this.motion.playTogether(this.trips, route);
+    if (before) this.motion.playInOrder(diagram.batches, route, before, locatePods(this.stage));
+    else if (isAnimated) this.motion.playTogether(countTrips(old.arrows, diagram.arrows), route);
   }
 
-  /** @param {Diagram} diagram @param {Diagram | undefined} old */
-  draw(diagram, old) {
+  /** @param {Diagram} diagram */
+  draw(diagram) {
     this.diagram = diagram;
     this.dataset.seq = String(diagram.seq);
     this.boxes?.active.draw(diagram.active);
@@ -89,15 +88,12 @@ export class QueueDiagram extends HTMLElement {
     this.boxes?.bound.draw(diagram.bound);
     this.boxes?.unschedulable.draw(diagram.unschedulable);
     this.cursor?.restore();
-    if (diagram.batches.length || diagram.coverage === 'last' || (old && diagram.seq < old.seq)) {
-      this.trips = old && diagram.coverage === 'some' ? countTrips(old.arrows, diagram.arrows) : diagram.batches;
-      const cause = diagram.batches.findLast(({ event }) => event);
-      setProps(this.event, { hidden: !cause, title: cause && `${cause.event} ${cause.subject}` });
-      setText(this.eventTitle, cause?.event ?? '');
-      setOptionalText(this.eventSubject, cause?.subject ?? '');
-    }
+    const cause = diagram.latest.findLast(({ event }) => event);
+    setProps(this.event, { hidden: !cause, title: cause && `${cause.event} ${cause.subject}` });
+    setText(this.eventTitle, cause?.event ?? '');
+    setOptionalText(this.eventSubject, cause?.subject ?? '');
     for (const box of this.stage.querySelectorAll('[data-box]')) {
-      setProps(box, { 'data-used': this.trips.some(({ source, target }) => [source, target].includes(box.dataset.box)) });
+      setProps(box, { 'data-used': diagram.latest.some(({ source, target }) => [source, target].includes(box.dataset.box)) });
     }
     this.drawArrows();
   }
@@ -112,7 +108,7 @@ export class QueueDiagram extends HTMLElement {
   drawArrows() {
     const arrows = this.diagram?.arrows ?? [];
     const identify = (/** @type {Arrow} */ { name }) => name;
-    const isUsed = (/** @type {string} */ name) => this.trips.some(({ arrow }) => arrow === name);
+    const isUsed = (/** @type {string} */ name) => this.diagram?.latest.some(({ arrow }) => arrow === name);
     const createLine = (/** @type {Arrow} */ { name }) => s('path', { 'data-wire': name, 'marker-end': `url(#${this.marker})` });
     keyed(this.lines, arrows.filter(({ name }) => this.wires[name]?.points.length), identify, createLine, (/** @type {Element} */ line, /** @type {Arrow} */ { name }) =>
       setProps(line, { d: tracePath(this.wires[name].points), 'data-used': isUsed(name) }));

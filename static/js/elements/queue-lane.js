@@ -3,11 +3,11 @@ import { h, icon } from '../dom.js';
 import { count } from '../format.js';
 
 export const LANES = {
-  in_flight: ['In flight', '', 'No pod is being scheduled.'],
-  active: ['ActiveQ', 'priority ↓, then time', 'No pods ready for scheduling.'],
-  backoff: ['BackoffQ', 'expiry ↑', 'No pods in backoff.'],
-  unschedulable: ['Unschedulable', 'retried on events', 'No unschedulable pods.'],
-  gated: ['Gated', '', 'No gated pods.'],
+  in_flight: ['In flight', ''],
+  active: ['ActiveQ', 'priority ↓, then time'],
+  backoff: ['BackoffQ', 'expiry ↑'],
+  unschedulable: ['Unschedulable', 'retried on events'],
+  gated: ['Gated', ''],
 };
 
 // What the last column counts: the second key of the order.
@@ -47,9 +47,8 @@ export function laneOf(name) {
   return parts;
 }
 
-// Below the cards: the lane is empty, `filtered` cards are hidden, `hidden` cards were not sent yet.
-export function restOf(lane, hidden, filtered, more) {
-  if (!lane.count) return [h('p', { class: 'queue-lane-empty' }, LANES[lane.name][2])];
+// Below the cards: `filtered` cards are hidden, `hidden` cards were not sent yet.
+export function restOf(hidden, filtered, more) {
   const made = [];
   if (filtered) made.push(h('p', { class: 'queue-lane-more' }, `${count(filtered)} hidden by the filter`));
   if (hidden > 0)

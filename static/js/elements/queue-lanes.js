@@ -20,7 +20,7 @@ class QueueLanes extends HTMLElement {
     this.store = store;
     this.base = base;
     this.lanes = new Map();
-    this.arrivals = new Arrivals(() => store.dispatch({ type: 'tick', now_us: store.state.cluster.now_us }));
+    this.arrivals = new Arrivals();
     this.waiting = h('span', { class: 'dim' });
     this.filter = h('input', {
       class: 'input',
@@ -60,7 +60,7 @@ class QueueLanes extends HTMLElement {
   // A lane a part, but where a card travels: then all at once.
   *parts(state) {
     const { lanes, extra, ui, cluster, cycle } = state;
-    const key = [lanes, extra, ui.filter, cluster.now_us, cycle?.phase, ui.picked, this.arrivals.marked.size];
+    const key = [lanes, extra, ui.filter, cluster.now_us, cycle?.phase, ui.picked, cycle?.popped_seq, cluster.seq];
     if (this.drawn?.every((value, at) => value === key[at])) return;
     const moved = this.arrivals.of(lanes);
     const storm = cluster.seq - this.seq > STORM;
@@ -70,7 +70,7 @@ class QueueLanes extends HTMLElement {
     const context = {
       nowUs: cluster.now_us,
       picked: ui.picked,
-      arrived: this.arrivals.marked,
+      poppedSeq: cycle?.popped_seq ?? 0,
       cycle: cycle?.outcome === 'open' ? `${cycle.phase} · cycle ${cycle.number}` : '',
     };
     for (const lane of lanes) {
@@ -101,7 +101,7 @@ class QueueLanes extends HTMLElement {
     if (parts.drawn === rest) return;
     parts.drawn = rest;
     parts.rest.replaceChildren(
-      ...restOf(lane, hidden, all.length - cards.length, () => this.more(lane.name, all.length)),
+      ...restOf(hidden, all.length - cards.length, () => this.more(lane.name, all.length)),
     );
   }
 

@@ -63,7 +63,7 @@ function refused(cycle, base) {
 }
 
 function unevaluated({ evaluated, node_count: nodes, feasible }) {
-  if (!evaluated || !feasible || evaluated >= nodes) return '';
+  if (feasible < 2 || evaluated >= nodes) return '';
   return h('p', {}, h('b', {}, `${count(nodes - evaluated)} of ${plural(nodes, 'node')} not evaluated`), `: Filter stops at ${plural(feasible, 'feasible node')}.`);
 }
 
@@ -75,6 +75,7 @@ function skipped({ algorithms }) {
 
 function unrefused(cycle) {
   if (cycle.lost) return 'Filter results can no longer be recomputed';
+  if (cycle.evaluated === 1 && cycle.node_count > 1) return 'No other node was evaluated';
   if (cycle.evaluated) return cycle.evaluated < cycle.node_count ? `None of ${plural(cycle.evaluated, 'evaluated node')} rejected` : 'No nodes rejected';
   return cycle.outcome === 'open' ? 'Filter has not run yet' : 'Filter did not run';
 }
@@ -100,11 +101,11 @@ function extras(cycle, layer, sample) {
   const even = cycle.rows.names.length > 1 && kinds.some((one) => one.kind === 'value' && flat(one.values));
   const fewer = (at) => layer === 'raw' && cycle.algorithms[at].lower_is_better;
   return [
-    kinds.some((one, at) => one.kind === 'value' && best(one.values, fewer(at)).length) && sample('cell h20', 'Highest score', ''),
+    kinds.some((one, at) => one.kind === 'value' && best(one.values, fewer(at)).length) && sample('cell h20', 'highest', ''),
     cycle.score_failures && sample('cell cell-fail', 'failed'),
     kinds.some((one) => one.kind === 'raw') && sample('cell cell-raw', 'raw, before Reduce'),
     kinds.some((one) => one.kind === 'wait') && sample('cell cell-wait', 'in progress'),
-    even && sample('cell cell-quiet h20', 'same on every node'),
+    even && sample('cell cell-quiet h20', 'all equal'),
   ].filter(Boolean);
 }
 

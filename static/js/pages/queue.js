@@ -2,9 +2,10 @@
 // The queue page: the diagram or the tables, a heading that tells the last move, and the selected pod's history.
 import { announce, h, sentence, setText } from '../dom.js';
 import { plural } from '../format.js';
-import { bind, tell } from '../keys.js';
+import { tell } from '../keys.js';
 import { startLaneChart } from '../lane-chart.js';
 import { asked, setQuery } from '../query.js';
+import { startEarlyPop } from '../queue/early-pop.js';
 import { followQueues } from '../queue/follow.js';
 import { startTransport } from '../transport.js';
 import '../elements/foreign-pods.js';
@@ -52,16 +53,13 @@ function selectPod(pod) {
 }
 
 function describeQueues() {
-  const { diagram, title, next, facts, cluster } = store.state;
-  find('#q-none').hidden = cluster.pod_count > 0;
+  const { diagram, title, facts, cluster } = store.state;
   find('#q-foreign').hidden = !cluster.pods_foreign;
   setText(find('#q-foreign'), `Other schedulers: ${plural(cluster.pods_foreign, 'pod')}`);
   if (diagram === described.diagram) return;
-  const text = diagram.batches.at(-1)?.sentence ?? (diagram.coverage === 'last' ? 'The scheduling queue' : '');
-  if (text) heading.replaceChildren(...sentence(text));
-  if (text && cluster.wanted !== 'running' && !document.documentElement.dataset.mirror) announce(heading.textContent);
+  heading.replaceChildren(...sentence(diagram.latest.at(-1)?.sentence ?? 'The scheduling queue'));
+  if (diagram.batches.length && cluster.wanted !== 'running' && !document.documentElement.dataset.mirror) announce(heading.textContent);
   setText(find('#q-title'), title);
-  document.getElementById('q-next')?.replaceChildren(...sentence(next));
   if (String(facts) !== String(described.facts)) {
     find('#q-rules').replaceChildren(...facts.flatMap((/** @type {string[]} */ [name, rule]) => [h('dt', {}, name), h('dd', {}, rule)]));
   }
@@ -69,7 +67,6 @@ function describeQueues() {
 }
 
 for (const button of buttons) button.addEventListener('click', () => showView(button.getAttribute('data-queue-view')));
-bind('T', 'diagram or table', () => showView(store.state.ui.view === 'table' ? 'diagram' : 'table'));
 tell('↑ ↓ ← →', 'move between pods and boxes');
 tell('Enter', 'show the history of a pod');
 tell('Esc', 'close the history');
@@ -94,6 +91,7 @@ find('[data-lane-filter]').addEventListener('input', ({ target }) => {
 
 showView(store.state.ui.view);
 showTable(location.hash);
+startEarlyPop(find('#q-early'), store, base);
 startLaneChart(store, base);
 store.addEventListener('painted', describeQueues);
 describeQueues();

@@ -15,7 +15,7 @@ export function queueSections(sample) {
   const { board } = sample;
   const first = (lane) => board.lanes.find((one) => one.name === lane).cards[0];
   const now = board.cluster.now_us;
-  const backoff = { backoff_start_us: now - 2 * SECOND, backoff_end_us: now + 2 * SECOND };
+  const backoff = { backoff_start_us: now - 2 * SECOND, release_us: now + 2 * SECOND, backoff: 'Attempt 3: 4s (1, 2, 4), released at 12.0s' };
   const card = (text, lane, one, arrived = false) => ({ text, make: () => cardOf(one, lane, now, arrived) });
   const empty = board.lanes.map((lane) => ({ ...lane, count: 0, cards: [] }));
   const leaving = { count: 1, pods: [{ pod: 'batch/report-1', node: 'node-004', due_us: now + 27 * SECOND }] };
@@ -74,6 +74,6 @@ export function queueSections(sample) {
 // A card stands in its lane: what it shows depends on that.
 function cardOf(card, lane, nowUs, arrived) {
   const node = podCard('#');
-  patchCard(node, card, { lane, nowUs, arrived: new Set(arrived ? [card.key] : []), cycle: CYCLE });
+  patchCard(node, card, { lane, nowUs, poppedSeq: arrived ? 0 : Infinity, cycle: CYCLE });
   return h('div', { 'data-lane': lane }, node);
 }

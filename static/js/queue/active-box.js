@@ -1,13 +1,14 @@
 // @ts-check
-// ActiveQ as the tree of its heap. A larger heap shows its top two levels, and counts the rest by priority.
+// ActiveQ as the tree of its heap. A larger heap shows its top three levels, and counts the rest by priority.
 import { h, keyed, s, setProps, setText } from '../dom.js';
 import { count } from '../format.js';
-import { createBox, createCard, drawBars, identifyPod, setOptionalText } from './parts.js';
+import { createBox, createCard, identifyPod, setOptionalText } from './parts.js';
 
 /** @import {Active, Pod} from './types.js' */
 
 /** The centre of each heap slot, in percent of the width. */
 const SLOTS = [50, 25, 75, 12.5, 37.5, 62.5, 87.5];
+const LEVELS = 3;
 
 export class ActiveBox {
   /** @param {string} base */
@@ -17,33 +18,32 @@ export class ActiveBox {
     this.pods = h('div');
     this.tree = h('div', { class: 'qd-heap' }, s('svg', { viewBox: '0 0 100 100', preserveAspectRatio: 'none', 'aria-hidden': 'true' }, this.edges), h('b', {}, 'Next'), this.pods);
     this.note = h('p', { class: 'qd-note' });
-    this.bars = h('div', { class: 'qd-priorities' });
-    this.box = createBox('active', 'ActiveQ', base && '#lane-active', this.tree, this.note, this.bars);
+    this.box = createBox('active', 'ActiveQ', base && '#lane-active', this.tree, this.note);
     setText(this.box.structure, 'heap, highest priority first');
   }
 
   /** @param {Active} active */
   draw({ count: size, heap, priorities }) {
-    const levels = priorities.length ? 2 : 3;
     setText(this.box.figure, count(size));
-    setProps(this.tree, { hidden: !size, 'data-levels': levels });
-    setProps(this.edges, { d: heap.slice(1).map((_, index) => traceEdge(index + 1, levels)).join('') });
+    setProps(this.tree, { hidden: !size });
+    setProps(this.edges, { d: heap.slice(1).map((_, index) => traceEdge(index + 1)).join('') });
     keyed(this.pods, heap, identifyPod, (/** @type {Pod} */ pod) => createCard(pod, this.base), (/** @type {HTMLElement} */ card, /** @type {Pod} */ pod) => {
       const slot = heap.indexOf(pod);
       setProps(card, { 'data-level': getLevel(slot) });
       card.style.setProperty('--x', `${SLOTS[slot]}%`);
     });
-    setOptionalText(this.note, priorities.length ? `${count(size - heap.length)} more, by priority` : size ? '' : 'Empty.');
-    drawBars(this.bars, priorities, Math.max(...priorities.map((share) => share.count)));
+    const shares = priorities.map((share) => `${share.label} (${count(share.count)})`);
+    const rest = shares.length === 1 ? ` of priority ${priorities[0].label}` : `, by priority: ${shares.join(', ')}`;
+    setOptionalText(this.note, priorities.length ? `${count(size - heap.length)} more${rest}` : size ? '' : 'Empty.');
   }
 }
 
 const getLevel = (/** @type {number} */ slot) => Math.floor(Math.log2(slot + 1));
 
-/** The curve from a slot's parent to the slot. @param {number} slot @param {number} levels */
-function traceEdge(slot, levels) {
+/** The curve from a slot's parent to the slot. @param {number} slot */
+function traceEdge(slot) {
   const [from, to] = [SLOTS[(slot - 1) >> 1], SLOTS[slot]];
-  const y = (getLevel(slot) / levels) * 100;
-  const reach = 36 / levels;
+  const y = (getLevel(slot) / LEVELS) * 100;
+  const reach = 36 / LEVELS;
   return `M${from} ${y - reach}C${from} ${y} ${to} ${y} ${to} ${y + reach}`;
 }

@@ -6,7 +6,7 @@ import { createBox, createChip, identifyPod, setShare } from './parts.js';
 
 /** @import {Backoff, Pod} from './types.js' */
 
-const [BINS, FULL_ROWS] = [10, 4];
+const BINS = 10;
 
 export class BackoffBox {
   /** @param {string} base */
@@ -27,16 +27,16 @@ export class BackoffBox {
     setText(this.box.structure, structure);
     setText(this.note, hasHistogram ? 'Pods, by the time until a flush releases them.' : note);
     setProps(this.histogram, { hidden: !hasHistogram });
-    setProps(this.rows, { 'data-compact': pods.length > FULL_ROWS });
     const longest = Math.max(1, ...pods.map(measureWait));
-    const create = (/** @type {Pod} */ pod) => h('div', {}, createChip(pod, this.base), h('i'), h('span', { role: 'timer' }));
+    const create = (/** @type {Pod} */ pod) => h('div', {}, createChip(pod, this.base), h('p'), h('i'), h('span', { role: 'timer' }));
     keyed(this.rows, pods, identifyPod, create, (/** @type {HTMLElement} */ row, /** @type {Pod} */ pod) => {
       const exactUs = Math.max(0, (pod.release_us ?? 0) - nowUs);
       const leftUs = isCoarse ? Math.ceil(exactUs / SECOND) * SECOND : exactUs;
       setShare(row, measureWait(pod) / longest, '--whole');
       setShare(row, leftUs / (measureWait(pod) || 1));
       const left = leftUs < 100 * SECOND ? `${(leftUs / SECOND).toFixed(isCoarse ? 0 : 1)}s` : age(leftUs);
-      setText(row.lastChild, [pod.is_error && 'error', pod.release_us && `${left} left`].filter(Boolean).join(', '));
+      setText(row.children[1], pod.backoff ?? '');
+      setText(row.lastChild, pod.release_us ? `in ${left}` : '');
     });
     if (hasHistogram) this.drawHistogram(releases, nowUs);
   }

@@ -1,7 +1,7 @@
 // @ts-check
 // The shapes of the queue diagram's data. They are documented in dashboard/queue/schemas.py.
 
-/** @typedef {{key: string, colour: number, priority: number, node?: string, since_us?: number, release_us?: number, is_error?: boolean}} Pod */
+/** @typedef {{key: string, colour: number, priority: number, node?: string, since_us?: number, release_us?: number, backoff?: string, is_error?: boolean}} Pod */
 /** @typedef {{label: string, count: number, colour: number}} Share */
 /** @typedef {{count: number, heap: Pod[], priorities: Share[]}} Active */
 /** @typedef {{count: number, structure: string, note: string, pods: Pod[], releases: [number, number][]}} Backoff */
@@ -13,7 +13,7 @@
 /** @typedef {{arrow: string, source: string, target: string, count: number, pods: string[], sentence: string, event: string, subject: string}} Batch */
 /**
  * @typedef {{seq: number, now_us: number, active: Active, backoff: Backoff, unschedulable: Unschedulable, cycle: Cycle,
- *   bound: Bound, arrows: Arrow[], batches: Batch[], coverage: 'all' | 'some' | 'last'}} Diagram
+ *   bound: Bound, arrows: Arrow[], batches: Batch[], latest: Batch[], coverage: 'all' | 'some' | 'last'}} Diagram
  */
 /** @typedef {[number, number]} Point */
 /** @typedef {{left: number, top: number, right: number, bottom: number}} Rect */

@@ -16,16 +16,16 @@ export function routeWires({ active, backoff, unschedulable: waiting, in_flight:
   const between = (active.bottom + backoff.top) / 2;
   const [entry, heap, flushed] = [left + 32, (left + right) / 2, right - 56];
   const [westLane, eastLane] = [(right + 2 * bound.left) / 3, (bound.right + waiting.left) / 2];
-  const [errorY, retryY, waitY] = [backoff.top + 56, bound.bottom + 22, backoff.bottom - 42];
+  const [errorY, retryY, waitY] = [backoff.top + 56, bound.bottom + 14, backoff.bottom - 28];
   /** @type {(align: Wire['align'], label: Point, ...points: Point[]) => Wire} */
   const wire = (align, label, ...points) => ({ align, label, points });
   /** @type {(from: number, height: number, to: number) => Wire} */
   const over = (from, height, to) => wire('middle', [x, height], [from, top], [from, height], [to, height], [to, top]);
   return {
-    add: wire('start', [entry + 8, top - 44], [entry, top - 68], [entry, top]),
-    gate: wire('end', [waiting.right - 28, top - 14], [waiting.right - 20, top - 26], [waiting.right - 20, top]),
-    event: over(waiting.left + 64, top - 66, heap),
-    flush: over(waiting.left + 28, top - 34, flushed),
+    add: wire('start', [entry + 8, top - 32], [entry, top - 50], [entry, top]),
+    gate: wire('end', [waiting.right - 28, top - 10], [waiting.right - 20, top - 18], [waiting.right - 20, top]),
+    event: over(waiting.left + 44, top - 48, heap),
+    flush: over(waiting.left + 20, top - 24, flushed),
     pop: wire('above', [(right + ring.left) / 2, y - 4], [right, y], onRing(180)),
     failure: wire('above', [(ring.right + waiting.left) / 2, y - 4], onRing(0), [waiting.left, y]),
     bind: wire('start', [x + 8, between], onRing(90), [x, bound.top]),
@@ -33,8 +33,8 @@ export function routeWires({ active, backoff, unschedulable: waiting, in_flight:
     retry: wire('middle', [x, retryY], onRing(50), [eastLane, active.bottom], [eastLane, retryY], [right, retryY]),
     wait: wire('middle', [x, waitY], [waiting.left, waitY], [right, waitY]),
     expired: wire('start', [entry + 8, between], [entry, backoff.top], [entry, active.bottom]),
-    early: wire('end', [right - 32, between + 12], [right - 24, backoff.top], [right - 24, between], [right + 18, between], [right + 18, active.bottom - 40], onRing(155)),
-    other: wire('middle', [x, backoff.bottom - 10]),
+    early: wire('end', [right - 32, between + 4], [right - 24, backoff.top], [right - 24, between], [right + 18, between], [right + 18, active.bottom - 40], onRing(155)),
+    other: wire('middle', [x, backoff.bottom - 8]),
   };
 }
 

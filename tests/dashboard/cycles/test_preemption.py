@@ -5,11 +5,12 @@ from typing import Any
 import pytest
 from django.test import Client
 
-from dashboard.cycles.presenters.loading import load_cycle_view
+from dashboard.cycles.presenters.loading import load_cycle_view, load_latest_cycle
 from dashboard.cycles.presenters.preemption import LISTED_CANDIDATES, LISTED_VICTIMS, build_preemption_view
 from dashboard.cycles.schemas import CycleView, PreemptionView
 from scheduler import services
 from scheduler.engine.cycle.phases import PHASES
+from scheduler.engine.settings import Settings, set_version
 from scheduler.selectors.attempts import Attempt
 from scheduler.selectors.cycles import cycle_record
 from scheduler.services import cluster_create
@@ -57,6 +58,28 @@ def test_candidates_come_with_victims_and_the_rule_that_decided():
     assert view["candidates"][2]["victims"] == [
         {"pod": "default/kept-1", "priority": 0, "started_us": START_US - 3_600_000_000, "breaks_budget": True}
     ]
+
+
+@pytest.mark.parametrize(
+    ("victims", "reason"),
+    [
+        ([low("x", "a"), low("kept-1", "b")], "over `b`: fewer PodDisruptionBudget violations (0 against 1)"),
+        (
+            [low("x", "a", priority=9), low("y", "b"), low("z", "c", priority=5)],
+            "over `c`: its victim has a lower priority (0 against 5)",
+        ),
+        ([low("x", "a"), low("y", "b", "2"), low("z", "b", "2", priority=-5)], "over `b`: fewer victims (1 against 2)"),
+        (
+            [low("w", "a", "2"), low("x", "a", "2"), low("y", "b", "2"), low("z", "b", "2", priority=-5)],
+            "over `a`: its victims' priorities add up to less (-5 against 0)",
+        ),
+        ([low("x", "a"), {**low("y", "b"), "status": {}}], "over `a`: its victim has run for less time"),
+        ([low("x", "a"), low("y", "b")], "by name: it ties with `b` on every rule"),
+    ],
+)
+def test_the_reason_is_the_rule_that_eliminated_the_closest_candidate(victims, reason):
+    nodes = map(a_node, sorted({victim["spec"]["nodeName"] for victim in victims}))
+    assert told(*nodes, *victims, BUDGET)["reason"] == f"Chosen {reason}."
 
 
 def test_a_pod_that_has_not_started_has_no_start():
@@ -111,7 +134,31 @@ def test_the_cycle_of_a_real_cluster_tells_it_and_its_page_shows_it():
     view = load_cycle_view(cluster, record).view
     assert faults(view, CycleView) == []
     assert view["preemption"]["nominated"] == "a"
-    assert view["sentence"].endswith(" Preempting 1 lower-priority pod on `a`.")
+    assert view["sentence"] == "`default/high` evicts `default/x` from `a`. Preemption helps on no other node."
     assert "1 victim on a" in [phase["note"] for phase in view["phases"]]
     page = Client(SERVER_NAME="localhost").get("/c/crowded/cycles/1/").content.decode()
     assert '<section class="sheet" id="preemption" aria-labelledby="h-preemption">' in page
+
+
+@pytest.mark.django_db
+@pytest.mark.parametrize(("version", "choice"), [("1.34", "its nominated node"), ("1.16", "the only feasible node")])
+def test_a_bound_preemptor_keeps_its_victims_and_a_namesake_does_not(version, choice):
+    settings = set_version(Settings(grace_periods=False), version)
+    cluster = cluster_create("crowded", [a_node("a"), low("x", "a"), high()], start_us=START_US, settings=settings)
+
+    def attempt_twice() -> CycleView:
+        services.cycle_step(cluster.pk)
+        services.clock_advance(cluster.pk)
+        services.cycle_step(cluster.pk)
+        cluster.refresh_from_db()
+        return load_latest_cycle(cluster, cluster.seq).view
+
+    view = attempt_twice()
+    assert view["sentence"].startswith(f"`default/high` was scheduled to `a`, {choice}")
+    assert view["evictions"] == [{"cycle": 1, "node": "a", "victims": ["default/x"]}]
+    page = Client(SERVER_NAME="localhost").get("/c/crowded/pods/default/high/").content.decode()
+    assert 'preempted default/x on a in <a href="/c/crowded/cycles/1/#preemption">' in page
+    services.objects_delete(cluster.pk, [("Pod", "default", "high")])
+    services.objects_apply(cluster.pk, [a_pod("high", cpu="99")])
+    view = attempt_twice()
+    assert (view["attempt"], view.get("evictions")) == (2, None)

@@ -2,8 +2,8 @@
 
 import pytest
 
-from dashboard.cycles.presenters.phases import abbreviate_plugin
 from scheduler.engine import plugins
+from scheduler.engine.explain.plugin_names import abbreviate_plugin
 from scheduler.engine.framework import Plugin
 
 

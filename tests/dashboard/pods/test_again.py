@@ -41,7 +41,7 @@ def test_a_pod_that_came_with_its_node_is_told_where_it_would_go(browser, cluste
 def test_a_pod_of_this_scheduler_is_compared_with_the_next_best_where_it_stays(browser, cluster):
     text = told(browser, "waits", f"?at={cluster.seq - 1}")
     assert "It would be scheduled to large again. Score " in text
-    assert "(next best 461 on small" in text
+    assert "Beat small by 35: Fit +19, Balanced +16." in text
     assert "huge" not in text
 
 

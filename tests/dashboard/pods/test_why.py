@@ -219,8 +219,8 @@ def test_headline_podium_table_and_comparison_have_the_same_rival(browser):
     found = data(browser, pod="p")
     cycle = browser.get("/c/why/cycles/1.json").json()
     rival = found["versus"]["there"]
-    assert "(next best 474 on 3 nodes)" in found["sentence"]
-    assert cycle["sentence"].endswith("No single plugin decides.")
+    assert "Beat `z` by 24" in found["sentence"]
+    assert cycle["sentence"].endswith("Beat `z` by 24: Fit +12, Balanced +12.")
     assert cycle["podium"][1]["node"] == found["nodes"]["names"][1] == rival != "a"
 
 
@@ -435,7 +435,9 @@ def test_what_a_pod_waits_for_after_preemption_is_told(browser):
     services.clock_advance(cluster.pk, Cluster.objects.get(pk=cluster.pk).now_us + 60 * SECOND_US)
     services.cycle_step(cluster.pk)
     assert data(browser, pod="high")["sentence"].startswith("`default/high` was scheduled to `a`")
-    assert data(browser, "?attempt=1", pod="high")["detail"].endswith("Preempting 2 lower-priority pods on `a`.")
+    assert data(browser, "?attempt=1", pod="high")["detail"].endswith(
+        "Preempting `default/low-1` and `default/low-0` on `a`."
+    )
 
 
 def test_what_an_attempt_would_find_now_is_told(browser, cluster):

@@ -43,17 +43,30 @@ def count_arrows(diagram: Diagram) -> dict[str, int]:
 
 
 def test_a_large_heap_shows_its_top_and_counts_the_rest_by_priority(load):
-    cluster_id = create_cluster([a_pod(f"job-{n}", priority=n // 2) for n in range(14)])
+    cluster_id = create_cluster([a_pod(f"job-{n}", priority=n // 2) for n in range(20)])
     active = load()["active"]
     with store.reading(cluster_id) as simulation:
         array = list(simulation.queue.active)
-    assert [pod["key"] for pod in active["heap"]] == [queued.key for queued in array[:3]]
-    rest = sorted(Counter(queued.pod.priority for queued in array[3:]).items(), reverse=True)
+    assert [pod["key"] for pod in active["heap"]] == [queued.key for queued in array[:7]]
+    rest = sorted(Counter(queued.pod.priority for queued in array[7:]).items(), reverse=True)
     lower = ("lower", sum(count for _, count in rest[3:]))
     assert [(one["label"], one["count"]) for one in active["priorities"]] == [
         *((str(p), n) for p, n in rest[:3]),
         lower,
     ]
+
+
+def test_the_latest_moves_do_not_depend_on_the_clients_event(load):
+    create_cluster([a_pod("big", cpu="99", priority=1), a_pod("small")], 2)
+    fresh = load()
+    assert [batch["arrow"] for batch in fresh["latest"]] == ["pop", "bind"]
+    assert load(after=1)["latest"] == load(after=fresh["seq"])["latest"] == fresh["latest"]
+
+
+def test_early_pop_cannot_be_switched_on_in_1_16(admin_client):
+    create_cluster([], settings=set_version(Settings(), "1.16"))
+    response = admin_client.post("/c/demo/commands/", {"command": "early-pop-on"}, content_type="application/json")
+    assert (response.status_code, response.json()["error"]) == (409, "Kubernetes 1.16 and 1.17 have no Early Pop.")
 
 
 @pytest.mark.parametrize(

@@ -74,19 +74,19 @@ def test_the_places_count_the_pods_that_are_there(browser, cluster):
     assert counts == {**expected, "bound": 1}
 
 
-def test_the_page_says_who_is_next(browser, cluster):
+def test_the_json_says_who_is_next(browser, cluster):
     page = browser.get("/c/demo/queue/").content.decode()
     title = browser.get("/c/demo/flow.json").json()["title"]
     assert title == "Scheduling queue: 2 active, 1 in backoff, 1 gated"
     assert f"{title}</span>" in page
     assert re.search(
-        r"<code>default/web-0</code>, because <code>\S+</code> has the same priority 0 and was queued 1 µs",
-        page,
+        r"`default/web-0`, because `\S+` has the same priority 0 and was queued 1 µs",
+        browser.get("/c/demo/flow.json").json()["next"],
     )
     for _ in range(2):
         services.cycle_step(cluster.pk)
-    page = browser.get("/c/demo/queue/").content.decode()
-    assert "Next in queue: <code>default/big</code>, popped early from BackoffQ because ActiveQ is empty." in page
+    sentence = browser.get("/c/demo/flow.json").json()["next"]
+    assert sentence == "Next in queue: `default/big`, popped early from BackoffQ because ActiveQ is empty."
 
 
 def test_while_nothing_can_be_popped_the_page_says_which_timer_comes_first_and_whom_it_brings(browser):
@@ -105,19 +105,10 @@ def test_while_nothing_can_be_popped_the_page_says_which_timer_comes_first_and_w
     assert browser.get("/c/demo/flow.json").json()["next"].startswith("Next in queue: `default/high`, because ")
 
 
-def test_without_pods_the_page_says_where_they_come_from(browser, cluster):
-    told = re.search(r'id="q-none"( hidden)?>', browser.get("/c/demo/queue/").content.decode())
-    assert told[1] == " hidden"
-    a_cluster(nodes=1, pods=0, bound=0, name="still")
-    page = browser.get("/c/still/queue/").content.decode()
-    assert re.search(r'id="q-none"( hidden)?>', page)[1] is None
-    assert 'href="/import/"' in page.partition('id="q-none"')[2].partition("</section>")[0]
-
-
-def test_in_the_past_the_page_says_who_was_next_then(browser, cluster):
+def test_in_the_past_the_json_says_who_was_next_then(browser, cluster):
     first = Event.objects.get(cluster=cluster, kind="CycleStarted")
-    page = browser.get(f"/c/demo/queue/?at={first.seq - 1}").content.decode()
-    assert "<code>default/big</code>, because it has the highest priority" in page
+    queues = browser.get(f"/c/demo/queue/diagram.json?at={first.seq - 1}").json()
+    assert "`default/big`, because it has the highest priority" in queues["next"]
 
 
 def test_a_card_in_backoff_tells_what_its_next_backoff_depends_on(browser, cluster):

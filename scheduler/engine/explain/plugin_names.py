@@ -1,0 +1,21 @@
+"""The short names of score plugins, which the heatmap's headings and the sentences about it share."""
+
+from scheduler.engine import plugins as known
+from scheduler.engine.versions import CLASSIC_VERSIONS, get_behavior
+
+_SHORT = {
+    "TaintToleration": "TaintTol",
+    "NodeAffinity": "NodeAff",
+    "NodeResourcesFit": "Fit",
+    "NodeResourcesBalancedAllocation": "Balanced",
+    "ImageLocality": "Image",
+    "PodTopologySpread": "Spread",
+    "InterPodAffinity": "PodAff",
+    "VolumeBinding": "VolBind",
+}
+
+
+def abbreviate_plugin(algorithm: str) -> str:
+    """Return a plugin's abbreviated name for narrow columns, or its full name if it has no abbreviation."""
+    plugin = known.registry().get(algorithm) or known.get_registry(get_behavior(CLASSIC_VERSIONS[0])).get(algorithm)
+    return _SHORT.get(algorithm) or (plugin.short if plugin else "") or algorithm
