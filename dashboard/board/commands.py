@@ -3,7 +3,7 @@
 Commands: next (the page's Step, with `by_phase`), step (a cycle), step-phase, event (the next cycle or timer),
 run (with `speed`, `until`), pause, speed (with `speed`), advance (to `to_us`, or the next timer), undo and redo
 (`seq`: the latest event the client saw), reset and branch (`seq`), cordon and uncordon (`node`),
-early-pop-on and early-pop-off.
+early-pop-on and early-pop-off, weights (`profile`, and `weights` by score plugin).
 The response is `{"ok": true, "seq": n, …}`, or `{"ok": false, "error": message}` with a status of 400…415, 503 if the
 database fails, or 500.
 """
@@ -19,6 +19,7 @@ from django.views.decorators.http import require_POST
 from config.installation import PROGRAM
 from dashboard.common.branches import announce_branch
 from dashboard.common.views import refuse
+from dashboard.profiles.weights import save_weights
 from scheduler import execution, services
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.models import Cluster
@@ -42,6 +43,8 @@ class CommandRequest(msgspec.Struct, forbid_unknown_fields=True):
     node: str = ""
     at: int | None = None  # set if the page shows a past event
     by_phase: bool = False
+    profile: str = ""
+    weights: dict[str, int] = {}
 
 
 @require_POST
@@ -167,6 +170,10 @@ def _switch_early_pop(cluster_id: int, order: CommandRequest, actor: str) -> dic
     return {"seq": set_early_pop(cluster_id, actor, enabled=order.command == "early-pop-on").last_seq}
 
 
+def _set_weights(cluster_id: int, order: CommandRequest, actor: str) -> dict[str, Any]:
+    return {"seq": save_weights(cluster_id, order.profile, order.weights, actor).last_seq}
+
+
 def _read_head_seq(cluster_id: int) -> dict[str, Any]:
     return {"seq": Cluster.objects.values_list("seq", flat=True).get(pk=cluster_id)}
 
@@ -188,4 +195,5 @@ COMMANDS: dict[str, Callable[[int, CommandRequest, str], dict[str, Any]]] = {
     "early-pop-on": _switch_early_pop,
     "early-pop-off": _switch_early_pop,
     "branch": _create_branch,
+    "weights": _set_weights,
 }

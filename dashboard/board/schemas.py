@@ -66,6 +66,7 @@ class ClusterState(TypedDict):
     kube_version: str
     version_note: str
     profiles: list[str]
+    weights: NotRequired[dict[str, dict[str, int]]]  # of the enabled score plugins, by profile
     node_count: int
     pod_count: int
     pods_foreign: int  # Pending, and of a scheduler that has no profile here: in no queue

@@ -163,6 +163,7 @@ class CycleView(TypedDict):
     sentence: str  # HTML-free; names marked by backticks
     phase: str  # last phase shown
     phases: list[Phase]
+    profile: NotRequired[str]  # its scheduler name
     algorithms: list[PluginColumn]
     max_score: int  # of one plugin, after Reduce
     rows: ScoreRows

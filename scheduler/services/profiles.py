@@ -1,5 +1,6 @@
 """Changes a cluster's scheduler configuration and simulated Kubernetes version."""
 
+from collections.abc import Callable
 from typing import Any
 
 import msgspec
@@ -48,6 +49,16 @@ def set_early_pop(cluster_id: int, actor: str = "", *, enabled: bool) -> Committ
             raise Refused("Kubernetes 1.16 and 1.17 have no Early Pop.")
         settings = msgspec.structs.replace(simulation.settings, pop_from_backoff=enabled)
         return simulation.handle(ChangeProfile(simulation.configuration, msgspec.to_builtins(settings)))
+
+    return write(cluster_id, decide, actor=actor)
+
+
+def update_configuration(cluster_id: int, build: Callable[[Simulation], dict[str, Any]], actor: str = "") -> Committed:
+    """Save the configuration that `build` derives from the latest state, so that no concurrent change is lost."""
+
+    def decide(simulation: Simulation) -> list[Event]:
+        configuration = build(simulation)
+        return [] if configuration == simulation.configuration else simulation.handle(ChangeProfile(configuration))
 
     return write(cluster_id, decide, actor=actor)
 

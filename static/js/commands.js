@@ -73,26 +73,27 @@ async function give(store, base, body) {
     return null;
   }
   store.dispatch({ type: 'command', command: { pending: body.command, error: '', note: '' } });
-  let error = '';
-  let answer = null;
-  try {
-    const response = await fetch(`${base}commands/`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json', 'x-csrftoken': csrf() },
-      body: JSON.stringify(body.command === 'run' ? { until: 'done', ...body } : body),
-    });
-    const json = response.headers.get('content-type')?.startsWith('application/json');
-    answer = json
-      ? await response.json()
-      : { ok: false, error: `The server returned HTTP ${response.status}. See the server log.` };
-    if (!answer.ok) error = answer.error;
-  } catch {
-    error = 'The server did not respond. The command may not have been applied.';
-  }
+  const answer = await postCommand(base, body.command === 'run' ? { until: 'done', ...body } : body);
+  const error = answer.ok ? '' : answer.error;
   store.dispatch({ type: 'command', command: { pending: '', error, seq: answer?.seq ?? 0 } });
   if (answer?.ok && body.command === 'speed' && store.state.past) // no news reaches the past
     store.dispatch({ type: 'part', part: { cluster: { ...store.state.cluster, speed: body.speed } } });
   return answer;
+}
+
+// The server's answer, or {ok: false, error} if there is none.
+export async function postCommand(base, body) {
+  try {
+    const response = await fetch(`${base}commands/`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', 'x-csrftoken': csrf() },
+      body: JSON.stringify(body),
+    });
+    if (response.headers.get('content-type')?.startsWith('application/json')) return await response.json();
+    return { ok: false, error: `The server returned HTTP ${response.status}. See the server log.` };
+  } catch {
+    return { ok: false, error: 'The server did not respond. The command may not have been applied.' };
+  }
 }
 
 // A new cluster from the event on screen, and there.

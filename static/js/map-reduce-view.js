@@ -2,11 +2,12 @@
 // The data of the map and reduce view (`MapReduceView` in dashboard/cycles/schemas.py), the order in which its parts
 // appear, and the words for it.
 import { count, plural } from './format.js';
+import { applyPreview } from './weights.js';
 
 /**
- * @typedef {{name: string, weight: number, state: string, normalizes: boolean, whole_list: boolean}} Column
+ * @typedef {{name: string, short: string, weight: number, state: string, normalizes: boolean, whole_list: boolean}} Column
  * @typedef {{names: string[], zones: string[], raw: (number[] | null)[], normalized: (number[] | null)[],
- *   totals: number[] | null}} Rows
+ *   totals: number[] | null, rank: number[] | null}} Rows
  * @typedef {{first: number, last: number, shown: number}} MapRange
  * @typedef {{kind: string, label: string, worker: string, start_ms: number, ms: number}} Task
  * @typedef {{node: string, ordinal: number, value: number | null, leader: string}} TiedNode
@@ -14,11 +15,12 @@ import { count, plural } from './format.js';
  *   has_equal_chances: boolean}} TieBreak
  * @typedef {{number: number, phase: string, version: string, is_classic: boolean, has_functions: boolean,
  *   max_score: number, algorithms: Column[], rows: Rows, feasible: number, ranges: MapRange[], execution: string, skipped: string[],
- *   tasks: Task[], winner: string, tie: {count: number, seed: number, nodes: string[]} | null,
+ *   tasks: Task[], winner: string, leaders?: string[], tie: {count: number, seed: number, nodes: string[]} | null,
  *   tie_break: TieBreak | null, today: {version: string, sentence: string, has_scores: boolean} | null}} View
  */
 
 const PHASES = ['Map', 'Reduce', 'Sum', 'Select', 'Reserve', 'Bind'];
+const PREVIEW_LEADERS = 3;
 
 // A part is something that appears at once: a task's scores, the totals, a draw or the winner. These are their keys.
 export const [TOTALS, WINNER] = ['totals', 'winner'];
@@ -48,6 +50,18 @@ export function listParts(view, phase = view.phase) {
     [TOTALS],
     [...draws, WINNER],
   ].slice(0, reached + 1).flat();
+}
+
+/**
+ * The view under edited weights. Rows stay beside their Map tasks, and a sample gains the nodes that would lead.
+ * @param {View} view @param {import('./weights.js').Preview} preview @returns {View}
+ */
+export function buildPreviewView(view, preview) {
+  const shown = view.rows.names.map((name) => preview.rows.names.indexOf(name));
+  if (shown.length === view.feasible) return applyPreview(view, preview, shown);
+  const picked = [...new Set([...shown, ...preview.order.slice(0, PREVIEW_LEADERS)])].sort((a, b) => a - b);
+  const ranges = view.ranges.map((range) => ({ ...range, shown: picked.filter((row) => row >= range.first && row < range.last).length }));
+  return { ...applyPreview(view, preview, picked), ranges };
 }
 
 /** The columns with a Reduce, those without, and those that score the whole list. `at` indexes the rows' layers. @param {View} view */

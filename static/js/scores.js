@@ -1,4 +1,4 @@
-// The arithmetic of the score matrix, without a screen: columns of a layer, sums so far, orders, weights tried out.
+// The arithmetic of the score matrix, without a screen: columns of a layer, sums so far, orders.
 import { failureOf, sound } from './failures.js';
 import { findDominantWeight, findUsualWeight, getMaxScore } from './score-scale.js';
 
@@ -86,13 +86,12 @@ export function scaleOf(cycle) {
   return Math.max(1, counted.reduce((sum, { weight }) => sum + weight * getMaxScore(cycle), 0));
 }
 
-// Row indices in the order to show. `sort`: total, name, zone, or the name of a plugin. Binned rows stay last.
+// Row indices in the order to show. `sort`: total, name, or the name of a plugin. Binned rows stay last.
 export function order(cycle, totals, sort, layer) {
-  const { names, zones, bins } = cycle.rows;
+  const { names, bins } = cycle.rows;
   const rows = names.map((_, row) => row);
   const by = {
     name: (a, b) => names[a].localeCompare(names[b], 'en', { numeric: true }),
-    zone: (a, b) => zones[a].localeCompare(zones[b]) || byTotal(a, b),
   };
   const byTotal = (a, b) => (totals ? totals[b] - totals[a] : 0) || winnerFirst(cycle, a, b) || a - b;
   let compare = by[sort] ?? byTotal;
@@ -127,6 +126,9 @@ export function best(values, lowest = false) {
 
 export const flat = (values) => values.every((value) => value === values[0]);
 
+// Whether a column gives every node the same score. In a preview, `differs` also covers the nodes without a row.
+export const isEqualColumn = (cycle, at, { kind, values }) => kind === 'value' && values.length > 1 && flat(values) && !cycle.algorithms[at].differs;
+
 // Colour positions 0..100 of a column: raw has its own scale a column, the other layers share one.
 export function shades(cycle, at, layer, values) {
   if (layer === 'raw') {
@@ -139,20 +141,9 @@ export function shades(cycle, at, layer, values) {
   return values.map((value) => (value === null ? null : (value * 100) / (most * getMaxScore(cycle))));
 }
 
-// The same scores under other weights: {totals, leaders}: what would be placed where, by the same arithmetic.
-export function rescored(cycle, weights) {
-  const live = cycle.algorithms.map((_, at) => at).filter((at) => normalizedOf(cycle, at));
-  const totals = cycle.rows.names.map((_, row) =>
-    live.reduce((sum, at) => sum + normalizedOf(cycle, at)[row] * weights[at], 0),
-  );
-  const single = totals.filter((_, row) => cycle.rows.bins[row] === 1);
-  const top = Math.max(...single);
-  const leaders = totals.flatMap((total, row) => (total === top && cycle.rows.bins[row] === 1 ? [row] : []));
-  return { totals, leaders, top };
-}
-
 // The row of the winner; before there is one, that of `rows` with the highest total so far; -1 without totals.
 export function leaderOf(cycle, rows, totals) {
+  if (cycle.leaders) return cycle.leaders.length > 1 ? -1 : cycle.rows.names.indexOf(cycle.leaders[0]);
   if (cycle.winner) return cycle.rows.names.indexOf(cycle.winner);
   return totals ? rows.reduce((best, row) => (totals[row] > totals[best] ? row : best), rows[0]) : -1;
 }

@@ -66,8 +66,6 @@ export function reduce(state, action) {
       };
     case 'part': // of a page's own: figures that it fetches by itself
       return { ...state, ...action.part };
-    case 'weights':
-      return { ...state, weights: action.weights };
     case 'answers':
       return { ...state, answers: action.answers };
     case 'explained':

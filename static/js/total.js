@@ -21,7 +21,8 @@ export function totalOf(cycle, node) {
     final,
     rank: final ? (cycle.rows.rank?.[row] ?? null) : null,
     behind: total === null ? null : Math.max(0, best - total),
-    tied: Boolean(cycle.tie?.nodes.includes(node)),
+    tied: cycle.leaders ? cycle.leaders.length > 1 : Boolean(cycle.tie?.nodes.includes(node)),
+    isPreview: Boolean(cycle.leaders),
     parts: cycle.algorithms.map((algorithm, at) => part(cycle, algorithm, at, row)),
   };
 }

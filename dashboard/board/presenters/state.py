@@ -49,6 +49,7 @@ class BoardSnapshot(NamedTuple):
     map: ClusterView
     terminating: LeavingPods = LeavingPods(count=0, pods=[])
     tolerating: LeavingPods = LeavingPods(count=0, pods=[])
+    weights: dict[str, dict[str, int]] | None = None
 
 
 _cache: LRUCache[tuple[Any, ...], BoardSnapshot] = LRUCache(CACHE_SIZE)
@@ -101,6 +102,10 @@ def _assemble_snapshot(
         view,
         list_terminating_pods(simulation, view),
         list_tolerating_pods(simulation),
+        weights={
+            profile.scheduler_name: {name: profile.weight(name) for name in profile.enabled("score")}
+            for profile in simulation.profiles
+        },
     )
 
 
@@ -135,6 +140,7 @@ def cluster_state(cluster: Cluster, seen: BoardSnapshot, *, can_write: bool = Fa
         "kube_version": seen.settings.behavior.version,
         "version_note": seen.settings.describe_version(),
         "profiles": seen.profiles,
+        "weights": seen.weights or {},
         "node_count": seen.map["node_count"],
         "pod_count": seen.pod_count,
         "pods_foreign": sum(one["count"] for one in seen.foreign),

@@ -52,6 +52,7 @@ def _build_base_view(made: Attempt) -> CycleView:
         "sentence": summarize_cycle(made),
         "phase": PHASES[made.reached],
         "phases": list_phases(made),
+        "profile": cycle.profile.scheduler_name,
         "algorithms": list_plugin_columns(made),
         "max_score": cycle.profile.behavior.max_node_score,
         "rows": score_rows(build_score_matrix(made)),

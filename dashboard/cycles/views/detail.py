@@ -12,12 +12,12 @@ from dashboard.board.presenters.state import build_snapshot, cluster_state
 from dashboard.clusters.presenters.timeline import list_marks
 from dashboard.common.downloads import write_csv
 from dashboard.common.views import PageNotFound, json_response, past_view, read_number, show
-from dashboard.cycles.presenters.cycle import redraw_tie, search_scores
+from dashboard.cycles.presenters.cycle import build_score_matrix, redraw_tie, search_scores
 from dashboard.cycles.presenters.explain import NoSuchCell, explain_cell, explain_node
 from dashboard.cycles.presenters.loading import load_cycle_view, open_attempt
 from dashboard.cycles.presenters.map_reduce import SAMPLED_ROWS, build_map_reduce, build_today
 from dashboard.cycles.presenters.node_results import list_node_results, list_rejected_nodes
-from dashboard.cycles.presenters.scores import score_table
+from dashboard.cycles.presenters.scores import pick_rows, score_table
 from dashboard.cycles.presenters.today import recompute_today
 from dashboard.cycles.presenters.topology import build_topology
 from scheduler.engine.cycle.phases import PHASES
@@ -111,6 +111,14 @@ def rows_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespon
     """Return the scores of up to 200 nodes whose names contain `?q=` as JSON, best first."""
     with open_attempt_or_404(cluster, number) as made:
         return json_response(search_scores(made, request.GET.get("q", "").strip(), MAX_SEARCH_RESULTS))
+
+
+@past_view
+def scores_json(request: HttpRequest, cluster: Cluster, number: int) -> HttpResponse:
+    """Return the scores of every feasible node as JSON, in the order found."""
+    with open_attempt_or_404(cluster, number) as attempt:
+        scores = build_score_matrix(attempt)
+        return json_response(pick_rows(scores, list(range(len(scores.names)))))
 
 
 @past_view

@@ -42,7 +42,7 @@ function rings(cycle, columns, view, look) {
   const place = new Map(view.order.map((row, y) => [row, y]));
   const fewer = (x) => view.layer === 'raw' && cycle.algorithms[x].lower_is_better;
   const shapes = columns.flatMap((one, x) =>
-    one.kind !== 'value'
+    one.kind !== 'value' || (cycle.leaders && one.values.length < cycle.feasible) // a node without a row may be higher
       ? []
       : best(one.values, fewer(x))
           .filter((row) => place.has(row))

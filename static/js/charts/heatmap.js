@@ -1,6 +1,6 @@
 // The score matrix as a Plotly figure: cells by layer, hatch for skip, outline for raw, rings, figures in the cells.
 import { failureOf } from '../failures.js';
-import { column, flat, shades } from '../scores.js';
+import { column, isEqualColumn, shades } from '../scores.js';
 import { NUMBERS_UP_TO, layout } from './heatmap-layout.js';
 import { totalBars } from './total-bars.js';
 
@@ -16,7 +16,7 @@ export function heatmap(cycle, view, look) {
 }
 
 function cells(cycle, columns, view, look) {
-  const quiet = columns.map((one) => one.kind === 'value' && cycle.rows.names.length > 1 && flat(one.values));
+  const quiet = columns.map((one, at) => isEqualColumn(cycle, at, one));
   const shade = columns.map((one, at) => (one.kind === 'value' ? shades(cycle, at, view.layer, one.values) : null));
   const grid = (pick) => view.order.map((row) => columns.map((one, at) => pick(one, at, row)));
   const scored = grid((one, at, row) => (one.kind === 'value' && !quiet[at] ? shade[at][row] : null));

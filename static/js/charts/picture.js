@@ -7,10 +7,8 @@ import { heatmap } from './heatmap.js';
 
 const [WIDTH, ROW, HEAD, FOOT, NAMES, TOTALS] = [1100, 24, 132, 48, 250, 64]; // px
 const SAYS = {
-  raw: 'raw scores (Map): each column has its own scale',
   normalized: 'normalized scores (reduce)',
   weighted: 'normalized scores times weights',
-  total: 'totals and their weighted parts',
 };
 const MEANS = 'Dark is low, yellow is high; pale: equal on all nodes. Skipped plugins are left out.';
 
@@ -27,11 +25,10 @@ export function savePicture(cluster, cycle, { layer, order }, form) {
   layout.margin = { l: NAMES, r: TOTALS, t: HEAD, b: FOOT };
   layout.yaxis = { ...layout.yaxis, ...axis, tickvals: order.map((_, at) => at), ticktext: names(cycle, order, totals) };
   layout.xaxis = { ...layout.xaxis, ...axis, side: 'top' };
-  if (layer === 'total') Object.assign(layout, { showlegend: true, legend: { orientation: 'h', x: 0, y: 0, yanchor: 'top', traceorder: 'normal', font: { color: dim } } });
-  else Object.assign(layout.xaxis, heads(cycle));
+  Object.assign(layout.xaxis, heads(cycle));
   layout.annotations = [
-    ...(layer !== 'total' && totals ? sums(cycle, order, totals, ink) : []),
-    { ...PAPER, x: 0, xshift: 16 - NAMES, y: 0, yshift: -FOOT / 2, text: layer === 'total' ? '' : MEANS, font: { color: dim, size: 12 } },
+    ...(totals ? sums(cycle, order, totals, ink) : []),
+    { ...PAPER, x: 0, xshift: 16 - NAMES, y: 0, yshift: -FOOT / 2, text: MEANS, font: { color: dim, size: 12 } },
   ];
   const size = { width: WIDTH, height: order.length * ROW + HEAD + FOOT, colours };
   return downloadImage({ data, layout }, `${cluster}-cycle-${cycle.number}-${layer}.${form}`, size);

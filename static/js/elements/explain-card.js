@@ -2,6 +2,7 @@
 import { h, icon, redraw, sentence } from '../dom.js';
 import { byKeys } from '../keyboard.js';
 import { getMaxScore } from '../score-scale.js';
+import { getDisplayedCycle } from '../weights.js';
 import { totalCard } from './total-card.js';
 import { filterSteps } from './filter-steps.js';
 import { ledger } from './step-ledger.js';
@@ -15,7 +16,7 @@ const figure = (number) => String(number).replace('-', '−');
 
 class ExplainCard extends HTMLElement {
   start(store, { explain }) {
-    this.open = (node, algorithm) => explain?.(store.state.shown ?? store.state.cycle, node, algorithm);
+    this.open = (node, algorithm) => explain?.(getDisplayedCycle(store.state), node, algorithm);
   }
 
   update({ explained }) {
@@ -24,7 +25,7 @@ class ExplainCard extends HTMLElement {
     this.drawn = key;
     this.classList.add('explain-card');
     if (!key) return this.replaceChildren(h('h3', {}, 'Explain'), h('p', { class: 'soft' }, HINT));
-    if (key.total) return redraw(this, ...totalCard(key.total, (name) => this.open(key.node, name)), key.first ? h('p', { class: 'soft' }, HINT) : '');
+    if (key.total) return redraw(this, ...totalCard(key.total, (name) => this.open(key.node, name)));
     const up = h('button', { class: 'button button-quiet push', type: 'button', onclick: () => this.open(key.node) }, icon('up', 'icon-s'), 'Total');
     const head = h(
       'div',
@@ -60,7 +61,7 @@ function parts(key) {
   const range = low === high ? 'the same on every node' : `${figure(low)} to ${figure(high)} across nodes`;
   const found = [part(key.is_function ? 'Function' : 'Map', range, key.raw, key.steps)];
   if (key.normalized !== null && !key.is_function) found.push(part('Reduce', reduced(key), key.normalized, key.reduce));
-  if (key.weighted !== null) found.push(part('Weight', '', key.weighted, key.weigh));
+  if (key.weighted !== null) found.push(part('Weight', 'that the cycle ran with', key.weighted, key.weigh));
   found.push(h('section', { class: 'explain-part' }, h('header', {}, h('h4', {}, 'Filter')), filterSteps(key.filters)));
   return found;
 }

@@ -1,4 +1,4 @@
-// Nodes left after each filter, in plugin order; filters skipped for this pod are told in one line.
+// Nodes left after each filter, in plugin order; filters that were skipped or rejected nothing are only named.
 import { h, s } from '../dom.js';
 import { morph } from '../morph.js';
 import { count, plural } from '../format.js';
@@ -25,7 +25,8 @@ class FilterFunnel extends HTMLElement {
       this.replaceChildren(h('p', { class: 'soft' }, 'The attempt failed with an error before filtering.'));
       return;
     }
-    const run = cycle.funnel.filter((step) => !step.skipped);
+    const run = cycle.funnel.filter((step) => step.lost);
+    const passed = cycle.funnel.filter((step) => !step.skipped && !step.lost).map((step) => step.plugin);
     const skipped = cycle.funnel.filter((step) => step.skipped).map((step) => step.plugin);
     const whole = Math.max(1, cycle.evaluated);
     const head =
@@ -41,6 +42,7 @@ class FilterFunnel extends HTMLElement {
         run.map((step) => line(step, whole, cycle.number ? refusedBy(this.base, cycle, step.plugin) : `?${new URLSearchParams({ tab: 'nodes', q: step.plugin })}#h-nodes`)),
         end(cycle.feasible, whole, cycle.number && `${this.base}cycles/${cycle.number}/#scores`),
       ),
+      passed.length ? h('p', { class: 'dim funnel-skipped' }, `Rejected no node: ${passed.join(', ')}.`) : '',
       skipped.length ? h('p', { class: 'dim funnel-skipped' }, `Skipped for this pod: ${skipped.join(', ')}.`) : '',
     );
   }
@@ -55,16 +57,15 @@ function line(step, whole, href) {
     'div',
     {
       class: 'funnel-step',
-      'data-state': step.lost ? null : 'pass',
       title: `${step.plugin}: ${step.lost} rejected, ${step.left} left`,
     },
     h('span', { class: 'clip' }, step.plugin),
     bar(
       whole,
       s('rect', { class: 'left', width: step.left, height: 10 }),
-      step.lost ? s('rect', { class: 'lost', x: step.left, width: step.lost, height: 10 }) : null,
+      s('rect', { class: 'lost', x: step.left, width: step.lost, height: 10 }),
     ),
-    h('span', { class: 'no' }, step.lost ? h('a', { href, title: `Nodes rejected by ${step.plugin}`, 'aria-label': `${count(step.lost)} rejected by ${step.plugin}` }, `−${count(step.lost)}`) : ''),
+    h('span', { class: 'no' }, h('a', { href, title: `Nodes rejected by ${step.plugin}`, 'aria-label': `${count(step.lost)} rejected by ${step.plugin}` }, `−${count(step.lost)}`)),
     h('span', {}, count(step.left)),
   );
 }

@@ -11,17 +11,18 @@ const SHADES = 20;
 const LIGHT_FROM = 9; // the first shade that takes dark text
 const AVOID = 'NodePreferAvoidPodsPriority';
 
-/** @param {View} view @param {Set<string>} parts those that have appeared */
-export function buildTable(view, parts) {
+/** @param {View} view @param {Set<string>} parts those that have appeared @param {(column: Column) => Node} buildWeight */
+export function buildTable(view, parts, buildWeight) {
   const groups = groupColumns(view);
   const columns = [...groups.reduced, ...groups.plain, ...groups.whole];
-  const weights = columns.map(({ weight }) => h('td', { 'data-heavy': weight > 1 }, `× ${count(weight)}`));
+  const weights = columns.map((column) => h('td', { 'data-framed': hasTask(column) }, buildWeight(column)));
+  const weightRow = h('tr', { class: 'mr-weights' }, h('th', { scope: 'row', colspan: 2 }, h('b', {}, 'Weight')), weights, h('td'));
   return h(
     'table',
     { class: 'mr-table', role: 'grid', 'aria-label': 'Scores by node', 'data-dense': view.rows.names.length > 10 },
-    h('thead', {}, buildTitles(view, groups), h('tr', {}, h('td', { colspan: 2 }), columns.map(buildHead), h('td'))),
+    h('thead', {}, buildTitles(view, groups), h('tr', {}, h('td', { colspan: 2 }), columns.map(buildHead), h('td')), weightRow),
     h('tbody', {}, buildRows(view, columns, parts)),
-    h('tfoot', {}, buildReduceRow(view, groups, parts), h('tr', { class: 'mr-weights' }, h('th', { scope: 'row', colspan: 2 }, h('b', {}, 'Weight')), weights, h('td'))),
+    h('tfoot', {}, buildReduceRow(view, groups, parts)),
   );
 }
 
@@ -37,7 +38,7 @@ function buildTitles(view, { reduced, plain, whole }) {
     buildTitle(2, h('b', {}, 'Map'), reduced.length + plain.length ? describeMap(view) : ''),
     hasFunction ? buildTitle(reduced.length + plain.length, h('b', { class: 'mono' }, 'results[priority][node]'), `scores ${scale}`) : buildTitle(reduced.length + plain.length, h('b', {}, 'Scores'), scale),
     buildTitle(whole.length, h('b', {}, hasFunction ? 'Function' : 'Whole list'), 'all nodes at once'),
-    buildTitle(1, h('b', {}, 'Total'), 'Σ score × weight'),
+    buildTitle(1, h('b', {}, view.leaders ? 'Preview' : 'Total'), 'Σ score × weight'),
   );
 }
 
@@ -47,7 +48,7 @@ const hasTask = (column) => column.normalizes || column.whole_list;
 /** @param {Column} column */
 function buildHead(column) {
   const layers = column.normalizes && h('span', { class: 'mr-pair mr-layers', 'aria-hidden': 'true' }, h('span', {}, 'raw'), h('span', {}, 'reduced'));
-  return h('th', { scope: 'col', class: 'mr-head', 'data-framed': hasTask(column) }, h('span', { class: 'mr-name' }, worded(column.name)), layers);
+  return h('th', { scope: 'col', class: 'mr-head', 'data-framed': hasTask(column), title: column.name }, h('span', { class: 'mr-name' }, worded(column.name)), h('span', { class: 'mr-short' }, column.short), layers);
 }
 
 /** @param {View} view @param {Set<string>} parts @param {string} key @param {string} text */
@@ -68,7 +69,7 @@ function buildRows(view, columns, parts) {
     const task = hasMap && [buildTask(view, parts, key, `map ${index}`), range.shown > 1 && h('small', {}, range.shown < size ? `${range.shown} of ${count(size)}` : `${size} nodes`)];
     return h(
       'tr',
-      { 'data-state': names[row] === view.winner && parts.has(WINNER) && 'win' },
+      { 'data-state': view.leaders ? view.rows.rank?.[row] === 1 && 'preview' : names[row] === view.winner && parts.has(WINNER) && 'win' },
       offset === 0 && h('td', { class: 'mr-map', rowspan: range.shown, 'data-range': range.shown > 1 }, task),
       h('th', { scope: 'row', class: 'mr-node' }, h('span', {}, h('span', { class: 'clip', title: [names[row], zones[row]].filter(Boolean).join(', ') }, names[row]))),
       columns.map((column) => buildCell(view, column, row, parts.has(column.whole_list ? getListKey(column) : key), parts)),
@@ -90,14 +91,21 @@ function buildCell({ rows, max_score: most }, column, row, isMapped, parts) {
 }
 
 /** @param {View} view @param {number} row @param {Set<string>} parts */
-function buildTotal({ rows, algorithms, winner, tie_break: tieBreak }, row, parts) {
+function buildTotal({ rows, algorithms, winner, leaders, tie_break: tieBreak }, row, parts) {
   const [node, total] = [rows.names[row], parts.has(TOTALS) ? rows.totals?.[row] : undefined];
   const ordinal = total === undefined ? 0 : (tieBreak?.ordinals[row] ?? 0);
   const isAvoided = total !== undefined && rows.raw[algorithms.findIndex(({ name }) => name === AVOID)]?.[row] === 0;
-  const word = node === winner && parts.has(WINNER) ? 'chosen' : ordinal ? 'tied' : isAvoided ? 'avoided' : '';
+  const outcome = node === winner && parts.has(WINNER) ? 'chosen' : ordinal ? 'tied' : isAvoided ? 'avoided' : '';
+  const word = leaders ? describeRank(rows.rank?.[row] ?? 0, leaders) : outcome;
   const figure = total === undefined ? '' : count(total);
   const button = buildButton(node, `total: ${figure || 'none yet'}`, total !== undefined, { class: 'mr-sum' }, figure);
   return h('td', { class: 'mr-total', 'data-tied': ordinal > 0 }, h('span', {}, button, ' ', ordinal > 0 && h('span', { class: 'mr-ordinal' }, ordinal), ' ', h('span', {}, word)));
+}
+
+/** A node's place in a preview. @param {number} rank @param {string[]} leaders */
+function describeRank(rank, leaders) {
+  if (rank > 1) return `rank ${count(rank)}`;
+  return leaders.length > 1 ? 'would tie' : 'would win';
 }
 
 /** @param {string} node @param {string} label @param {boolean} isKnown @param {object} props @param {unknown} content */

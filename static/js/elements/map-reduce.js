@@ -2,12 +2,14 @@
 // One cycle as Map and Reduce: its tasks, the matrix that they fill, the totals and the tie-break.
 import { h, icon, reducedMotion, sentence } from '../dom.js';
 import { count, plural } from '../format.js';
-import { TOTALS, WINNER, getReduceKey, getTaskKey, listParts } from '../map-reduce-view.js';
+import { TOTALS, WINNER, buildPreviewView, getReduceKey, getTaskKey, listParts } from '../map-reduce-view.js';
 import { morph } from '../morph.js';
+import { getPreview } from '../weights.js';
 import { ScoreDrawer } from './map-reduce-drawer.js';
 import { buildSelection } from './map-reduce-draws.js';
 import { buildTable } from './map-reduce-table.js';
 import { noteOf } from './matrix-note.js';
+import { WeightFields, buildFixedWeight, setDraft } from './weight-fields.js';
 
 /** @typedef {import('../map-reduce-view.js').View} View */
 /** @typedef {{cycle: number, tasks: import('../map-reduce-view.js').Task[]}} Progress */
@@ -28,6 +30,8 @@ export class MapReduce extends HTMLElement {
   /** @type {ScoreDrawer | undefined} */ drawer;
   /** @type {ReturnType<typeof setTimeout> | undefined} */ timer;
   /** The address under which the view's `map-reduce.json` and `explain.json` are. */ source = '';
+  /** @type {WeightFields | undefined} absent in a lesson */ fields;
+  fieldsVersion = '';
   base = '';
   cursor = [0, 0];
   isWatched = false;
@@ -49,8 +53,9 @@ export class MapReduce extends HTMLElement {
     this.matrix.onkeydown = (/** @type {KeyboardEvent} */ event) => this.moveCursor(event);
   }
 
-  /** @param {unknown} _ @param {{base: string}} page */
-  start(_, { base }) {
+  /** @param {import('./weight-fields.js').Store} store @param {{base: string}} page */
+  start(store, { base }) {
+    this.fields = new WeightFields(this, store, base);
     this.base = base;
   }
 
@@ -65,6 +70,7 @@ export class MapReduce extends HTMLElement {
     Object.assign(this, { cycle, progress, isWatched: follows, hidden: !cycle && !progress });
     if (this.hidden) this.drawer?.dialog.close();
     else if (hasChanged) this.load();
+    else if (this.fields?.version !== this.fieldsVersion) this.render();
   }
 
   // One request at a time: during a run, the cycles that passed meanwhile are skipped.
@@ -140,6 +146,7 @@ export class MapReduce extends HTMLElement {
     const body = isToday ? await fetchJson(`${this.source}map-reduce.json?${this.buildQuery(true)}`) : null;
     if (view?.number !== this.view?.number) return;
     this.today = body?.view ?? null;
+    if (this.fields) setDraft(this.fields.store, null);
     this.drawer?.dialog.close();
     this.render();
     if (isToday && !this.today) this.notice.replaceChildren('The scores could not be loaded.');
@@ -153,17 +160,24 @@ export class MapReduce extends HTMLElement {
 
   /** The view on the screen, and its parts that have appeared. @param {View} own */
   getShown(own) {
-    return this.today ? { view: this.today, parts: new Set(listParts(this.today)) } : { view: own, parts: this.appeared };
+    const preview = this.fields && getPreview(this.fields.store.state);
+    const other = preview?.cycle.number === own.number ? buildPreviewView(own, preview) : this.today;
+    return other ? { view: other, parts: new Set(listParts(other)) } : { view: own, parts: this.appeared };
   }
 
   render() {
     if (!this.view) return;
     const { view, parts } = this.getShown(this.view);
+    if (view.leaders) this.today = null;
+    const fields = !this.today && view.number === this.cycle?.number ? this.fields : null;
+    this.fieldsVersion = this.fields?.version ?? '';
     const isSelecting = parts.has(WINNER) || this.due.includes(WINNER);
     const isAhead = this.progress && this.cycle && view.number > this.cycle.number; // the page still describes the last cycle
     const notice = this.today ? `This is what Kubernetes ${view.version} would do. The cycle ran on ${this.view.version}.` : isAhead && `Cycle ${view.number} is being scored.`;
     morph(this.notice, ...(notice ? [notice] : []));
-    morph(this.matrix, buildTable(isSelecting ? view : { ...view, tie_break: null }, parts));
+    morph(this.matrix, buildTable(isSelecting ? view : { ...view, tie_break: null }, parts, (column) => fields?.build(column) ?? buildFixedWeight(column)));
+    fields?.syncValues();
+    this.selection.hidden = this.comparison.hidden = Boolean(view.leaders);
     morph(this.selection, ...buildSelection(view, parts, isSelecting));
     morph(this.comparison, ...this.buildComparison(this.view));
     morph(this.foot, ...this.buildFoot(view, parts));

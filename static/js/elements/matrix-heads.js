@@ -1,40 +1,32 @@
 // The heads of the score matrix: algorithm, weight, and how far its reduce is.
 import { h, icon } from '../dom.js';
 import { failureOf } from '../failures.js';
-import { plural } from '../format.js';
-import { findDominantWeight, listStacked } from '../score-scale.js';
-import { column, flat } from '../scores.js';
+import { listStacked } from '../score-scale.js';
+import { column, isEqualColumn } from '../scores.js';
 
 const WHOLE_LIST = 'whole list'; // scores all nodes at once
-const MORE = { skip: ': not run for this pod', flat: ': same score on every node' };
+const MORE = { skip: ': not run for this pod', flat: ': same score on every node, so its weight cannot change the order' };
 
-export function heads(cycle, ui, store) {
-  if (ui.layer === 'total') return h('div', { class: 'matrix-key' }, ...key(cycle));
-  return h(
-    'div',
-    { class: 'matrix-cols' },
-    ...cycle.algorithms.map((algorithm, at) => head(cycle, algorithm, at, ui, store)),
-  );
+// In the layer of totals, the heads are also the key to the bars' colours.
+export function heads(cycle, ui, store, fields) {
+  return h('div', { class: 'matrix-cols' }, cycle.algorithms.map((algorithm, at) => head(cycle, algorithm, at, ui, store, fields)));
 }
 
-function head(cycle, algorithm, at, ui, store) {
-  const [sign, word, state] = stateOf(cycle, algorithm, at, ui.layer);
+function head(cycle, algorithm, at, ui, store, fields) {
+  const [sign, word, state] = stateOf(cycle, algorithm, at, ui.layer === 'raw' ? 'raw' : 'normalized');
   const skip = state === 'skip';
+  const sort = () => store.dispatch({ type: 'ui', ui: { sort: ui.sort === algorithm.name ? 'total' : algorithm.name } });
+  const swatch = ui.layer === 'total' && !skip && h('i', { class: `swatch pt${(listStacked(cycle).indexOf(at) % 7) + 1}` });
   return h(
-    'button',
-    {
-      type: 'button',
-      class: 'matrix-head',
-      'data-state': state,
-      'aria-pressed': String(ui.sort === algorithm.name),
-      disabled: skip,
-      title: `${algorithm.name}, ${algorithm.whole_list ? `${WHOLE_LIST}, ` : ''}weight ${algorithm.weight}${MORE[state] ?? ': sort by this plugin'}`,
-      onclick: () => store.dispatch({ type: 'ui', ui: { sort: ui.sort === algorithm.name ? 'total' : algorithm.name } }),
-    },
-    h('span', { class: 'matrix-head-name' }, algorithm.short),
-    h('b', {}, `×${algorithm.weight}`),
-    algorithm.whole_list && h('span', { class: 'matrix-head-kind' }, WHOLE_LIST),
-    h('span', { class: 'state' }, sign && icon(sign), word),
+    'div',
+    { class: 'matrix-head', 'data-state': state, title: `${algorithm.name}${algorithm.whole_list ? `, ${WHOLE_LIST}` : ''}${MORE[state] ?? ''}` },
+    h(
+      'button',
+      { type: 'button', 'aria-pressed': String(ui.sort === algorithm.name), 'aria-description': 'Sort by this plugin', disabled: skip, onclick: sort },
+      h('span', { class: 'matrix-head-name' }, algorithm.short),
+      h('span', { class: 'state' }, swatch || [sign && icon(sign), word]),
+    ),
+    fields.build(algorithm),
   );
 }
 
@@ -47,31 +39,14 @@ function stateOf(cycle, algorithm, at, layer) {
   if (algorithm.state === 'reducing') return ['run', algorithm.worker || 'reduce', 'run'];
   if (algorithm.state === 'raw') return ['wait', 'next', 'wait'];
   if (algorithm.state === 'waiting') return ['wait', '', 'wait'];
-  if (shown.kind === 'value' && cycle.rows.names.length > 1 && flat(shown.values)) return ['', 'equal', 'flat'];
-  return algorithm.state === 'set' ? ['', 'scaled', 'ok'] : ['', 'unscaled', ''];
+  if (isEqualColumn(cycle, at, shown)) return ['', 'equal', 'flat'];
+  return ['', cycle.rows.names.length > 1 ? 'differs' : '', 'differs'];
 }
 
-export function totalHead({ settled, of, final, failed }) {
-  if (failed) return h('div', { class: 'head-total' }, 'total', h('b', { class: 'no' }, 'none'));
-  if (!of) return h('div', { class: 'head-total' }, 'total', h('b', {}, 'not scored'));
-  return h(
-    'div',
-    { class: 'head-total' },
-    final ? 'total' : 'subtotal',
-    h('b', {}, final ? plural(of, 'plugin') : `${settled} of ${of}`),
-    final ? '' : h('span', { class: 'state' }, 'done'),
-  );
-}
-
-function key(cycle) {
-  let part = 0;
-  return listStacked(cycle).flatMap((at) => {
-    const algorithm = cycle.algorithms[at];
-    if (column(cycle, at, 'weighted').kind === 'skip') return [];
-    part += 1;
-    if (algorithm.weight >= findDominantWeight(cycle)) return [];
-    return [
-      h('span', {}, h('i', { class: `swatch pt${((part - 1) % 7) + 1}` }), `${algorithm.short} ×${algorithm.weight}`),
-    ];
-  });
+export function totalHead({ settled, of, final, failed }, isPreview) {
+  const build = (...parts) => h('div', { class: 'head-total' }, parts);
+  if (isPreview) return build(h('strong', {}, 'preview'), 'total');
+  if (failed) return build('total', h('b', { class: 'no' }, 'none'));
+  if (!of) return build('total', h('b', {}, 'not scored'));
+  return final ? build('total') : build('subtotal', h('b', {}, `${settled} of ${of}`));
 }

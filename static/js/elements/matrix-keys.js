@@ -10,5 +10,5 @@ export function bindKeys(matrix, ui) {
   tell('↑ ↓ ← →', 'in the matrix: move between cells; Home and End move within a row');
   tell('Enter', 'in the matrix: explain the score or total');
   tell('Esc', 'close the panel or leave the matrix');
-  bind(matrix.large ? '/' : 'F', 'find a node in the matrix', () => matrix.tools.find.focus());
+  bind('F', 'find a node in the matrix', () => matrix.tools.find.focus());
 }

@@ -1,6 +1,5 @@
 // Why the score matrix is empty, where it is, and what to look at or do instead.
 import { h } from '../dom.js';
-import { byKeys } from '../keyboard.js';
 import { plural } from '../format.js';
 import { findEviction } from '../landing.js';
 
@@ -15,13 +14,6 @@ export function noteOf(cycle, base) {
     return unscored(cycle.node_count, `${base}pods/${cycle.pod}/`);
   if (cycle.outcome === 'open') return 'Scores appear once the filters have run.';
   return 'No scores in this cycle.';
-}
-
-// Where there is no podium either: what to do next, in one sentence.
-export function nextOf(cycle) {
-  if (cycle.whole) return `Totals are not available yet after ${cycle.phase}${byKeys(': press ] for the next phase', '')}.`;
-  if (cycle.outcome === 'open') return `Totals are not available yet. Step one phase${byKeys(' (⇧S)', '')} or finish the cycle${byKeys(' (S)', '')}.`;
-  return 'Scoring skipped. See the rejection reasons below, and the pod page for suggested fixes.';
 }
 
 function unscored(nodes, href) {

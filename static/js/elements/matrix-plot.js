@@ -119,6 +119,7 @@ function openOf(cycle, cell) {
 }
 
 function summary(cycle) {
+  if (cycle.leaders) return 'Preview of the scores under the edited weights. Press M to navigate cells, T for the table.';
   const { totals, final } = totalsOf(cycle);
   const leader = totals ? cycle.rows.names[totals.indexOf(Math.max(...totals))] : '';
   const lead = leader

@@ -51,6 +51,7 @@ export function totalRow(node, cycle, row, sums) {
 // All that are tied, though only the first of them are named by the cycle.
 function stateOf(cycle, row, totals) {
   const name = cycle.rows.names[row];
+  if (cycle.leaders) return cycle.rows.rank[row] === 1 ? 'preview' : null;
   if (name === cycle.winner) return 'win';
   if (!cycle.tie) return null;
   const best = totals?.[cycle.rows.names.indexOf(cycle.winner)];

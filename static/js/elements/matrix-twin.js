@@ -8,7 +8,7 @@ const ROWS = 500;
 export const TOTAL = -1; // the place of the total among the cells of a row
 const OPEN = 100; // rows whose cells are buttons; beyond, a search opens them
 
-export function twin(cycle, rows, ui, sums, { store, base, explain }) {
+export function twin(cycle, rows, ui, sums, { store, base, explain, fields }) {
   const layer = ui.layer === 'total' ? 'weighted' : ui.layer;
   const columns = cycle.algorithms.map((_, at) => column(cycle, at, layer));
   const body = rows.slice(0, ROWS).map((row, at) => line(cycle, row, columns, sums, base, at < OPEN ? explain : null, layer));
@@ -23,15 +23,15 @@ export function twin(cycle, rows, ui, sums, { store, base, explain }) {
         'tr',
         {},
         sorter('node', 'name', ui, store, 'stick'),
-        sorter(sums.final || sums.failed || (cycle.outcome !== 'open' && !cycle.whole) ? 'total' : 'so far', 'total', ui, store, 'n'),
-        ...cycle.algorithms.map((one) => sorter(`${one.short} ×${one.weight}`, one.name, ui, store, 'n', one.name)),
+        sorter(cycle.leaders ? 'preview' : sums.final || sums.failed || (cycle.outcome !== 'open' && !cycle.whole) ? 'total' : 'so far', 'total', ui, store, 'n'),
+        ...cycle.algorithms.map((one) => sorter(one.short, one.name, ui, store, 'n', one.name, fields.build(one))),
       ),
     ),
     h('tbody', {}, body),
   );
 }
 
-function sorter(text, sort, ui, store, looks, title = null) {
+function sorter(text, sort, ui, store, looks, title = null, field = null) {
   const on = ui.sort === sort;
   return h(
     'th',
@@ -42,6 +42,7 @@ function sorter(text, sort, ui, store, looks, title = null) {
       text,
       on ? (sort === 'name' ? ' ↑' : ' ↓') : '',
     ),
+    field,
   );
 }
 
@@ -51,7 +52,7 @@ function line(cycle, row, columns, sums, base, explain, layer) {
   const total = sums.totals?.[row];
   return h(
     'tr',
-    { 'data-state': name === cycle.winner ? 'win' : null, 'data-node': name },
+    { 'data-state': name === cycle.winner ? 'win' : cycle.leaders && cycle.rows.rank[row] === 1 && 'preview', 'data-node': name },
     h(
       'th',
       { class: 'name stick', scope: 'row' },

@@ -1,6 +1,7 @@
 // Every refused node with all that speaks against it. Read page by page, once it is in view.
 import { announce, h, icon } from '../dom.js';
-import { plural } from '../format.js';
+import { count, plural } from '../format.js';
+import { refusedBy } from './filter-funnel.js';
 import { filterSteps } from './filter-steps.js';
 import { chevron } from './step-ledger.js';
 
@@ -12,11 +13,12 @@ class RefusedNodes extends HTMLElement {
     this.base = document.documentElement.dataset.base;
     this.box = h('input', { class: 'input', type: 'search', placeholder: 'node, zone, reason', 'aria-label': 'Filter rejected nodes', oninput: () => this.typed() });
     this.says = h('p', { class: 'dim refused-says' });
+    this.reasons = h('div', { class: 'row row-wrap refused-reasons' });
     this.body = h('tbody');
     this.next = h('button', { class: 'button', type: 'button', hidden: true, onclick: () => this.load(this.body.querySelectorAll('[data-node]').length) }, 'Show more');
     const heads = ['node', 'zone', 'filter', 'reason', 'distance'].map((text) => h('th', { scope: 'col', class: text === 'node' ? 'stick' : null }, text));
     this.replaceChildren(
-      h('div', { class: 'refused-head' }, h('div', { class: 'filter' }, icon('search'), this.box), this.says),
+      h('div', { class: 'refused-head' }, h('div', { class: 'filter' }, icon('search'), this.box), this.says, this.reasons),
       h('div', { class: 'data-table-wrap', tabindex: '0', role: 'region', 'aria-label': 'Table of rejected nodes' }, h('table', { class: 'data-table' }, h('thead', {}, h('tr', {}, heads)), this.body)),
       h('div', { class: 'refused-next' }, this.next),
     );
@@ -35,6 +37,9 @@ class RefusedNodes extends HTMLElement {
     this.drawn = key;
     this.number = cycle.number;
     this.closest('section').hidden = !cycle.refusals.length;
+    const buildChip = ({ plugin, reason, summary, count: nodes }) =>
+      h('a', { class: 'chip chip-refuse', href: refusedBy(this.base, cycle, reason), title: `${plugin}: ${reason}` }, icon('cross'), h('span', {}, `${count(nodes)} ${summary}`));
+    this.reasons.replaceChildren(...cycle.refusals.map(buildChip));
     if (this.begun) this.load(0);
   }
 

@@ -1,9 +1,10 @@
 // Rows nodes, columns algorithms: heads, names and totals are HTML, the cells between them a Plotly heatmap; or its table twin.
-import { h, icon, redraw, setText, announce } from '../dom.js';
+import { h, icon, setText, announce } from '../dom.js';
 import { morph } from '../morph.js';
 import { plural } from '../format.js';
-import { findBarStart } from '../score-scale.js';
 import { leaderOf, order, totalsOf, withoutSkipped } from '../scores.js';
+import { applyPreview, getDisplayedCycle, getPreview } from '../weights.js';
+import { WeightFields } from './weight-fields.js';
 import { heads, totalHead } from './matrix-heads.js';
 import { MatrixWindow } from './matrix-window.js';
 import { TOTAL, twin } from './matrix-twin.js';
@@ -18,6 +19,13 @@ import { TwinWalk } from './twin-walk.js';
 import { Arrivals } from './matrix-arrivals.js';
 
 const RUNNING_ROWS = 50;
+const PREVIEW_ROWS = 64;
+
+// The best nodes under the edited weights, of those whose names contain `search`.
+function pickPreviewRows(preview, search) {
+  const matching = preview.order.filter((row) => preview.rows.names[row].toLowerCase().includes(search.toLowerCase()));
+  return { ...applyPreview(preview.cycle, preview, matching.slice(0, PREVIEW_ROWS)), omitted: Math.max(0, matching.length - PREVIEW_ROWS) };
+}
 
 class ScoreMatrix extends HTMLElement {
   static measures = true;
@@ -25,13 +33,13 @@ class ScoreMatrix extends HTMLElement {
   start(store, { base, explain }) {
     this.store = store;
     this.base = base;
-    this.large = this.dataset.size === 'l';
     const ui = (change) => store.dispatch({ type: 'ui', ui: change });
     this.explain = (row, at) => {
       const { rows, algorithms } = this.cycle;
-      if (rows.bins[row] === 1) explain?.(this.whole, rows.names[row], at === TOTAL ? null : algorithms[at].name);
+      if (rows.bins[row] === 1) explain?.(this.whole.leaders ? getDisplayedCycle(store.state) : this.whole, rows.names[row], at === TOTAL ? null : algorithms[at].name);
     };
     this.search = new MatrixSearch(store, base);
+    this.fields = new WeightFields(this, store, base);
     bindKeys(this, ui);
     this.build(ui);
     this.arrivals = new Arrivals(() => {
@@ -51,7 +59,7 @@ class ScoreMatrix extends HTMLElement {
   }
 
   build(ui) {
-    this.tools = matrixTools(ui, this.large);
+    this.tools = matrixTools(ui);
     this.note = h('div', { class: 'banner matrix-note', hidden: true });
     this.heads = h('div', { class: 'score-matrix-heads' });
     this.labels = h('div', { class: 'matrix-labels', role: 'list', 'aria-label': 'Nodes' });
@@ -72,11 +80,14 @@ class ScoreMatrix extends HTMLElement {
 
   update(state) {
     if (state.ui.scores === 'map-reduce') return; // the board shows that view instead
-    const cycle = this.search.of(state.shown ?? state.cycle, state);
-    const running = !this.large && state.cluster.wanted === 'running';
-    const key = [cycle, running, state.ui.layer, state.ui.view, state.ui.sort, state.ui.find, state.ui.cell];
+    const preview = getPreview(state);
+    const source = preview ?? this.search.of(state.shown ?? state.cycle, state);
+    const running = state.cluster.wanted === 'running';
+    const key = [source, this.fields.version, running, state.ui.layer, state.ui.view, state.ui.sort, state.ui.find, state.ui.cell];
     if (this.drawn?.every((value, at) => value === key[at])) return;
     this.drawn = key;
+    const cycle = preview ? pickPreviewRows(preview, state.ui.find) : source;
+    this.toggleAttribute('data-preview', Boolean(preview));
     this.hidden = !cycle;
     if (!cycle) return;
     this.whole = cycle;
@@ -102,7 +113,7 @@ class ScoreMatrix extends HTMLElement {
 
   words(cycle, ui) {
     this.tools.show(cycle, ui);
-    const note = noteOf(cycle, this.base);
+    const note = !cycle.leaders && noteOf(cycle, this.base);
     this.note.hidden = !note;
     if (note) morph(this.note, icon('info'), h('p', {}, note));
   }
@@ -118,30 +129,31 @@ class ScoreMatrix extends HTMLElement {
       : [];
     if (needle) rows = rows.filter((row) => cycle.rows.names[row].toLowerCase().includes(needle));
     // While it runs, cycles follow each other too fast to read to the end of a long matrix.
-    const rest = this.running ? rows.splice(RUNNING_ROWS).length : 0;
+    const rest = this.running ? rows.splice(RUNNING_ROWS).length : (cycle.omitted ?? 0);
     this.more.hidden = !rest;
-    setText(this.more, `${plural(rest, 'more node')}: pause to see them`);
+    setText(this.more, `${plural(rest, 'more node')}: ${this.running ? 'pause to see them' : 'counted, and found by name'}`);
     const table = ui.view === 'table';
     this.twin.hidden = !table || !rows.length;
     this.heat.hidden = table || !rows.length;
-    this.tools.root.hidden = !cycle.rows.names.length;
+    this.tools.root.hidden = !cycle.rows.names.length && !needle;
     if (table) {
-      redraw(this.twin, twin(cycle, rows, ui, sums, { store: this.store, base: this.base, explain: this.explain }));
+      morph(this.twin, twin(cycle, rows, ui, sums, { store: this.store, base: this.base, explain: this.explain, fields: this.fields }));
       this.walk.settle();
     } else if (rows.length) this.drawHeat(cycle, ui, rows, sums);
+    this.fields.syncValues();
   }
 
   drawHeat(cycle, ui, rows, sums) {
     const height = rowHeight(rows.length);
-    const view = { layer: ui.layer, order: rows, rowHeight: height, open: ui.cell, passing: this.running };
+    const view = { layer: ui.layer, order: rows, rowHeight: height, open: ui.cell, passing: this.running || Boolean(cycle.leaders) };
     this.plot.draw(cycle, view); // first: see charts/plot.js
     this.window.draw(cycle, rows, sums, height, this.running);
     this.style.setProperty('--row-h', `${height}px`);
     const longest = rows.reduce((most, row) => Math.max(most, cycle.rows.names[row].length), 0);
     this.style.setProperty('--name', `${Math.min(22, longest) / 2}rem`); // not ch: heads and rows differ in type
-    this.heat.toggleAttribute('data-long-totals', findBarStart(cycle) > 0);
+    this.style.setProperty('--digits', String(Math.max(0, ...(sums.totals ?? []))).length);
     this.style.setProperty('--n', cycle.algorithms.length);
-    morph(this.heads, h('div', { class: 'head-node' }, 'node'), heads(cycle, ui, this.store), totalHead(sums));
+    morph(this.heads, h('div', { class: 'head-weight' }, 'weight'), heads(cycle, ui, this.store, this.fields), totalHead(sums, cycle.leaders));
     const at = rows.indexOf(leaderOf(cycle, rows, sums.totals));
     this.frame.hidden = at < 0;
     this.frame.style.setProperty('--at', at);

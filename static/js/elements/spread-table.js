@@ -4,12 +4,15 @@ import { count, plural, rounded } from '../format.js';
 import { tableOf } from './domain-table.js';
 
 const DIGITS = 2;
+const LISTED_EMPTY = 3; // more domains without pods are only counted
 
 export const spreadTables = (rules) => rules.map(table);
 
 function table(rule, at) {
   const heads = ['!pods', '!nodes', ...(rule.hard ? ['!skew with the pod', 'result'] : ['!adds to the raw score'])];
-  const rows = rule.domains.map((domain) => [
+  const empty = rule.domains.filter(({ pods, fits }) => !pods && fits !== false);
+  const omitted = empty.length > LISTED_EMPTY ? empty : [];
+  const rows = rule.domains.filter((domain) => !omitted.includes(domain)).map((domain) => [
     domain.value || '(empty)',
     count(domain.pods),
     domain.counted === domain.nodes ? count(domain.nodes) : `${count(domain.counted)} of ${count(domain.nodes)}`,
@@ -18,11 +21,11 @@ function table(rule, at) {
   return tableOf({
     kind: rule.hard ? 'must' : 'prefers',
     title: [`${rule.selects} spread over `, h('span', { class: 'mono' }, rule.key)],
-    notes: notes(rule),
+    notes: [...notes(rule), omitted.length && `Not listed: ${plural(omitted.length, 'domain')} without matching pods.`],
     label: `Constraint ${at + 1}: domains of ${rule.key}`,
     heads: [rule.key, ...heads],
     rows,
-    more: rule.domain_count - rows.length,
+    more: rule.domain_count - rule.domains.length,
   });
 }
 

@@ -8,7 +8,7 @@ export function totalCard(opened, open) {
   const scored = parts.filter((one) => one.normalized !== null);
   const absent = parts.filter((one) => one.normalized === null);
   return [
-    h('div', { class: 'explain-card-head' }, h('h3', {}, final ? 'Total' : 'Subtotal'), h('span', { class: 'mono dim' }, node)),
+    h('div', { class: 'explain-card-head' }, h('h3', {}, opened.isPreview ? 'Preview total' : final ? 'Total' : 'Subtotal'), h('span', { class: 'mono dim' }, node)),
     h('p', { class: 'total-figure mono' }, total === null ? '–' : String(total)),
     h('p', { class: 'soft' }, place(opened)),
     h(

@@ -13,6 +13,7 @@ import '../elements/phase-strip.js';
 import '../elements/score-matrix.js';
 import '../elements/map-reduce.js';
 import '../elements/tie-draw.js';
+import '../elements/weight-preview.js';
 import '../elements/preemption-table.js';
 import '../elements/filter-funnel.js';
 import '../elements/scheduler-message.js';
@@ -22,7 +23,7 @@ import '../elements/pod-answers.js';
 import '../elements/explain-card.js';
 
 const PANELS =
-  'board-tabs, folded-pane, queue-lanes, cycle-head, incoming-nodes, leaving-pods, first-cycle, cycle-says, phase-strip, score-matrix, map-reduce, tie-draw, preemption-table, filter-funnel, scheduler-message, refusal-foot, node-grid, pod-answers, explain-card';
+  'board-tabs, folded-pane, queue-lanes, cycle-head, incoming-nodes, leaving-pods, first-cycle, cycle-says, phase-strip, score-matrix, map-reduce, tie-draw, weight-preview, preemption-table, filter-funnel, scheduler-message, refusal-foot, node-grid, pod-answers, explain-card';
 
 const server = JSON.parse(document.getElementById('state').textContent);
 const drawer = document.getElementById('explain');

@@ -1,19 +1,19 @@
-// Specimens of one cycle: its phases, filters, scores, podium, arithmetic, message and timings.
+// Specimens of one cycle: its phases, filters, scores, weights, arithmetic, message and timings.
 import '../elements/cycle-says.js';
 import '../elements/cycle-verdict.js';
 import '../elements/phase-strip.js';
 import '../elements/filter-funnel.js';
 import '../elements/score-matrix.js';
 import '../elements/map-reduce.js';
-import '../elements/podium-bars.js';
+import '../elements/tie-draw.js';
 import '../elements/explain-card.js';
-import '../elements/weight-sliders.js';
+import '../elements/weight-preview.js';
 import '../elements/refusal-foot.js';
-import '../elements/refusal-table.js';
 import '../elements/preemption-table.js';
 import '../elements/scheduler-message.js';
 import '../elements/task-gantt.js';
 import '../elements/topology-tables.js';
+import { getCycleKey } from '../weights.js';
 import { cyclesOf } from './cycles.js';
 
 export function cycleSections(sample) {
@@ -21,7 +21,8 @@ export function cycleSections(sample) {
   const every = (tag, states, more = {}) =>
     Object.entries(states).map(([text, name]) => ({ text, tag, state: { cycle: cycles[name] }, ...more }));
   const matrix = (text, name, ui) => ({ text, tag: 'score-matrix', state: { cycle: cycles[name] }, ui });
-  const tried = (text, weight) => ({ text, tag: 'weight-sliders', state: { cycle: cycles.placed, weights: cycles.placed.algorithms.map((_, at) => weight(at)) } });
+  const edit = (weight) => ({ cycle: cycles.placed, draft: { key: getCycleKey(cycles.placed), texts: { NodeResourcesFit: weight } } });
+  const tried = (text, weight) => ({ text, tag: 'weight-preview', still: true, state: edit(weight) });
   const mapReduce = (text, view, parts) => ({ text, tag: 'map-reduce', draw: (element) => element.show(view, '', parts) });
   const cell = { node: sample.cell.node, algorithm: sample.cell.algorithm };
   const explained = (text, value) => ({ text, tag: 'explain-card', state: { explained: value } });
@@ -43,6 +44,7 @@ export function cycleSections(sample) {
         matrix('a score failed', 'failed', { layer: 'normalized' }),
         matrix('only one node passed', 'single', {}),
         matrix('no node passed', 'refused', {}),
+        { text: 'preview of a weight', tag: 'score-matrix', state: edit('40') },
         matrix('table view', 'placed', { view: 'table', layer: 'weighted' }),
       ],
     },
@@ -60,7 +62,7 @@ export function cycleSections(sample) {
     { title: 'refusal-foot', note: 'under the matrix', specimens: every('refusal-foot', { 'with its legend': 'placed', refused: 'refused' }) },
     { title: 'cycle-says', note: 'in the board layout', specimens: every('cycle-says', { placed: 'placed', 'tie-break': 'tied', refused: 'refused' }) },
     { title: 'filter-funnel', note: 'nodes left, filter by filter', specimens: every('filter-funnel', { 'some pass': 'placed', 'none passes': 'refused', lost: 'lost' }) },
-    { title: 'podium-bars', note: 'top three nodes and ties', specimens: every('podium-bars', { 'a winner': 'placed', 'tie-break': 'tied', 'nothing scored': 'refused' }) },
+    { title: 'tie-draw', note: 'under the matrix', specimens: every('tie-draw', { 'tie-break': 'tied' }, { still: true }) },
     {
       title: 'explain-card',
       note: 'score calculation',
@@ -72,13 +74,12 @@ export function cycleSections(sample) {
       ],
     },
     {
-      title: 'weight-sliders',
+      title: 'weight-preview',
       note: 'recalculates totals',
       wide: true,
       columns: 'three',
-      specimens: [...every('weight-sliders', { 'as in the profile': 'placed' }), tried('one weight changed', (at) => (at ? 1 : 40)), tried('all at 0', () => 0)],
+      specimens: [...every('weight-preview', { 'as in the profile': 'placed' }), tried('one weight changed', '40'), tried('invalid', '1.5')],
     },
-    { title: 'refusal-table', note: 'by reason', specimens: every('refusal-table', { refused: 'refused', 'none rejected': 'welcome', lost: 'lost' }) },
     { title: 'preemption-table', note: 'candidates and victims', wide: true, section: true, specimens: every('preemption-table', { nominated: 'preempting', 'no candidates': 'refused', 'not allowed': 'ineligible' }) },
     { title: 'topology-tables', note: 'spread by domain, affinity by term', section: true, specimens: [{ text: 'both', tag: 'topology-tables', draw: (element) => element.draw(sample.topology) }] },
     { title: 'scheduler-message', note: 'as kubectl describe prints it', specimens: every('scheduler-message', { scheduled: 'placed', failed: 'refused' }) },

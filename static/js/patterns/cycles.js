@@ -13,7 +13,6 @@ export function cyclesOf({ placed, tied, refused, preempting }) {
     failed: failed(placed),
     lost: { ...refused, lost: 'The plugin QuietNodes is no longer installed.' },
     ineligible: { ...preempting, preemption: { ...refused.preemption, ineligible: 'its preemptionPolicy is Never' } },
-    welcome: { ...placed, refusals: [] },
     untimed: { ...placed, tasks: [] },
   };
 }

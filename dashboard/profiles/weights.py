@@ -1,0 +1,46 @@
+"""Saves the score weights that were edited in a cycle's column headings, in the same way as the profile's form."""
+
+from collections.abc import Mapping
+from functools import partial
+from typing import Any
+
+from dashboard.profiles.form import apply_forms, build_form
+from scheduler.analysis.weights import HIGHEST_WEIGHT
+from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.simulation.simulation import Simulation
+from scheduler.services.commit import Committed
+from scheduler.services.profiles import update_configuration
+
+
+def save_weights(cluster_id: int, scheduler_name: str, weights: Mapping[str, int], actor: str = "") -> Committed:
+    """Set the weights of some score plugins in one profile. Raises `Invalid`, `Refused`.
+
+    0 disables a plugin's scoring. It is never written, because kube-scheduler reads it as 1 and a Policy forbids it.
+    """
+    if not weights:
+        raise Invalid("is required", "weights")
+    for name, weight in weights.items():
+        if not 0 <= weight <= HIGHEST_WEIGHT:
+            raise Invalid(f"must be from 0 to {HIGHEST_WEIGHT}", f"weights.{name}")
+    return update_configuration(cluster_id, partial(_build_configuration, scheduler_name, weights), actor)
+
+
+def _build_configuration(scheduler_name: str, weights: Mapping[str, int], simulation: Simulation) -> dict[str, Any]:
+    profile = simulation.profiles.get(scheduler_name)
+    if profile is None:
+        raise Refused(f"Profile {scheduler_name} not found.")
+    profiles = list(simulation.profiles)
+    form = build_form(profile, profiles.index(profile))
+    if form.faults:
+        raise Refused("Disable or reinstall the missing plugins under Profiles first.")
+    lines = {line.name: line for line in form.scores}
+    for name, weight in weights.items():
+        if name not in lines:
+            raise Refused(f"{name} is not a score plugin in Kubernetes {profile.behavior.minor_version}.")
+        lines[name].enabled = weight > 0
+        lines[name].weight = str(weight or "")
+    if not any(line.enabled for line in form.scores):
+        raise Invalid("at least one must be above 0", "weights")
+    if not any(line.changed for line in form.scores):
+        return simulation.configuration
+    return apply_forms(simulation.configuration, [form], profiles)

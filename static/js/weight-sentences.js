@@ -1,0 +1,55 @@
+// @ts-check
+// What the page says about a cycle's weights. Names are in backticks. Pure.
+import { count, plural } from './format.js';
+import { MAX_WEIGHT, findOvertakingWeight, listScored } from './weights.js';
+
+/** @typedef {import('./weights.js').Cycle} Cycle */
+/** @typedef {import('./weights.js').Weights} Weights */
+
+const LIST = new Intl.ListFormat('en-GB');
+const NAMED_LEADERS = 3;
+
+/** The plugins that are enabled in `weights`, but have no scores in the cycle. @param {Cycle} cycle @param {Weights} weights */
+const listAdded = ({ algorithms }, weights) => Object.keys(weights).filter((name) => !algorithms.some((column) => column.name === name));
+
+/** @param {import('./weights.js').Preview} preview */
+export function describePreview({ cycle, weights, leaders, totals, order }) {
+  const best = count(totals[order[0]]);
+  const names = leaders.length > NAMED_LEADERS ? plural(leaders.length, 'node') : LIST.format(leaders.map((name) => `\`${name}\``));
+  const isSame = leaders.length === 1 && leaders[0] === cycle.winner;
+  const sentences = [leaders.length > 1 ? `${names} would tie at ${best}.` : `${names} would ${isSame ? 'still ' : ''}win with ${best}.`];
+  if (cycle.winner && !isSame) sentences.push(`The cycle chose \`${cycle.winner}\`, and no pod moves.`);
+  const disabled = listScored(cycle).filter(({ name }) => weights[name] === 0);
+  if (disabled.length) sentences.push(`0 disables scoring by ${LIST.format(disabled.map(({ short }) => short))}.`);
+  const added = listAdded(cycle, weights);
+  if (added.length) sentences.push(`Not counted: ${LIST.format(added)}, enabled after this cycle.`);
+  return sentences.join(' ');
+}
+
+/** Why a draft cannot be saved, or ''. @param {{cycle: Cycle, weights: Weights, invalid: string[]}} draft */
+export function describeInvalid({ cycle, weights, invalid }) {
+  if (invalid.length) return `${invalid[0]}: enter a whole number from 0 to ${count(MAX_WEIGHT)}.`;
+  return listScored(cycle).some(({ name }) => weights[name]) ? '' : 'Keep at least one weight above 0.';
+}
+
+/** How the profile's weights differ from those that the cycle used, or ''. @param {Cycle} cycle @param {Weights | null} saved */
+export function describeProfileChange(cycle, saved) {
+  if (!saved) return `This cycle's plugins no longer score for \`${cycle.profile}\`.`;
+  const changed = listScored(cycle).filter(({ name, weight }) => saved[name] !== weight);
+  const columns = [...changed, ...listAdded(cycle, saved).map((name) => ({ name, short: name }))];
+  if (!columns.length) return '';
+  const texts = columns.map(({ name, short }) => `${short} ${saved[name] ? `×${saved[name]}` : 'disabled'}`);
+  return `The next cycles of \`${cycle.profile}\` run with ${LIST.format(texts)}. This cycle keeps the weights that it ran with.`;
+}
+
+/** @param {Cycle} cycle */
+export function suggestWeight(cycle) {
+  const { names, totals, normalized } = cycle.rows;
+  const invitation = 'Edit a weight to preview its effect.';
+  const isWinnerFirst = totals?.[names.indexOf(cycle.winner)] === Math.max(...(totals ?? [])); // on a mirror it may not be
+  if (names.length < cycle.feasible || !isWinnerFirst) return invitation;
+  if (normalized.every((scores) => new Set(scores).size <= 1)) return 'No weight breaks this tie: all nodes have the same scores.';
+  const column = findOvertakingWeight(cycle);
+  if (!column) return `No weight puts another node ahead: none beats \`${cycle.winner}\` in any column.`;
+  return column.weight > MAX_WEIGHT ? invitation : `Edit a weight above: with ${column.short} ×${column.weight}, another node would win.`;
+}
