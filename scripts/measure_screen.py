@@ -6,28 +6,36 @@ scored (percentageOfNodesToScore 100), with the map tasks of a step and one redu
 
 Three times are reported for each step. Painted: the heatmap is in the document, and two animation frames have begun
 since. Shown: the browser reports that it reached the screen (Element Timing). Whole board: the queues, nodes and
-timeline are painted too. Exits with status 1 if the first time misses its target.
+timeline are painted too.
+
+After each step a weight is edited twice, and timed until the preview is painted. The first edit follows the focus at
+once, so it includes loading every node's scores. `--baseline DIR` also serves another checkout, and steps both in turn.
+Exits with status 1 if a step misses its target or is slower than the baseline, or if a preview takes over half a step.
 
 It also reports the longest task of a first visit to a page with a chart, with the whole of plotly.js and as served.
 """
 
+import argparse
 import os
 import signal
 import subprocess
 import sys
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from statistics import median, quantiles
 from typing import Any
 
 import plotly
 from measure_run import chromium, free_port, wait_for
+from playwright.sync_api import sync_playwright
 
 ROOT = Path(__file__).resolve().parents[1]
 STEPS, WARM_UP, LOADS = 30, 3, 10
 PASSWORD = "only-to-measure-1"
 TARGETS = {1_000: 150, 5_000: 300}
+PREVIEW_TARGETS = {1_000: 0.5}  # as a share of a step
 
 STEP = """async () => {
   const find = (one) => document.querySelector(one);
@@ -60,8 +68,27 @@ STEP = """async () => {
   const drawn = changed(title, image);
   const ends = [drawn.then(painted), drawn.then(shown), changed(title, image, next).then(painted)];
   const began = performance.now();
-  document.querySelector('run-controls [data-command=step]').click();
+  document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 's', bubbles: true }));
   return (await Promise.all(ends)).map((end) => end - began);
+}"""
+
+PREVIEW = """async (weight) => {
+  const field = document.querySelector('.matrix-head [data-weight=NodeResourcesFit]');
+  const totals = document.querySelector('.matrix-totals');
+  const frame = () => new Promise(requestAnimationFrame);
+  const before = totals.querySelector('button').textContent;
+  const drawn = new Promise((done, fail) => {
+    new MutationObserver((_, watch) => {
+      if (totals.querySelector('button').textContent !== before) done(watch.disconnect());
+    }).observe(totals, { subtree: true, childList: true, characterData: true });
+    setTimeout(() => fail(new Error('no preview within ten seconds')), 10000);
+  });
+  const began = performance.now();
+  field.focus();
+  field.value = weight;
+  field.dispatchEvent(new Event('input', { bubbles: true }));
+  await drawn.then(frame).then(frame);
+  return performance.now() - began;
 }"""
 
 # Useful: cards in the queues and nodes in the cluster pane.
@@ -88,30 +115,47 @@ WHOLE_PLOTLY = Path(plotly.__file__).parent / "package_data" / "plotly.min.js"
 FIRST_VISITS = {"workload": "/c/autoscaled/workloads/Deployment/batch/render/", "board": "/c/measure-{nodes}/"}
 
 
-def main(sizes: list[int]) -> None:
-    with tempfile.TemporaryDirectory(prefix="podium-measure-") as home:
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("nodes", nargs="*", type=int, default=[1_000, 5_000])
+    parser.add_argument("--baseline", type=Path, metavar="DIR", help="another checkout to compare steps with")
+    parser.add_argument("--steps-only", action="store_true", help="skip the first paints and first visits")
+    options = parser.parse_args()
+    roots = [ROOT, options.baseline.resolve()] if options.baseline else [ROOT]
+    with ExitStack() as stack:
+        addresses = [stack.enter_context(serve_checkout(root, options.nodes)) for root in roots]
+        playwright = stack.enter_context(sync_playwright())
+        missed = [miss for nodes in options.nodes for miss in report_steps(playwright, addresses, nodes)]
+        if not options.steps_only:
+            report_loads(playwright, addresses[0], options.nodes)
+    if missed:
+        sys.exit(" ".join(missed))
+
+
+@contextmanager
+def serve_checkout(root: Path, sizes: list[int]) -> Iterator[str]:
+    """Start a checkout's Podium with a cluster of each size, and yield its address."""
+    with tempfile.TemporaryDirectory(prefix="podium-measure-") as home, (Path(home) / "up.log").open("w") as log:
         port = free_port()
         address = f"http://127.0.0.1:{port}"
-        os.environ |= {"PODIUM_HOME": home, "PORT": str(port), "PODIUM_ADMIN_PASSWORD": PASSWORD}
-        os.environ |= {"DJANGO_SETTINGS_MODULE": "config.settings", "SECRET_KEY": "measure"}
+        env = os.environ | {"PODIUM_HOME": home, "PORT": str(port), "PODIUM_ADMIN_PASSWORD": PASSWORD}
+        env |= {"DJANGO_SETTINGS_MODULE": "config.settings", "SECRET_KEY": "measure", "PYTHONPATH": str(root)}
         for name in ("REDIS_URL", "DATABASE_URL", "HOST"):
-            os.environ.pop(name, None)
-            os.environ.pop(f"PODIUM_{name}", None)
-        log = (Path(home) / "up.log").open("w")
-        podium = subprocess.Popen([sys.executable, "manage.py", "up"], cwd=ROOT, stdout=log, stderr=log)
+            env.pop(name, None)
+            env.pop(f"PODIUM_{name}", None)
+        podium = subprocess.Popen([sys.executable, "manage.py", "up"], cwd=root, env=env, stdout=log, stderr=log)
         try:
             wait_for(address + "/healthz")
-            for nodes in sizes:
-                make_cluster(nodes)
-            in_browser(address, sizes)
+            for nodes in sizes:  # in a process that imports this script, but the checkout's packages
+                code = f"import measure_screen; measure_screen.make_cluster({nodes})"
+                subprocess.run([sys.executable, "-c", code], cwd=ROOT / "scripts", env=env, check=True)
+            yield address
         finally:
             podium.send_signal(signal.SIGINT)
             podium.wait(30)
-            log.close()
 
 
 def make_cluster(nodes: int) -> None:
-    sys.path.insert(0, str(ROOT))
     import django
 
     django.setup()
@@ -144,29 +188,62 @@ def pod_manifest(name: str, i: int, node: str = "") -> dict[str, Any]:
     return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
 
 
-def in_browser(address: str, sizes: list[int]) -> None:
-    from playwright.sync_api import sync_playwright
+def report_steps(playwright: Any, addresses: list[str], nodes: int) -> list[str]:
+    """Print the times of steps and previews, and return the targets that they miss."""
+    browser = chromium(playwright)
+    pages = [open_board(browser, address, nodes) for address in addresses]
+    rounds = [measure_round(*pages) for _ in range(WARM_UP + STEPS)][WARM_UP:]
+    for page in pages:
+        executor = page.evaluate("fetch('state.json').then(r => r.json()).then(s => s.cluster.executor)")
+        assert executor == "celery", f"map and reduce ran {executor}"
+    browser.close()
+    times = {name: [measured[name] for measured in rounds] for name in rounds[0]}
+    ratios = {name: median(times[name]) / median(times["painted"]) for name in times}
+    print(f"{f'{nodes} nodes, ms':22} p50   p95  p50 / painted")
+    for name, series in times.items():
+        print(f"{name:21}{median(series):5.0f} {percentile(series, 95):5.0f}  {ratios[name]:.2f}")
+    missed = []
+    if nodes in TARGETS and percentile(times["painted"], 95) > TARGETS[nodes]:
+        missed.append(f"At {nodes} nodes p95 is above {TARGETS[nodes]} ms.")
+    if ratios.get("baseline painted", 1) < 1:
+        missed.append(f"At {nodes} nodes a step is slower than the baseline's.")
+    if nodes in PREVIEW_TARGETS and ratios["preview"] > PREVIEW_TARGETS[nodes]:
+        missed.append(f"At {nodes} nodes a preview takes more than {PREVIEW_TARGETS[nodes]} of a step.")
+    return missed
 
-    with sync_playwright() as playwright:
-        browser = chromium(playwright)
-        print("ms      painted    shown      whole board  first useful paint")
-        print("nodes   p50  p95   p50  p95   p50  p95     cold  p50")
-        missed = []
-        for nodes in sizes:
-            loads = first_paints(browser, f"{address}/c/measure-{nodes}/")
-            steps = list(zip(*step_times(browser, address, nodes), strict=True))
-            told = "  ".join(f"{percentile(times, 50):4.0f} {percentile(times, 95):4.0f}" for times in steps)
-            print(f"{nodes:5}  {told}     {loads[0]:4.0f} {percentile(loads[1:], 50):4.0f}")
-            if nodes in TARGETS and percentile(steps[0], 95) > TARGETS[nodes]:
-                missed.append(f"At {nodes} nodes p95 is above {TARGETS[nodes]} ms.")
-        browser.close()
-        print("longest task of a first visit, ms: whole plotly.js, as served")
-        for name, path in FIRST_VISITS.items():
-            url = address + path.format(nodes=sizes[0])
-            rounds = [[measure_longest_task(playwright, url, is_whole) for is_whole in (True, False)] for _ in range(5)]
-            print(f"{name:9}", *(f"{median(times):5.0f}" for times in zip(*rounds, strict=True)))
-    if missed:
-        sys.exit(" ".join(missed))
+
+def measure_round(page: Any, baseline: Any = None) -> dict[str, float]:
+    """Step, preview two weights and step the baseline. Return the ms of each by name."""
+    times = measure_step(page)
+    for name, weight in (("preview with loading", 5), ("preview", 9)):
+        times[name] = page.evaluate(PREVIEW, weight)
+        page.wait_for_timeout(200)
+    page.get_by_role("button", name="Discard").click()
+    page.mouse.move(0, 0)
+    page.wait_for_timeout(400)
+    if baseline:
+        times |= {f"baseline {name}": ms for name, ms in measure_step(baseline).items()}
+    return times
+
+
+def measure_step(page: Any) -> dict[str, float]:
+    times = dict(zip(("painted", "shown", "whole board"), page.evaluate(STEP), strict=True))
+    page.wait_for_timeout(400)
+    return times
+
+
+def report_loads(playwright: Any, address: str, sizes: list[int]) -> None:
+    browser = chromium(playwright)
+    print("first useful paint, ms: cold, p50")
+    for nodes in sizes:
+        cold, *warm = first_paints(browser, f"{address}/c/measure-{nodes}/")
+        print(f"{nodes:<9} {cold:5.0f} {median(warm):5.0f}")
+    browser.close()
+    print("longest task of a first visit, ms: whole plotly.js, as served")
+    for name, path in FIRST_VISITS.items():
+        url = address + path.format(nodes=sizes[0])
+        rounds = [[measure_longest_task(playwright, url, is_whole) for is_whole in (True, False)] for _ in range(5)]
+        print(f"{name:9}", *(f"{median(times):5.0f}" for times in zip(*rounds, strict=True)))
 
 
 def measure_longest_task(playwright: Any, address: str, is_whole: bool) -> float:
@@ -198,23 +275,15 @@ def first_paints(browser: Any, address: str) -> list[float]:
     return times
 
 
-def step_times(browser: Any, address: str, nodes: int) -> list[list[float]]:
+def open_board(browser: Any, address: str, nodes: int) -> Any:
     page = browser.new_context(viewport={"width": 1440, "height": 900}).new_page()
+    page.add_init_script("localStorage.setItem('podium-tour', 'seen')")  # an older baseline opens with an overlay
     page.goto(f"{address}/login/?next=/c/measure-{nodes}/")
     page.fill("[name=username]", "admin")
     page.fill("[name=password]", PASSWORD)
     page.locator("form").get_by_role("button", name="Log in").click()
     page.wait_for_selector("connection-chip [data-state=live]")
-    times = []
-    for _ in range(STEPS + WARM_UP):
-        times.append(page.evaluate(STEP))
-        page.wait_for_timeout(400)
-    executor = page.evaluate(
-        f"fetch('/c/measure-{nodes}/state.json').then(r => r.json()).then(s => s.cluster.executor)"
-    )
-    assert executor == "celery", f"map and reduce ran {executor}"
-    page.context.close()
-    return times[WARM_UP:]
+    return page
 
 
 def percentile(times: Sequence[float], share: int) -> float:
@@ -222,4 +291,4 @@ def percentile(times: Sequence[float], share: int) -> float:
 
 
 if __name__ == "__main__":
-    main([int(argument) for argument in sys.argv[1:]] or [1_000, 5_000])
+    main()
