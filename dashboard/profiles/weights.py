@@ -1,4 +1,4 @@
-"""Saves the score weights that were edited in a cycle's column headings, in the same way as the profile's form."""
+"""Reads the weights for a cycle's column headings, and saves them in the same way as the profile's form."""
 
 from collections.abc import Mapping
 from functools import partial
@@ -7,9 +7,16 @@ from typing import Any
 from dashboard.profiles.form import apply_forms, build_form
 from scheduler.analysis.weights import HIGHEST_WEIGHT
 from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.framework.profile import Profile
+from scheduler.engine.plugins import get_enabled_plugins
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.services.commit import Committed
 from scheduler.services.profiles import update_configuration
+
+
+def get_weights(profile: Profile) -> dict[str, int]:
+    """Return the weights of the plugins that have a score column. VolumeBinding is enabled, but never scores."""
+    return {plugin.name: profile.weight(plugin.name) for plugin in get_enabled_plugins(profile).points["score"]}
 
 
 def save_weights(cluster_id: int, scheduler_name: str, weights: Mapping[str, int], actor: str = "") -> Committed:
@@ -39,7 +46,7 @@ def _build_configuration(scheduler_name: str, weights: Mapping[str, int], simula
             raise Refused(f"{name} is not a score plugin in Kubernetes {profile.behavior.minor_version}.")
         lines[name].enabled = weight > 0
         lines[name].weight = str(weight or "")
-    if not any(line.enabled for line in form.scores):
+    if not any((get_weights(profile) | dict(weights)).values()):
         raise Invalid("at least one must be above 0", "weights")
     if not any(line.changed for line in form.scores):
         return simulation.configuration

@@ -45,8 +45,8 @@ def test_a_total_opens_to_its_formula_and_an_undone_cycle_is_hollow_on_every_pag
     page = visit().log_in().open("/c/demo/")
     page.keyboard.press("s")
     expect(page.locator("cycle-head")).to_contain_text("Cycle 1")
-    page.goto(page.url + "cycles/1/")
-    total = page.locator(".podium-line .total").first
+    expect(page.locator(".matrix-totals [data-state=win]")).to_be_visible()
+    total = page.locator(".matrix-totals .cell-open").first
     total.click()
     card = page.locator("explain-card")
     expect(card).to_contain_text("Rank 1")
@@ -59,7 +59,7 @@ def test_a_total_opens_to_its_formula_and_an_undone_cycle_is_hollow_on_every_pag
     card.get_by_role("button", name="Total").click()
     expect(card.locator(".total-figure")).to_be_visible()
 
-    page.goto(re.sub("cycles/1/$", "queue/", page.url))
+    page.goto(f"{page.url}queue/")
     marks = page.locator("event-timeline .tl a")
     expect(marks).to_have_count(2)
     page.keyboard.press("Control+z")

@@ -1,4 +1,4 @@
-"""What a person does with the evidence: layers, table, explanations, weights, keys, the past."""
+"""What a person does with the evidence: layers, table, explanations, keys, the past."""
 
 from typing import Any
 
@@ -21,9 +21,9 @@ def cluster(site: Any) -> Cluster:
     return cluster
 
 
-def opened(visitor: Any, path: str = CYCLE) -> Page:
+def opened(visitor: Any, path: str = "/c/demo/") -> Page:
     page = visitor.open(path)
-    expect(page.locator(PAINTED).first).to_be_visible()
+    expect(page.locator(".mr-table" if path.startswith(CYCLE) else PAINTED).first).to_be_visible()
     return page
 
 
@@ -35,21 +35,19 @@ def data(page: Page, site: Any) -> Any:
     return page.request.get(f"{site.url}/c/demo/cycles/1.json").json()
 
 
-@pytest.mark.parametrize(("key", "layer"), [("1", "raw"), ("2", "normalized"), ("3", "weighted")])
-def test_the_table_holds_every_figure_of_the_layer(visit, cluster, site, key, layer):
+def test_the_table_holds_every_figure_of_each_layer(visit, cluster, site):
     page = opened(visit())
-    page.keyboard.press(key)
     page.keyboard.press("t")
-    cycle = data(page, site)
-    expect(page.locator(".matrix-twin tbody tr")).to_have_count(len(cycle["rows"]["names"]))
-    for row, name in enumerate(cycle["rows"]["names"]):
-        expected = [str(column[row]) for column in cycle["rows"][layer] if column]
-        line = page.locator(".matrix-twin tbody tr").filter(has=page.get_by_role("link", name=name, exact=True))
-        assert line.locator("td").all_inner_texts() == [str(cycle["rows"]["totals"][row]), *expected]
+    rows = data(page, site)["rows"]
+    expect(page.locator(".matrix-twin tbody th")).to_have_text(rows["names"])
+    for layer in ("raw", "normalized", "weighted"):
+        page.locator(f"[data-layer={layer}]").click()
+        lines = zip(rows["totals"], *filter(None, rows[layer]), strict=True)
+        expect(page.locator(".matrix-twin td")).to_have_text([str(figure) for line in lines for figure in line])
 
 
 def test_the_heatmap_can_be_downloaded_as_svg_and_png(visit, cluster, site):
-    page, files = opened(visit()), {}
+    page, files = opened(visit(), CYCLE), {}
     for extension in ("SVG", "PNG"):
         with page.expect_download() as download:
             page.get_by_role("button", name=extension).click()
@@ -60,7 +58,7 @@ def test_the_heatmap_can_be_downloaded_as_svg_and_png(visit, cluster, site):
 
 
 def test_the_table_of_timings_has_every_task_and_says_whose_time_it_is(visit, cluster, site):
-    page = opened(visit())
+    page = opened(visit(), CYCLE)
     tasks = data(page, site)["tasks"]
     page.get_by_role("heading", name="Timings").click()
     page.locator("task-gantt summary").click()
@@ -112,7 +110,7 @@ def test_a_cell_is_explained_by_keyboard_down_to_its_score(visit, cluster, site)
 
 
 def test_a_click_on_the_board_opens_the_explanation(visit, cluster):
-    page = opened(visit(), "/c/demo/")
+    page = opened(visit())
     plot = page.locator(".matrix-plot")
     box = plot.bounding_box()
     assert box
@@ -122,22 +120,6 @@ def test_a_click_on_the_board_opens_the_explanation(visit, cluster):
     expect(page.locator("#explain")).to_contain_text("NodeResourcesFit")
     page.keyboard.press("Escape")
     expect(page.locator("#explain")).to_be_hidden()
-
-
-def test_weights_rescore_at_once_and_write_nothing(visit, cluster, site):
-    page = opened(visit())
-    cycle = data(page, site)
-    at = [one["name"] for one in cycle["algorithms"]].index("NodeResourcesFit")
-    before = seq_of(cluster)
-    page.locator(f"#w-0-{at}").fill("9")
-    normalized = cycle["rows"]["normalized"]
-    weights = [9 if index == at else one["weight"] for index, one in enumerate(cycle["algorithms"])]
-    totals = [
-        sum(column[row] * weight for column, weight in zip(normalized, weights, strict=True) if column)
-        for row in range(len(cycle["rows"]["names"]))
-    ]
-    expect(page.locator(".weight-answer")).to_contain_text(f"{max(totals):,}")
-    assert seq_of(cluster) == before
 
 
 def test_single_letters_can_be_switched_off(visit, cluster):
@@ -154,7 +136,7 @@ def test_single_letters_can_be_switched_off(visit, cluster):
 
 
 def test_the_palette_leads_to_a_node(visit, cluster):
-    page = opened(visit(), "/c/demo/")
+    page = opened(visit())
     page.keyboard.press("Control+k")
     page.get_by_role("combobox", name="Search or command").fill("no/node-3")
     hit = page.get_by_role("group", name="Nodes").get_by_role("option")
@@ -212,7 +194,7 @@ def test_a_long_lane_shows_its_first_cards_and_then_the_next(visit, site):
 
 
 def test_nodes_are_shown_as_a_map_too(visit, cluster):
-    page = opened(visit(), "/c/demo/")
+    page = opened(visit())
     page.get_by_role("button", name="Map", exact=True).click()
     expect(page.locator("node-grid .node-map-group svg").first).to_be_visible()
     expect(page.locator("node-grid .node-tile")).to_have_count(0)
@@ -224,6 +206,9 @@ def test_where_nothing_was_scored_one_sentence_says_what_to_do_next(visit, site)
     cluster = elsewhere(lambda: a_cluster(nodes=2, pods=0, bound=0, name="demo", more=[a_pod("big", cpu="99")]))
     elsewhere(services.cycle_step, cluster.pk)
     page = visit().open(CYCLE)
-    expect(page.locator(".matrix-note")).to_contain_text("See suggested fixes")
-    expect(page.locator("#podium")).to_be_hidden()
-    expect(page.locator(".score-side")).to_be_hidden()
+    expect(page.locator(".mr-status")).to_contain_text("See suggested fixes")
+    expect(page.locator("weight-preview")).to_be_hidden()
+    expect(page.locator(".funnel-step > :first-child")).to_have_text(["NodeResourcesFit", "feasible"])
+    page.locator(".refused-reasons a").click()
+    expect(page.get_by_label("Filter rejected nodes")).to_have_value("Insufficient cpu")
+    expect(page.locator("refused-nodes tr[data-node]")).to_have_count(2)

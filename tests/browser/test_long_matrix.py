@@ -17,7 +17,7 @@ PAINTED = "score-matrix .heatmaplayer image"
 def page(visit: Any, site: Any) -> Any:
     cluster = elsewhere(lambda: a_cluster(nodes=NODES, pods=1, name="demo"))
     elsewhere(services.cycle_step, cluster.pk)
-    page = visit().open("/c/demo/cycles/1/")
+    page = visit().open("/c/demo/")
     expect(page.locator(PAINTED).first).to_be_visible()
     return page
 

@@ -34,7 +34,7 @@ def test_weights_are_saved_as_an_event_and_used_by_the_next_cycle(visit, cluster
     elsewhere(services.cycle_step, cluster.pk)
     expect(page.locator(".banner-ok")).to_have_count(0)  # its way back is closed now
     page = visit().open("/c/demo/")
-    expect(page.locator("score-matrix")).to_contain_text("×7")
+    expect(page.get_by_label("Weight of NodeResourcesFit")).to_have_value("7")
 
 
 def test_a_saved_profile_is_taken_back_and_the_form_follows(visit, cluster, writer):

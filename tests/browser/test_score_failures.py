@@ -27,7 +27,7 @@ def page(visit: Any, site: Any, monkeypatch: Any) -> Any:
     options = {"nodes": 3, "pods": 1, "bound": 0, "more": more, "name": "demo"}
     cluster = elsewhere(lambda: a_cluster(**options, configuration=CONFIGURATION, settings=CLASSIC))
     elsewhere(services.cycle_step, cluster.pk)
-    page = visit().open("/c/demo/cycles/1/")
+    page = visit().open("/c/demo/")
     expect(page.locator("score-matrix .heatmaplayer image").first).to_be_visible()
     return page
 
@@ -45,19 +45,15 @@ def test_the_cell_that_failed_says_why(page):
     expect(page.locator("score-matrix .matrix-note")).to_contain_text(
         "1 score failed (Fragile). The other plugins finished"
     )
+    expect(page.locator("weight-preview")).to_be_hidden()
+    page.goto(f"{page.url}cycles/1/")
     expect(page.locator("scheduler-message")).to_contain_text("Fragile.score raised LookupError: crack")
-    expect(page.locator("weight-sliders")).to_be_hidden()
 
 
-def test_the_table_says_it_in_the_same_cell(page):
+def test_a_whole_list_is_named_and_the_table_marks_the_same_cell(page):
+    expect(page.locator(".matrix-head[title*='whole list'] .matrix-head-name")).to_have_text(["CpuPlace"])
     page.keyboard.press("t")
     failed = page.locator(".matrix-twin tr[data-node=glass] td.no")
     expect(failed).to_have_text("failed")
     expect(failed).to_have_attribute("title", re.compile("LookupError: crack"))
     expect(page.locator(".matrix-twin td.no")).to_have_count(1)
-
-
-def test_a_whole_list_says_so_at_its_head(page):
-    head = page.locator(".matrix-head", has_text="CpuPlace")
-    expect(head).to_contain_text("whole list")
-    expect(page.locator(".matrix-head", has_text="whole list")).to_have_count(1)

@@ -1,39 +1,8 @@
 import { test } from 'node:test';
 import assert from 'node:assert/strict';
-import { best, column, flat, order, ranks, rescored, scaleOf, shades, totalsOf } from '../../static/js/scores.js';
+import { best, column, flat, order, ranks, scaleOf, shades, totalsOf } from '../../static/js/scores.js';
 import { totalOf } from '../../static/js/total.js';
 import { cycle, openCycle } from './fixture.mjs';
-
-test('summing the weighted layer gives the totals that the server sent', () => {
-  const held = cycle();
-  const weights = held.algorithms.map((one) => one.weight);
-  assert.deepEqual(rescored(held, weights).totals, held.rows.totals);
-});
-
-test('the leaders under the weights of the profile are the tied nodes', () => {
-  const held = cycle();
-  const { leaders } = rescored(
-    held,
-    held.algorithms.map((one) => one.weight),
-  );
-  assert.deepEqual(leaders.map((row) => held.rows.names[row]).sort(), [...held.tie.nodes].sort());
-});
-
-test('another weight moves the lead', () => {
-  const made = { ...openCycle(), winner: 'a' };
-  made.algorithms.forEach((one) => {
-    if (one.state !== 'skip') one.state = 'set';
-  });
-  made.rows = { ...made.rows, normalized: [[0, 100, 50], null, [60, 20, 40]] };
-  assert.deepEqual(rescored(made, [1, 1, 3]).totals, [180, 160, 170]);
-  assert.deepEqual(rescored(made, [2, 1, 3]).leaders, [1]);
-});
-
-test('a binned row never leads', () => {
-  const made = openCycle();
-  made.rows = { ...made.rows, normalized: [[10, 20, 90], null, null], bins: [1, 1, 12] };
-  assert.deepEqual(rescored(made, [1, 1, 1]).leaders, [1]);
-});
 
 test('a column is skip, wait, raw or a value by what is known of it', () => {
   const made = openCycle();
@@ -60,13 +29,11 @@ test('weighted follows from normalised where the server has not sent it', () => 
   assert.deepEqual(column(made, 2, 'weighted').values, [30, 0, 15]);
 });
 
-test('rows are sorted by total, name, zone or a column, the winner first among equals', () => {
+test('rows are sorted by total, name or a column, the winner first among equals', () => {
   const made = { ...openCycle(), winner: 'c' };
-  made.rows.zones = ['y', 'x', 'x'];
   made.rows.normalized[0] = [5, 90, 5];
   assert.deepEqual(order(made, [7, 3, 7], 'total', 'normalized'), [2, 0, 1]);
   assert.deepEqual(order(made, [7, 3, 7], 'name', 'normalized'), [0, 1, 2]);
-  assert.deepEqual(order(made, [7, 3, 7], 'zone', 'normalized'), [2, 1, 0]);
   assert.deepEqual(order(made, [7, 3, 7], made.algorithms[0].name, 'normalized'), [1, 2, 0]);
 });
 

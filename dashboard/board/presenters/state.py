@@ -11,6 +11,7 @@ from dashboard.cycles.presenters.loading import load_latest_cycle
 from dashboard.cycles.schemas import CycleView
 from dashboard.nodes.presenters.tiles import Marks
 from dashboard.nodes.schemas import ClusterView
+from dashboard.profiles.weights import get_weights
 from dashboard.queue.presenters.cards import present_queues
 from dashboard.queue.schemas import Lane
 from scheduler import execution, store
@@ -102,10 +103,7 @@ def _assemble_snapshot(
         view,
         list_terminating_pods(simulation, view),
         list_tolerating_pods(simulation),
-        weights={
-            profile.scheduler_name: {name: profile.weight(name) for name in profile.enabled("score")}
-            for profile in simulation.profiles
-        },
+        weights={profile.scheduler_name: get_weights(profile) for profile in simulation.profiles},
     )
 
 

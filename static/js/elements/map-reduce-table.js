@@ -20,7 +20,7 @@ export function buildTable(view, parts, buildWeight) {
   return h(
     'table',
     { class: 'mr-table', role: 'grid', 'aria-label': 'Scores by node', 'data-dense': view.rows.names.length > 10 },
-    h('thead', {}, buildTitles(view, groups), h('tr', {}, h('td', { colspan: 2 }), columns.map(buildHead), h('td')), weightRow),
+    h('thead', {}, buildTitles(view, groups), h('tr', {}, columns.map(buildHead)), weightRow),
     h('tbody', {}, buildRows(view, columns, parts)),
     h('tfoot', {}, buildReduceRow(view, groups, parts)),
   );
@@ -29,16 +29,16 @@ export function buildTable(view, parts, buildWeight) {
 /** @param {View} view @param {ReturnType<typeof groupColumns>} groups */
 function buildTitles(view, { reduced, plain, whole }) {
   /** @param {number} colspan @param {Node} title @param {string} about */
-  const buildTitle = (colspan, title, about) => colspan > 0 && h('th', { scope: 'col', colspan }, title, ' ', h('small', {}, about));
+  const buildTitle = (colspan, title, about, rowspan = 1) => colspan > 0 && h('th', { scope: 'col', colspan, rowspan }, title, ' ', h('small', {}, about));
   const hasFunction = view.has_functions;
   const scale = `from 0 to ${view.max_score}`;
   return h(
     'tr',
     { class: 'mr-titles' },
-    buildTitle(2, h('b', {}, 'Map'), reduced.length + plain.length ? describeMap(view) : ''),
+    buildTitle(2, h('b', {}, 'Map'), reduced.length + plain.length ? describeMap(view) : '', 2),
     hasFunction ? buildTitle(reduced.length + plain.length, h('b', { class: 'mono' }, 'results[priority][node]'), `scores ${scale}`) : buildTitle(reduced.length + plain.length, h('b', {}, 'Scores'), scale),
     buildTitle(whole.length, h('b', {}, hasFunction ? 'Function' : 'Whole list'), 'all nodes at once'),
-    buildTitle(1, h('b', {}, view.leaders ? 'Preview' : 'Total'), 'Σ score × weight'),
+    buildTitle(1, h('b', {}, view.leaders ? 'Preview' : 'Total'), 'Σ score × weight', 2),
   );
 }
 

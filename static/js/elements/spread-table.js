@@ -21,11 +21,11 @@ function table(rule, at) {
   return tableOf({
     kind: rule.hard ? 'must' : 'prefers',
     title: [`${rule.selects} spread over `, h('span', { class: 'mono' }, rule.key)],
-    notes: [...notes(rule), omitted.length && `Not listed: ${plural(omitted.length, 'domain')} without matching pods.`],
+    notes: [...notes(rule), omitted.length && `Not listed: ${omitted.length === rule.domains.length && omitted.length < rule.domain_count ? 'at least ' : ''}${plural(omitted.length, 'domain')} without matching pods.`],
     label: `Constraint ${at + 1}: domains of ${rule.key}`,
     heads: [rule.key, ...heads],
     rows,
-    more: rule.domain_count - rule.domains.length,
+    more: rows.length && rule.domain_count - rule.domains.length,
   });
 }
 

@@ -1,0 +1,72 @@
+"""Weights in the score columns' headings: the preview, Apply and Discard."""
+
+from playwright.sync_api import expect
+
+from scheduler import services
+from scheduler.engine.config import DEFAULT_DOCUMENT
+from scheduler.models import Cluster
+from scheduler.services.imports import DEMOS
+from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.looks import too_wide, violations_in_both
+from tests.scheduler.builders import a_cluster, a_node
+
+
+def load_cluster(name):
+    return elsewhere(lambda: Cluster.objects.get(name=name))
+
+
+def test_a_weight_is_previewed_discarded_and_applied_now_or_in_a_branch(visit, writer):
+    elsewhere(DEMOS["tour"])
+    elsewhere(services.cycle_step, load_cluster("tour").pk)
+    seq = load_cluster("tour").seq
+    visitor = visit().log_in()
+    page = visitor.open("/c/tour/")
+    line, first = page.locator("weight-preview"), page.locator(".matrix-labels a").first
+    field = page.get_by_role("spinbutton", name="Weight of NodeResourcesFit")
+    expect(line).to_contain_text("with Fit ×2, another node would win")
+    field.press("ArrowUp")
+    expect(line).to_contain_text("Preview: node-b1 would win")
+    expect(first).to_have_text("node-b1")
+    assert violations_in_both(page) == []
+    page.keyboard.press("Escape")
+    expect(first).to_have_text("node-a1")
+    expect(field).to_have_value("1")
+
+    page.locator("score-matrix").get_by_role("button", name="Table").click()
+    expect(page.locator(".matrix-twin")).to_be_visible()
+    field.focus()
+    page.keyboard.type("12", delay=50)
+    expect(page.locator(".matrix-twin tbody tr").first).to_have_attribute("data-state", "preview")
+    page.keyboard.press("Enter")
+    expect(line.get_by_role("button", name="Apply")).to_be_focused()
+    assert load_cluster("tour").seq == seq
+    page.keyboard.press("Enter")
+    expect(line).to_contain_text("Saved. The next cycles of default-scheduler run with Fit ×12.")
+    expect(page.locator(".matrix-twin [data-state=win] th")).to_have_text("node-a1")
+    expect(page.locator(".matrix-twin .weight-next")).to_have_text("next ×12")
+
+    visitor.open(f"/c/tour/?at={seq}")
+    field.fill("3")
+    click_and_load(line.get_by_role("button", name="Apply in a branch"))
+    expect(line).to_contain_text("run with Fit ×3.")
+    assert load_cluster("tour").seq == seq + 1
+
+
+def test_anybody_can_preview_a_winner_that_had_no_row(visit):
+    largest = a_node("largest", cpu="400")
+    largest["spec"] = {"taints": [{"key": "spare", "effect": "PreferNoSchedule"}]}
+    configuration = DEFAULT_DOCUMENT | {"percentageOfNodesToScore": 100}
+    cluster = elsewhere(lambda: a_cluster(510, 1, 0, "demo", more=[largest], configuration=configuration))
+    elsewhere(services.cycle_step, cluster.pk)
+    page = visit().open("/c/demo/")
+    assert "largest" not in page.request.get(f"{page.url}cycles/1.json").json()["rows"]["names"]
+    line = page.locator("weight-preview")
+    page.get_by_role("spinbutton", name="TaintToleration").fill("0")
+    expect(page.locator(".matrix-labels [data-state=preview] a")).to_have_text("largest")
+    expect(line).to_contain_text("Log in to apply weights.")
+    expect(line.get_by_role("button")).to_have_text(["Discard"])
+    page.get_by_role("button", name="Map and reduce").click()
+    expect(page.locator(".mr-table [data-state=preview] .mr-node")).to_have_text("largest")
+    page.get_by_role("spinbutton", name="TaintToleration").fill("2")
+    expect(line).to_contain_text("510 nodes would tie")
+    assert too_wide(page, (390,)) == []
