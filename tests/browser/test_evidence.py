@@ -37,7 +37,7 @@ def data(page: Page, site: Any) -> Any:
 
 def test_the_table_holds_every_figure_of_each_layer(visit, cluster, site):
     page = opened(visit())
-    page.keyboard.press("t")
+    page.locator("[data-view=table]").click()
     rows = data(page, site)["rows"]
     expect(page.locator(".matrix-twin tbody th")).to_have_text(rows["names"])
     for layer in ("raw", "normalized", "weighted"):
@@ -86,7 +86,7 @@ def test_a_link_to_a_part_leads_there_though_what_is_above_comes_later(visit, cl
 
 def test_totals_are_drawn_as_their_parts(visit, cluster, site):
     page = opened(visit())
-    page.keyboard.press("4")
+    page.locator("[data-layer=total]").click()
     scored = [column for column in data(page, site)["rows"]["weighted"] if column]
     expect(page.locator("score-matrix .barlayer .trace.bars")).to_have_count(len(scored))
 
@@ -96,7 +96,8 @@ def test_a_cell_is_explained_by_keyboard_down_to_its_score(visit, cluster, site)
     cycle = data(page, site)
     fit = [one["name"] for one in cycle["algorithms"]].index("NodeResourcesFit")
     skipped = sum(one["state"] == "skip" for one in cycle["algorithms"][:fit])
-    for key in ("m", *["ArrowRight"] * (fit - skipped), "Enter"):
+    page.locator(".matrix-cursor").focus()
+    for key in (*["ArrowRight"] * (fit - skipped), "Enter"):
         page.keyboard.press(key)
     card = page.locator("explain-card")
     expect(card).to_contain_text("NodeResourcesFit")
@@ -128,8 +129,8 @@ def test_single_letters_can_be_switched_off(visit, cluster):
     expect(page.get_by_role("dialog", name="shortcuts")).to_contain_text("step one cycle")
     page.get_by_label("Single-key shortcuts").uncheck()
     page.keyboard.press("Escape")
-    page.keyboard.press("t")
-    expect(page.locator(".matrix-twin")).to_have_count(0)
+    page.keyboard.press("/")
+    expect(page.locator("input:focus")).to_have_count(0)
     page.reload()
     page.keyboard.press("?")
     expect(page.get_by_label("Single-key shortcuts")).not_to_be_checked()

@@ -41,7 +41,7 @@ def test_a_step_its_arithmetic_and_a_moment_of_the_past_by_keys_alone(visit, clu
     assert page.evaluate(TOLD).count(words) == 1
 
     expect(page.locator("score-matrix .heatmaplayer image").first).to_be_visible()
-    page.keyboard.press("m")
+    page.locator(".matrix-cursor").focus()
     cell = page.evaluate(FOCUS)
     page.keyboard.press("Enter")
     expect(page.locator("#explain")).to_be_visible()

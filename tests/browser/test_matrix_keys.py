@@ -1,4 +1,4 @@
-"""The score matrix without a mouse: reach it, walk over its cells, open one, go to the table and back; and its tip."""
+"""The score matrix without a mouse: reach it, walk over its cells, open one, use the table; and its tip."""
 
 from typing import Any
 
@@ -23,7 +23,7 @@ def page(visit: Any, site: Any) -> Any:
 
 
 def test_the_cell_is_outlined_and_scrolled_into_view(page):
-    page.keyboard.press("m")
+    page.locator(CURSOR).focus()
     cursor = page.locator(CURSOR)
     expect(cursor).to_be_focused()
     assert cursor.evaluate("node => getComputedStyle(node).outlineStyle") == "solid"
@@ -42,30 +42,10 @@ def test_the_cell_is_outlined_and_scrolled_into_view(page):
 
 def test_the_matrix_is_one_stop_of_tab(page):
     expect(page.locator(".matrix-middle [tabindex], .matrix-middle button")).to_have_count(1)
-    page.keyboard.press("m")
-    page.keyboard.press("t")
+    page.locator("[data-view=table]").click()
     expect(page.locator(".matrix-twin .cell-open").first).to_be_visible()
-    expect(page.locator(".matrix-twin .cell-open[tabindex='0']")).to_have_count(1)
-
-
-def test_the_table_takes_the_focus_over_and_gives_it_back(page):
-    page.keyboard.press("m")
-    for key in ("ArrowDown", "ArrowDown", "ArrowDown", "ArrowRight", "ArrowRight"):
-        page.keyboard.press(key)
-    name, algorithm = page.locator(CURSOR).get_attribute("aria-label").split(": ")[0].split(", ")
-    page.keyboard.press("t")
-    focused = page.locator(".matrix-twin .cell-open:focus")
-    expect(focused).to_have_attribute("title", f"Explain {algorithm} on {name}")
-    page.keyboard.press("ArrowDown")
-    expect(focused).not_to_have_attribute("title", f"Explain {algorithm} on {name}")
-    page.keyboard.press("ArrowUp")
-    page.keyboard.press("t")
-    expect(page.locator(CURSOR)).to_be_focused()
-    expect(page.locator(CURSOR)).to_have_attribute("aria-label", f"{name}, {algorithm}: " + _value(page, CURSOR))
-
-
-def _value(page: Any, place: str) -> str:
-    return page.locator(place).get_attribute("aria-label").split(": ")[1]
+    page.locator(".matrix-twin .cell-open[tabindex='0']").press("ArrowDown")
+    expect(page.locator(".matrix-twin tr:nth-child(2) .cell-open[tabindex='0']")).to_be_focused()
 
 
 def test_the_tip_stands_beside_its_cell_and_goes_with_escape(page):
@@ -81,7 +61,7 @@ def test_the_tip_stands_beside_its_cell_and_goes_with_escape(page):
     assert box["x"] >= right - 1 or box["x"] + box["width"] <= left + 1
     page.keyboard.press("Escape")
     expect(tip).to_be_hidden()
-    page.keyboard.press("m")
+    page.locator(CURSOR).focus()
     expect(tip).to_be_visible()
     page.keyboard.press("Escape")
     expect(tip).to_be_hidden()
@@ -89,7 +69,7 @@ def test_the_tip_stands_beside_its_cell_and_goes_with_escape(page):
 
 
 def test_totals_stand_at_the_end_of_their_rows_and_open(page):
-    page.keyboard.press("m")
+    page.locator(CURSOR).focus()
     page.keyboard.press("ArrowDown")
     page.keyboard.press("End")
     page.keyboard.press("ArrowRight")
@@ -101,23 +81,8 @@ def test_totals_stand_at_the_end_of_their_rows_and_open(page):
     page.keyboard.press("Escape")
     first = page.locator(".matrix-totals .cell-open").first
     expect(first).to_be_focused()
-    page.keyboard.press("t")
-    expect(page.locator(".matrix-twin .cell-open:focus")).to_have_attribute("data-at", "-1")
-    page.keyboard.press("t")
-    expect(first).to_be_focused()
     page.keyboard.press("ArrowLeft")
     expect(page.locator(CURSOR)).to_be_focused()
-
-
-def test_the_list_of_keys_names_them(page):
-    page.keyboard.press("?")
-    keys = page.locator("[data-keys-list]")
-    for text in ("focus the score matrix", "move between cells", "explain the score", "leave the matrix"):
-        expect(keys).to_contain_text(text)
-    page.keyboard.press("Escape")
-    page.keyboard.press("m")
-    page.keyboard.press("Enter")
-    expect(page.locator("#explain")).to_be_visible()
 
 
 def test_ninety_nodes_have_figures_in_their_cells(page):

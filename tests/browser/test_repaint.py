@@ -86,10 +86,9 @@ def test_a_matrix_drawn_behind_a_tab_has_its_names_when_that_is_opened(visit, cl
 
 def test_keys_reach_totals_beyond_the_rows_kept_ready(visit, cluster):
     page = board(visit())
-    for key in ("m", "End", "ArrowRight", *["PageDown"] * 7, "t"):
+    page.locator(".matrix-cursor").focus()
+    for key in ("End", "ArrowRight", *["PageDown"] * 7):
         page.keyboard.press(key)
-        settle(page)
-    page.keyboard.press("t")
     expect(page.locator(".matrix-totals > [aria-posinset='71'] button")).to_be_focused()
 
 

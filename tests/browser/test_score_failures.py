@@ -52,7 +52,7 @@ def test_the_cell_that_failed_says_why(page):
 
 def test_a_whole_list_is_named_and_the_table_marks_the_same_cell(page):
     expect(page.locator(".matrix-head[title*='whole list'] .matrix-head-name")).to_have_text(["CpuPlace"])
-    page.keyboard.press("t")
+    page.locator("[data-view=table]").click()
     failed = page.locator(".matrix-twin tr[data-node=glass] td.no")
     expect(failed).to_have_text("failed")
     expect(failed).to_have_attribute("title", re.compile("LookupError: crack"))

@@ -1,16 +1,12 @@
 // A score, opened: raw, normalized, times its weight, each with the sum that led there; then what let the node pass.
 import { h, icon, redraw, sentence } from '../dom.js';
-import { byKeys } from '../keyboard.js';
 import { getMaxScore } from '../score-scale.js';
 import { getDisplayedCycle } from '../weights.js';
 import { totalCard } from './total-card.js';
 import { filterSteps } from './filter-steps.js';
 import { ledger } from './step-ledger.js';
 
-const HINT = byKeys(
-  'Click a score or total to see its calculation (keyboard: M, arrow keys, Enter).',
-  'Tap a score or total to see its calculation.',
-);
+const HINT = 'Select a score or total to see its calculation.';
 
 const figure = (number) => String(number).replace('-', '−');
 

@@ -22,7 +22,6 @@ export class MatrixCursor {
     this.node = h('button', {
       type: 'button',
       class: 'matrix-cursor',
-      'aria-keyshortcuts': 'M',
       onclick: () => explain(this.view.order[this.place.y], this.view.layer === 'total' ? -1 : this.place.x),
       onkeydown: (event) => this.key(event),
       onfocus: () => this.told(),
@@ -79,10 +78,9 @@ export class MatrixCursor {
     return document.activeElement === this.node ? { name: this.name, x: this.place.x } : null;
   }
 
-  // At a node and algorithm, or where it was last.
-  focus(name = this.name, x = this.place.x) {
+  // At a node and algorithm.
+  focus(name, x) {
     if (!this.view?.order.length) return;
-    if (x < 0 && this.beyond?.(name)) return;
     const y = this.view.order.findIndex((row) => this.cycle.rows.names[row] === name);
     this.put({ y: Math.max(0, y), x: Math.max(0, x) });
     this.node.focus({ preventScroll: true });

@@ -119,11 +119,11 @@ function openOf(cycle, cell) {
 }
 
 function summary(cycle) {
-  if (cycle.leaders) return 'Preview of the scores under the edited weights. Press M to navigate cells, T for the table.';
+  if (cycle.leaders) return 'Preview of the scores under the edited weights. The Table button shows them as text.';
   const { totals, final } = totalsOf(cycle);
   const leader = totals ? cycle.rows.names[totals.indexOf(Math.max(...totals))] : '';
   const lead = leader
     ? `; ${totals[cycle.rows.names.indexOf(cycle.winner)] === Math.max(...totals) ? cycle.winner : leader} ${final ? 'leads' : 'leads so far'} with ${Math.max(...totals)}`
     : '';
-  return `Scores of ${plural(cycle.feasible, 'feasible node')} by ${plural(cycle.algorithms.length, 'plugin')}${lead}. Press M to navigate cells, T for the table.`;
+  return `Scores of ${plural(cycle.feasible, 'feasible node')} by ${plural(cycle.algorithms.length, 'plugin')}${lead}. The Table button shows them as text.`;
 }

@@ -1,8 +1,7 @@
 // The line above the score matrix: layer, a node to find, heatmap or table.
 import { h, icon, setProps } from '../dom.js';
-import { withKey } from '../keyboard.js';
 
-export const LAYERS = [
+const LAYERS = [
   ['raw', 'Raw'],
   ['normalized', 'Normalized'],
   ['weighted', 'Weighted'],
@@ -10,10 +9,10 @@ export const LAYERS = [
 ];
 const SEARCHED_FROM = 13; // nodes: fewer are found at a glance
 
-// `ui(change)` tells the store. Gives {root, find, show(cycle, ui)}.
+// `ui(change)` tells the store. Gives {root, show(cycle, ui)}.
 export function matrixTools(ui) {
-  const layers = LAYERS.map(([layer, text], at) =>
-    h('button', { type: 'button', 'data-layer': layer, title: withKey(text, at + 1), onclick: () => ui({ layer }) }, text),
+  const layers = LAYERS.map(([layer, text]) =>
+    h('button', { type: 'button', 'data-layer': layer, onclick: () => ui({ layer }) }, text),
   );
   const views = [
     ['heatmap', 'heat', 'Heatmap'],
@@ -21,7 +20,7 @@ export function matrixTools(ui) {
   ].map(([view, sign, text]) =>
     h(
       'button',
-      { type: 'button', 'data-view': view, 'aria-label': text, title: withKey(text, 'T'), onclick: () => ui({ view }) },
+      { type: 'button', 'data-view': view, 'aria-label': text, title: text, onclick: () => ui({ view }) },
       icon(sign),
     ),
   );
@@ -42,5 +41,5 @@ export function matrixTools(ui) {
     for (const button of layers) setProps(button, { 'aria-pressed': String(button.dataset.layer === chosen.layer) });
     for (const button of views) setProps(button, { 'aria-pressed': String(button.dataset.view === chosen.view) });
   };
-  return { root, find, show };
+  return { root, show };
 }

@@ -8,7 +8,6 @@ import { WeightFields } from './weight-fields.js';
 import { heads, totalHead } from './matrix-heads.js';
 import { MatrixWindow } from './matrix-window.js';
 import { TOTAL, twin } from './matrix-twin.js';
-import { bindKeys } from './matrix-keys.js';
 import { MatrixSearch } from './matrix-search.js';
 import { rowHeight } from '../charts/heatmap-layout.js';
 import { matrixTools } from './matrix-tools.js';
@@ -40,7 +39,6 @@ class ScoreMatrix extends HTMLElement {
     };
     this.search = new MatrixSearch(store, base);
     this.fields = new WeightFields(this, store, base);
-    bindKeys(this, ui);
     this.build(ui);
     this.arrivals = new Arrivals(() => {
       this.cycle = this.arrivals.of(this.arrivals.last);
@@ -95,20 +93,7 @@ class ScoreMatrix extends HTMLElement {
     this.ui = state.ui;
     this.running = running;
     this.words(cycle, state.ui);
-    this.turned(() => this.draw());
-  }
-
-  // Where cells are walked over now: the table or the heatmap.
-  spot() {
-    return this.ui?.view === 'table' ? this.walk : this.plot.cursor;
-  }
-
-  // Who stood in a cell of the heatmap stands in the same one of the table, and the other way round.
-  turned(draw) {
-    const place = this.plot.cursor.held() ?? this.sums.held() ?? this.walk.held();
-    draw();
-    if (place && this.view !== this.ui.view) this.spot().focus(place.name, place.x);
-    this.view = this.ui.view;
+    this.draw();
   }
 
   words(cycle, ui) {

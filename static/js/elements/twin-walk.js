@@ -38,17 +38,4 @@ export class TwinWalk {
     event.stopPropagation();
     rows[place.y][place.x]?.focus();
   }
-
-  // {name, x} of the cell that has the focus, if one has.
-  held() {
-    const focused = document.activeElement;
-    return focused?.matches('.cell-open') && this.host.contains(focused) ? this.place : null;
-  }
-
-  // At a node and algorithm; where that has no button, at its row; else at the table.
-  focus(name = this.place.name, x = this.place.x) {
-    const row = this.host.querySelector(`tr[data-node="${CSS.escape(name)}"]`);
-    const first = row ?? this.host.querySelector('tbody');
-    (this.cell({ name, x }) ?? first?.querySelector('.cell-open, a'))?.focus();
-  }
 }

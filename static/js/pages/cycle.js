@@ -1,6 +1,5 @@
 // One cycle: the sentence, then its evidence. A finished cycle never changes; an open one follows the log.
 import { startTransport } from '../transport.js';
-import { bind } from '../keys.js';
 import { savePicture } from '../charts/picture.js';
 import { order, totalsOf, withoutSkipped } from '../scores.js';
 import { getClusterName } from '../site.js';
@@ -21,12 +20,6 @@ const PANELS =
 const server = JSON.parse(document.getElementById('state').textContent);
 const { store, base } = startTransport(server, { panels: PANELS });
 
-for (const [key, rel, text] of [
-  [',', 'prev', 'previous cycle'],
-  ['.', 'next', 'next cycle'],
-]) {
-  bind(key, text, () => document.querySelector(`a[rel=${rel}]`)?.click());
-}
 const pictures = document.querySelectorAll('[data-picture]');
 for (const button of pictures) {
   button.addEventListener('click', () => {
