@@ -48,7 +48,8 @@ function nameOf(event) {
 }
 
 function onKey(event) {
-  if (event.altKey || event.defaultPrevented || typing(event.target)) return;
+  const isLetterInWeight = event.target.matches('[data-weight]') && /^[a-z]$/i.test(event.key); // a weight takes no letters
+  if (event.altKey || event.defaultPrevented || (typing(event.target) && !isLetterInWeight)) return;
   if (event.key === 'Shift' || document.querySelector('dialog:modal')) return;
   if (event.ctrlKey || event.metaKey) return;
   if (event.key.length === 1 && event.key !== '?' && lettersOff()) return;

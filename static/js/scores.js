@@ -54,7 +54,7 @@ export function linesOf(cycle, row, at) {
   const { names, raw, bins } = cycle.rows;
   const algorithm = cycle.algorithms[at];
   const name = bins[row] > 1 ? `ranks ${names[row]} (mean of ${bins[row]})` : names[row];
-  if (column(cycle, at, 'raw').kind === 'skip') return [name, algorithm.name, algorithm.state === 'not_scored' ? 'not scored: only one feasible node' : 'skipped: not run for this pod'];
+  if (column(cycle, at, 'raw').kind === 'skip') return [name, algorithm.name, algorithm.state === 'not_scored' ? 'not scored: the only candidate' : 'skipped: not run for this pod'];
   const failure = failureOf(cycle, at, 'raw', row);
   if (failure) return [name, algorithm.name, `failed: ${failure}`];
   const settled = normalizedOf(cycle, at);

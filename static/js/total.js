@@ -2,7 +2,7 @@
 import { failureOf } from './failures.js';
 import { column, normalizedOf, totalsOf } from './scores.js';
 
-const NOT_SCORED = 'not scored: only one feasible node';
+const NOT_SCORED = 'not scored: the only candidate';
 const SKIPPED = 'skipped: not run for this pod';
 
 // Why a column has no number: of an algorithm in state `skip` or `not_scored`.

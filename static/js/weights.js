@@ -9,7 +9,7 @@ import { ranks } from './scores.js';
  * @typedef {{names: string[], zones: string[], bins: number[], raw: Layer, normalized: Layer, totals: number[] | null}} Rows
  * @typedef {{number: number, popped_seq: number, profile: string, feasible: number, winner: string, algorithms: Column[], rows: Rows}} Cycle
  * @typedef {{key: string, texts: Record<string, string>}} Draft what was typed for the cycle with this key
- * @typedef {{cycle: Cycle | null, shown?: Cycle | null, past?: boolean, draft?: Draft | null, allScores?: {key: string, rows: Rows | null},
+ * @typedef {{cycle: Cycle | null, past?: boolean, draft?: Draft | null, allScores?: {key: string, rows: Rows | null},
  *   cluster: {seq: number, wanted: string, can_write: boolean, weights?: Record<string, Weights>}}} State
  * @typedef {{cycle: Cycle, weights: Weights, rows: Rows, totals: number[], rank: number[], order: number[], leaders: string[]}} Preview
  *   `rows` has every scored node, and `order` their indexes, best first
@@ -19,8 +19,7 @@ export const MAX_WEIGHT = 2 ** 31 - 1;
 export const SAMPLED_ROWS = 16; // as in dashboard/cycles/presenters/map_reduce.py: with more nodes, a view may lack some
 
 /** The cycle on the page, if it has totals to recompute. @param {State} state */
-export function getScoredCycle(state) {
-  const cycle = state.shown ?? state.cycle;
+export function getScoredCycle({ cycle }) {
   return cycle?.rows.totals && listScored(cycle).length ? cycle : null;
 }
 
@@ -104,7 +103,7 @@ export function applyPreview(view, { cycle, weights, rows, totals, rank, order, 
 /** The cycle as the page shows it: under the draft's weights, if there are any. @param {State} state */
 export function getDisplayedCycle(state) {
   const preview = getPreview(state);
-  return preview ? applyPreview(preview.cycle, preview) : (state.shown ?? state.cycle);
+  return preview ? applyPreview(preview.cycle, preview) : state.cycle;
 }
 
 /** The smallest increase of one weight that puts another node ahead of the winner, or null. Needs every node's row. @param {Cycle} cycle */

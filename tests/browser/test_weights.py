@@ -49,6 +49,10 @@ def test_a_weight_is_previewed_discarded_and_applied_now_or_in_a_branch(visit, w
     field.fill("3")
     click_and_load(line.get_by_role("button", name="Apply in a branch"))
     expect(line).to_contain_text("run with Fit ×3.")
+    field.fill("7")
+    page.keyboard.press("s")  # the next cycle has the saved weight, and the preview ends
+    expect(field).to_have_value("3")
+    expect(line).to_have_attribute("data-state", "hint")
     assert load_cluster("tour").seq == seq + 1
 
 

@@ -80,5 +80,5 @@ test('a total is the sum of its parts, and what adds nothing says why', () => {
     ['scored 0', 'skipped: not run for this pod', 'not reduced yet'],
   );
   open.algorithms[1].state = 'not_scored';
-  assert.match(totalOf(open, 'a').parts[1].why, /^not scored: only one feasible node/);
+  assert.match(totalOf(open, 'a').parts[1].why, /^not scored: the only candidate/);
 });

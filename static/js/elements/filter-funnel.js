@@ -12,7 +12,7 @@ class FilterFunnel extends HTMLElement {
 
   // On the board it stands in for the matrix where no node passed.
   update(state) {
-    const cycle = state.shown ?? state.cycle;
+    const cycle = state.cycle;
     if (cycle === this.drawn) return;
     this.drawn = cycle;
     if (this.dataset.when === 'refused') this.hidden = !(cycle?.evaluated || cycle?.lost) || cycle.rows.names.length > 0;

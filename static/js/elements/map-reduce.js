@@ -59,12 +59,12 @@ export class MapReduce extends HTMLElement {
     this.base = base;
   }
 
-  /** @param {{shown: any, cycle: any, progress: Progress | null, cluster: {wanted: string}, ui: {scores?: string}}} state */
-  update({ shown, cycle: newest, progress: latest, cluster, ui }) {
+  /** @param {{cycle: any, progress: Progress | null, cluster: {wanted: string}, ui: {scores?: string}}} state */
+  update({ cycle: newest, progress: latest, cluster, ui }) {
     const isActive = ui.scores !== 'heatmap';
-    const follows = isActive && !shown && cluster.wanted !== 'running';
+    const follows = isActive && cluster.wanted !== 'running';
     const isUnderWay = latest && (!newest || latest.cycle > newest.number || (latest.cycle === newest.number && newest.outcome === 'open'));
-    const [cycle, progress] = [isActive ? (shown ?? newest) : null, follows && isUnderWay ? latest : null];
+    const [cycle, progress] = [isActive ? newest : null, follows && isUnderWay ? latest : null];
     const hasChanged = cycle !== this.cycle || progress !== this.progress;
     if (hasChanged) this.isStepped = follows && this.isWatched;
     Object.assign(this, { cycle, progress, isWatched: follows, hidden: !cycle && !progress });
@@ -80,7 +80,7 @@ export class MapReduce extends HTMLElement {
     if (!progress && (!cycle.rows.names.length || cycle.scoring_skipped || cycle.score_failures)) return this.showMessage(noteOf(cycle, this.base));
     const source = `${this.base}cycles/${progress?.cycle ?? cycle.number}/`;
     const url = `${source}map-reduce.json?${this.buildQuery()}`;
-    const key = progress ? url : `${url} ${(cycle.whole ?? cycle).phase} ${(cycle.whole ?? cycle).finished_seq}`;
+    const key = progress ? url : `${url} ${cycle.phase} ${cycle.finished_seq}`;
     if (key === this.fetched.key) {
       const { view } = this.fetched;
       if (!view) return this.showMessage(progress ? 'Scoring is in progress.' : cycle.outcome === 'open' ? 'Scores appear after PreScore.' : 'No scores in this cycle.');

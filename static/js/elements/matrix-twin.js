@@ -23,7 +23,7 @@ export function twin(cycle, rows, ui, sums, { store, base, explain, fields }) {
         'tr',
         {},
         sorter('node', 'name', ui, store, 'stick'),
-        sorter(cycle.leaders ? 'preview' : sums.final || sums.failed || (cycle.outcome !== 'open' && !cycle.whole) ? 'total' : 'so far', 'total', ui, store, 'n'),
+        sorter(cycle.leaders ? 'preview' : sums.final || sums.failed || cycle.outcome !== 'open' ? 'total' : 'so far', 'total', ui, store, 'n'),
         ...cycle.algorithms.map((one) => sorter(one.short, one.name, ui, store, 'n', one.name, fields.build(one))),
       ),
     ),

@@ -4,6 +4,7 @@ import { morph } from '../morph.js';
 import { count, plural } from '../format.js';
 import { findBarStart, findDominantWeight, findUsualWeight, getMaxScore } from '../score-scale.js';
 import { best, column, flat } from '../scores.js';
+import { getDisplayedCycle, getPreview } from '../weights.js';
 import { refusedBy } from './filter-funnel.js';
 
 const SHOWN = 5;
@@ -14,8 +15,8 @@ class RefusalFoot extends HTMLElement {
   }
 
   update(state) {
-    const cycle = state.shown ?? state.cycle;
-    const key = cycle ? [cycle, state.ui.layer, state.ui.view, state.ui.scores] : [];
+    const cycle = state.cycle;
+    const key = cycle ? [cycle, getPreview(state), state.ui.layer, state.ui.view, state.ui.scores] : [];
     if (this.drawn && this.drawn.length === key.length && this.drawn.every((value, at) => value === key[at])) return;
     this.drawn = key;
     morph(
@@ -28,7 +29,7 @@ class RefusalFoot extends HTMLElement {
             unevaluated(cycle),
             state.ui.scores === 'map-reduce' || cycle.scoring_skipped || !cycle.rows.names.length
               ? ''
-              : h('div', { class: 'legend' }, state.ui.view === 'heatmap' && legend(cycle, state.ui.layer), skipped(cycle)),
+              : h('div', { class: 'legend' }, state.ui.view === 'heatmap' && legend(getDisplayedCycle(state), state.ui.layer), skipped(cycle)),
           )
         : '',
     );

@@ -79,7 +79,7 @@ class ScoreMatrix extends HTMLElement {
   update(state) {
     if (state.ui.scores === 'map-reduce') return; // the board shows that view instead
     const preview = getPreview(state);
-    const source = preview ?? this.search.of(state.shown ?? state.cycle, state);
+    const source = preview ?? this.search.of(state.cycle, state);
     const running = state.cluster.wanted === 'running';
     const key = [source, this.fields.version, running, state.ui.layer, state.ui.view, state.ui.sort, state.ui.find, state.ui.cell];
     if (this.drawn?.every((value, at) => value === key[at])) return;

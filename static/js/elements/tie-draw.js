@@ -12,7 +12,7 @@ class TieDraw extends HTMLElement {
 
   // On the board, below the matrix; nothing where nothing was drawn, as in a preview.
   update(state) {
-    const cycle = state.shown ?? state.cycle;
+    const cycle = state.cycle;
     this.hidden = !cycle?.tie || Boolean(getPreview(state));
     if (this.hidden || cycle === this.drawn) return;
     this.drawn = cycle;

@@ -16,6 +16,7 @@ export const buildFixedWeight = ({ weight }) => h('span', { class: 'weight-field
 
 export class WeightFields {
   requestedKey = '';
+  focusedPlugin = '';
 
   /** @param {HTMLElement} host the view that holds the fields @param {Store} store @param {string} base */
   constructor(host, store, base) {
@@ -60,8 +61,11 @@ export class WeightFields {
 
   /** Call after `morph`, which sets only the attribute. A field that was typed in no longer follows that. */
   syncValues() {
-    for (const input of this.host.querySelectorAll('input'))
-      if (input.dataset.weight && input.value !== input.defaultValue) input.value = input.defaultValue;
+    for (const input of this.host.querySelectorAll('input')) {
+      if (!input.dataset.weight) continue;
+      if (input.value !== input.defaultValue) input.value = input.defaultValue;
+      if (input.dataset.weight !== this.focusedPlugin) input.blur(); // a new cycle may reuse the field for another plugin
+    }
   }
 
   /** @param {Event} event */
@@ -69,6 +73,7 @@ export class WeightFields {
     const input = event.target;
     if (!(input instanceof HTMLInputElement) || !input.dataset.weight) return;
     if (event instanceof KeyboardEvent) return this.handleKey(event);
+    this.focusedPlugin = input.dataset.weight;
     this.loadAllScores();
     if (event.type === 'focusin') return input.select();
     const { state } = this.store;
