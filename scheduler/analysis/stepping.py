@@ -23,6 +23,7 @@ from scheduler.engine.events import (
     read_termination,
 )
 from scheduler.engine.objects import ObjectKey, get_kind
+from scheduler.engine.queue.entry import UNSCHEDULABLE
 from scheduler.engine.simulation.dispatch import run_due
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
@@ -73,6 +74,8 @@ def may_concern_controllers(events: Iterable[Event]) -> bool:
         is_new_pod = isinstance(change, ObjectAdded) and change.object_kind == "Pod"
         if isinstance(change, _OBJECT_EVENTS) and not is_new_pod:
             return True
+        if isinstance(change, PodMoved) and change.target == UNSCHEDULABLE and change.entry.attempts == 1:
+            return True
     return False
 
 
@@ -80,10 +83,13 @@ def start_needed_controllers(state: Simulation) -> list[Event]:
     """Switch the controllers on if the scheduler has nothing to do and one of them has. Return the events."""
     if state.settings.controllers or state.can_schedule:
         return []
-    if not any(state.cluster.objects.get(kind) for kind in MANAGED):
+    needs_autoscaler = _awaits_autoscaler(state)
+    if not needs_autoscaler and not any(state.cluster.objects.get(kind) for kind in MANAGED):
         return []
     summaries = summarize_workloads(state).values()
     held = [key for summary in summaries if _is_held(state, summary) for key in summary.members]
+    if needs_autoscaler:
+        return _start_controllers(state, held)
     trial = fork(state)
     _start_controllers(trial, held)
     horizon_us = trial.now_us + SECOND_US + 3 * trial.settings.controller_us  # for a Job, or three levels of owners
@@ -93,6 +99,14 @@ def start_needed_controllers(state: Simulation) -> list[Event]:
         if any(map(is_visible, trial.take_emitted())):
             return _start_controllers(state, held)
     return []
+
+
+def _awaits_autoscaler(state: Simulation) -> bool:
+    """Return whether a pod fits nowhere, and the user has set up an autoscaler. Those run with the controllers."""
+    autoscaling = state.settings.get_autoscaling()
+    if autoscaling.mode == "off" or not state.queue.counts()[UNSCHEDULABLE]:
+        return False
+    return autoscaling.mode == "detected" or bool(autoscaling.node_groups)
 
 
 def _start_controllers(state: Simulation, held: Iterable[ObjectKey]) -> list[Event]:

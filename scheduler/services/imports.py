@@ -267,7 +267,7 @@ def _initialize_unapplied(cluster: Cluster, simulation: Simulation, keys: list[O
         idle.add(workload.title)
     return [
         *refused.notice("Objects that the API server would refuse", "They were not created."),
-        *idle.notice("Workloads without pods", "Controllers are off. Simulate them on the Workloads page."),
+        *idle.notice("Workloads without pods", "Step, or simulate them on the Workloads page."),
     ]
 
 

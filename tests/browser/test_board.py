@@ -10,6 +10,7 @@ from scheduler import services
 from scheduler.engine.cycle.schedule_one import Cycle
 from tests.browser.conftest import elsewhere
 from tests.browser.looks import PHONE, WIDE
+from tests.browser.pages import press_and_wait
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.fake_cycle import HeldScoring
 
@@ -32,9 +33,8 @@ def lane(page: Page, name: str) -> Any:
 
 
 def step_phase(page: Page) -> None:
-    """Wait for the response: clicks made while a command is pending are merged into one."""
-    with page.expect_response("**/commands/"):
-        page.get_by_role("button", name="Step one phase").click()
+    page.get_by_role("switch", name="by phase").check()
+    press_and_wait(page, "s")
 
 
 def test_step_and_see(visit, cluster, writer):
@@ -44,8 +44,7 @@ def test_step_and_see(visit, cluster, writer):
     expect(page.locator("cycle-says")).to_contain_text("default/web-0 was scheduled to node-")
     expect(page.locator(PAINTED).first).to_be_visible()
     expect(lane(page, "active")).to_have_text("3")
-    cluster.refresh_from_db()
-    expect(page.locator("cluster-clock")).to_contain_text(f"event {cluster.seq}")
+    expect(page.locator("#step-next")).to_contain_text("Schedule default/web-1")
 
 
 def test_a_step_through_workers_shows_rows_as_their_tasks_end_and_says_who_worked(
@@ -213,11 +212,11 @@ def test_dragging_the_timeline_on_a_phone_does_not_widen_the_page(visit, cluster
     visitor = visit()
     visitor.page.set_viewport_size(PHONE)
     page = board(visitor)
-    plot = page.locator(".event-timeline-plot svg.tl")
+    plot = page.locator("svg.tl")
     plot.hover()
     page.mouse.down()
     plot.hover(position={"x": 10, "y": 10})
-    expect(page.locator("event-timeline .chip")).to_contain_text("to event")
+    expect(page.locator(".tl-tip")).to_be_visible()
     assert page.evaluate(WIDE) == PHONE["width"]
 
 

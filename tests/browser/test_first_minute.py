@@ -51,14 +51,13 @@ def test_a_run_ends_with_a_summary_and_can_keep_retrying(visit, writer, runner):
     page = visit().log_in().open("/c/demo/")
     expect(page.locator("connection-chip [data-state=live]")).to_be_attached()
     page.keyboard.press("Space")
-    note = page.locator(".run-note:visible")
-    expect(note).to_contain_text("Nothing more can be scheduled now: 2 pods scheduled so far, 1 Unschedulable.")
-    expect(note.get_by_role("link", name="See problems")).to_have_attribute("href", "/c/demo/problems/")
+    bar = page.locator("step-bar")
+    expect(bar).to_contain_text("Nothing is left to step. 4 pods on nodes. Still Pending: default/huge.")
+    expect(bar.get_by_role("link", name="See why")).to_have_attribute("href", "/c/demo/problems/")
     assert violations(page) == []
     keep(page, "settled")
-    note.get_by_role("button", name="Keep retrying").click()
-    expect(page.locator("connection-chip")).to_contain_text("Simulating")
-    expect(page.locator("run-wait")).to_contain_text("the flush of unschedulable pods")
+    bar.get_by_role("button", name="Wait for the next timer").click()
+    expect(bar).to_contain_text("default/huge moves to ActiveQ for the periodic retry")
 
 
 def test_every_page_has_the_same_frame_and_it_fits(visit, writer):

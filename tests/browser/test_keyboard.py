@@ -67,12 +67,10 @@ def test_a_phone_is_told_of_no_keys(visit, cluster):
     page = visit(has_touch=True, is_mobile=True).log_in_by_form().page
     page.set_viewport_size(PHONE)
     page.goto(page.url + "c/demo/")
-    expect(page.get_by_role("button", name="Step the first cycle")).to_have_text(
-        "Step the first cycle", use_inner_text=True
-    )
+    expect(page.get_by_role("button", name="Step", exact=True)).to_be_in_viewport()
     page.get_by_role("button", name="Search").click()
     palette = page.get_by_role("dialog", name="Search or command")
-    expect(palette.get_by_role("option").first).to_have_text("Step one cycle", use_inner_text=True)
+    expect(palette.get_by_role("option").first).to_have_text("Step", use_inner_text=True)
     page.keyboard.press("Escape")
     page.locator("summary[aria-label=Pages]").click()
     page.get_by_role("button", name="Help", exact=True).click()

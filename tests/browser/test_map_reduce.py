@@ -63,7 +63,8 @@ def test_rows_wait_for_their_tasks(visit: Any, writer: Any, start_worker: Any, s
     expect(page.locator(".mr-weights")).to_be_in_viewport()
     worker.send(signal.SIGCONT)
     expect(page.locator(".mr-chosen")).to_have_text("node-b1 chosen")
-    for _ in range(5):  # from Bind back to Map
-        page.keyboard.press("[")
+    page.get_by_role("switch", name="by phase").check()
+    for _ in range(4):  # from Bind back to Map
+        page.keyboard.press("b")
     expect(page.locator(".mr-score:empty")).to_have_count(3 * 8)
     expect(page.locator(".mr-selection")).to_contain_text("Waits for the totals.")

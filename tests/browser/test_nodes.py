@@ -92,7 +92,7 @@ def test_the_map_is_walked_by_keys_and_a_node_is_cordoned_and_opened_again(visit
     expect(side).to_be_focused()
     page.keyboard.press("Escape")
     expect(page.locator(".node-tile:focus")).to_have_attribute("data-node", "spot-1")
-    page.keyboard.press("v")
+    page.get_by_role("link", name="Map").press("Enter")
     expect(page.get_by_role("link", name="Map")).to_be_focused()
 
 

@@ -49,7 +49,7 @@ def test_a_saved_profile_is_taken_back_and_the_form_follows(visit, cluster, writ
     page.get_by_role("button", name="Save profiles").click()
     expect(weight).to_have_value("9")
     page.locator("h1").click()
-    page.keyboard.press("z")
+    elsewhere(services.undo, cluster.pk)
     expect(weight).to_have_value("1")
 
 

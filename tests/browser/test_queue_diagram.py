@@ -115,7 +115,7 @@ def test_the_diagram_catches_up_after_a_reconnect_and_steps_back_without_motion(
     assert page.evaluate("trips") == []
     expect(page.locator("[data-wire=wait]")).to_have_attribute("data-used", "")
     expect(page.get_by_role("timer")).to_have_text("in 2s")
-    for place in ("backoff", "unschedulable"):  # the last event records that the queue handled the new node
+    for place in ("unschedulable", "active"):
         with page.expect_navigation():
             page.keyboard.press("b")
         assert check_against_engine(page, cluster, int(page.url.partition("/queue/?at=")[2])) == place

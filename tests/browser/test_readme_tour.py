@@ -61,18 +61,13 @@ def test_the_tour(demo, visit):
     page.keyboard.press("Escape")
 
     # The same cycle as Map and Reduce: each row is a task of a real worker, and the queues return afterwards.
-    page.keyboard.press("r")
+    page.get_by_role("button", name="Map and reduce").click()
     expect(page.locator(".mr-map [title^='Worker w']")).to_have_count(12)
     expect(page.locator(".mr-table [data-state=win] .mr-total")).to_have_text("935 chosen")
     expect(page.locator(".mr-foot")).to_be_in_viewport()
     expect(active).to_be_hidden()
     assert violations(page) == []
-    page.keyboard.press("r")
-
-    # Step 2 also offers one phase at a time.
-    page.keyboard.press("Shift+S")
-    expect(page.locator(".phase-about")).to_have_text("Pop takes the first pod from ActiveQ.")
-    expect(page.get_by_role("button", name="Step one phase")).not_to_have_attribute("aria-busy", "true")
+    page.get_by_role("button", name="Map and reduce").click()
 
     # 4. Step until a pod moves from ActiveQ to Unschedulable, then open it and a scheduled one.
     def find_card(lane):
@@ -106,7 +101,7 @@ def test_the_tour(demo, visit):
     page.locator(".topbar .run-speed").select_option("1")  # only to save the test's time
     expect(active).to_have_text("0")
     expect(find_card("backoff")).to_have_count(0)
-    expect(page.locator(".run-note:visible")).to_contain_text("Nothing more can be scheduled")
+    expect(page.locator("#step-next")).to_contain_text("Nothing is left to step")
 
     # 6. The queue's moves and the pod's history name the event.
     open_section(page, "Queue")

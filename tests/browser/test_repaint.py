@@ -92,16 +92,6 @@ def test_keys_reach_totals_beyond_the_rows_kept_ready(visit, cluster):
     expect(page.locator(".matrix-totals > [aria-posinset='71'] button")).to_be_focused()
 
 
-def test_a_button_of_the_head_that_goes_hands_on_the_focus(visit, cluster):
-    page = board(visit())
-    schedule(page, cluster, 1)
-    for name in ("Latest", "Next cycle"):
-        page.keyboard.press(",")
-        expect(page.locator("cycle-head h2")).to_have_text("Cycle 1")
-        page.get_by_role("button", name=name).press("Enter")
-        expect(page.get_by_role("button", name="Previous cycle")).to_be_focused()
-
-
 def test_on_paper_of_another_width_cells_stand_under_their_heads(visit, cluster):
     page = board(visit())
     page.emulate_media(media="print")

@@ -10,11 +10,12 @@ from PIL import Image
 from playwright.sync_api import expect
 
 from scheduler import services
-from scheduler.engine.cycle.phases import PHASES
+from scheduler.engine.cycle.phases import MAIN_PHASES
 from scheduler.services.imports import DEMOS
 from scripts.record_animation import MAX_BYTES, Animation
 from tests.browser.conftest import click_and_load, elsewhere
 from tests.browser.looks import DESK, settle, too_wide, violations_in_both
+from tests.browser.pages import press_and_wait
 from tests.scheduler.mirror.feed import Feed
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
@@ -49,41 +50,34 @@ def open_section(page, name):
     click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name=name))
 
 
-def step_cycle(page):
-    settle(page)
-    with page.expect_response("**/commands/"):
-        page.keyboard.press("s")
-
-
-def test_the_tutorial_leads_from_a_first_cycle_to_a_retry_and_to_kubernetes_1_16(visit, writer, start_worker):
+def test_the_tutorial_leads_from_a_first_cycle_to_a_preemption_and_to_kubernetes_1_16(visit, writer, start_worker):
     if PICTURES:
         start_worker()
         elsewhere(services.cycle_step, elsewhere(DEMOS["demo"], "warm-up").pk)  # a worker's first task is slow
-    page, phrases = open_demos(visit, "demo", "classic").page, read_bold_phrases(SCHEDULING)
-    step_cycle(page)
+    page, phrases = open_demos(visit, "tour", "classic").page, read_bold_phrases(SCHEDULING)
+    page.get_by_role("button", name=next(phrases), exact=True).click()
     expect(page.locator("cycle-says")).to_contain_text(next(phrases))
     save_picture(page, "board")
+    page.get_by_role("spinbutton", name=next(phrases)).fill("2")
+    expect(page.locator("weight-preview")).to_contain_text(next(phrases))
+    page.get_by_role("button", name=next(phrases)).click()
 
     open_section(page, next(phrases))
-    for cycle in range(2, 7):
-        step_cycle(page)
-        expect(page.get_by_role("main")).to_contain_text(f"Cycle {cycle}")
+    press_and_wait(page, *"s" * 3)
     expect(page.locator("h1")).to_contain_text(next(phrases))
+    press_and_wait(page, *"s" * 6)
+    expect(page.locator("queue-diagram")).to_contain_text(next(phrases))
     save_picture(page, "queue")
 
     open_section(page, next(phrases))
-    page.get_by_label("Add or edit").click()
-    page.get_by_role("button", name=next(phrases)).click()
-    expect(page.locator("#edit-drawer")).to_contain_text("Select a node")
-    page.locator(f"[data-node={next(phrases)}]").click()
-    page.locator("[data-row]:has([name=taints-key][value='nvidia.com/gpu'])").get_by_text("×").click()
-    click_and_load(page.get_by_role("button", name=next(phrases)))
-    expect(page.get_by_role("region", name=next(phrases))).to_contain_text("embed-catalog")
-    expect(page.get_by_role("button", name=next(phrases), exact=True)).to_be_enabled()
+    press_and_wait(page, *"s" * 7)
+    expect(page.locator("cycle-says")).to_contain_text(next(phrases))
+    for _ in range(3):
+        expect(page.get_by_role("button", name=next(phrases), exact=True)).to_be_enabled()
 
     page.get_by_role("banner").locator("summary").first.click()
     click_and_load(page.get_by_role("banner").get_by_role("link", name=next(phrases)))
-    step_cycle(page)
+    press_and_wait(page, "s")
     page.get_by_role("button", name=next(phrases)).click()
     expect(page.get_by_role("main")).to_contain_text(next(phrases))
     save_picture(page, "map-reduce")
@@ -161,32 +155,32 @@ def test_the_pages_of_the_guides_are_drawn(visit, writer):
 
 @pytest.mark.skipif(not PICTURES, reason="only draws the animation of the README")
 def test_the_animation_shows_a_heatmap_filling_and_pods_moving(visit, writer, start_worker):
-    cluster, animation = elsewhere(DEMOS["demo"], "demo"), Animation()
     start_worker()
     elsewhere(services.cycle_step, elsewhere(DEMOS["demo"], "warm-up").pk)  # a worker's first task is slow
-    visitor = visit().log_in()
-    visitor.page.set_viewport_size(DESK)
-    page = visitor.open("/c/demo/")
-    expect(page.locator("connection-chip")).to_contain_text("Celery workers")
-    settle(page)
+    page, animation = open_demos(visit, "tour").page, Animation()
+    page.set_viewport_size({"width": 1280, "height": 720})
+
+    def play(steps, milliseconds):
+        for _ in range(steps):
+            press_and_wait(page, "s")
+            page.wait_for_timeout(milliseconds)
+
+    page.get_by_role("switch", name="by phase").check()
     with animation.record(page):
-        page.wait_for_timeout(800)
-        for _ in PHASES[1:]:
-            with page.expect_response("**/commands/"):
-                page.keyboard.press("Shift+S")
-            page.wait_for_timeout(900 if page.locator(".matrix-plot").is_visible() else 100)
-            if "was scheduled" in page.locator("cycle-says").inner_text():
-                break
+        play(len(MAIN_PHASES), 700)
         expect(page.locator("cycle-says")).to_contain_text(re.compile(r"was scheduled.* on \d Celery workers?", re.S))
-        page.wait_for_timeout(500)
-    settle(visitor.open("/c/demo/queue/"))
-    with animation.record(page):
+        page.wait_for_timeout(1_200)
+        page.get_by_role("spinbutton", name="Fit").fill("2")
         page.wait_for_timeout(800)
-        for _ in range(5):
-            page.keyboard.press("s")
-            page.wait_for_timeout(1_500)
-        elsewhere(services.objects_change, cluster.pk, [("Node", "", "gpu-a-01")], lambda node: node | {"spec": {}})
-        expect(page.locator("h1")).to_contain_text("BackoffQ")
-        page.wait_for_timeout(2_500)
+    page.get_by_role("switch", name="by phase").uncheck()
+    open_section(page, "Queue")
+    play(1, 1_200)
+    with animation.record(page):
+        play(5, 1_400)
+    open_section(page, "Board")
+    play(9, 100)
+    with animation.record(page):
+        play(1, 800)
+        expect(page.locator("cycle-says")).to_contain_text("evicts")
     animation.save(path := Path(PICTURES) / "podium.gif")
     assert path.stat().st_size < MAX_BYTES

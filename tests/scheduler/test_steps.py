@@ -7,6 +7,9 @@ import pytest
 from django.core.management import call_command
 
 from scheduler import services, store
+from scheduler.engine.settings import Settings
+from scheduler.engine.state.owners import MANAGED
+from scheduler.manifests.demo import autoscaled_manifests
 from scheduler.selectors.history import History, Position
 from scheduler.selectors.steps import summarize_step
 from scheduler.services.imports import DEMOS
@@ -110,6 +113,15 @@ def test_a_workload_that_is_stuck_in_the_real_cluster_stays_short():
     *_, ending = step_to_end(cluster).values()
     assert ending.next == "Nothing is left to step. 1 pod on nodes. Short of pods: `default/stuck`."
     assert ending.has_problems
+
+
+def test_step_starts_the_autoscalers_that_the_user_chose():
+    settings = Settings().change_autoscaling(mode="detected")
+    kept = [manifest for manifest in autoscaled_manifests() if manifest["kind"] not in (*MANAGED, "Pod", "Node")]
+    cluster = a_cluster(0, 1, 0, more=kept, settings=settings)
+    said = list(step_to_end(cluster).values())
+    assert said[2].last.startswith("Controllers are switched on. Karpenter creates 1 NodeClaim.")
+    assert not said[-1].has_problems
 
 
 def test_steps_end_where_a_run_ends_although_a_controller_retries_for_ever(runner):

@@ -29,11 +29,11 @@ class Moment:
     clock: str
 
     def begun(self, key: ObjectKey) -> str:
-        """Return the opening of the summary sentence up to its verb: the object's name and, in the past, the time."""
+        """Return the opening of the summary sentence up to its verb: the object's name or its reconcile."""
         name = f"`{key[1]}/{key[2]}`"
         if self.number:
             return f"Reconcile {self.number} of {name}, at {self.clock},"
-        return f"At event {self.at}, {self.clock}, {name}" if self.at else name
+        return name
 
 
 def write_title(

@@ -165,7 +165,10 @@ class SimulationState(ABC):
             raise LookupError(f"{key[0]} {key[2]}")
         if self._load_manifest is not None and (stored := self.changes.manifests.get(key) or self._load_manifest(key)):
             return stored
-        return {"kind": key[0], **msgspec.to_builtins(found)}
+        manifest = {"kind": key[0], **msgspec.to_builtins(found)}
+        if self._load_manifest is not None and key[0] == "Node":  # an autoscaler added it in this very write
+            return {"apiVersion": "v1", **manifest}
+        return manifest
 
     @property
     def has_pods_in_backoff(self) -> bool:

@@ -10,12 +10,12 @@ class FilterFunnel extends HTMLElement {
     this.classList.add('filter-funnel-host');
   }
 
-  // On the board it stands in for the matrix where no node passed.
+  // On the board it stands in for the matrix after Filter, and where no node passed.
   update(state) {
     const cycle = state.cycle;
     if (cycle === this.drawn) return;
     this.drawn = cycle;
-    if (this.dataset.when === 'refused') this.hidden = !(cycle?.evaluated || cycle?.lost) || cycle.rows.names.length > 0;
+    if (this.dataset.when === 'refused') this.hidden = !(cycle?.evaluated || cycle?.lost) || (cycle.rows.names.length > 0 && cycle.phase !== 'Filter');
     if (!cycle || this.hidden) return;
     if (cycle.lost) {
       this.replaceChildren(gone(cycle.lost));

@@ -86,7 +86,7 @@ class ScoreMatrix extends HTMLElement {
     this.drawn = key;
     const cycle = preview ? pickPreviewRows(preview, state.ui.find) : source;
     this.toggleAttribute('data-preview', Boolean(preview));
-    this.hidden = !cycle;
+    this.hidden = !cycle || (cycle.outcome === 'open' && cycle.phase === 'Filter');
     if (!cycle) return;
     this.whole = cycle;
     this.cycle = this.arrivals.of(withoutSkipped(cycle));

@@ -1,6 +1,6 @@
 // The page of the nodes: menus act at once, a click shows a node at the side, and the page follows the news.
 import { announce } from '../dom.js';
-import { bind, tell } from '../keys.js';
+import { tell } from '../keys.js';
 import { showLately } from '../lately.js';
 import { mapPicture, pngBlob, save, svgBlob } from '../node-export.js';
 import { keepFocus } from '../refocus.js';
@@ -119,11 +119,6 @@ document.addEventListener('keydown', (event) => {
 });
 tell('↑ ↓ ← →', 'on the map: move between nodes; Page Up and Page Down move between groups');
 tell('Enter', 'on the map: show the node');
-bind('T', 'toggle table and map', () => {
-  const view = form.querySelector('.segmented [aria-current]').textContent;
-  for (const link of form.querySelectorAll('.segmented a')) if (link.textContent === (view === 'Table' ? 'Map' : 'Table')) link.click();
-});
-bind('V', 'switch view: bars, tiles, map, table', () => (form.querySelector('.segmented [aria-current] + a') ?? form.querySelector('.segmented a')).click());
 
 const file = getClusterName(document.documentElement.dataset.base);
 const field = main.querySelector('node-field');
