@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import expect
 
+from scheduler import services
 from tests.browser.conftest import elsewhere
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 

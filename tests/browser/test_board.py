@@ -70,16 +70,15 @@ def test_a_step_through_workers_shows_rows_as_their_tasks_end_and_says_who_worke
 
 def test_phase_by_phase_nothing_is_told_too_early(visit, cluster, writer):
     page = board(visit().log_in())
-    for words in (re.compile(r"Scheduling \S+\."), re.compile(r"Scheduling \S+\."), "6 of 6 nodes feasible"):
+    for words in (re.compile(r"Scheduling \S+\."), "6 of 6 nodes feasible"):
         step_phase(page)
         expect(page.locator("cycle-says")).to_contain_text(words)
     figures = page.locator("score-matrix .plot-figures text")
-    expect(page.locator(PAINTED).first).to_be_visible()  # cells that wait
     expect(figures).to_have_count(0)
-    for _ in range(2):
-        step_phase(page)
+    step_phase(page)
     expect(figures.first).to_be_visible()
     expect(page.locator("cycle-says")).not_to_contain_text("leads")
+    page.get_by_role("switch", name="by phase").uncheck()
     page.get_by_role("button", name="Step", exact=True).click()
     expect(page.locator("cycle-says")).to_contain_text("was scheduled to node-")
 
@@ -87,11 +86,9 @@ def test_phase_by_phase_nothing_is_told_too_early(visit, cluster, writer):
 def test_map_cells_appear_range_by_range_as_the_workers_returned_them(visit, cluster, writer, start_worker):
     start_worker()
     page = board(visit().log_in())
-    for words in (re.compile(r"Scheduling \S+\."), re.compile(r"Scheduling \S+\."), "6 of 6 nodes feasible"):
+    for words in (re.compile(r"Scheduling \S+\."), "6 of 6 nodes feasible"):
         step_phase(page)
         expect(page.locator("cycle-says")).to_contain_text(words)
-    step_phase(page)
-    expect(page.locator("cycle-head")).to_contain_text("PreScore")
     page.evaluate("""() => {
       window.heads = new Set();
       const look = () => {

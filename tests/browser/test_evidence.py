@@ -148,15 +148,14 @@ def test_the_palette_leads_to_a_node(visit, cluster):
 
 def test_a_chosen_theme_outlives_the_page(visit, cluster):
     page = opened(visit(color_scheme="light"))
-    page.keyboard.press("Shift+D")
-    page.keyboard.press("Shift+D")
+    page.locator("[data-theme-now]").click()
+    page.get_by_role("radio", name="Dark", exact=True).check()
     page.reload()
     expect(page.locator("html")).to_have_attribute("data-theme", "dark")
 
 
 def test_back_one_event_and_to_now_again(visit, cluster, writer):
     page = opened(visit().log_in(), "/c/demo/")
-    seq = seq_of(cluster)
     page.keyboard.press("b")
     page.wait_for_url("**/c/demo/?at=*")
     expect(page.locator("connection-chip")).to_contain_text("History")
