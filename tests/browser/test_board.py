@@ -166,7 +166,7 @@ def test_a_refused_tile_keeps_its_pods_and_says_of_which_cycle_its_verdict_is(vi
     expect(words).to_have_text("Results of cycle 1")
     expect(page.locator("node-grid .node-tile-name").first).to_have_text(re.compile(r"node-\d"))
     elsewhere(services.objects_apply, cluster.pk, [a_node("node-0", cpu="128")])
-    expect(words).to_have_text("Results of cycle 1, before the cluster changed")
+    expect(words).to_have_text("Results of cycle 1, before a change")
     shown = page.get_by_role("switch", name="Results of cycle 1")
     expect(shown).to_be_checked()
     shown.uncheck()

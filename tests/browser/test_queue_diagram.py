@@ -141,6 +141,8 @@ def test_the_diagram_is_one_tab_stop_whose_cursor_follows_a_pod(visit, site, wri
     for key in ("Shift+Tab", "ArrowRight", "Enter"):
         page.keyboard.press(key)
     expect(page.locator("#lane-backoff")).to_be_focused()
+    expect(page.locator("#lane-backoff")).to_contain_text("Empty.")
+    expect(page.locator("#lane-active .queue-lane-more")).to_have_count(0)
     early_pop = page.get_by_role("switch", name="Early Pop")
     expect(early_pop).to_be_checked()
     early_pop.press("Space")

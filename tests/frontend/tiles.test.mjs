@@ -31,7 +31,7 @@ test('verdicts are those of the newest cycle', () => {
 });
 
 test('a change of the cluster after it makes them old', () => {
-  const old = 'results of cycle 12, before the cluster changed';
+  const old = 'results of cycle 12, before a change';
   assert.equal(verdictsOf(cycle, [mark(40, 'cycles'), mark(41, 'events')]), old);
   assert.equal(verdictsOf(cycle, [mark(41, 'events')], 40), 'results of cycle 12');
   assert.equal(verdictsOf(cycle, [mark(41, 'moves')]), 'results of cycle 12');

@@ -10,7 +10,7 @@ const pod = {
   title: 'pod',
   looks: 'name',
   cell: ({ key }, { base, at }, td) =>
-    td.firstChild ? null : [h('a', { href: `${base}pods/${key}/${at ? `?at=${at}` : ''}` }, ...parted(key))],
+    once(td, [key, at], () => [h('a', { href: `${base}pods/${key}/${at ? `?at=${at}` : ''}` }, ...parted(key))]),
 };
 
 // A line may end behind the namespace.

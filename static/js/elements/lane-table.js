@@ -33,7 +33,7 @@ class LaneTable extends HTMLElement {
   update(state) {
     if (state.ui.view === 'diagram') return; // hidden
     const lane = state.lanes.find(({ name }) => name === this.lane);
-    const key = [lane, state.extra[this.lane], state.ui.filter, state.cluster.now_us, this.open.size];
+    const key = [lane, state.extra[this.lane], state.ui.filter, state.cluster.now_us, state.rules, state.past && state.cluster.seq, this.open.size];
     if (this.drawn?.every((value, at) => value === key[at])) return;
     this.drawn = key;
     const all = [...lane.cards, ...(state.extra[this.lane] ?? [])];
@@ -55,7 +55,8 @@ class LaneTable extends HTMLElement {
     const rest = `${lane.count} ${hidden} ${all.length - cards.length}`;
     if (rest !== this.told) {
       this.told = rest;
-      this.rest.replaceChildren(...restOf(lane, hidden, all.length - cards.length, () => this.more(all.length)));
+      const empty = lane.count ? '' : h('p', { class: 'queue-lane-empty' }, 'Empty.');
+      this.rest.replaceChildren(empty, ...restOf(hidden, all.length - cards.length, () => this.more(all.length)));
     }
   }
 

@@ -51,7 +51,6 @@ class NodeGrid extends HTMLElement {
           'div',
           { class: 'segmented', role: 'group', 'aria-label': 'View' },
           this.views,
-          h('a', { href: `${base}nodes/` }, 'Table'),
         ),
         editMenu,
       ),

@@ -6,7 +6,7 @@ export function verdictsOf(cycle, marks, seq = Infinity) {
   if (!cycle) return '';
   const last = cycle.finished_seq ?? cycle.popped_seq;
   const changed = marks.some((mark) => mark.seq > last && mark.seq <= seq && mark.track === 'events');
-  return `results of cycle ${cycle.number}${changed ? ', before the cluster changed' : ''}`;
+  return `results of cycle ${cycle.number}${changed ? ', before a change' : ''}`;
 }
 
 // Whether they are on the tiles: until the pod is placed, or as somebody has chosen for this cycle (`ui.verdicts`).

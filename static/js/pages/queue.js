@@ -4,6 +4,7 @@ import { announce, h, sentence, setText } from '../dom.js';
 import { plural } from '../format.js';
 import { tell } from '../keys.js';
 import { startLaneChart } from '../lane-chart.js';
+import { then } from '../past.js';
 import { asked, setQuery } from '../query.js';
 import { startEarlyPop } from '../queue/early-pop.js';
 import { followQueues } from '../queue/follow.js';
@@ -54,6 +55,7 @@ function selectPod(pod) {
 
 function describeQueues() {
   const { diagram, title, facts, cluster } = store.state;
+  find('#q-all').setAttribute('href', then(`${base}moves/`));
   find('#q-foreign').hidden = !cluster.pods_foreign;
   setText(find('#q-foreign'), `Other schedulers: ${plural(cluster.pods_foreign, 'pod')}`);
   if (diagram === described.diagram) return;

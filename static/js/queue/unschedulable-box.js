@@ -6,7 +6,7 @@ import { createBox, createChip, drawBars, identifyPod, setOptionalText } from '.
 
 /** @import {Group, Pod, Unschedulable} from './types.js' */
 
-const [HEIGHT, GROUP_HEIGHT, ROW_HEIGHT] = [408, 54, 30]; // px, as in queue-diagram.css
+const [HEIGHT, GROUP_HEIGHT, ROW_HEIGHT] = [402, 54, 30]; // px, as in queue-diagram.css
 const [COLUMNS, MAX_ROWS] = [2, 12];
 
 export class UnschedulableBox {
