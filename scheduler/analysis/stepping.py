@@ -9,6 +9,7 @@ from scheduler.analysis.idle import Failures, is_settled
 from scheduler.analysis.workloads import WorkloadSummary, summarize_workloads
 from scheduler.engine.clock import SECOND_US
 from scheduler.engine.commands import AdvanceToNextTimer, ChangeProfile
+from scheduler.engine.controllers.handlers import SCAN_US
 from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.events import (
     Event,
@@ -19,15 +20,17 @@ from scheduler.engine.events import (
     ObjectUpdated,
     PodMoved,
     Reconciled,
+    ReconcilePlanned,
     ScenarioStepPlayed,
     read_termination,
 )
 from scheduler.engine.objects import ObjectKey, get_kind
-from scheduler.engine.queue.entry import UNSCHEDULABLE
+from scheduler.engine.queue.entry import GATED, IN_FLIGHT
 from scheduler.engine.simulation.dispatch import run_due
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.owners import MANAGED, controller_of
+from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 
 _MAX_QUIET_EVENTS = 20_000
 _POD_COUNTS = ("replicas", "active", "currentNumberScheduled")
@@ -74,7 +77,7 @@ def may_concern_controllers(events: Iterable[Event]) -> bool:
         is_new_pod = isinstance(change, ObjectAdded) and change.object_kind == "Pod"
         if isinstance(change, _OBJECT_EVENTS) and not is_new_pod:
             return True
-        if isinstance(change, PodMoved) and change.target == UNSCHEDULABLE and change.entry.attempts == 1:
+        if isinstance(change, PodMoved) and change.source == IN_FLIGHT and change.entry.attempts == 1:
             return True
     return False
 
@@ -89,7 +92,7 @@ def start_needed_controllers(state: Simulation) -> list[Event]:
     summaries = summarize_workloads(state).values()
     held = [key for summary in summaries if _is_held(state, summary) for key in summary.members]
     if needs_autoscaler:
-        return _start_controllers(state, held)
+        return _start_controllers(state, held) + _wake_autoscalers(state)
     trial = fork(state)
     _start_controllers(trial, held)
     horizon_us = trial.now_us + SECOND_US + 3 * trial.settings.controller_us  # for a Job, or three levels of owners
@@ -104,9 +107,16 @@ def start_needed_controllers(state: Simulation) -> list[Event]:
 def _awaits_autoscaler(state: Simulation) -> bool:
     """Return whether a pod fits nowhere, and the user has set up an autoscaler. Those run with the controllers."""
     autoscaling = state.settings.get_autoscaling()
-    if autoscaling.mode == "off" or not state.queue.counts()[UNSCHEDULABLE]:
+    if autoscaling.mode == "off" or len(state.queue) == state.queue.counts()[GATED]:
         return False
     return autoscaling.mode == "detected" or bool(autoscaling.node_groups)
+
+
+def _wake_autoscalers(state: Simulation) -> list[Event]:
+    """Plan the pass that the failed attempts would have caused."""
+    for key in (KARPENTER, CLUSTER_AUTOSCALER):
+        state.emit(ReconcilePlanned(*key, state.now_us + SCAN_US))
+    return state.take_emitted()
 
 
 def _start_controllers(state: Simulation, held: Iterable[ObjectKey]) -> list[Event]:

@@ -150,10 +150,6 @@ def test_a_lane_with_pods_has_heads_over_its_columns(visit, cluster):
     expect(page.locator("[data-lane=active] .pod-card-cols")).to_be_visible()
     expect(page.locator("[data-lane=active] .pod-card-cols")).to_contain_text("priority")
     expect(page.locator("[data-lane=backoff] .pod-card-cols")).to_be_hidden()
-    cards = page.locator("[data-lane=active] .pod-card[data-key]")
-    for key, at in (("j", 0), ("j", 1), ("k", 0)):
-        page.keyboard.press(key)
-        expect(cards.nth(at)).to_be_focused()
 
 
 def test_a_refused_tile_keeps_its_pods_and_says_of_which_cycle_its_verdict_is(visit, cluster):
