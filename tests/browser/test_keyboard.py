@@ -87,7 +87,7 @@ def test_a_case_from_its_question_to_the_next_case_by_keys_alone(visit, site):
     seek(page, "large")
     page.keyboard.press("ArrowDown")
     page.keyboard.press("Enter")
-    expect(page.get_by_role("region", name="Filter", exact=True)).to_be_focused()
+    expect(page.locator("#verdict")).to_be_focused()
     seek(page, "Next: Score")
     page.keyboard.press("Enter")
     expect(page.get_by_role("region", name="Score", exact=True)).to_be_focused()

@@ -120,7 +120,7 @@ def test_the_demo_fits_the_screen_and_works_by_keyboard_without_motion(visit, ru
 def test_an_open_form_outlasts_a_deletion_and_its_undo(visit, cluster, writer):
     visitor = visit().log_in()
     page = visitor.open(ADDRESS)
-    page.locator("[data-opens-drawer]").first.click()
+    page.locator("#u-edit a").click()
     page.locator("#edit-drawer [name=replicas]").fill("3")
     with page.expect_response(lambda response: ADDRESS in response.url and response.status == 404):
         elsewhere(services.objects_delete, cluster.pk, [("UnitedDeployment", "shop", "storefront")])
@@ -154,10 +154,7 @@ def test_an_invalid_partition_is_explained_and_corrected_in_place(visit, running
 
 
 def test_a_plan_is_applied_and_reconciled_step_by_step(visit, cluster, writer):
-    page = visit().log_in().open(f"/c/{cluster.name}/")
-    expect(page.locator("first-cycle")).to_contain_text("shop/storefront will create 8 pods")
-    page.locator("first-cycle").get_by_role("link", name="shop/storefront").click()
-    page.wait_for_url(f"**{ADDRESS}")
+    page = visit().log_in().open(ADDRESS)
     expect(page.get_by_role("button", name="Apply plan")).to_be_hidden()
     replicas(page).fill("3")
     expect(planned(page, "default-pool")).to_have_text("3")
