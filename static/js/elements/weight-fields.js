@@ -18,12 +18,12 @@ export class WeightFields {
   requestedKey = '';
   focusedPlugin = '';
 
-  /** @param {HTMLElement} host the view that holds the fields @param {Store} store @param {string} base */
+  /** @param {HTMLElement & {update: (state: any) => void}} host the view that holds the fields @param {Store} store @param {string} base */
   constructor(host, store, base) {
     this.host = host;
     this.store = store;
     this.base = base;
-    for (const type of ['input', 'focusin', 'keydown']) host.addEventListener(type, this);
+    for (const type of ['input', 'focusin', 'keydown', 'pointerover']) host.addEventListener(type, this);
   }
 
   /** Changes whenever the fields must be built again for the same cycle. */
@@ -73,12 +73,14 @@ export class WeightFields {
     const input = event.target;
     if (!(input instanceof HTMLInputElement) || !input.dataset.weight) return;
     if (event instanceof KeyboardEvent) return this.handleKey(event);
-    this.focusedPlugin = input.dataset.weight;
     this.loadAllScores();
+    if (event.type === 'pointerover') return;
+    this.focusedPlugin = input.dataset.weight;
     if (event.type === 'focusin') return input.select();
     const { state } = this.store;
     const texts = { ...readDraft(state)?.texts, [input.dataset.weight]: input.value };
     setDraft(this.store, { key: getCycleKey(getScoredCycle(state)), texts });
+    this.host.update(this.store.state); // now, instead of in the time of the next frame
   }
 
   /** Enter goes to Apply without pressing it: many users end a number with Enter. @param {KeyboardEvent} event */
