@@ -20,7 +20,7 @@ from scheduler.store.cache import LRUCache
 Verdict = Literal["scored", "alone", "refused", "not_reached", "absent"]
 WORDS = {
     "scored": "scored",
-    "alone": "only feasible node",
+    "alone": "only feasible node found",
     "refused": "rejected",
     "not_reached": "not evaluated",
     "absent": "not created yet",
@@ -159,7 +159,7 @@ class RecentCycles:
     def summary(self) -> str:
         """A summary of the node's results, such as `scored in 31, selected in 2, rejected in 9`."""
         parts = []
-        for verdict, word in (("scored", "scored in"), ("alone", "the only feasible node in")):
+        for verdict, word in (("scored", "scored in"), ("alone", "the only feasible node found in")):
             if self.counts[verdict]:
                 parts.append(f"{word} {self.counts[verdict]}")
         if self.chosen:

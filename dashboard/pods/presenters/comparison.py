@@ -51,6 +51,8 @@ def _explain_unscored_node(made: Attempt, there: str) -> Versus:
         if texts
         else f"`{there}` was not evaluated: enough feasible nodes had already been found."
     )
+    if made.trace.took_nominated_node:
+        why = f"`{there}` was not evaluated: the pod fitted its nominated node."
     return _build_comparison(decision.node, there, why, None, texts, [], None)
 
 

@@ -1,6 +1,7 @@
 // One lane in full: a row a pod with everything that decides its order and its waiting, and more below each row.
 import { announce, h, icon, keyed, setProps, setText } from '../dom.js';
 import { count } from '../format.js';
+import { morph } from '../morph.js';
 import { restOf } from './queue-lane.js';
 import { COLUMNS } from './lane-columns.js';
 import { details } from './lane-details.js';
@@ -90,9 +91,7 @@ class LaneTable extends HTMLElement {
   }
 
   patchMore(node, card, context) {
-    if (node.card === card) return;
-    node.card = card;
-    node.firstChild.replaceChildren(details(card, this.lane, context));
+    morph(node.firstChild, details(card, this.lane, context));
   }
 
   turn(key) {

@@ -60,7 +60,7 @@ export function cycleSections(sample) {
       ],
     },
     { title: 'refusal-foot', note: 'under the matrix', specimens: every('refusal-foot', { 'with its legend': 'placed', refused: 'refused' }) },
-    { title: 'cycle-says', note: 'in the board layout', specimens: every('cycle-says', { placed: 'placed', 'tie-break': 'tied', refused: 'refused' }) },
+    { title: 'cycle-says', note: 'in the board layout', specimens: every('cycle-says', { placed: 'placed', 'tie-break': 'tied', refused: 'refused', preempts: 'preempting' }) },
     { title: 'filter-funnel', note: 'nodes left, filter by filter', specimens: every('filter-funnel', { 'some pass': 'placed', 'none passes': 'refused', lost: 'lost' }) },
     { title: 'tie-draw', note: 'under the matrix', specimens: every('tie-draw', { 'tie-break': 'tied' }, { still: true }) },
     {

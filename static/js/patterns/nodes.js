@@ -17,6 +17,8 @@ export function nodeSections({ board }) {
   const states = {
     feasible: { verdict: '' },
     leads: { verdict: '', lead: true },
+    landed: { landing: { state: 'lead', names: ['web-7'], title: 'received shop/web-7' } },
+    preempted: { landing: { state: 'preempt', names: ['job-1'], title: 'shop/web-7 evicts shop/job-1' } },
     tied: { verdict: '', tie: true },
     refused: { verdict: 'cpu' },
     'multiple reasons': { verdict: 'cpu, 2 more' },
@@ -83,6 +85,6 @@ function fieldOf(chosen) {
 
 function tileOf(tile) {
   const node = nodeTile(tile, '#');
-  patchTile(node, tile, { whole: true, letters: 8 });
+  patchTile(node, tile, { whole: true, letters: 8 }, tile.landing);
   return node;
 }
