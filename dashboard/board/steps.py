@@ -42,7 +42,7 @@ def find_position(request: HttpRequest, cluster: Cluster) -> HttpResponse:
     `at` is null for the latest state. Going forward takes steps until `?span_ms=` of virtual time have passed.
     """
     history = History(cluster, _read_position(request, cluster), by_phase=request.GET.get("by") == "phase")
-    direction = request.GET.get("to")
+    direction = request.GET.get("to", "end")
     if direction == "start":
         target = history.start
     elif direction == "forward":

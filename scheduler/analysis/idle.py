@@ -27,7 +27,7 @@ CONTROLLER_WAIT_US = 60_000_000
 """How long a full-speed run keeps waiting for controllers after the last pod was bound, in virtual µs."""
 _SETTLING_US = 1_200_000_000  # the same for a run until `settled`
 _EVICTION_WAIT_US = 86_400_000_000
-CHANGES = (CycleFinished, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated, ProfileChanged, ResetDone)
+_CHANGES = (CycleFinished, ObjectAdded, ObjectDeleted, ObjectPatched, ObjectUpdated, ProfileChanged, ResetDone)
 
 
 class Failures:
@@ -44,7 +44,7 @@ class Failures:
                 self._count[payload.pod] += 1
             elif isinstance(payload, ScenarioStepPlayed):
                 self._bound_us = event.at_us
-            elif isinstance(payload, CHANGES):
+            elif isinstance(payload, _CHANGES):
                 self._count.clear()
                 if isinstance(payload, CycleFinished) or _frees_room(payload):
                     self._bound_us = event.at_us

@@ -69,7 +69,9 @@ def describe_events(events: Sequence[Event], *, starts_controllers: bool = False
 def _describe_cycle(cycle: CycleFinished, events: Sequence[Event]) -> str:
     decision = cycle.decision
     if decision["outcome"] == "bound":
-        return f"`{cycle.pod}` is scheduled to `{decision['node']}`."
+        tied = decision.get("tied_count", 0)
+        draw = f", drawn from {tied:,} tied nodes" if tied > 1 and not cycle.observation else ""
+        return f"`{cycle.pod}` is scheduled to `{decision['node']}`{draw}."
     if decision.get("victims"):
         return f"`{cycle.pod}` preempts {list_names(decision['victims'])} on `{decision['nominated_node']}`."
     if is_unsupported(decision.get("message", "")):

@@ -31,7 +31,7 @@ class _Outlook(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class StepSummary:
+class _StepSummary:
     """Sentences with names in backticks. `last` is "" at the start.
 
     If nothing is left (`is_done`), `next` says how things stand, `has_problems` whether pods are Pending or missing,
@@ -45,7 +45,7 @@ class StepSummary:
     has_timer: bool
 
 
-def summarize_step(cluster: Cluster, position: Position, *, by_phase: bool = False) -> StepSummary:
+def summarize_step(cluster: Cluster, position: Position, *, by_phase: bool = False) -> _StepSummary:
     history = History(cluster, position, by_phase=by_phase)
     behind = history.find_last_step()
     ahead = next(history.iterate_next_steps(), None)
@@ -62,7 +62,7 @@ def summarize_step(cluster: Cluster, position: Position, *, by_phase: bool = Fal
             outlook = _Outlook(_MIRROR)
         else:
             outlook = _predict_step(cluster, state, phase, by_phase)
-    return StepSummary(last, *outlook)
+    return _StepSummary(last, *outlook)
 
 
 def _get_phase(state: Simulation) -> str:

@@ -117,7 +117,11 @@ def test_a_workload_that_is_stuck_in_the_real_cluster_stays_short():
 
 def test_step_starts_the_autoscalers_that_the_user_chose():
     settings = Settings().change_autoscaling(mode="detected")
-    kept = [manifest for manifest in autoscaled_manifests() if manifest["kind"] not in (*MANAGED, "Pod", "Node")]
+    kept = [
+        manifest
+        for manifest in autoscaled_manifests()
+        if manifest["kind"] not in (*MANAGED, "Pod", "Node", "NodeClaim")
+    ]
     cluster = a_cluster(0, 1, 0, more=[*kept, a_node("tiny", cpu="100m")], settings=settings)
     said = list(step_to_end(cluster).values())
     assert said[2].last.startswith("Controllers are switched on. Karpenter creates 1 NodeClaim.")

@@ -23,7 +23,7 @@ class EventTimeline extends HTMLElement {
     const label = 'Events. Use the arrow keys or drag to move, Enter to view an event, O to open its cycle';
     this.plot = s('svg', { class: 'tl', role: 'group', 'aria-label': label }, rule, this.ghost, this.marks, this.head, this.end);
     this.older = new OlderMarks(base);
-    const onPhones = [h('run-note', { class: 'only-m', hidden: true }), h('run-controls', { class: 'only-m' })];
+    const onPhones = [h('run-note', { class: 'only-m', hidden: true }), h('run-controls')];
     this.replaceChildren(h('section', { class: 'time-foot', 'aria-label': 'Timeline' }, onPhones, h('span', { class: 'dim hide-s' }, 'Timeline'), this.plot));
     this.plot.addEventListener('keydown', (event) => walk(this.plot, event));
     this.hand = new TimelineHand(this);

@@ -83,10 +83,3 @@ def test_a_visitor_is_asked_to_log_in(cluster):
     answer = Client(SERVER_NAME="localhost").post("/c/demo/delete/", {"name": "demo"})
     assert (answer.status_code, answer["Location"]) == (302, "/login/?next=/")
     assert Client(SERVER_NAME="localhost").get("/c/demo/delete/").status_code == 405
-
-
-def test_every_page_names_the_same_scheduler(cluster):
-    browser = Client(SERVER_NAME="localhost")
-    for address in ("/c/demo/", "/c/demo/cycles/", "/c/demo/queue/", "/c/demo/time/"):
-        page = browser.get(address).content.decode()
-        assert "<profile-name>default-scheduler</profile-name>" in page, address

@@ -51,7 +51,7 @@ def page(client: Client, cluster: Cluster, path: str, at: int | None) -> str:
 def test_every_page_opens_in_the_past_and_says_so(admin_client, lived, path):
     cluster, then = lived
     text = page(admin_client, cluster, path, then)
-    assert "Viewing history" in text
+    assert "Go to latest" in text
     assert f'href="/c/{cluster.name}/pods/?at={then}"' in text
     assert f'data-at="{then}"' in text
 

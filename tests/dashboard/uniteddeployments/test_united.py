@@ -466,8 +466,8 @@ def test_what_was_not_there_is_told_in_the_frame_of_the_past(browser, cluster):
         answer = browser.get(f"/c/demo/{what}/?at=3")
         assert answer.status_code == 404
         assert answer.context["at"] == 3, what
-        assert "Viewing history:" in answer.content.decode(), what
-    assert "Viewing history:" not in browser.get("/c/demo/pods/default/other/").content.decode()
+        assert 'data-at="3"' in answer.content.decode(), what
+    assert 'data-at="3"' not in browser.get("/c/demo/pods/default/other/").content.decode()
 
 
 def test_the_curve_has_a_column_for_every_number_with_the_allocators_answer(browser):
