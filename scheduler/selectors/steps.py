@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from datetime import datetime
 from typing import NamedTuple
 
 from scheduler import store
@@ -19,6 +20,7 @@ from scheduler.selectors.history import History, Position, Step
 from scheduler.selectors.step_wording import describe_events
 from scheduler.services.cycles import find_next_phase
 from scheduler.services.steps import recall_failures
+from scheduler.store.cache import LRUCache
 
 _MIRROR = "This cluster follows a live one. Step continues in a branch."
 
@@ -28,6 +30,9 @@ class _Outlook(NamedTuple):
     is_done: bool = False
     has_problems: bool = False
     has_timer: bool = False
+
+
+_outlooks: LRUCache[tuple[int, datetime, int], _Outlook] = LRUCache(64)
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,6 +117,10 @@ def _predict_step(cluster: Cluster, state: Simulation, phase: str, by_phase: boo
         return _Outlook(_describe_open_cycle(state, phase, by_phase))
     if (head := state.queue.head()) is not None:
         return _Outlook(_describe_pop(state, head.key, by_phase))
+    return _outlooks.get_or_create((cluster.pk, cluster.created, state.seq), lambda: _predict_wait(cluster, state))
+
+
+def _predict_wait(cluster: Cluster, state: Simulation) -> _Outlook:
     if events := preview_change(state, recall_failures(cluster.pk, state.seq)):
         return _Outlook(_describe_wait(state, events))
     return _describe_ending(state)

@@ -69,10 +69,10 @@ async function giveOnBranch(store, base, body) {
 async function give(store, base, body) {
   const why = blocked(store.state, body.command);
   if (why) {
-    store.dispatch({ type: 'command', command: { error: why, note: '' } });
+    store.dispatch({ type: 'command', command: { error: why } });
     return null;
   }
-  store.dispatch({ type: 'command', command: { pending: body.command, error: '', note: '' } });
+  store.dispatch({ type: 'command', command: { pending: body.command, error: '' } });
   const answer = await postCommand(base, body.command === 'run' ? { until: 'done', ...body } : body);
   const error = answer.ok ? '' : answer.error;
   store.dispatch({ type: 'command', command: { pending: '', error, seq: answer?.seq ?? 0 } });

@@ -153,7 +153,7 @@ export class Stepper {
     const server = await this.fetchJson('state.json', past ? { at: String(at), upto } : {});
     showPosition(at, upto);
     store.dispatch({ type: 'loaded', server: { ...(live.whole ? server : live.part(server)), past, upto } });
-    store.dispatch({ type: 'command', command: { error: '', note: '' } });
+    store.dispatch({ type: 'command', command: { error: '' } });
     if (past) live.close();
     else live.open();
   }

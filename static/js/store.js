@@ -19,7 +19,6 @@ export class Store extends EventTarget {
 export function initial(server, ui = {}) {
   return {
     ...server,
-    shown: null, // a cycle that a person turned back to; null follows the newest
     extra: {}, // further cards of a lane, by lane
     link: { state: 'connecting', since: 0 },
     command: { pending: '', next: '', error: '', seq: 0 }, // next: asked for last, and waits; seq: of the last one's answer
@@ -57,8 +56,6 @@ export function reduce(state, action) {
       return { ...state, stale: true };
     case 'command':
       return { ...state, command: { ...state.command, ...action.command } };
-    case 'shown':
-      return { ...state, shown: action.cycle, explained: null, ui: { ...state.ui, cell: null } };
     case 'more':
       return {
         ...state,

@@ -23,9 +23,9 @@ class BoardTabs extends HTMLElement {
     this.append(h('div', { class: 'board-tabs', role: 'group', 'aria-label': 'Board section' }, this.tabs));
   }
 
-  update({ lanes, map, cycle, shown, ui }) {
+  update({ lanes, map, cycle, ui }) {
     const waiting = lanes.reduce((sum, lane) => sum + lane.count, 0);
-    const figures = [count(waiting), (shown ?? cycle)?.number ?? '–', count(map.node_count)];
+    const figures = [count(waiting), cycle?.number ?? '–', count(map.node_count)];
     figures.forEach((figure, at) => setText(this.figures[at], String(figure)));
     for (const tab of this.tabs) setProps(tab, { 'aria-pressed': String(tab.dataset.tab === ui.tab) });
     this.parentElement.dataset.tab = ui.tab;

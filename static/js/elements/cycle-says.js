@@ -12,13 +12,12 @@ class CycleSays extends HTMLElement {
   }
 
   update(state) {
-    const cycle = state.shown ?? state.cycle;
-    const key = cycle ?? (state.past ? 'past' : 'none');
-    if (key === this.drawn) return;
-    this.drawn = key;
+    const { cycle } = state;
+    if (cycle === this.drawn) return;
+    this.drawn = cycle;
     if (!cycle) {
       this.told = '';
-      this.replaceChildren(...(state.past ? [notYet()] : [])); // of the present: first-cycle
+      this.replaceChildren();
       return;
     }
     this.tell(state, cycle.sentence.replaceAll('`', ''));
@@ -30,8 +29,8 @@ class CycleSays extends HTMLElement {
   }
 
   // What a step came to is told once. A run would never stop talking, and what stands there at first was not asked for.
-  tell({ cluster }, text) {
-    const isNews = this.told !== undefined && this.told !== text && cluster.wanted !== 'running';
+  tell({ cluster, isReplaying }, text) {
+    const isNews = this.told !== undefined && this.told !== text && cluster.wanted !== 'running' && !isReplaying;
     this.told = text;
     if (isNews) announce(text);
   }
@@ -41,8 +40,6 @@ class CycleSays extends HTMLElement {
     if (code) code.replaceWith(h('a', { class: code.classList.contains('long') ? 'mono strong long' : 'mono strong', href: `${this.base}pods/${pod}/` }, parted(pod)));
   }
 }
-
-const notYet = () => h('div', { class: 'empty' }, h('h3', {}, 'No cycles before this event'), h('p', {}, 'Move forward on the timeline to see the first cycle.'));
 
 // The pod as this cycle saw it, and whom it preempted in earlier attempts.
 function createPodCard({ number, pod, popped_seq: seq, needs, evictions = [] }, base) {

@@ -90,7 +90,7 @@ const leaving = (victim, base, nowUs, seq) =>
     victim.breaks_budget ? h('span', { class: 'chip chip-no' }, icon('warn'), 'violates PDB') : '',
   );
 
-const started = (startedUs, nowUs) => (startedUs === null ? 'not started' : `running for ${age(nowUs - startedUs)}`);
+const started = (startedUs, nowUs) => (startedUs === null ? 'no start time' : `running for ${age(nowUs - startedUs)}`);
 
 // The sum is written with the shift of each victim apart: that is what makes it so large.
 function measure(at, value, victims, nowUs) {

@@ -2,7 +2,6 @@
 // is done.
 import { LOG_IN } from '../commands.js';
 import { announce, h, icon, setProps, setText } from '../dom.js';
-import { dismiss } from '../messages.js';
 import { close, forget, wasTold } from '../run-told.js';
 import { ROOT } from '../site.js';
 
@@ -23,12 +22,11 @@ class RunNote extends HTMLElement {
 
   update(state) {
     const { cluster, command } = state;
-    const key = [cluster.wanted, cluster.wanted_reason, command.pending, command.error, command.note, command.closed, state.past].join('|');
+    const key = [cluster.wanted, cluster.wanted_reason, command.pending, command.error, command.closed, state.past].join('|');
     if (key === this.drawn) return;
     this.drawn = key;
-    if (command.note) document.querySelectorAll('[data-message=""]').forEach(dismiss); // of the deed before
-    const kind = command.error ? 'no' : command.note ? 'note' : 'stop';
-    this.say(command.error || command.note || this.stopped(state), kind);
+    const kind = command.error ? 'no' : 'stop';
+    this.say(command.error || this.stopped(state), kind);
   }
 
   // Why a run stopped is said once: not again on every page that is opened later, and not in the past.
@@ -39,7 +37,7 @@ class RunNote extends HTMLElement {
     return wasTold(this.base, cluster.wanted_reason) ? '' : cluster.wanted_reason;
   }
 
-  // `kind`: no, note, or stop, which on a phone stands in the page instead of over it.
+  // `kind`: no, or stop, which on a phone stands in the page instead of over it.
   say(text, kind) {
     this.hidden = !text;
     const known = text === this.said;
@@ -54,7 +52,7 @@ class RunNote extends HTMLElement {
 
   close() {
     close();
-    this.store.dispatch({ type: 'command', command: { error: '', note: '', closed: (this.store.state.command.closed ?? 0) + 1 } });
+    this.store.dispatch({ type: 'command', command: { error: '', closed: (this.store.state.command.closed ?? 0) + 1 } });
     document.getElementById('page').focus({ preventScroll: true });
   }
 }

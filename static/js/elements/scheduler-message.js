@@ -5,7 +5,7 @@ const COUNTED = 'A node can have several reasons, so the counts may exceed the n
 
 class SchedulerMessage extends HTMLElement {
   update(state) {
-    const cycle = state.shown ?? state.cycle;
+    const { cycle } = state;
     if (cycle === this.drawn) return;
     this.drawn = cycle;
     if (this.dataset.when === 'refused') this.hidden = !cycle?.message || cycle.outcome === 'bound';

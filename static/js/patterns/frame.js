@@ -26,8 +26,7 @@ export function frameSections({ board }) {
       title: 'run-note',
       note: 'dismissible errors and run results',
       specimens: [
-        { text: 'error', tag: 'run-note', still: true, state: { command: { pending: '', error: 'Pause the simulation first', note: '' } } },
-        { text: 'notice', tag: 'run-note', still: true, state: { command: { pending: '', error: '', note: 'Undone: the Pop of shop/web-0 (cycle 7).' } } },
+        { text: 'error', tag: 'run-note', still: true, state: { command: { pending: '', error: 'The server did not respond.' } } },
       ],
     },
     {
