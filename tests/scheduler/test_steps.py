@@ -13,7 +13,9 @@ from scheduler.manifests.demo import autoscaled_manifests
 from scheduler.selectors.history import History, Position
 from scheduler.selectors.steps import summarize_step
 from scheduler.services.imports import DEMOS
+from tests.sampling import sample_cases
 from tests.scheduler.builders import a_cluster, a_node, a_pod
+from tests.scheduler.random_life import Life
 from tests.scheduler.running import runner, turns
 from tests.what_if.manifests import deployment
 
@@ -89,6 +91,15 @@ def test_an_edit_is_one_step_and_undone_steps_leave_the_history():
     last = services.take_step(cluster.pk)
     assert [position.seq for position in walk_history(cluster)] == [start, first, edited, last]
     assert summarize(cluster, Position(undone)).next.startswith("These steps were undone")
+
+
+@pytest.mark.parametrize("seed", sample_cases(range(25), 25))
+def test_back_and_step_are_opposites_after_random_edits_and_resets(seed):
+    cluster = a_cluster(3, 5, 2)
+    Life(cluster.pk, seed).live(40)
+    assert set(walk_history(cluster)) <= set(walk_history(cluster, by_phase=True))
+    for seq in sample_cases(range(1, cluster.seq + 1), 7):
+        assert summarize(cluster, Position(seq), by_phase=bool(seq % 2)).next
 
 
 def test_step_and_a_run_until_done_switch_the_controllers_on_and_say_so(runner):

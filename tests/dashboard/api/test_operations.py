@@ -161,6 +161,8 @@ def test_problems_and_explanations_agree_with_the_pages(api, browser):
 def test_steps_become_cycles_whose_scores_add_up(api, cluster):
     steps = [api.post("/clusters/demo/step").json() for _ in range(3)]
     assert "No pod to schedule" in read_error(api.post("/clusters/demo/step"), 409)
+    ending = api.post("/clusters/demo/next").json()
+    assert (ending["happened"], ending["is_done"], ending["seq"]) == ("", True, steps[-1]["seq"])
     cycles = [one["cycle"] for one in reversed(steps)]
     assert api.get("/clusters/demo/cycles").json()["items"] == cycles
     assert api.get("/clusters/demo/cycles", {"pod": cycles[1]["pod"]}).json()["items"] == [cycles[1]]
@@ -190,6 +192,7 @@ def test_a_mirror_is_read_only_but_can_be_branched(api, cluster):
         api.send(OBJECTS, a_pod("new")),
         api.delete(pod),
         api.post("/clusters/demo/step"),
+        api.post("/clusters/demo/next"),
         api.send("/clusters/demo/run", {}),
     ):
         assert "mirror" in read_error(response, 409)
