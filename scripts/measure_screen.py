@@ -12,7 +12,7 @@ After each step a weight is edited twice, and timed until the preview is painted
 once, so it includes loading every node's scores. `--baseline DIR` also serves another checkout, and steps both in turn.
 Exits with status 1 if a step misses its target or is slower than the baseline, or if a preview takes over half a step.
 
-It also reports the longest task of a first visit to a page with a chart, with the whole of plotly.js and as served.
+It also reports the longest task of a first visit to the board, with the whole of plotly.js and as served.
 """
 
 import argparse
@@ -112,7 +112,6 @@ LONG_TASKS = """
   }).observe({ type: 'longtask', buffered: true });
 """
 WHOLE_PLOTLY = Path(plotly.__file__).parent / "package_data" / "plotly.min.js"
-FIRST_VISITS = {"workload": "/c/autoscaled/workloads/Deployment/batch/render/", "board": "/c/measure-{nodes}/"}
 
 
 def main() -> None:
@@ -240,10 +239,9 @@ def report_loads(playwright: Any, address: str, sizes: list[int]) -> None:
         print(f"{nodes:<9} {cold:5.0f} {median(warm):5.0f}")
     browser.close()
     print("longest task of a first visit, ms: whole plotly.js, as served")
-    for name, path in FIRST_VISITS.items():
-        url = address + path.format(nodes=sizes[0])
-        rounds = [[measure_longest_task(playwright, url, is_whole) for is_whole in (True, False)] for _ in range(5)]
-        print(f"{name:9}", *(f"{median(times):5.0f}" for times in zip(*rounds, strict=True)))
+    url = f"{address}/c/measure-{sizes[0]}/"
+    rounds = [[measure_longest_task(playwright, url, is_whole) for is_whole in (True, False)] for _ in range(5)]
+    print(f"{sizes[0]:<9}", *(f"{median(times):5.0f}" for times in zip(*rounds, strict=True)))
 
 
 def measure_longest_task(playwright: Any, address: str, is_whole: bool) -> float:
