@@ -53,12 +53,13 @@ STEP = """async () => {
   });
   const frame = () => new Promise(requestAnimationFrame);
   const painted = () => frame().then(frame).then(() => performance.now());
-  const shown = () => new Promise((done) => {
+  const shown = () => new Promise((done, fail) => {
+    setTimeout(() => fail(new Error('not shown within ten seconds')), 10000);
     const dot = document.createElement('p');
     dot.setAttribute('elementtiming', 'step');
-    dot.style.position = 'absolute';
+    Object.assign(dot.style, { position: 'fixed', top: 0, left: 0 });
     dot.append('.');
-    head.append(dot);
+    document.body.append(dot);
     new PerformanceObserver((told, watch) => {
       watch.disconnect();
       dot.remove();
