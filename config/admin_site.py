@@ -46,11 +46,23 @@ class PodiumAdminSite(AdminSite):
 
     def get_app_list(self, request: HttpRequest, app_label: str | None = None) -> list[Any]:
         """Return the models arranged in Podium's own groups. The index page of a single app keeps Django's layout."""
+        from scheduler.admin.navigation import list_entries
+
         apps = super().get_app_list(request, app_label)
         for app in apps:
             for model in app["models"]:
                 model["name"] = getattr(self._registry[model["model"]], "plural", "") or model["name"]
-        return apps if app_label else list(_groups(apps))
+        groups = apps if app_label else list(_groups(apps))
+        for group in groups:
+            group["models"] = [entry for model in group["models"] for entry in list_entries(request, model)]
+        return groups
+
+    def each_context(self, request: HttpRequest) -> dict[str, Any]:
+        from scheduler.admin.navigation import find_current_cluster
+
+        cluster = find_current_cluster(request) if self.has_permission(request) else None
+        index_url = reverse("admin:index") + (f"?cluster={cluster.name}" if cluster else "")
+        return super().each_context(request) | {"current_cluster": cluster, "index_url": index_url}
 
 
 def _groups(apps: list[Any]) -> Any:

@@ -71,13 +71,12 @@ def build_navigation(cluster: Cluster | None, at: int | None, current: str, *, m
 
     imports = [Link(Page("import", "Import", "import"), reverse("import"))] * may_import
     learn = Link(Page("learn", "Learn", "learn"), reverse("learn"))
-    tools = [
-        Link(Page("api", "API", "file"), reverse("api-v1:reference")),
-        Link(Page("admin", "Admin", "admin"), reverse("admin:index")),
-    ]
+    tools = [Link(Page("api", "API", "file"), reverse("api-v1:reference"))]
+    admin_url = reverse("admin:index") + (f"?cluster={cluster.name}" if cluster else "")
+    admin = Link(Page("admin", "Admin", "admin"), admin_url)
     if cluster is None:
         return Navigation(
-            {}, [Link(Page("clusters", "Clusters", "board"), reverse("home")), *imports, learn], tools, current
+            {}, [Link(Page("clusters", "Clusters", "board"), reverse("home")), *imports, admin, learn], tools, current
         )
     groups = {title: list(map(link, pages)) for title, pages in _GROUPS.items()}
-    return Navigation(groups, [learn], [*map(link, _SETTINGS), *imports, *tools], current)
+    return Navigation(groups, [admin, learn], [*map(link, _SETTINGS), *imports, *tools], current)

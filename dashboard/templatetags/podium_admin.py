@@ -15,7 +15,7 @@ from dashboard.clusters.presenters.recent_actions import RecentAction, list_rece
 from scheduler.admin import origin as origins
 from scheduler.admin.summaries import summarize_fields
 from scheduler.models import KubeObject, Node, Pod, UnitedDeployment
-from scheduler.services.access import may_use_admin, may_write
+from scheduler.services.access import may_create, may_use_admin, may_write
 from scheduler.services.restrictions import Reader, may_use_name
 
 register = template.Library()
@@ -79,6 +79,22 @@ def locate_form(context: Any, kind: str, namespace: str = "", name: str = "", li
     )
     pk = rows.values_list("pk", flat=True).first()
     return admin_url(context, f"{noun}_change", pk) if pk else ""
+
+
+@register.simple_tag(takes_context=True)
+def locate_new_cluster(context: Any) -> str:
+    """Return the URL of the form for a new cluster, or "" if the user may not use it."""
+    user = context["request"].user
+    return admin_url(context, "cluster_add") if may_create(user) and may_use_admin(user) else ""
+
+
+@register.simple_tag(takes_context=True)
+def locate_list(context: Any) -> dict[str, Any]:
+    """Return the `name` and `admin_url` of the list that an admin page belongs to."""
+    entries = (entry for app in context.get("available_apps", ()) for entry in app["models"])
+    opts = context["opts"]
+    unlisted = {"name": plural(opts), "admin_url": reverse(f"admin:{opts.app_label}_{opts.model_name}_changelist")}
+    return next((entry for entry in entries if entry["is_current"]), unlisted)
 
 
 @register.inclusion_tag("admin/fold.html")

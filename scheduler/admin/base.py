@@ -7,7 +7,7 @@ from typing import Any
 from django.contrib import admin, messages
 from django.core.exceptions import PermissionDenied
 from django.db import models, transaction
-from django.http import HttpRequest, HttpResponse, HttpResponseRedirect, QueryDict
+from django.http import HttpRequest, HttpResponse, HttpResponseRedirect
 from django.template.response import TemplateResponse
 from django.urls import reverse
 from django.utils.html import format_html
@@ -16,10 +16,9 @@ from django.utils.safestring import SafeString
 from scheduler import store
 from scheduler.admin.drawer import DrawerAdmin, is_in_drawer
 from scheduler.admin.fields import is_editable
-from scheduler.admin.filters import CLUSTER
 from scheduler.admin.history import entries
 from scheduler.admin.lists import ListAdmin, ModelAdmin, format_sentence, without_links
-from scheduler.admin.origin import FILTERS
+from scheduler.admin.navigation import find_current_cluster
 from scheduler.admin.read_only import ReadOnlyForm, viewed
 from scheduler.admin.redirects import ReturningAdmin, link
 from scheduler.admin.undoing import record_commit, render_undo_buttons
@@ -28,13 +27,12 @@ from scheduler.engine.formatting import age, count, join_words
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.karpenter import CATALOG_KIND, SUPPLIED_TYPES
 from scheduler.engine.values.integers import parse_whole_number
-from scheduler.services import object_create, objects_delete
+from scheduler.services import objects_delete
 from scheduler.services.access import may_view_sensitive
 from scheduler.services.admit import kind_of
 from scheduler.services.dependents import count_by_kind, find_dependents
 from scheduler.services.history import edit_undo, versions
-from scheduler.services.objects import ObjectModified, object_replace
-from scheduler.services.restrictions import get_visible_clusters
+from scheduler.services.objects import ObjectModified, save_objects
 
 YAML: tuple[str, Any] = ("YAML", {"fields": ("manifest", "base", "drawn"), "classes": ("yaml",)})
 
@@ -94,10 +92,8 @@ class ServiceAdmin(ReturningAdmin):
     def get_changeform_initial_data(self, request: HttpRequest) -> dict[str, Any]:
         """Preselect the cluster of the referring page or list, or the user's only visible cluster."""
         asked: dict[str, Any] = super().get_changeform_initial_data(request)
-        cluster = asked.pop("cluster", "") or QueryDict(request.GET.get(FILTERS, "")).get(CLUSTER, "")
-        clusters = dict(get_visible_clusters(request.user).values_list("name", "pk"))
-        chosen = clusters.get(cluster, cluster) or (next(iter(clusters.values())) if len(clusters) == 1 else "")
-        return {**asked, "cluster": str(chosen)}
+        cluster = find_current_cluster(request)
+        return {**asked, "cluster": str(cluster.pk) if cluster else ""}
 
     def formfield_for_dbfield(self, db_field: Any, request: HttpRequest, **kwargs: Any) -> Any:
         """Return the form field without Django's links to add or edit the related cluster."""
@@ -141,7 +137,7 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin):
     def get_fieldsets(self, request: HttpRequest, obj: Any = None) -> Any:
         """Return the fieldsets, omitting an existing object's identity fields, which the page heading already shows."""
         values = super().get_fieldsets(request, obj)
-        return values if obj is None else list(_without(values, self.identity))
+        return values if obj is None else list(_without(values, (*self.identity, "count")))
 
     def key_of(self, obj: Any) -> ObjectKey:
         """Return the object's (kind, namespace, name) key."""
@@ -152,15 +148,33 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin):
         form = super().get_form(request, obj, change, **kwargs)
         values = {"checking": "_check" in request.POST, "fault": getattr(request, "podium_fault", "")}
         values |= {"masked": not may_view_sensitive(request.user), "is_in_drawer": is_in_drawer(request)}
-        return type(form.__name__, (form,), values)
+        return type(form.__name__, (form,), values | {"user": request.user})
 
     def save_model(self, request: HttpRequest, obj: Any, form: Any, change: bool) -> None:
-        cluster_id, actor = obj.cluster_id or form.cleaned_data["cluster"].pk, actor_of(request)
-        if not change:
-            record_commit(request, cluster_id, object_create(cluster_id, form.result, actor))
-        elif form.result != form.stored:
-            record_commit(request, cluster_id, object_replace(cluster_id, form.result, form.stored, actor))
-        obj.__dict__.update(self.row_of(cluster_id, key_of(kind_of(form.result), form.result)).__dict__)
+        obj.cluster, batch = form.chosen_cluster, form.batch
+        if not change or form.result != form.stored:
+            committed = save_objects(
+                obj.cluster_id, batch.manifests, batch.stored, actor_of(request), prepared=batch.is_checked
+            )
+            record_commit(request, obj.cluster_id, committed)
+        for warning in form.paste.warnings:
+            messages.warning(request, warning)
+        if form.offer or len(batch.manifests) > 1:
+            obj.saved_batch = batch
+        if not form.offer:
+            obj.__dict__.update(self.row_of(obj.cluster_id, key_of(kind_of(form.result), form.result)).__dict__)
+
+    def log_addition(self, request: HttpRequest, obj: Any, message: Any) -> Any:
+        """Skip Django's log if pasted objects were saved instead of `obj`. The cluster's own log has them."""
+        return super().log_addition(request, obj, message) if obj.pk else None
+
+    def response_add(self, request: HttpRequest, obj: Any, post_url_continue: str | None = None) -> HttpResponse:
+        is_continued = obj.pk and "_continue" in request.POST
+        if is_in_drawer(request) or is_continued or not hasattr(obj, "saved_batch"):
+            return super().response_add(request, obj, post_url_continue)
+        self.message_user(request, obj.saved_batch.describe_saved(), messages.SUCCESS)
+        is_repeated = "_addanother" in request.POST
+        return HttpResponseRedirect(request.get_full_path() if is_repeated else self.leads_to(request, obj))
 
     def row_of(self, cluster_id: int, key: ObjectKey) -> Any:
         """Fetch the database row of the object with this key."""

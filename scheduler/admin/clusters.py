@@ -1,33 +1,38 @@
-"""Admin page to create empty clusters, edit their descriptions, and pause or delete them. Imports have their
-own page.
-"""
+"""Admin page to create clusters, edit their descriptions, and pause or delete them. Imports have their own page."""
 
 from typing import Any
 
 import msgspec
 from django import forms
 from django.contrib import admin
+from django.core.exceptions import PermissionDenied
 from django.db import models
-from django.http import HttpRequest
+from django.http import HttpRequest, HttpResponse, HttpResponseRedirect
 from django.urls import reverse
 from django.utils.safestring import SafeString
 
+from scheduler.admin import form_errors
 from scheduler.admin.base import ServiceAdmin, actor_of
 from scheduler.admin.fields import YamlField
 from scheduler.admin.filters import ByState
 from scheduler.admin.forms import ModelForm
 from scheduler.admin.lists import format_sentence
-from scheduler.admin.redirects import link
-from scheduler.engine.errors import Invalid
+from scheduler.admin.node_pools import NodePoolRows, build_nodes
+from scheduler.admin.redirects import STAYS, link
+from scheduler.admin.rows import Rows
+from scheduler.engine.errors import Invalid, PodiumError
 from scheduler.engine.formatting import count
 from scheduler.engine.profile import Profiles
-from scheduler.engine.settings import Settings
+from scheduler.engine.settings import Settings, set_version
 from scheduler.engine.state.tally import TallyData
+from scheduler.engine.versions import CLASSIC_VERSIONS, DEFAULT_VERSION, RECORDED_PATCHES, get_behavior
 from scheduler.models import Cluster
 from scheduler.services import cluster_create, cluster_delete, run_pause
+from scheduler.services.names import free_name
 from scheduler.services.restrictions import check_cluster_name, get_visible_clusters
 
 PARTS = (("node", "nodes"), ("pod", "pods"), ("kubeobject", "other objects"))
+_ADD_NODE = "scheduler.add_node"
 SLOWEST = 0.01  # a cycle takes 10 ms of virtual time
 
 
@@ -46,10 +51,45 @@ class ClusterForm(ModelForm):
     def clean_configuration(self) -> dict[str, Any]:
         configuration: dict[str, Any] = self.cleaned_data["configuration"]
         try:
-            Profiles.from_configuration(configuration)
+            Profiles.from_configuration(
+                configuration, get_behavior(self.cleaned_data.get("version") or DEFAULT_VERSION)
+            )
         except Invalid as error:
             raise forms.ValidationError(str(error)) from None
         return configuration
+
+
+class _NewClusterForm(ClusterForm):
+    user: Any = None
+
+    version = forms.ChoiceField(
+        required=False,
+        label="Kubernetes version",
+        initial=DEFAULT_VERSION.rpartition(".")[0],
+        choices=[(f"1.{minor}", f"1.{minor}") for minor in reversed(RECORDED_PATCHES)],
+    )
+    nodes = NodePoolRows(
+        initial=[{"count": 3, "cpu": "4", "memory": "16Gi", "zones": "zone-a, zone-b, zone-c"}],
+        help_text="The size is that of each node. A row's nodes take its zones in turn.",
+    )
+
+    def clean_name(self) -> str:
+        name: str = self.cleaned_data["name"]
+        try:
+            check_cluster_name(self.user, name)
+        except PodiumError as error:
+            raise forms.ValidationError(str(error)) from None
+        return name
+
+    def clean_nodes(self) -> list[dict[str, Any]]:
+        rows = self.cleaned_data["nodes"] or Rows()
+        if rows and not self.user.has_perm(_ADD_NODE):
+            raise PermissionDenied
+        try:
+            return build_nodes(rows, self.cleaned_data.get("version") in CLASSIC_VERSIONS)
+        except forms.ValidationError as error:
+            form_errors.mark(self.fields["nodes"].widget, error)
+            raise
 
 
 @admin.register(Cluster)
@@ -66,7 +106,29 @@ class ClusterAdmin(ServiceAdmin):
 
     def get_fields(self, request: HttpRequest, obj: Cluster | None = None) -> Any:
         standing = [name for name in self.standing if name != "why" or (obj and obj.wanted_reason)]
-        return ("description", *standing) if obj else ("name", "description", "seed", "configuration")
+        return ("description", *standing)
+
+    def get_fieldsets(self, request: HttpRequest, obj: Cluster | None = None) -> Any:
+        if obj:
+            return super().get_fieldsets(request, obj)
+        nodes = ["nodes"] if request.user.has_perm(_ADD_NODE) else []
+        return (
+            (None, {"fields": ("name", "version", *nodes)}),
+            ("More options", {"fields": ("description", "seed", "configuration"), "classes": ("collapse",)}),
+        )
+
+    def get_form(self, request: HttpRequest, obj: Any = None, change: bool = False, **kwargs: Any) -> Any:
+        if obj is None:
+            kwargs["form"] = type("NewClusterForm", (_NewClusterForm,), {"user": request.user})
+        return super().get_form(request, obj, change, **kwargs)
+
+    def get_changeform_initial_data(self, request: HttpRequest) -> dict[str, Any]:
+        return {"name": free_name("my-cluster"), **super().get_changeform_initial_data(request)}
+
+    def response_add(self, request: HttpRequest, obj: Any, post_url_continue: str | None = None) -> HttpResponse:
+        if any(name in request.POST for name in STAYS):
+            return super().response_add(request, obj, post_url_continue)
+        return HttpResponseRedirect(self.page_of(obj))
 
     def get_readonly_fields(self, request: HttpRequest, obj: Cluster | None = None) -> Any:
         return ("name", "seed", "configuration", *self.standing) if obj else ()
@@ -75,9 +137,11 @@ class ClusterAdmin(ServiceAdmin):
         if change:
             Cluster.objects.filter(pk=obj.pk).update(description=obj.description)
             return
-        check_cluster_name(request.user, obj.name)
+        settings = set_version(Settings(controllers=True), form.cleaned_data["version"])
         options = {name: form.cleaned_data[name] for name in ("seed", "configuration", "description")}
-        obj.pk = cluster_create(obj.name, actor=actor_of(request), settings=Settings(controllers=True), **options).pk
+        obj.pk = cluster_create(
+            obj.name, form.cleaned_data["nodes"], actor=actor_of(request), settings=settings, **options
+        ).pk
 
     def delete_model(self, request: HttpRequest, obj: Cluster) -> None:
         cluster_delete(obj.pk)
@@ -96,7 +160,14 @@ class ClusterAdmin(ServiceAdmin):
         return listed, {"clusters": len(listed)}, missing, []
 
     def form_context(self, obj: Any, more: dict[str, Any] | None) -> dict[str, Any]:
-        return {**super().form_context(obj, more), "parts": PARTS}
+        context = super().form_context(obj, more)
+        if obj is None:
+            return context | {
+                "title": "New cluster",
+                "show_save_and_add_another": False,
+                "show_save_and_continue": False,
+            }
+        return context | {"parts": PARTS}
 
     def page_of(self, obj: Cluster) -> str:
         return obj.get_absolute_url()

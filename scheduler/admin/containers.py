@@ -12,9 +12,9 @@ class ContainerRows(ListRows):
     columns: ClassVar[tuple[Column, ...]] = (
         Column("name", "name", "main"),
         Column("image", "image", "registry.example.com/web:1.2"),
-        Column("cpu_request", "cpu", "250m", amount_of="cpu"),
-        Column("memory_request", "memory", "1Gi", amount_of="memory"),
-        Column("others", "other requests", "nvidia.com/gpu=1"),
+        Column("cpu_request", "cpu", "none", amount_of="cpu"),
+        Column("memory_request", "memory", "none", amount_of="memory"),
+        Column("others", "other requests", "e.g. nvidia.com/gpu=1"),
     )
     noun = "container"
 

@@ -6,7 +6,7 @@ With `?_drawer=1`, the same views return the form without the page around it, an
 from typing import Any
 
 import msgspec
-from django.core.exceptions import PermissionDenied, ValidationError
+from django.core.exceptions import PermissionDenied
 from django.http import Http404, HttpRequest, HttpResponse, JsonResponse
 
 from scheduler import store
@@ -21,14 +21,6 @@ from scheduler.admin.undoing import get_written_range
 
 def is_in_drawer(request: HttpRequest) -> bool:
     return "_drawer" in request.GET
-
-
-def _find_cluster(form: ManifestForm) -> Any:
-    """Return the cluster of the form's object, or None if no visible one is chosen."""
-    try:
-        return form.instance.cluster if form.instance.pk else form.fields["cluster"].clean(form["cluster"].value())
-    except ValidationError:
-        return None
 
 
 class DrawerAdmin(ReturningAdmin):
@@ -59,7 +51,7 @@ class DrawerAdmin(ReturningAdmin):
             "summaries": {title: summarize_fields(form, map(str, options["fields"])) for title, options in folds},
             "matches": {},
         }
-        if (cluster := _find_cluster(form)) is None:
+        if (cluster := form.chosen_cluster) is None:
             return JsonResponse(hints)
         with store.reading(cluster.pk) as simulation:
             hints["matches"] = list_matches(simulation, form)
@@ -72,7 +64,9 @@ class DrawerAdmin(ReturningAdmin):
         row = self.require_editable(request, object_id)
         form = self._bind_form(request, row)
         is_changed = form.has_preview and form.is_valid() and form.result != form.stored
-        return JsonResponse(preview_update(row.cluster_id, form.result) if is_changed else {})
+        return JsonResponse(
+            preview_update(row.cluster_id, form.result, form.list_prerequisites()) if is_changed else {}
+        )
 
     def render_change_form(self, request: HttpRequest, context: dict[str, Any], *args: Any, **kwargs: Any) -> Any:
         response: Any = super().render_change_form(request, context, *args, **kwargs)
@@ -87,4 +81,4 @@ class DrawerAdmin(ReturningAdmin):
             return super()._saved(request, obj, done)
         first, last = get_written_range(request, obj.cluster_id)
         node = obj.name if self.opts.model_name == "node" else ""
-        return JsonResponse({"first": first, "last": last, "page": self.page_of(obj), "node": node})
+        return JsonResponse({"first": first, "last": last, "page": self.page_of(obj) if obj.pk else "", "node": node})

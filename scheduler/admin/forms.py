@@ -1,37 +1,48 @@
 """Forms that edit a manifest both through individual fields and as YAML, and keep the two in sync.
 
-A form compares three manifests: `base`, the stored object when the page was opened; `drawn`, what the fields showed
-(equal to `base` until the user switches between rows and YAML); and the currently stored object. A field counts as
-edited if it differs from `drawn`. Another user has saved in the meantime if `base` differs from the stored object.
+The YAML is the object, and the fields that the user changed are written over it. Both are then drawn from the result.
+
+A field counts as changed if it differs from `drawn`, the object that the form showed last. On an add form, that starts
+as a draft. Another user has saved in the meantime if `base`, the object when the page opened, is not the stored one.
 
 Everything sent to the browser comes from `visible`, the stored object as this user may see it. Masked values are
 restored in `result` last, after the form has been redrawn.
 """
 
 import copy
+from collections import Counter
 from collections.abc import Iterable, Sequence
+from contextlib import AbstractContextManager, nullcontext
+from functools import cached_property
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 from django import forms
-from django.core.exceptions import ValidationError
+from django.core.exceptions import NON_FIELD_ERRORS, ValidationError
 from django.http import QueryDict
 
 from scheduler import store
 from scheduler.admin import form_errors
-from scheduler.admin.fields import YamlField, to_yaml
+from scheduler.admin.batches import Batch, plan_batch
+from scheduler.admin.drafts import list_names
+from scheduler.admin.fields import is_editable, to_yaml
 from scheduler.admin.history import MAX_LINES, diff
 from scheduler.admin.packing import packed, unpacked
+from scheduler.admin.pasting import ManifestField, Paste, read_changed_object, read_new_objects
 from scheduler.admin.paths import Path, dotted, found, put
 from scheduler.admin.rows import Rows, RowsField
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import key_of
+from scheduler.engine.objects import api_kind, key_of
+from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.autoscalers import find_autoscaler
+from scheduler.engine.state.state import SimulationState
 from scheduler.manifests.fields import refused_fields
+from scheduler.manifests.limits import check_copies
 from scheduler.manifests.sensitive import mask_values, restore_values
 from scheduler.models import Cluster
 from scheduler.services import merge
 from scheduler.services.admit import Admission, InvalidObject, kind_of
+from scheduler.services.node_changes import MAX_CLONES, new_names
 from scheduler.services.workloads import explain_replica_override
 from scheduler.store.visibility import reveal_values
 
@@ -40,15 +51,19 @@ if TYPE_CHECKING:  # Django's class is not subscriptable at runtime
 else:
     ModelForm = forms.ModelForm
 
-TWICE = "This field and the YAML were changed to different values. Revert one of the changes."
+_NAME = ("metadata", "name")
 DAMAGED = "The submitted form is incomplete. Reload the page and repeat your change."
 OTHER_NAME = "Kind, namespace and name cannot be changed; add a new object instead."
+
+
+def build_count_field() -> forms.IntegerField:
+    return forms.IntegerField(required=False, initial=1, min_value=1, max_value=MAX_CLONES)
 
 
 class ManifestForm(ModelForm):
     """Base form for editing a manifest. `parts` maps each form field to its path in the manifest."""
 
-    manifest = YamlField(
+    manifest = ManifestField(
         required=False,
         label="Manifest",
         help_text="The complete manifest. Existing unknown fields are kept; new unknown fields are rejected.",
@@ -59,6 +74,7 @@ class ManifestForm(ModelForm):
     kind = ""
     api_version = "v1"
     parts: dict[str, Path] = {}
+    user: Any = None  # who must be allowed to write every kind that the form saves
     masked = False  # the user may not view sensitive values
     checking = False  # only sync the rows and the YAML; do not save
     is_in_drawer = False
@@ -72,34 +88,98 @@ class ManifestForm(ModelForm):
         self.edited: list[str] = []
         self.theirs: list[tuple[str, str]] = []  # diff of another user's concurrent edit
         self.in_yaml: list[str] = []  # validation errors, with their YAML line numbers
+        self.paste = Paste([])
+        self.batch = Batch([])  # all that saving writes
+        self.offer = ""  # identifies pasted objects that the fields cannot show; saving must send it back
+        self._submitted = self.data
+        self._is_in_step = not self.is_bound
+        draft = self._start_draft()
         self.before = self._sent("base", self.visible)
-        self.shown = self._sent("drawn", self.before or {})
-        for name, path in self.parts.items():
+        self.shown = self._sent("drawn", draft or self.before or {})
+        self.locate_parts(self.shown or {})
+        self._drawn_values = {name: found(self.shown or {}, path) for name, path in self.parts.items()}
+        for name, value in self._drawn_values.items():
             if name in self.fields and (self.stored or name not in self.initial):
-                self.initial[name] = found(self.visible, path)
-        self.initial.update(manifest=self.visible, base=packed(self.visible), drawn="")
+                self.initial[name] = value
+        self.initial.update(manifest=draft or self.visible, base=packed(self.visible), drawn=packed(draft))
+
+    def _start_draft(self) -> Manifest:
+        if self.instance.pk:
+            return {}
+        if "manifest" in self.fields:
+            self.fields["manifest"].help_text = "Edit this, or paste one or more objects over it."
+        if self.is_bound:
+            return {}
+        with self.read_state() as state:
+            return self.build_draft(state)
+
+    @cached_property
+    def chosen_cluster(self) -> Cluster | None:
+        """The cluster of the form's object, or None if no visible one is chosen."""
+        try:
+            cluster: Cluster = (
+                self.instance.cluster if self.instance.pk else self.fields["cluster"].clean(self["cluster"].value())
+            )
+        except ValidationError:
+            return None
+        return cluster
+
+    def read_state(self) -> AbstractContextManager[SimulationState | None]:
+        return store.reading(self.chosen_cluster.pk) if self.chosen_cluster else nullcontext()
 
     def _sent(self, name: str, otherwise: dict[str, Any]) -> dict[str, Any] | None:
         text = self.data.get(name, "") if self.is_bound else ""
         return unpacked(text) if text else otherwise
 
+    # --- what depends on the kind -------------------------------------------------------------------------------------
+
+    def build_draft(self, state: SimulationState | None) -> Manifest:
+        """Return the object that the add form opens with, which can be saved as it is."""
+        return {}
+
+    def locate_parts(self, manifest: Manifest) -> None:
+        """Adjust `parts`, if the paths depend on the object."""
+
+    def shows_kind(self, kind: str) -> bool:
+        return self.kind in ("", kind)
+
+    def rename_object(self, manifest: Manifest, name: str) -> None:
+        """Change the name of a new object in place, with what is derived from it."""
+        if found(manifest, _NAME) not in (None, name):
+            put(manifest, ("metadata", "uid"), None)
+        put(manifest, _NAME, name)
+
+    def list_prerequisites(self) -> list[Manifest]:
+        """Return the objects to create before `result`."""
+        return []
+
+    def list_taken_names(self, state: SimulationState | None) -> set[str]:
+        return list_names(state, self.kind)
+
     # --- submitted data ---------------------------------------------------------------------------------------------
 
     def is_valid(self) -> bool:
-        return super().is_valid() and not self.checking
+        if not super().is_valid() or self.checking:
+            return False
+        return self.offer in ("", self.data.get("offer"))
 
     def full_clean(self) -> None:
         """Validate, then fill in the fields that the request left out: shown empty, the next save would erase them."""
         super().full_clean()
-        if self.is_bound and isinstance(self.data, QueryDict):
+        if not self.is_bound or not isinstance(self.data, QueryDict):
+            return
+        if not self._is_in_step:
             self._fill_fields(self.shown or {}, [name for name in self.parts if self._is_omitted(name)])
+        for name in self.parts.keys() & self.fields.keys():
+            _keep_invalid_text(self.fields[name], self.data.get(name))
 
     def _is_omitted(self, name: str) -> bool:
-        return name not in self.fields or self.fields[name].widget.value_omitted_from_data(self.data, self.files, name)
+        field = self.fields.get(name)
+        return field is None or field.widget.value_omitted_from_data(self._submitted, self.files, name)
 
     def read_rows(self, name: str) -> Any:
         """Return the manifest value of a table field without validating the form. Raises `ValidationError`."""
-        drawn = found(self.shown or {}, self.parts[name])
+        drawn = self._drawn_values[name]
         return drawn if self._is_omitted(name) else self._value(name, self[name].data, drawn)[0]
 
     def read_namespace(self) -> str:
@@ -107,27 +187,104 @@ class ManifestForm(ModelForm):
 
     def clean(self) -> dict[str, Any]:
         cleaned = super().clean() or {}
-        cluster = self.instance.cluster if self.instance.pk else cleaned.get("cluster")
         if self.before is None or self.shown is None:
             raise ValidationError(DAMAGED)
+        if self.checking:
+            self.errors.pop("cluster", None)
         if self.fault:
             self.add_error(None, self.fault)
         written = self._written(cleaned)
-        if self.errors or not isinstance(cluster, Cluster):
+        if "manifest" not in cleaned:
             return cleaned
-        self.result = self.assembled(cleaned, written)
-        if not self.errors:
-            self._check_identity()
-        if not self.errors and self.before != self.visible:
-            self._merge_concurrent_edit()
-        elif self.checking and not self.errors:
-            self.show(self.result)
-        if not self.errors:
-            self._restore_masked_values()
-            self._check(cluster)
-        if self.is_in_drawer and not self.errors:
-            self._check_replicas(cluster)
+        try:
+            self._read_text(cleaned["manifest"])
+            if not self._can_show_paste():
+                self._offer_paste()
+                return cleaned
+        except ValidationError as error:
+            raise ValidationError({"manifest": error.messages}) from None
+        cleaned["manifest"] = self.paste.manifests[0]
+        if not self.errors.keys() & self.parts.keys():
+            self.result = self.assembled(cleaned, written)
+            self._review_result()
         return cleaned
+
+    def _read_text(self, text: str) -> None:
+        is_saved_empty = self.data.get("tab") == "yaml" and not (text.strip() or self.checking or self.edited)
+        if is_saved_empty and not self.instance.pk:
+            raise ValidationError("Enter a manifest, or return to the Form tab.")
+        with self.read_state() as state:
+            version = state.settings.kube_version if state else ""
+        if self.instance.pk:
+            self.paste = read_changed_object(text, version or "")
+        else:
+            self.paste = read_new_objects(text, version or "", takes_any_kind=not self.kind)
+
+    def _can_show_paste(self) -> bool:
+        if self.instance.pk:
+            return True
+        first, *others = self.paste.manifests
+        if others or not is_editable(first):
+            return False
+        try:
+            return self.shows_kind(kind_of({"apiVersion": self.api_version} | first))
+        except Invalid:  # the form supplies a missing kind, and reports a malformed one
+            return True
+
+    def _offer_paste(self) -> None:
+        """Prepare to save the pasted objects as they are, without the fields."""
+        for name in (*self.parts, "count"):
+            self.errors.pop(name, None)
+        if self.paste.errors:
+            raise ValidationError(self.paste.errors)
+        if self.chosen_cluster is None:
+            self.errors["cluster"] = self.error_class(["Choose the cluster for these objects."])
+            return
+        self.batch = plan_batch(self.chosen_cluster.pk, self.paste.manifests, self.user)
+        self.offer = self.batch.compute_digest(self.chosen_cluster.pk)
+
+    def _review_result(self) -> None:
+        """Draw the fields and the YAML from the result, and validate it."""
+        if self.before != self.visible:
+            self._check_identity()
+            self._merge_concurrent_edit()
+            return
+        self.show(self.result)
+        self._check_identity()
+        if self.errors or self.chosen_cluster is None:
+            return
+        self._restore_masked_values()
+        self._check(self.chosen_cluster)
+        if self.is_in_drawer and not self.errors:
+            self._check_replicas(self.chosen_cluster)
+        if not self.errors:
+            self._plan_save()
+
+    def _plan_save(self) -> None:
+        manifests = [*self.list_prerequisites(), self.result, *self._build_copies()]
+        stored = {key_of(kind_of(self.stored), self.stored): self.stored} if self.stored else {}
+        self.batch = Batch(manifests, stored, self._is_checked(manifests))
+        if self.user is not None:
+            self.batch.check_permissions(self.user)
+
+    def _is_checked(self, manifests: list[Manifest]) -> bool:
+        """Return whether an import accepts these objects. It tolerates the values of newer Kubernetes versions."""
+        return self.paste.is_imported and not self.paste.errors and manifests == self.paste.manifests
+
+    def _build_copies(self) -> list[Manifest]:
+        number = self.copy_count
+        if not number:
+            return []
+        try:
+            check_copies([self.result], number)
+        except Invalid as error:
+            raise ValidationError({"count": f"The copies {error.message}."}) from None
+        with self.read_state() as state:
+            names = new_names(found(self.result, _NAME), number, self.list_taken_names(state))
+        copies = [copy.deepcopy(self.result) for _ in names]
+        for manifest, name in zip(copies, names, strict=True):
+            self.rename_object(manifest, name)
+        return copies
 
     def _restore_masked_values(self) -> None:
         """Replace masked placeholders in the result with the stored values.
@@ -143,11 +300,14 @@ class ManifestForm(ModelForm):
     def _written(self, cleaned: dict[str, Any]) -> dict[str, Any]:
         """Return the new manifest value of each edited field, by field name."""
         made = {}
-        for name, path in self.parts.items():
-            if name not in cleaned or self._is_omitted(name):
+        for name, drawn in self._drawn_values.items():
+            if self._is_omitted(name) or self[name].data == _format_value(self.fields[name], drawn):
+                self.errors.pop(name, None)  # the YAML decides
+                continue
+            if name not in cleaned:
                 continue
             try:
-                value, before = self._value(name, cleaned[name], found(self.shown or {}, path))
+                value, before = self._value(name, cleaned[name], drawn)
             except ValidationError as error:
                 form_errors.mark(self.fields[name].widget, error)
                 self.add_error(name, error)
@@ -161,24 +321,23 @@ class ManifestForm(ModelForm):
         field = self.fields[name]
         if isinstance(field, RowsField):
             return field.written(sent or Rows(), drawn), drawn
-        return sent, field.to_python(drawn)
+        return sent, field.to_python(drawn) if isinstance(field, forms.BooleanField) else drawn
 
     def assembled(self, cleaned: dict[str, Any], written: dict[str, Any]) -> dict[str, Any]:
-        """Return the submitted YAML manifest with the edited fields merged in. Conflicts become form errors."""
-        manifest = copy.deepcopy(cleaned["manifest"] or self.shown or {})
+        """Return the submitted YAML manifest with the edited fields written over it."""
+        manifest: Manifest = copy.deepcopy(cleaned["manifest"] or self.shown or {})
         if manifest != self.shown:
             self.edited.append("manifest")
         manifest.setdefault("apiVersion", self.api_version)
         if self.kind:
-            manifest.setdefault("kind", self.kind)
+            manifest.setdefault("kind", api_kind(self.kind))
+        self.locate_parts(manifest)
         for name, value in written.items():
             path = self.parts[name]
-            sides = (found(self.shown or {}, path), value, found(manifest, path))
-            empty: Any = {} if isinstance(value, dict) else None
-            both, clashes = merge.merge_edits(*(empty if side is None else side for side in sides))
-            if clashes:
-                self.add_error(name, TWICE)
-            put(manifest, path, both)
+            if path != _NAME:
+                put(manifest, path, _overlay_change(self._drawn_values[name], value, found(manifest, path)))
+        if "name" in written:
+            self.rename_object(manifest, written["name"])
         return manifest
 
     # --- validation -------------------------------------------------------------------------------------------------
@@ -199,7 +358,11 @@ class ManifestForm(ModelForm):
     def _check(self, cluster: Cluster) -> None:
         """Validate the result as the API server would, and attach each error to the matching field."""
         text = self.data.get("manifest") or to_yaml(self.result)
-        errors = [*refused_fields(self.result, self.stored), *self.list_admission_errors(cluster)]
+        unknown = [] if self.paste.is_imported else refused_fields(self.result, self.stored)  # an import only warns
+        errors = [*unknown, *self.list_admission_errors(cluster)]
+        if any(error.path == "metadata.name" for error in errors):  # labels that repeat the name would repeat its error
+            quoted = f'"{found(self.result, _NAME)}"'
+            errors = [error for error in errors if error.path == "metadata.name" or quoted not in error.message]
         for one, located in zip(errors, form_errors.format_errors_with_lines(errors, text), strict=True):
             name = self.field_of(one.path)
             if name != "manifest":
@@ -217,10 +380,13 @@ class ManifestForm(ModelForm):
                 self.add_error(self.field_of("spec.replicas"), text)
 
     def list_admission_errors(self, cluster: Cluster) -> Sequence[Invalid]:
+        manifests = [*self.list_prerequisites(), self.result]
         try:
             with reveal_values(), store.reading(cluster.pk) as simulation:  # as the write itself will
-                admission = Admission(simulation)
-                admission.apply(self.result) if self.instance.pk else admission.create(self.result)
+                admission = Admission(simulation, self._is_checked(manifests))
+                admit = admission.apply if self.instance.pk else admission.create
+                for manifest in manifests:
+                    admit(copy.deepcopy(manifest))
         except InvalidObject as error:
             return error.faults
         except Invalid as error:
@@ -249,33 +415,39 @@ class ManifestForm(ModelForm):
 
     def show(self, manifest: dict[str, Any]) -> None:
         """Refill the fields and the YAML from `manifest`. Keep the YAML text if it already parses to `manifest`."""
+        self._is_in_step = True
         data = self._fill_fields(manifest, self.parts)
         if self.cleaned_data.get("manifest") != manifest:
             data["manifest"] = to_yaml(manifest)
         data["base"], data["drawn"] = packed(self.visible), packed(manifest)
 
     def _fill_fields(self, manifest: dict[str, Any], names: Iterable[str]) -> QueryDict:
+        self.locate_parts(manifest)
         data = QueryDict(mutable=True)
         data.update(self.data)  # copies every value of multi-valued keys
-        for name in names:
-            field, value = self.fields.get(name), found(manifest, self.parts[name])
+        for name in self.fields.keys() & names:
+            field = self.fields[name]
+            value = _format_value(field, found(manifest, self.parts[name]))
             if isinstance(field, RowsField):
-                field.widget.write(data, name, field.rows(value))
-            elif isinstance(field, forms.BooleanField):
-                data.pop(name, None)
-                if value:
-                    data[name] = "on"
-            elif field is not None:
-                data[name] = "" if value is None else str(value)
+                field.widget.write(data, name, value)
+            else:
+                data[name] = value
         self.data = data
         return data
 
     @property
+    def copy_count(self) -> int:
+        """How many copies of the new object saving adds besides it."""
+        if self.instance.pk or not hasattr(self, "result"):
+            return 0
+        return int(self.cleaned_data.get("count") or 1) - 1
+
+    @property
     def unread(self) -> str:
         """The panel ("yaml" or "rows") whose invalid input prevents syncing the other panel, or "" if there is none."""
-        if not self.checking or hasattr(self, "result"):
+        if self._is_in_step:
             return ""
-        return "yaml" if "manifest" in self.errors else "rows"
+        return "rows" if self.errors.keys() - {"manifest", NON_FIELD_ERRORS} else "yaml"
 
     @property
     def changed_data(self) -> list[str]:  # known after cleaning
@@ -283,3 +455,44 @@ class ManifestForm(ModelForm):
 
     def _post_clean(self) -> None:
         """Skip Django's model update and validation, because the row is written from the resulting event."""
+
+
+def _overlay_change(old: Any, new: Any, target: Any) -> Any:
+    """Apply a field's change from `old` to `new` to the YAML's value, and keep the YAML's changes to other places."""
+    if target == old:
+        return new
+    if isinstance(new, dict):
+        return merge.merge_edits(old or {}, new, target or {})[0]
+    if isinstance(new, list):
+        sides = [_index_items(items) for items in (old, new, target)]
+        return list(merge.merge_edits(*sides)[0].values())
+    return new
+
+
+def _index_items(items: Any) -> dict[str, Any]:
+    """Identify the items of a list by name, or else by content. Repeated ones stay apart."""
+    indexed: dict[str, Any] = {}
+    seen: Counter[str] = Counter()
+    for item in items if isinstance(items, list) else ():
+        identity = repr(found(item, ("name",)) or item)
+        seen[identity] += 1
+        indexed[f"{identity} {seen[identity]}"] = item
+    return indexed
+
+
+def _format_value(field: forms.Field, value: Any) -> Any:
+    """Return the rows or the text with which a field shows a manifest's value."""
+    if isinstance(field, RowsField):
+        return field.rows(value)
+    if isinstance(field, forms.BooleanField):
+        return str(field.to_python(value))
+    return "" if value is None else str(value)
+
+
+def _keep_invalid_text(field: forms.Field, text: Any) -> None:
+    """Use a text input for a value that a menu or a number input would drop, which would count as a change."""
+    if text and isinstance(field, forms.ChoiceField | forms.IntegerField):
+        try:
+            field.clean(text)
+        except ValidationError:
+            field.widget = forms.TextInput()

@@ -12,6 +12,7 @@ from django.utils.safestring import SafeString, mark_safe
 
 from scheduler.admin.filters import VisibleClusters
 from scheduler.admin.message_wording import reword_message
+from scheduler.admin.navigation import find_current_cluster, set_current_cluster
 from scheduler.admin.origin import EVERY_ROW, FILTERS, build_preserved_query
 from scheduler.engine.formatting import count
 from scheduler.engine.values.integers import parse_whole_number
@@ -42,6 +43,12 @@ class ListAdmin(ModelAdmin):
         if not hasattr(self.model, "cluster"):
             return rows
         return rows.exclude(cluster__in=get_hidden_clusters(request.user).values("pk"))
+
+    def get_object(self, request: HttpRequest, object_id: str, from_field: str | None = None) -> Any:
+        row = super().get_object(request, object_id, from_field)
+        if isinstance(cluster := getattr(row, "cluster", row), Cluster):
+            set_current_cluster(request, cluster)
+        return row
 
     def lookup_allowed(self, lookup: str, value: str, request: Any = None) -> bool:
         """Django filters by any column that the address names, which would search inside masked values."""
@@ -78,8 +85,13 @@ class ListAdmin(ModelAdmin):
         if not _can_be_rows(request):
             self.message_user(request, NO_SUCH_ROW, messages.ERROR)
             return HttpResponseRedirect(request.path)
+        if "cluster" in request.GET and not hasattr(self.model, "cluster"):  # it is carried along, and is no filter
+            find_current_cluster(request)
+            query = request.GET.copy()
+            del query["cluster"]
+            request.GET = query  # type: ignore[assignment]
         title = self.plural or str(self.opts.verbose_name_plural).capitalize()
-        context = {**(extra_context or {}), "title": title, "nothing": self.nothing}
+        context = {"title": title, "nothing": self.nothing, **(extra_context or {})}
         response: HttpResponse = super().changelist_view(request, context)
         asking = getattr(response, "context_data", None)
         if asking and "deletable_objects" in asking:  # Django's own words are "Delete multiple objects"

@@ -87,7 +87,8 @@ class _Matcher:
     def _match_label(self, row: Row) -> _Match:
         selector = labels.map_selector({row["key"].strip(): row["value"].strip()})
         names = [node.name for node in self.nodes if selector.matches(node.labels)]
-        return _Match(f"On {count(len(names), 'node')}" if names else "On no node yet", "", not names, names)
+        is_unusual = bool(self.nodes) and not names
+        return _Match(f"On {count(len(names), 'node')}" if names else "On no node yet", "", is_unusual, names)
 
     def _match_entry(self, field: ListRows, entry: Manifest) -> _Match:
         if isinstance(field, TopologyRows):
@@ -103,6 +104,8 @@ class _Matcher:
 
     def _describe_nodes(self, nodes: list[Node], entry: Manifest | None = None) -> _Match:
         """Count matching nodes, and those of them that the form's node selector or a taint rules out."""
+        if not self.nodes:
+            return _Match("The cluster has no nodes yet")
         usable = [node for node in nodes if not node.spec.unschedulable]
         names, cordoned = [node.name for node in usable], len(nodes) - len(usable)
         if not usable:

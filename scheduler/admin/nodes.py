@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Sequence
+from copy import copy
 from typing import Any
 
 from django import forms
@@ -11,27 +12,33 @@ from django.http import HttpRequest
 from django.utils.html import format_html, format_html_join
 from django.utils.safestring import mark_safe
 
-from scheduler import store
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, NodeLabelRows, QuantityRows, TaintRows
+from scheduler.admin.drafts import choose_name
 from scheduler.admin.drawer import is_in_drawer
 from scheduler.admin.filters import NamedValues
 from scheduler.admin.form_errors import is_below
-from scheduler.admin.forms import ManifestForm
+from scheduler.admin.forms import ManifestForm, build_count_field
 from scheduler.admin.node_actions import NodeActions, describe_deletion
-from scheduler.admin.packing import packed
-from scheduler.admin.paths import found
+from scheduler.admin.paths import found, put
 from scheduler.admin.placement import fold_fields
+from scheduler.admin.rows import Rows
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import format_cpu
 from scheduler.engine.framework.node_labels import HOSTNAME
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.state.node_copies import list_taken_node_names
 from scheduler.engine.state.node_drafts import describe_unusable, draft_node
 from scheduler.engine.state.nodes import with_cordon
+from scheduler.engine.state.objects import list_nodes
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.quantity import format_bytes
+from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
+from scheduler.manifests.check import validate_manifest
 from scheduler.models import Cluster, Node
 from scheduler.services.node_changes import describe_over_capacity
-from scheduler.services.restrictions import get_visible_clusters
 
+_LABELS = ("metadata", "labels")
 _HOSTNAME = re.compile(r"[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?")
 
 
@@ -51,9 +58,7 @@ class NodeForm(ManifestForm):
     unschedulable = forms.BooleanField(
         required=False, label="Cordoned", help_text="Mark node as unschedulable. Running pods are not affected."
     )
-    labels = NodeLabelRows(
-        help_text="Used by node selectors, affinity and topology spread. A new node also gets its hostname label."
-    )
+    labels = NodeLabelRows(help_text="Used by node selectors, affinity and topology spread.")
     taints = TaintRows(
         help_text="NoSchedule blocks pods without a toleration; PreferNoSchedule lowers the node's score."
     )
@@ -67,21 +72,25 @@ class NodeForm(ManifestForm):
 
     capacity_follows = False  # true if capacity was copied from allocatable
 
-    def __init__(self, *args: Any, **kwargs: Any) -> None:
-        super().__init__(*args, **kwargs)
-        if draft := self.initial.pop("draft", None):  # as `drawn`, it gives way to pasted YAML without a conflict
-            self.initial.update({name: self.initial[name] or found(draft, path) for name, path in self.parts.items()})
-            self.initial.update(manifest=draft, drawn=packed(draft))
-
     def assembled(self, cleaned: dict[str, Any], written: dict[str, Any]) -> dict[str, Any]:
         manifest = super().assembled(cleaned, written)
-        is_from_rows = not self.checking and "manifest" not in self.edited
-        allocatable = found(manifest, self.parts["allocatable"])
-        if allocatable and not self.instance.pk and (is_from_rows or "allocatable" in written):
-            self.capacity_follows = manifest["status"].setdefault("capacity", allocatable) is allocatable
-        if is_from_rows and not self.instance.pk:
-            _add_hostname_label(manifest)
+        if not self.instance.pk and "capacity" not in written:
+            self._update_capacity(manifest, cleaned["manifest"] or self.shown or {})
         return with_cordon(manifest, written["unschedulable"]) if "unschedulable" in written else manifest
+
+    def _update_capacity(self, manifest: Manifest, unedited: Manifest) -> None:
+        """Give a new node the capacity of its allocatable resources, unless its YAML sets them apart."""
+        capacity, allocatable = self.parts["capacity"], self.parts["allocatable"]
+        self.capacity_follows = found(unedited, capacity) in (None, found(unedited, allocatable))
+        is_from_fields = "allocatable" in self.edited or not found(unedited, self.parts["name"])
+        if self.capacity_follows and is_from_fields:
+            put(manifest, capacity, copy(found(manifest, allocatable)))
+
+    def rename_object(self, manifest: Manifest, name: str) -> None:
+        """Also set the hostname label, as the kubelet would, unless it was chosen apart from the name."""
+        if found(manifest, (*_LABELS, HOSTNAME)) == _derive_hostname(found(manifest, self.parts["name"])):
+            put(manifest, (*_LABELS, HOSTNAME), _derive_hostname(name))
+        super().rename_object(manifest, name)
 
     def list_admission_errors(self, cluster: Cluster) -> Sequence[Invalid]:
         """Return the validation errors, omitting those for a capacity that was only copied from allocatable."""
@@ -89,11 +98,71 @@ class NodeForm(ManifestForm):
         return [one for one in errors if not (self.capacity_follows and is_below(one.path, "status.capacity"))]
 
 
-def _add_hostname_label(manifest: dict[str, Any]) -> None:
-    """Label the node with its name, as its kubelet would, unless it has the label or the name is too long for one."""
-    name, labels = found(manifest, ("metadata", "name")), found(manifest, ("metadata", "labels")) or {}
-    if isinstance(name, str) and isinstance(labels, dict) and _HOSTNAME.fullmatch(name):
-        manifest["metadata"]["labels"] = {HOSTNAME: name} | labels
+def _derive_hostname(name: Any) -> str | None:
+    return name if isinstance(name, str) and _HOSTNAME.fullmatch(name) else None
+
+
+class _OtherLabelRows(NodeLabelRows):
+    """A new node's labels, without those that its Name and Zone fields set."""
+
+    def rows(self, part: Any) -> Rows:
+        return Rows(row for row in super().rows(part) if row["key"] not in self._select_hidden(part))
+
+    def written(self, rows: Rows, part: Any) -> Any:
+        labels = super().written(rows, part)
+        return labels if labels is part else self._select_hidden(part) | labels
+
+    def _select_hidden(self, labels: Any) -> dict[str, Any]:
+        if not isinstance(labels, dict):
+            return {}
+        keys = (HOSTNAME, ZONE, OLD_ZONE) if labels.get(OLD_ZONE) == labels.get(ZONE) else (HOSTNAME, ZONE)
+        return {key: labels[key] for key in keys if key in labels}
+
+
+class _NewNodeForm(NodeForm):
+    parts = {**NodeForm.parts, "zone": (*_LABELS, ZONE)}
+
+    count = build_count_field()
+    zone = forms.CharField(
+        required=False, max_length=63, widget=forms.TextInput({"data-suggests": "zone key", "autocomplete": "off"})
+    )
+    labels = _OtherLabelRows(help_text="Name and Zone set the hostname and zone labels.")
+
+    def build_draft(self, state: SimulationState | None) -> Manifest:
+        """Start from the node that `?like=` names, or from a typical node of the cluster."""
+        draft = draft_node(state, self.initial.get("like", ""))
+        self.rename_object(draft, choose_name("node", self.list_taken_names(state)))
+        draft["status"]["capacity"] = dict(draft["status"]["allocatable"])
+        return draft
+
+    def list_taken_names(self, state: SimulationState | None) -> set[str]:
+        if state is None:
+            return set()
+        return list_taken_node_names(state) | {node.labels.get(HOSTNAME, "") for node in list_nodes(state)}
+
+    def assembled(self, cleaned: dict[str, Any], written: dict[str, Any]) -> dict[str, Any]:
+        manifest = super().assembled(cleaned, written)
+        old_zone = self._drawn_values["zone"]
+        if "zone" in written and old_zone and found(manifest, (*_LABELS, OLD_ZONE)) == old_zone:
+            put(manifest, (*_LABELS, OLD_ZONE), written["zone"])
+        return manifest
+
+    def _build_copies(self) -> list[Manifest]:
+        copies = super()._build_copies()
+        for node in copies:
+            if found(node, (*_LABELS, HOSTNAME)):  # nodes that shared it would be one topology domain
+                put(node, (*_LABELS, HOSTNAME), _derive_hostname(node["metadata"]["name"]))
+        return copies
+
+    def clean_zone(self) -> str:
+        zone: str = self.cleaned_data["zone"]
+        for error in validate_manifest("Node", {"metadata": {"name": "node", "labels": {ZONE: zone}}}):
+            raise forms.ValidationError(error.message)
+        return zone
+
+    def field_of(self, path: str) -> str:
+        name = super().field_of(path)
+        return "manifest" if name == "capacity" else name
 
 
 class StatusFilter(admin.SimpleListFilter):
@@ -140,18 +209,26 @@ class NodeAdmin(NodeActions):
             return super().get_object(request, object_id, from_field)
         return self.get_queryset(request).filter(cluster__name=cluster, name=name).first()
 
-    def get_changeform_initial_data(self, request: HttpRequest) -> dict[str, Any]:
-        """Start from the node that `?like=` names, or from a typical node of the preselected cluster."""
-        initial = super().get_changeform_initial_data(request)
-        visible = {str(pk): pk for pk in get_visible_clusters(request.user).values_list("pk", flat=True)}
-        if initial["cluster"] not in visible:
-            return initial | {"draft": draft_node(None)}
-        with store.reading(visible[initial["cluster"]]) as simulation:
-            return initial | {"draft": draft_node(simulation, request.GET.get("like", ""))}
+    def get_form(self, request: HttpRequest, obj: Any = None, change: bool = False, **kwargs: Any) -> Any:
+        if obj is None:
+            kwargs["form"] = _NewNodeForm
+        return super().get_form(request, obj, change, **kwargs)
+
+    def get_fieldsets(self, request: HttpRequest, obj: Any = None) -> Any:
+        if obj is not None:
+            return super().get_fieldsets(request, obj)
+        return (
+            (None, {"fields": ("cluster", "name", "count", "zone", "allocatable")}),
+            ("Placement", {"fields": ("labels", "taints", "unschedulable")}),
+            fold_fields("Annotations", "annotations"),
+            YAML,
+        )
 
     def save_model(self, request: HttpRequest, obj: Any, form: Any, change: bool) -> None:
         super().save_model(request, obj, form, change)
-        if is_in_drawer(request) and "manifest" not in form.edited:  # the rows have shown these warnings
+        if form.offer:
+            return
+        if change and is_in_drawer(request) and "manifest" not in form.edited:  # the rows have shown these warnings
             return
         for warning in filter(None, (describe_over_capacity(form.result), describe_unusable(form.result))):
             messages.warning(request, warning)

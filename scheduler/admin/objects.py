@@ -3,17 +3,21 @@
 from typing import Any
 
 from django.contrib import admin
-from django.http import HttpRequest
+from django.http import HttpRequest, HttpResponse
 
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, PairRows
+from scheduler.admin.drafts import choose_name, list_names
 from scheduler.admin.filters import NamedValues
 from scheduler.admin.forms import ManifestForm
+from scheduler.admin.navigation import GROUP, KIND_GROUPS, read_filter
+from scheduler.admin.priorities import NewPriorityClassForm
 from scheduler.admin.scale_action import ScaleAction
 from scheduler.admin.workloads import ADDABLE_KINDS, build_workload_form, has_pod_template, list_workload_fieldsets
 from scheduler.engine.objects import ObjectKey, get_kind
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.state.state import SimulationState
 from scheduler.models import KubeObject
-from scheduler.services.admit import kind_of
 
 EXAMPLE = "apiVersion: v1\nkind: Service\nmetadata:\n  name: web\n  namespace: shop\nspec:\n  selector: {app: web}"
 OWN_PAGES = {"Node": "nodes", "Pod": "pods", "UnitedDeployment": "united deployments"}
@@ -33,18 +37,44 @@ class KubeObjectForm(ManifestForm):
         super().__init__(*args, **kwargs)
         self.fields["manifest"].widget.attrs["placeholder"] = EXAMPLE
 
-    def _check_identity(self) -> None:
-        super()._check_identity()
-        kind = kind_of(self.result)
-        if kind in OWN_PAGES:
-            self.add_error("manifest", f"To add a {kind}, use the {OWN_PAGES[kind]} page.")
+    def build_draft(self, state: SimulationState | None) -> Manifest:
+        name = choose_name("service", list_names(state, "Service"))
+        spec = {"selector": {"app": name}, "ports": [{"port": 80}]}
+        return {"apiVersion": "v1", "kind": "Service", "metadata": {"name": name, "namespace": "default"}, "spec": spec}
+
+    def shows_kind(self, kind: str) -> bool:
+        return kind not in OWN_PAGES
+
+    def field_of(self, path: str) -> str:
+        return super().field_of(path) if self.instance.pk else "manifest"
+
+
+class _GroupFilter(admin.SimpleListFilter):
+    title = parameter_name = GROUP
+
+    def lookups(self, request: HttpRequest, model_admin: Any) -> list[tuple[str, str]]:
+        return [(name, group.title) for name, group in KIND_GROUPS.items()]
+
+    def queryset(self, request: HttpRequest, queryset: Any) -> Any:
+        group = KIND_GROUPS.get(self.value() or "")
+        return queryset.filter(kind__in=group.kinds) if group else queryset
+
+
+def _find_listed_kind(request: HttpRequest) -> str:
+    """Return the kind that the Add button of the current list creates, or "" for any."""
+    group = KIND_GROUPS.get(read_filter(request, GROUP))
+    return group.new_kind if group else ""
+
+
+def _adds_priority_class(request: HttpRequest, row: KubeObject | None) -> bool:
+    return row is None and _find_listed_kind(request) == "PriorityClass"
 
 
 def _find_workload_kind(request: HttpRequest, row: KubeObject | None) -> str:
     """Return the kind of the workload that is changed, or added with `?workload=KIND`, or "" for any other object."""
     if row is not None:
         return row.kind if has_pod_template(row) else ""
-    kind = request.POST.get("workload") or request.GET.get("workload", "")
+    kind = request.POST.get("workload") or request.GET.get("workload") or _find_listed_kind(request)
     return kind if kind in ADDABLE_KINDS else ""
 
 
@@ -54,12 +84,34 @@ class KubeObjectAdmin(ScaleAction):
     plural = "Other objects"
     identity = ("cluster", "kind", "namespace", "name")
     list_display = ("name", "kind", "namespace", "cluster", "age", "board")
-    list_filter = ("cluster", ("kind", NamedValues), ("namespace", NamedValues))
+    list_filter = ("cluster", _GroupFilter, ("kind", NamedValues), ("namespace", NamedValues))
     search_fields = ("name", "kind", "namespace", "labels")
+
+    def changelist_view(self, request: HttpRequest, extra_context: Any = None) -> HttpResponse:
+        context = dict(extra_context or {})
+        if group := KIND_GROUPS.get(read_filter(request, GROUP)):
+            context["title"] = group.title
+        return super().changelist_view(request, context)
+
+    def get_changelist_instance(self, request: HttpRequest) -> Any:
+        changelist: Any = super().get_changelist_instance(request)
+        changelist.group = KIND_GROUPS.get(read_filter(request, GROUP))
+        return changelist
+
+    def get_list_display(self, request: HttpRequest) -> Any:
+        if _find_listed_kind(request) == "PriorityClass":
+            return ("name", "value", "cluster", "age")
+        return super().get_list_display(request)
+
+    @admin.display(description="Value")
+    def value(self, obj: KubeObject) -> Any:
+        return obj.manifest.get("value", 0)
 
     def get_form(self, request: HttpRequest, obj: Any = None, change: bool = False, **kwargs: Any) -> Any:
         if kind := _find_workload_kind(request, obj):
             kwargs["form"] = build_workload_form(kind, is_new=obj is None)
+        elif _adds_priority_class(request, obj):
+            kwargs["form"] = NewPriorityClassForm
         return super().get_form(request, obj, change, **kwargs)
 
     def render_change_form(self, request: HttpRequest, context: dict[str, Any], *args: Any, **kwargs: Any) -> Any:
@@ -67,6 +119,8 @@ class KubeObjectAdmin(ScaleAction):
             context |= (
                 {"noun": kind} if context["original"] else {"title": f"Add {kind}", "whole": False, "new_kind": kind}
             )
+        elif _adds_priority_class(request, context["original"]):
+            context |= {"title": "Add PriorityClass", "whole": False}
         return super().render_change_form(request, context, *args, **kwargs)
 
     def page_of(self, obj: KubeObject) -> str:
@@ -75,9 +129,11 @@ class KubeObjectAdmin(ScaleAction):
         return f"{obj.cluster.get_absolute_url()}workloads/{obj.kind}/{obj.namespace}/{obj.name}/"
 
     def get_fieldsets(self, request: Any, obj: Any = None) -> Any:
-        """Return the fieldsets. Unless it is for a workload, the add form has only the cluster and the YAML."""
+        """Return the fieldsets. For most kinds, the add form has only the cluster and the YAML."""
         if kind := _find_workload_kind(request, obj):
             return list_workload_fieldsets(kind, is_new=obj is None)
+        if _adds_priority_class(request, obj):
+            return ((None, {"fields": ("cluster", *NewPriorityClassForm.parts)}), YAML)
         if obj is None:
             return ((None, {"fields": ("cluster", *YAML[1]["fields"])}),)
         return (("Labels and annotations", {"fields": ("labels", "annotations")}), YAML)

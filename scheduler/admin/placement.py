@@ -6,9 +6,11 @@ from django import forms
 
 from scheduler.admin.columns import SelectorRows, TolerationRows
 from scheduler.admin.forms import ManifestForm
-from scheduler.admin.paths import Path, found, put
+from scheduler.admin.paths import Path, found, list_mappings, put
+from scheduler.admin.priorities import choose_priority_class
 from scheduler.admin.rule_rows import NodeAffinityRows, PodAffinityRows, PodAntiAffinityRows, SpreadRows, TopologyRows
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.values.integers import parse_whole_number
 
 _AFFINITIES = ("node_affinity", "pod_affinity", "pod_anti_affinity")
 _SPEC_PATHS = {
@@ -31,7 +33,7 @@ PLACEMENT_FOLDS = (
     fold_fields("Topology spread", "spread"),
     fold_fields("Affinity", *_AFFINITIES),
     fold_fields("Tolerations", "tolerations"),
-    fold_fields("Priority class", "priority_class"),
+    fold_fields("Priority", "priority_class"),
 )
 
 
@@ -54,13 +56,51 @@ class PlacementForm(ManifestForm):
     pod_anti_affinity = PodAntiAffinityRows(label="Pod anti-affinity")
     tolerations = TolerationRows(help_text="Exists takes no value; Gt and Lt take an integer.")
     priority_class = forms.CharField(
-        required=False, max_length=253, widget=forms.TextInput({"data-suggests": "priority key", "autocomplete": "off"})
+        required=False,
+        max_length=253,
+        label="Priority",
+        widget=forms.TextInput({"data-suggests": "priority key", "autocomplete": "off"}),
+        help_text="A PriorityClass or a number. A number uses a class with that value, which is added if needed.",
     )
 
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        # The number that was last typed. The form carries it along once the field shows the name of its class.
+        self.priority_number = parse_whole_number(self.data.get("priority_number", ""), signed=True)
+
     def read_pod_labels(self) -> Any:
-        """Return the labels that the pods will have. A new template gets `app=NAME`."""
+        """Return the labels of the pods as the form showed them. Without a draft, a new template gets `app=NAME`."""
         labels = found(self.shown or {}, (*self.pod_path, "metadata", "labels"))
         return labels if self.shown else {"app": self.data.get("name", "").strip()}
+
+    def read_bare_priority(self) -> Any:
+        """Return the YAML's `spec.priority` if no class stands for it, as an import allows."""
+        spec = found(getattr(self, "result", self.shown) or {}, (*self.pod_path, "spec"))
+        return None if found(spec, ("priorityClassName",)) else found(spec, ("priority",))
+
+    def clean_priority_class(self) -> str:
+        text: str = self.cleaned_data["priority_class"]
+        number = parse_whole_number(text, signed=True)
+        if number is None or text == self._drawn_values["priority_class"]:
+            return text
+        with self.read_state() as state:
+            name, _ = choose_priority_class(state, number)
+        self.priority_number = number
+        return name
+
+    def list_prerequisites(self) -> list[Manifest]:
+        if self.priority_number is None:
+            return []
+        with self.read_state() as state:
+            name, manifests = choose_priority_class(state, self.priority_number)
+        return manifests if found(self.result, self.parts["priority_class"]) == name else []
+
+    def rename_object(self, manifest: Manifest, name: str) -> None:
+        """Also rename a template's `app=NAME` label, and the selectors that repeat it."""
+        old = found(manifest, ("metadata", "name"))
+        if self.pod_path and old and found(manifest, (*self.pod_path, "metadata", "labels", "app")) == old:
+            _replace_app_label(manifest["spec"], old, name)
+        super().rename_object(manifest, name)
 
     def _value(self, name: str, sent: Any, drawn: Any) -> tuple[Any, Any]:
         self.prepare_field(name)
@@ -84,3 +124,18 @@ class PlacementForm(ManifestForm):
         if written.keys() & _AFFINITIES and not found(manifest, affinity):
             put(manifest, affinity, None)
         return manifest
+
+
+def _replace_app_label(value: Any, old: str, new: str) -> None:
+    if isinstance(value, list):
+        for item in value:
+            _replace_app_label(item, old, new)
+    elif isinstance(value, dict):
+        for key in ("labels", "matchLabels"):
+            if found(value, (key, "app")) == old:
+                value[key]["app"] = new
+        if isinstance(selector := value.get("labelSelector") or value.get("selector"), dict):
+            for expression in list_mappings(selector, "matchExpressions"):
+                if expression.get("key") == "app" and isinstance(expression.get("values"), list):
+                    expression["values"] = [new if text == old else text for text in expression["values"]]
+        _replace_app_label(list(value.values()), old, new)

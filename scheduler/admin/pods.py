@@ -12,12 +12,15 @@ from django.utils.safestring import SafeString
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, PodLabelRows
 from scheduler.admin.containers import ContainerRows
+from scheduler.admin.drafts import choose_name, draft_pod_spec
 from scheduler.admin.filters import NamedValues
+from scheduler.admin.forms import build_count_field
 from scheduler.admin.placement import PLACEMENT_FOLDS, PlacementForm, fold_fields, locate_placement
 from scheduler.admin.pod_actions import PodActions, find_top_owners
 from scheduler.admin.redirects import link
-from scheduler.admin.rows import Rows
 from scheduler.engine.formatting import count
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.state.state import SimulationState
 from scheduler.models import Event, Pod, QueueEntry
 
 CONTAINERS = ("spec", "containers")
@@ -38,6 +41,7 @@ class PodForm(PlacementForm):
 
     namespace = forms.CharField(max_length=63, initial="default")
     name = forms.CharField(max_length=253)
+    count = build_count_field()
     labels = PodLabelRows()
     scheduler_name = forms.CharField(
         required=False, max_length=253, label="Scheduler", help_text="Defaults to default-scheduler."
@@ -49,10 +53,9 @@ class PodForm(PlacementForm):
         model = Pod
         fields = ("cluster",)
 
-    def __init__(self, *args: Any, **kwargs: Any) -> None:
-        super().__init__(*args, **kwargs)
-        if not self.instance.pk:
-            self.initial.update(namespace="default", containers=Rows([{"name": "main"}]))
+    def build_draft(self, state: SimulationState | None) -> Manifest:
+        metadata = {"name": choose_name("pod", self.list_taken_names(state)), "namespace": "default"}
+        return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": draft_pod_spec()}
 
     def read_pod_labels(self) -> Any:
         try:
@@ -87,7 +90,7 @@ class PodAdmin(PodActions):
     search_fields = ("name", "namespace", "node_name", "owner", "labels")
     search_help_text = "Search by name, namespace, node, label (app=web) or direct owner, such as a ReplicaSet."
     fieldsets = (
-        (None, {"fields": ("cluster", "namespace", "name")}),
+        (None, {"fields": ("cluster", "namespace", "name", "count")}),
         (None, {"fields": ("containers", "labels", "node_selector")}),
         *PLACEMENT_FOLDS,
         fold_fields("Scheduler", "scheduler_name"),

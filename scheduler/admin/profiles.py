@@ -10,8 +10,10 @@ from django.utils.safestring import SafeString
 
 from scheduler import store
 from scheduler.admin.base import ServiceAdmin, actor_of, by_cluster
+from scheduler.admin.drafts import choose_name
 from scheduler.admin.fields import YamlField
 from scheduler.admin.forms import ModelForm
+from scheduler.admin.navigation import find_current_cluster
 from scheduler.admin.redirects import link
 from scheduler.admin.undoing import record_commit
 from scheduler.engine.config.decode import API_VERSION, KIND
@@ -100,6 +102,11 @@ class ProfileAdmin(ServiceAdmin):
         obj = self.get_object(request, object_id) if object_id else None
         context = {**(extra_context or {}), "viewed": obj and self.viewed(request, obj)}
         return super().changeform_view(request, object_id, form_url, context)
+
+    def get_changeform_initial_data(self, request: HttpRequest) -> dict[str, Any]:
+        profiles = Profile.objects.filter(cluster=find_current_cluster(request))
+        name = choose_name("scheduler", set(profiles.values_list("scheduler_name", flat=True)))
+        return {"scheduler_name": name, **super().get_changeform_initial_data(request)}
 
     def save_model(self, request: HttpRequest, obj: Profile, form: Any, change: bool) -> None:
         cluster_id = obj.cluster_id or form.cleaned_data["cluster"].pk

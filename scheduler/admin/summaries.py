@@ -2,21 +2,30 @@
 
 from collections.abc import Iterable
 
-from django.forms import BaseForm, BoundField
+from django.forms import BaseForm, BooleanField, BoundField, IntegerField
 
+from scheduler.admin.placement import PlacementForm
 from scheduler.admin.rows import Row, RowsField
 from scheduler.admin.rule_rows import SpreadRows
 from scheduler.engine.formatting import count
 
 
 def summarize_fields(form: BaseForm, names: Iterable[str]) -> str:
-    return ", ".join(filter(None, (_summarize_field(form[name]) for name in names))) or "none"
+    fields = [form[name] for name in names]
+    nothing = "none" if isinstance(fields[0].field, RowsField) else "default"
+    return ", ".join(filter(None, map(_summarize_field, fields))) or nothing
 
 
 def _summarize_field(bound: BoundField) -> str:
     field, value = bound.field, bound.value()
+    if bound.name == "priority_class" and isinstance(bound.form, PlacementForm):
+        value = value or bound.form.read_bare_priority()
+    if isinstance(field, BooleanField):
+        return bound.label.lower() if field.to_python(value) else ""
+    if isinstance(field, IntegerField) and value not in field.empty_values:
+        return f"{bound.label.lower()} {value}"
     if not isinstance(field, RowsField):
-        return str(value or "default")
+        return str(value or "")
     if not value:
         return ""
     return _summarize_spread(value) if isinstance(field, SpreadRows) else count(len(value), field.noun)

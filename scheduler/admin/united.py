@@ -11,17 +11,22 @@ from django.contrib import admin
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, PairRows
 from scheduler.admin.containers import ContainerRows
+from scheduler.admin.drafts import draft_pod_spec, draft_workload_metadata
 from scheduler.admin.filters import NamedValues
-from scheduler.admin.paths import Path, found
+from scheduler.admin.paths import Path, found, list_mappings, put
 from scheduler.admin.placement import PLACEMENT_FOLDS, PlacementForm, fold_fields, locate_placement
-from scheduler.admin.rows import Rows
+from scheduler.admin.rows import WAS, Rows
 from scheduler.admin.scale_action import ScaleAction
-from scheduler.admin.subsets import SubsetRows
+from scheduler.admin.subsets import SubsetRows, draft_subsets
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.uniteddeployment import WorkloadKind
+from scheduler.engine.objects.uniteddeployment import CRITICAL_SECONDS, UNSCHEDULABLE_SECONDS, WorkloadKind
+from scheduler.engine.state.state import SimulationState
 from scheduler.models import UnitedDeployment
 
 TEMPLATE = ("spec", "template")
+_ADAPTIVE = ("spec", "topology", "scheduleStrategy", "adaptive")
+_PARTITIONS = ("spec", "updateStrategy", "manualUpdate", "partitions")
+_MAX_SECONDS = 2**31 - 1
 KINDS = {kind.label: kind for kind in (WorkloadKind.CLONE_SET, *WorkloadKind)}
 """Workload kinds by display name, starting with the default, CloneSet."""
 
@@ -35,6 +40,9 @@ class UnitedDeploymentForm(PlacementForm):
         "labels": ("metadata", "labels"),
         "replicas": ("spec", "replicas"),
         "strategy": ("spec", "topology", "scheduleStrategy", "type"),
+        "reschedule_seconds": (*_ADAPTIVE, "rescheduleCriticalSeconds"),
+        "unschedulable_seconds": (*_ADAPTIVE, "unschedulableDuration"),
+        "reserves": (*_ADAPTIVE, "reserveUnschedulablePods"),
         "subsets": ("spec", "topology", "subsets"),
         "annotations": ("metadata", "annotations"),
     }
@@ -47,6 +55,27 @@ class UnitedDeploymentForm(PlacementForm):
         required=False,
         choices=(("", "Fixed (default)"), ("Fixed", "Fixed"), ("Adaptive", "Adaptive")),
         help_text="Adaptive moves pods that stay Pending too long to another subset.",
+    )
+    reschedule_seconds = forms.IntegerField(
+        required=False,
+        min_value=0,
+        max_value=_MAX_SECONDS,
+        label="Reschedule after",
+        help_text="If Strategy is Adaptive, the seconds that a pod may be Pending before its subset is unschedulable. "
+        f"Default: {CRITICAL_SECONDS}.",
+    )
+    unschedulable_seconds = forms.IntegerField(
+        required=False,
+        min_value=0,
+        max_value=_MAX_SECONDS,
+        label="Unschedulable for",
+        help_text=f"Seconds that the subset then stays unschedulable. Default: {UNSCHEDULABLE_SECONDS}.",
+    )
+    reserves = forms.BooleanField(  # a menu, because a request that omits a checkbox would clear it
+        required=False,
+        label="Reserve pods",
+        widget=forms.Select(choices=((False, "No"), (True, "Yes"))),
+        help_text="Keep unschedulable pods while substitutes run in other subsets.",
     )
     subsets = SubsetRows(
         help_text="Subsets are filled in order. Set replicas (3 or 20%), or min and max; rows without either share "
@@ -63,22 +92,53 @@ class UnitedDeploymentForm(PlacementForm):
         model = UnitedDeployment
         fields = ("cluster",)
 
-    def __init__(self, *args: Any, **kwargs: Any) -> None:
-        instance, given = kwargs.get("instance"), args[0] if args else kwargs.get("data")
-        stored = (instance.manifest if instance is not None and instance.pk else None) or {}
-        asked = KINDS.get((given or {}).get("workload", ""), WorkloadKind.CLONE_SET)
-        self.template = template_of(stored) or asked
+    def build_draft(self, state: SimulationState | None) -> Manifest:
+        subsets, metadata = draft_subsets(state), draft_workload_metadata(state, self.kind, "united")
+        spec = {"replicas": 2 * len(subsets), "topology": {"subsets": subsets}}
+        draft = {"apiVersion": self.api_version, "kind": self.kind, "metadata": metadata, "spec": spec}
+        complete(draft, WorkloadKind.CLONE_SET)
+        put(draft, containers_of(WorkloadKind.CLONE_SET)[:-1], draft_pod_spec())
+        return draft
+
+    def locate_parts(self, manifest: Manifest) -> None:
+        self.template = template_of(manifest) or KINDS.get(self.data.get("workload", ""), WorkloadKind.CLONE_SET)
         self.pod_path = containers_of(self.template)[:-2]
         self.parts = {**type(self).parts, "containers": containers_of(self.template), **locate_placement(self.pod_path)}
-        super().__init__(*args, **kwargs)
-        if not self.instance.pk:
-            self.initial.update(namespace="default", replicas=1, containers=Rows([{"name": "main"}]))
 
     def assembled(self, cleaned: dict[str, Any], written: dict[str, Any]) -> dict[str, Any]:
+        drawn_kind = self.template
         manifest = super().assembled(cleaned, written)
-        if not self.instance.pk and not cleaned["manifest"]:
+        if "subsets" in written:
+            _update_partitions(manifest, list_mappings(self._drawn_values["subsets"]), cleaned["subsets"])
+        if self.instance.pk:
+            return manifest
+        if not (cleaned["manifest"] or self.shown):
             complete(manifest, self.template)
+        chosen_kind = KINDS.get(cleaned.get("workload", ""), drawn_kind)
+        if chosen_kind is not drawn_kind and template_of(manifest):
+            templates = found(manifest, TEMPLATE)
+            templates[chosen_kind.field] = templates.pop(self.template.field)
         return manifest
+
+    def show(self, manifest: dict[str, Any]) -> None:
+        super().show(manifest)
+        self.data["workload"] = self.template.label  # type: ignore[index]
+
+
+def _update_partitions(manifest: Manifest, old_subsets: list[Manifest], rows: Rows) -> None:
+    """Remove the partitions of removed subsets, and move those of renamed ones."""
+    partitions = found(manifest, _PARTITIONS)
+    names = {row["name"].strip() for row in rows}
+    if not isinstance(partitions, dict) or len(names) < len(rows):  # a repeated name is reported, and loses nothing
+        return
+    names_by_index = {row[WAS]: row["name"].strip() for row in rows}
+    for index, subset in enumerate(old_subsets):
+        old_name = str(subset.get("name"))
+        if old_name in partitions and old_name not in names:
+            partition = partitions.pop(old_name)
+            if str(index) in names_by_index:
+                partitions.setdefault(names_by_index[str(index)], partition)
+    put(manifest, _PARTITIONS, partitions)
 
 
 def template_of(manifest: Manifest) -> WorkloadKind | None:
@@ -120,6 +180,7 @@ class UnitedDeploymentAdmin(ScaleAction):
         return (
             *new,
             ("Replicas", {"fields": ("replicas", "strategy", "subsets")}),
+            fold_fields("Adaptive strategy", "reschedule_seconds", "unschedulable_seconds", "reserves"),
             ("Template", {"fields": (*template, "node_selector")}),
             *PLACEMENT_FOLDS,
             fold_fields("Labels and annotations", "labels", "annotations"),

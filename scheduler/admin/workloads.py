@@ -7,11 +7,12 @@ from django import forms
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, PairRows
 from scheduler.admin.containers import ContainerRows, RequestRows
+from scheduler.admin.drafts import draft_pod_spec, draft_workload_metadata
 from scheduler.admin.paths import Path, found, put
 from scheduler.admin.placement import PLACEMENT_FOLDS, PlacementForm, fold_fields, locate_placement
-from scheduler.admin.rows import Rows
 from scheduler.engine.objects import api_kind, get_kind, select_kinds
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.state.state import SimulationState
 from scheduler.models import KubeObject
 
 ADDABLE_KINDS = select_kinds(lambda kind: kind.has_template and kind.name != "Job")
@@ -74,14 +75,22 @@ class _NewWorkloadForm(_WorkloadForm):
     name = forms.CharField(max_length=253)
     containers = ContainerRows()
 
-    def __init__(self, *args: Any, **kwargs: Any) -> None:
-        super().__init__(*args, **kwargs)
-        self.initial.update(namespace="default", replicas=1, containers=Rows([{"name": "main"}]))
+    def build_draft(self, state: SimulationState | None) -> Manifest:
+        metadata = draft_workload_metadata(state, self.kind, self.kind.lower())
+        draft = {"apiVersion": self.api_version, "kind": api_kind(self.kind), "metadata": metadata}
+        if "replicas" in self.parts:
+            put(draft, self.parts["replicas"], 1)
+        self._label_pods(draft, {"app": metadata["name"]})
+        put(draft, (*self.pod_path, "spec"), draft_pod_spec())
+        return draft
+
+    def _label_pods(self, manifest: Manifest, labels: dict[str, str]) -> None:
+        selector = ("selector",) if self.kind == "ReplicationController" else ("selector", "matchLabels")
+        for path in (("spec", *selector), (*self.pod_path, "metadata", "labels")):
+            put(manifest, path, dict(labels))
 
     def assembled(self, cleaned: dict[str, Any], written: dict[str, Any]) -> Manifest:
         manifest = super().assembled(cleaned, written)
-        if not cleaned["manifest"]:
-            manifest["kind"] = api_kind(self.kind)
-            for path in (("spec", "selector", "matchLabels"), (*self.pod_path, "metadata", "labels")):
-                put(manifest, path, self.read_pod_labels())
+        if not (cleaned["manifest"] or self.shown):
+            self._label_pods(manifest, self.read_pod_labels())
         return manifest

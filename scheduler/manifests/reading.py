@@ -127,6 +127,7 @@ class Reader:
     """
 
     trusts_servers = True
+    keeps_lone_custom_resources = False  # as a whole cluster, they would leave nothing to simulate
 
     def __init__(self, limits: Limits = DEFAULT, progress: Progress | None = None, *, webhooks: bool = True) -> None:
         """Create an empty reader. With `webhooks`, objects that OpenKruise's webhook would reject are invalid."""
@@ -198,7 +199,7 @@ class Reader:
                 done += 1
                 self._judge(key, entry, classes)
         self.progress("Checking objects", total, total)
-        if all(key[0] in self._reduced_kinds for key in self.entries):  # there would be nothing to simulate
+        if not self.keeps_lone_custom_resources and all(key[0] in self._reduced_kinds for key in self.entries):
             for key, entry in list(self.entries.items()):
                 self.leave_out(key, kinds.why_ignored(entry.manifest["apiVersion"], entry.manifest["kind"]))
 

@@ -47,7 +47,7 @@ def describe_change(cluster_id: int, first: int, last: int) -> Change:
             objects.append(Event(pk=row.pk, seq=row.seq, kind="ObjectDeleted", object_key=row.object_key))
     if not objects:
         return _describe_settings(rows)
-    lead = objects[0]
+    lead = next((row for row in objects if not row.object_key.startswith("PriorityClass/")), objects[0])
     kind = _split_key(lead.object_key)[0]
     alike = [row for row in objects if (row.kind, _split_key(row.object_key)[0]) == (lead.kind, kind)]
     keys = tuple(_split_key(row.object_key) for row in alike[:_MAX_COMPARED])

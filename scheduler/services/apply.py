@@ -30,21 +30,27 @@ def read_manifests(text: bytes) -> tuple[dict[ObjectKey, Manifest], list[str]]:
     """
     reader = Reader(LIMITS)
     reader.read([Source("body", content=text)])
-    for entry in reader.entries.values():
-        entry.needs_class = ""  # the cluster may have the PriorityClass; admission checks that
-    reader.check()
+    warnings = check_objects(reader)
     if errors := list(reader.report.faults):
         places = (", ".join(filter(None, (one.object, f"line {one.line}" if one.line else ""))) for one in errors)
         raise InvalidObject([Invalid(one.message, place or "body") for one, place in zip(errors, places, strict=True)])
-    warnings = [f"Skipped {kind} ({count}): {why}." for (kind, why), count in reader.report.ignored.items()]
-    warnings += map(str, [*reader.warnings.notices(), *reader.unknown.list_notices()])
-    if reader.configurations:
-        warnings.append("The scheduler configuration was not applied.")
     if not reader.entries:
         raise Invalid(" ".join(["contains no objects to apply.", *warnings]), "body")
     return {
         key: reader.entries[key].manifest for key in sorted(reader.entries, key=lambda key: rank_of(key[0]))
     }, warnings
+
+
+def check_objects(reader: Reader, kube_version: str | None = None) -> list[str]:
+    """Have a reader check its objects as additions to a stored cluster, and return its warnings."""
+    for entry in reader.entries.values():
+        entry.needs_class = ""  # the cluster may have the PriorityClass; admission checks that
+    reader.check(kube_version)
+    warnings = [f"Skipped {kind} ({count}): {why}." for (kind, why), count in reader.report.ignored.items()]
+    warnings += map(str, [*reader.warnings.notices(), *reader.unknown.list_notices()])
+    if reader.configurations:
+        warnings.append("The scheduler configuration was not applied.")
+    return warnings
 
 
 def apply_manifests(

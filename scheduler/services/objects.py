@@ -1,6 +1,7 @@
 """Creates, updates and deletes the Kubernetes objects of a stored cluster, as kubectl would."""
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
+from copy import deepcopy
 from functools import partial
 from itertools import chain
 from typing import Any
@@ -47,10 +48,17 @@ def objects_apply(
 
 
 def apply_manifests(
-    simulation: Simulation, manifests: list[dict[str, Any]], on_invalid: OnInvalid | None = None
+    simulation: Simulation,
+    manifests: list[dict[str, Any]],
+    on_invalid: OnInvalid | None = None,
+    *,
+    prepared: bool = False,
+    keeps_order: bool = False,
 ) -> list[Happened]:
     """Do `objects_apply` to a simulation, and return the events without storing them."""
-    applied = [_apply_one(simulation, index, one, on_invalid) for index, one in enumerate(manifests)]
+    applied = [
+        _apply_one(simulation, index, one, on_invalid, prepared, keeps_order) for index, one in enumerate(manifests)
+    ]
     keys = [
         key_of(kind_of(one), one)
         for one, events in zip(manifests, applied, strict=True)
@@ -60,10 +68,15 @@ def apply_manifests(
 
 
 def _apply_one(
-    simulation: Simulation, index: int, manifest: dict[str, Any], on_invalid: OnInvalid | None
+    simulation: Simulation,
+    index: int,
+    manifest: dict[str, Any],
+    on_invalid: OnInvalid | None,
+    prepared: bool = False,
+    keeps_order: bool = False,
 ) -> list[Happened]:
     try:
-        kind, admitted, exists = Admission(simulation).apply(manifest)
+        kind, admitted, exists = Admission(simulation, prepared).apply(deepcopy(manifest) if prepared else manifest)
         if not exists:
             _check_policies(simulation, kind, manifest, admitted)
     except Invalid as error:
@@ -71,7 +84,16 @@ def _apply_one(
             raise
         on_invalid(index, error)
         return []
+    if keeps_order and kind == "Pod" and not exists:
+        _separate_arrival(simulation)
     return simulation.handle(UpdateObject(kind, admitted) if exists else CreateObject(kind, admitted))
+
+
+def _separate_arrival(simulation: Simulation) -> None:
+    """Let 1 µs pass, as an import does, because the queue does not keep the order of equal times. No timer is run."""
+    due_us = simulation.next_timer_us
+    if due_us is None or due_us > simulation.now_us + 1:
+        simulation.clock.now_us += 1
 
 
 def _check_policies(simulation: Simulation, kind: str, manifest: dict[str, Any], admitted: dict[str, Any]) -> None:
@@ -97,12 +119,35 @@ def object_replace(cluster_id: int, manifest: dict[str, Any], expected: dict[str
 
     Also raises `Invalid` and `Refused`.
     """
-    key = key_of(kind_of(manifest), manifest)
+    return save_objects(cluster_id, [manifest], {key_of(kind_of(manifest), manifest): expected}, actor)
+
+
+def save_objects(
+    cluster_id: int,
+    manifests: list[dict[str, Any]],
+    expected: Mapping[ObjectKey, dict[str, Any]],
+    actor: str = "",
+    *,
+    prepared: bool = False,
+) -> Committed:
+    """Replace the objects whose stored manifests are `expected`, and create the others, as one edit.
+
+    `prepared` manifests are valid and free of nulls. Raises `ObjectModified`, `Invalid` and `Refused`.
+    """
+    keys = [key_of(kind_of(manifest), manifest) for manifest in manifests]
+
+    def refuse(index: int, error: Invalid) -> None:
+        raise Invalid(str(error), f"{keys[index][0]} {format_name(keys[index])}")
 
     def decide(simulation: Simulation) -> list[Happened]:
-        if manifest_of(cluster_id, key) != expected:
-            raise ObjectModified(f"{key[0]} {key[2]} has been modified; nothing was written.")
-        return _apply_one(simulation, 0, manifest, None)
+        for key in keys:
+            if key in expected and manifest_of(cluster_id, key) != expected[key]:
+                raise ObjectModified(f"{key[0]} {key[2]} has been modified; nothing was written.")
+            if key not in expected and simulation.cluster.get(*key) is not None:
+                raise ObjectModified(f"{key[0]} {key[2]} already exists; nothing was written.")
+        return apply_manifests(
+            simulation, manifests, refuse if len(keys) > 1 else None, prepared=prepared, keeps_order=True
+        )
 
     return write(cluster_id, decide, actor=actor)
 

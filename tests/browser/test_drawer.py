@@ -12,6 +12,7 @@ from scheduler.services.imports import cluster_import
 from scheduler.services.roles import create_roles
 from tests.browser import looks
 from tests.browser.conftest import click_and_load, elsewhere
+from tests.browser.pages import press_and_wait
 from tests.scheduler.admin_page import ZONE
 from tests.scheduler.builders import a_cluster
 
@@ -37,6 +38,27 @@ def choose_on_board(page: Page, action: str) -> None:
     page.locator("#board-edit").get_by_text(action).click()
 
 
+def test_a_new_cluster_gets_pods_and_a_uniteddeployment_in_eight_clicks_and_step_places_them(visit):
+    elsewhere(create_users)
+    page = visit().log_in("operator").open("/")
+    click_and_load(page.get_by_role("link", name="New cluster"))
+    click_and_load(find_save(page))
+    page.locator("step-bar").get_by_text("Add a pod").click()
+    find_field(page, "count").click()
+    find_field(page, "count").fill("5")
+    click_and_load(find_save(page))
+    choose_on_board(page, "Add a UnitedDeployment")
+    expect(page.get_by_text("Matches 1 node", exact=True)).to_have_count(3)
+    expect(page.locator("#queues").get_by_text("pod-5")).to_be_in_viewport()
+    click_and_load(find_save(page))
+    assert elsewhere(lambda: list(Pod.objects.values_list("node_name", flat=True))) == [""] * 5
+
+    press_and_wait(page, *"s" * 13)  # two reconciles and eleven cycles
+
+    nodes = elsewhere(lambda: list(Pod.objects.values_list("node_name", flat=True)))
+    assert (len(nodes), set(nodes)) == (11, {"node-1", "node-2", "node-3"})
+
+
 def test_an_operator_adds_a_node_a_pod_and_a_uniteddeployment_and_a_viewer_cannot(visit):
     elsewhere(create_users)
     elsewhere(cluster_import, "prod", [Source(PRODUCTION.name, PRODUCTION)])
@@ -46,8 +68,7 @@ def test_an_operator_adds_a_node_a_pod_and_a_uniteddeployment_and_a_viewer_canno
     choose_on_board(page, "Add a node")
     expect(find_field(page, "name")).to_be_focused()
     find_field(page, "name").fill("zz-new")
-    page.locator(f"[data-row]:has([value='{ZONE}']) [name=labels-value]").fill("zz-last")
-    expect(page.get_by_text("On no node yet", exact=True)).to_be_visible()
+    find_field(page, "zone").fill("zz-last")
     click_and_load(find_save(page))
     expect(page.locator("[data-node=zz-new][data-edited]")).to_be_in_viewport()
     expect(page.locator("[data-message]")).to_have_count(1)
@@ -76,12 +97,12 @@ def test_an_operator_adds_a_node_a_pod_and_a_uniteddeployment_and_a_viewer_canno
         find_field(page, name).fill(text)
     expect(page.get_by_text("Matches no node", exact=True)).to_be_visible()
     find_field(page, "subsets-nodes").fill(f"{ZONE}=zz-last")
-    expect(page.get_by_text("Matches 1 node", exact=True)).to_be_visible()
+    expect(page.locator(".field-subsets .label-match").last).to_contain_text("Matches 1 node")
     assert looks.violations_in_both(page) == []
     click_and_load(find_save(page))
     expect(page.locator("tr[data-edited]")).to_contain_text("zonal")
     subsets = elsewhere(lambda: UnitedDeployment.objects.get(name="zonal").manifest["spec"]["topology"]["subsets"])
-    assert subsets[0]["nodeSelectorTerm"]["matchExpressions"][0]["values"] == ["zz-last"]
+    assert subsets[-1]["nodeSelectorTerm"]["matchExpressions"][0]["values"] == ["zz-last"]
 
     address = page.get_by_role("link", name="Add", exact=True).get_attribute("href")
     visitor.log_in("viewer").open("/c/prod/uniteddeployments/")
@@ -110,9 +131,10 @@ def test_typed_input_survives_escape_an_error_the_network_and_an_expired_login(v
     taint.press("Escape")  # Playwright answers the question with Cancel
     find_save(page).click()
     expect(drawer.locator(".field-taints .errorlist")).to_contain_text("effect")
+    expect(find_field(page, "manifest")).to_have_value(re.compile("key: dedicated"))
     find_field(page, "taints-effect").select_option("NoSchedule")
     page.get_by_role("tab", name="YAML").click()
-    expect(find_field(page, "manifest")).to_have_value(re.compile("key: dedicated"))
+    expect(find_field(page, "manifest")).to_have_value(re.compile("effect: NoSchedule"))
     page.route("**/admin/**", lambda route: route.abort())
     find_save(page).click()
     expect(drawer).to_contain_text("The server did not respond")

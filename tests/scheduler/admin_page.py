@@ -4,6 +4,7 @@ from collections.abc import Iterable, Sequence
 from html.parser import HTMLParser
 from typing import Any
 
+from django.contrib.auth.models import Permission, User
 from django.urls import reverse
 
 from scheduler.admin.rows import RowsField
@@ -37,6 +38,13 @@ PLACEMENT = {
 
 def page(model, name="changelist", *args) -> str:
     return reverse(f"admin:scheduler_{model._meta.model_name}_{name}", args=args)
+
+
+def log_in_with(client, *permissions: str) -> User:
+    user = User.objects.create_user("limited", is_staff=True)
+    user.user_permissions.set(Permission.objects.filter(codename__in=permissions))
+    client.force_login(user)
+    return user
 
 
 def opened(client, url: str) -> Fields:
@@ -131,7 +139,7 @@ class _Form(HTMLParser):
 
     def _end_area(self) -> None:
         if self.area and not self.hidden:
-            text = self.fields[self.area][-1]
+            text = self.fields[self.area][-1].replace("\r\n", "\n")
             self.fields[self.area][-1] = text.removeprefix("\n").replace("\n", "\r\n")
         self.area = ""
 

@@ -137,8 +137,8 @@ def test_waiting_pods_move_when_an_edit_in_the_admin_helps_them(cluster, admin_c
         pytest.param("manifest", "kind: Node\nmetadata: {name: other}", "cannot be changed", id="other name"),
         pytest.param(
             "manifest",
-            "kind: Node\nmetadata: {name: node-0, ownerReferences: 5}",
-            "Line 2: metadata.ownerReferences",
+            "apiVersion: v1\nkind: Node\nmetadata: {name: node-0, ownerReferences: 5}",
+            "Line 3: metadata.ownerReferences",
             id="type",
         ),
     ],
@@ -213,8 +213,6 @@ def test_other_kinds_are_edited_as_yaml(cluster, admin_client):
     assert save(admin_client, service, manifest=text).status_code == 302
     service.refresh_from_db()
     assert service.manifest["spec"] == {"selector": {"app": "other"}}
-    answer = add(admin_client, KubeObject, manifest="kind: Pod\nmetadata: {name: x}")
-    assert "To add a Pod, use the pods page" in str(errors(answer))
 
 
 def test_a_united_deployment_is_scaled(cluster, admin_client):

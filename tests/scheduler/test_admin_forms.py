@@ -92,12 +92,12 @@ def test_rows_are_written_into_the_yaml_and_the_yaml_into_rows_without_saving(cl
     assert node.manifest["metadata"]["labels"] == {"team": "blue"}
 
 
-def test_one_thing_changed_to_two_in_rows_and_yaml_is_told(cluster, admin_client):
+def test_a_changed_field_is_written_over_the_yaml(cluster, admin_client):
     node = Node.objects.get(cluster=cluster)
     text = opened(admin_client, page(Node, "change", node.pk))["manifest"][0]
     other = text.replace("hostname: node-0", "hostname: here")
-    answer = save(admin_client, node, labels=[("kubernetes.io/hostname", "there")], manifest=other)
-    assert "and the YAML were changed to different values" in str(errors(answer)["labels"])
+    save(admin_client, node, labels=[("kubernetes.io/hostname", "there")], manifest=other)
+    assert Node.objects.get().manifest["metadata"]["labels"] == {"kubernetes.io/hostname": "there"}
 
 
 def test_the_second_of_two_editors_is_told_and_saves_both_changes(cluster, admin_client):
@@ -135,10 +135,10 @@ def test_a_save_that_is_overtaken_at_the_last_moment_is_told_as_well(cluster, ad
 
 
 def test_what_a_save_is_refused_for_is_told_in_the_form(cluster, admin_client, monkeypatch):
-    def refuse(*_):
+    def refuse(*_, **__):
         raise objects.Refused("Not now.")
 
-    monkeypatch.setattr("scheduler.admin.base.object_replace", refuse)
+    monkeypatch.setattr("scheduler.admin.base.save_objects", refuse)
     answer = save(admin_client, Node.objects.get(cluster=cluster), labels=[("team", "red")])
     assert errors(answer)["__all__"] == ["Not now."]
     assert fields_of(answer)["labels-value"] == ["red", ""]

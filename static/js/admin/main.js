@@ -3,7 +3,7 @@ import { NOT_ONE, parsedAmount } from './amount.js';
 import { startHints } from './hints.js';
 import { startLines } from './lines.js';
 import { startOver } from './over.js';
-import { openTab, startTabs } from './tabs.js';
+import { openTab, redraft, startTabs } from './tabs.js';
 
 const content = document.getElementById('content-main');
 
@@ -78,6 +78,17 @@ content.addEventListener('click', (event) => {
 content.addEventListener('input', (event) => {
   const row = event.target.closest('[data-row]');
   if (row) tellAmount(row);
+  for (const offer of content.querySelectorAll('[data-offer]')) offer.remove();
+});
+
+// The name, zones and size that an add form opens with depend on its cluster.
+let isEdited = Boolean(content.querySelector('.errorlist, [data-offer]'));
+content.addEventListener('input', ({ target }) => {
+  isEdited ||= target.name !== 'cluster';
+  if (isEdited || !target.value || content.closest('#edit-drawer')) return;
+  const url = new URL(location.href);
+  url.searchParams.set('cluster', target.selectedOptions[0].text);
+  redraft(url, start);
 });
 
 content.addEventListener('keydown', (event) => {
@@ -97,10 +108,12 @@ const meant = (form) => {
 };
 
 start();
-// Where something is wrong one begins there, and else at the first field that is still to be filled in.
+// Where something is wrong one begins there, and else at the name or the first empty field.
 export function focusForm(form, isNew) {
   const wrong = meant(form) ?? form?.querySelector('.errors :is(input, select, textarea):not([type=hidden]), [aria-invalid=true]');
-  const empty = isNew && [...form.querySelectorAll('[data-panel] :is(input[type=text], select, textarea.lines)')].find((one) => !one.value && one.offsetWidth);
-  (wrong?.offsetWidth ? wrong : empty || null)?.focus();
+  const empty = isNew && [...form.querySelectorAll('[data-panel] :is(input[type=text], select, textarea.lines)')].find((one) => (!one.value || one.name === 'name') && one.offsetWidth);
+  const target = wrong?.offsetWidth ? wrong : form?.querySelector('[data-offer] ul') ?? (empty || null);
+  target?.focus();
+  if (target === empty) target?.select?.();
 }
 addEventListener('load', () => focusForm(content.querySelector('form'), document.querySelector('h1.is-deed')));

@@ -1,5 +1,5 @@
 // Rows and YAML are two panels of one form. Before the other one opens, the server brings it in step (nothing is saved).
-import { postForm, serializeInput } from './requests.js';
+import { postForm, request, serializeInput } from './requests.js';
 
 const form = () => document.querySelector('#content-main form');
 let sent = '';
@@ -16,8 +16,9 @@ export function startTabs() {
     other.click();
   });
   const faulty = form().querySelector('[data-panel=yaml][data-fault]') && !form().querySelector('[data-panel=rows] .errorlist');
-  select(faulty ? 'yaml' : form().querySelector('[data-tab]').value);
-  sent = written();
+  const unread = form().querySelector('[data-unread]')?.dataset.unread;
+  select(unread ?? (faulty ? 'yaml' : form().querySelector('[data-tab]').value));
+  sent = unread ? '' : written();
 }
 
 export async function openTab(name, restart) {
@@ -25,6 +26,17 @@ export async function openTab(name, restart) {
   const opens = written() === sent || (await inStep(name, restart));
   if (opens) select(name);
   form()?.querySelector('[data-tab-of][aria-selected=true]').focus(); // the form may have been drawn anew
+}
+
+// Replaces the form with the one at `url`, unless the user types in the meantime.
+export async function redraft(url, restart) {
+  const input = written();
+  const html = await request(url).then((response) => response.text()).catch(() => '');
+  const drawn = new DOMParser().parseFromString(html, 'text/html').querySelector('#content-main form');
+  if (!drawn || written() !== input) return;
+  form().replaceWith(document.adoptNode(drawn));
+  restart();
+  form().elements.cluster.focus();
 }
 
 function select(name) {
@@ -48,7 +60,6 @@ async function inStep(name, restart) {
     if (!asked.isConnected) return false;
     if (written() !== input) return inStep(name, restart);
     const unread = drawn.querySelector('[data-unread]')?.dataset.unread;
-    if (unread) drawn.querySelector('[data-tab]').value = unread;
     form().replaceWith(document.adoptNode(drawn));
     restart();
     return !unread;

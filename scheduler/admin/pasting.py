@@ -1,0 +1,86 @@
+"""Read the text of a form's YAML tab with the import's reader."""
+
+from dataclasses import dataclass, field
+from typing import Any
+
+from django.core.exceptions import ValidationError
+
+from scheduler.admin.fields import YamlField
+from scheduler.engine.objects.base import Manifest
+from scheduler.manifests.file_errors import InputProblem
+from scheduler.manifests.reading import DUPLICATE_KEY, Reader
+from scheduler.manifests.sources import Source
+from scheduler.services.apply import LIMITS, check_objects
+
+
+class ManifestField(YamlField):
+    """Shows a manifest as YAML, and leaves the submitted text for the form to read, which knows the cluster."""
+
+    def to_python(self, value: Any) -> Any:
+        return str(value or "").replace("\r\n", "\n")
+
+
+@dataclass(frozen=True)
+class Paste:
+    """The objects of a text, in the order in which to create them. `errors` say why an import would refuse it."""
+
+    manifests: list[Manifest]
+    warnings: list[str] = field(default_factory=list)
+    errors: list[str] = field(default_factory=list)
+    is_imported: bool = False  # the import's reader has normalised the objects
+
+
+def read_new_objects(text: str, kube_version: str, *, takes_any_kind: bool) -> Paste:
+    """Read the text of an add form. Raises `ValidationError`.
+
+    A single mapping in which an import finds no object is returned as it is, because the fields may complete it.
+    With `takes_any_kind`, so is a lone custom resource, which an import would reduce.
+    """
+    paste = _import_text(text, kube_version, not takes_any_kind)
+    if paste.manifests:
+        return paste
+    try:
+        return Paste([_read_mapping(text)], errors=paste.errors)
+    except ValidationError:
+        raise ValidationError(paste.errors) from None
+
+
+def read_changed_object(text: str, kube_version: str) -> Paste:
+    """Read the text of a change form. A plain manifest is not normalised, which could drop stored fields."""
+    errors: list[str] = []
+    try:
+        manifest = _read_mapping(text)
+        if "items" not in manifest or not str(manifest.get("kind")).endswith("List"):
+            return Paste([manifest])
+    except ValidationError as error:
+        errors = error.messages
+    paste = _import_text(text, kube_version)
+    if len(paste.manifests) > 1:
+        raise ValidationError("Enter exactly one object. To apply several, paste them into an Add form.")
+    if not paste.manifests or any(DUPLICATE_KEY in warning for warning in paste.warnings):
+        raise ValidationError(errors or paste.errors or paste.warnings)
+    return Paste(paste.manifests, paste.warnings)
+
+
+def _read_mapping(text: str) -> Manifest:
+    return YamlField().to_python(text)
+
+
+def _import_text(text: str, kube_version: str, keeps_lone_custom_resources: bool = False) -> Paste:
+    reader = Reader(LIMITS)
+    reader.keeps_lone_custom_resources = keeps_lone_custom_resources
+    reader.read([Source("YAML", content=text.encode(errors="replace"))])
+    is_readable, unchecked = not reader.report.faults, list(reader.entries.values())
+    warnings = check_objects(reader, kube_version)
+    errors = [_format_problem(problem) for problem in reader.report.faults]
+    if not is_readable:
+        return Paste([], errors=errors)
+    entries = sorted(unchecked if errors else reader.entries.values(), key=lambda entry: entry.order)
+    if not entries:
+        return Paste([], errors=["There is no object to add.", *warnings])
+    return Paste([entry.manifest for entry in entries], warnings, errors, is_imported=True)
+
+
+def _format_problem(problem: InputProblem) -> str:
+    line = f"Line {problem.line}" if problem.line else ""
+    return ": ".join(filter(None, (line, problem.object, problem.message)))
