@@ -19,7 +19,7 @@ function judged({ lead: _, tie: __, ...tile }, refusal) {
   const { word, own, plugin, reason, more } = refusal;
   const unnamed = own - 1 + more; // the word names one alone
   const further = more ? `, and ${plural(more, 'more reason')}` : '';
-  return { ...tile, verdict: unnamed ? `${word}, ${unnamed} more` : word, full: `${plugin}: ${reason}${further}` };
+  return { ...tile, verdict: unnamed ? `${word}, ${unnamed} other${unnamed > 1 ? 's' : ''}` : word, full: `${plugin}: ${reason}${further}` };
 }
 
 // What is said of the pod, after its name; names stand in backticks, what decides in **.

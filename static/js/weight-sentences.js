@@ -19,6 +19,7 @@ export function describePreview({ cycle, weights, leaders, totals, order }) {
   const isSame = leaders.length === 1 && leaders[0] === cycle.winner;
   const sentences = [leaders.length > 1 ? `${names} would tie at ${best}.` : `${names} would ${isSame ? 'still ' : ''}win with ${best}.`];
   if (cycle.winner && !isSame) sentences.push(`The cycle chose \`${cycle.winner}\`, and no pod moves.`);
+  if (!cycle.winner) sentences.push('This cycle finishes with its own weights.');
   const disabled = listScored(cycle).filter(({ name }) => weights[name] === 0);
   if (disabled.length) sentences.push(`0 disables scoring by ${LIST.format(disabled.map(({ short }) => short))}.`);
   const added = listAdded(cycle, weights);

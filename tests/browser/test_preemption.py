@@ -29,7 +29,7 @@ def test_candidates_victims_and_the_deciding_rule_are_shown(visit):
     preempting(a_pod("kept-1", cpu="4", nodeName="left"), a_pod("run-1", cpu="4", nodeName="right"))
     page = visit().open("/c/demo/cycles/1/")
     section = page.get_by_role("region", name="Preemption")
-    expect(section).to_contain_text("1 pod of lower priority must be evicted from right. Chosen over left: fewer")
+    expect(section).to_contain_text("1 pod of lower priority must be evicted from right. That node beat left")
     rows = section.get_by_role("table", name="Candidates").locator("tbody tr")
     expect(rows).to_have_count(2)
     expect(rows.nth(0)).to_contain_text("default/run-1")

@@ -128,7 +128,12 @@ def test_restart_deletes_nothing_and_run_goes_on_from_the_end_of_the_history(vis
 def test_an_edit_in_the_past_offers_a_branch(visit, writer):
     cluster = elsewhere(lambda: a_cluster(3, 2, 0, name="demo"))
     page = visit().log_in().open("/c/demo/queue/")
-    press_and_wait(page, "s", "s", "b")
+    press_and_wait(page, "s", "s", "b", "b")
+    page.reload()
+    press_and_wait(page, "s")
+    address = page.url
+    click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="Queue"))
+    assert page.url == address
     page.get_by_role("link", name="Add a node").click()
     expect(page.locator("main run-note")).to_contain_text("The past cannot be changed")
     click_and_load(page.get_by_role("button", name="Branch from here"))

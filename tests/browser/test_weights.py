@@ -47,8 +47,8 @@ def test_a_weight_is_previewed_discarded_and_applied_now_or_in_a_branch(visit, w
 
     visitor.open(f"/c/tour/?at={seq}")
     field.fill("3")
-    click_and_load(line.get_by_role("button", name="Apply in a branch"))
-    expect(line).to_contain_text("run with Fit ×3.")
+    click_and_load(line.get_by_role("button", name="Rerun in a branch"))
+    expect(page.locator("cycle-says")).to_contain_text("shop/checkout was scheduled to node-b1")
     field.fill("7")
     page.keyboard.press("s")  # the next cycle has the saved weight, and the preview ends
     expect(field).to_have_value("3")

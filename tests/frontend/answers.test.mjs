@@ -12,7 +12,7 @@ test('nodes keep their look or print the first reason and how many more there ar
   const { groups } = answered(map, answers);
   assert.deepEqual(groups[0].tiles, [
     { name: 'one', verdict: '' },
-    { name: 'two', verdict: 'taint, 1 more', full: 'TaintToleration: had a taint, and 1 more reason' },
+    { name: 'two', verdict: 'taint, 1 other', full: 'TaintToleration: had a taint, and 1 more reason' },
   ]);
   assert.equal(answered(map, null), map);
   assert.equal(answered(map, { ...answers, error: 'x' }), map);
@@ -21,7 +21,7 @@ test('nodes keep their look or print the first reason and how many more there ar
 test('resources that are short as well count among the further reasons', () => {
   const short = { plugin: 'NodeResourcesFit', word: 'cpu', own: 2, reason: 'Insufficient cpu, Insufficient memory', nodes: ['two'], more: [1] };
   const [{ tiles: [, two] }] = answered(map, { ...answers, refused: [short] }).groups;
-  assert.equal(two.verdict, 'cpu, 2 more');
+  assert.equal(two.verdict, 'cpu, 2 others');
   assert.equal(two.full, 'NodeResourcesFit: Insufficient cpu, Insufficient memory, and 1 more reason');
   assert.equal(answered(map, { ...answers, refused: [{ ...short, own: 1, more: [] }] }).groups[0].tiles[1].verdict, 'cpu');
 });

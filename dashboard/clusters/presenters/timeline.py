@@ -17,7 +17,7 @@ from dashboard.uniteddeployments.presenters.status import (
 )
 from scheduler import store
 from scheduler.engine.explain.causes import format_cause
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import count, list_some
 from scheduler.engine.objects import select_kinds
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF, NAMES, NOWHERE
@@ -153,7 +153,8 @@ def _fill_cycle_mark(made: Mark, row: Event | store.EventRow, pod: str, decision
     if outcome == "bound":
         made["sign"], made["title"] = "placed", f"{pod} scheduled to {decision['node']}"
     elif decision.get("victims"):
-        made["sign"], made["title"] = "preemption", f"{pod} preempts on {decision.get('nominated_node', '')}"
+        victims = list_some(decision["victims"])
+        made["sign"], made["title"] = "preemption", f"{pod} preempts {victims} on {decision.get('nominated_node', '')}"
     else:
         made["sign"] = "refused" if outcome == "unschedulable" else "error"
         made["title"] = f"{pod}: {decision.get('message', '')}"[:200]

@@ -2,6 +2,7 @@
 
 from dashboard.cycles.schemas import FunnelStep, RejectionSummary
 from dashboard.nodes.presenters.tiles import Marks
+from scheduler.engine.formatting import count
 from scheduler.engine.framework.reasons import decode_reason
 from scheduler.engine.runtime.diagnosis import merge_rejections
 from scheduler.selectors.attempts import Attempt
@@ -47,8 +48,8 @@ def build_tile_marks(made: Attempt) -> Marks:
 
 
 def abbreviate_reasons(plugin: str, reasons: tuple[str, ...]) -> str:
-    """Return a rejection label for a node tile: `taint`, `cpu`, or `cpu, 1 more` if two resources are insufficient."""
-    more = f", {len(reasons) - 1} more" if plugin == "NodeResourcesFit" and len(reasons) > 1 else ""
+    """Return a rejection label for a node tile: `taint`, `cpu`, or `cpu, 1 other` if two resources are short."""
+    more = f", {count(len(reasons) - 1, 'other')}" if plugin == "NodeResourcesFit" and len(reasons) > 1 else ""
     return label_first_reason(plugin, reasons) + more
 
 

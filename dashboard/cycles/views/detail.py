@@ -24,6 +24,7 @@ from scheduler.engine.cycle.phases import PHASES
 from scheduler.models import Cluster, Event
 from scheduler.selectors.attempts import Attempt
 from scheduler.selectors.cycles import CycleRecord, cycle_record
+from scheduler.selectors.history import History, Position
 from scheduler.services.access import may_write
 
 MAX_NODES = 500
@@ -46,7 +47,15 @@ def cycle_page(request: HttpRequest, cluster: Cluster, number: int) -> HttpRespo
     )
     state = {"cluster": frame, "cycle": view, "marks": list_marks(cluster.pk, cluster.seq)}
     earlier, later = _find_adjacent_cycles(cluster, view["popped_seq"])
-    return show(request, "cycles/detail.html", "cycles", cluster, cycle=view, state=state, previous=earlier, next=later)
+    links = {"previous": earlier, "next": later, "board_at": _find_step_end(cluster, view["finished_seq"])}
+    return show(request, "cycles/detail.html", "cycles", cluster, cycle=view, state=state, **links)
+
+
+def _find_step_end(cluster: Cluster, finished_seq: int | None) -> int | None:
+    """Return the event by which a cycle's pod is requeued and its victims are deleted, or None for the latest."""
+    behind = History(cluster, Position(finished_seq)).find_last_step() if finished_seq else None
+    seq = behind[1].end.seq if behind else finished_seq
+    return None if seq == cluster.seq else seq
 
 
 def _find_adjacent_cycles(cluster: Cluster, popped_seq: int) -> tuple[int | None, int | None]:

@@ -124,7 +124,11 @@ def _build_backoff_box(simulation: Simulation, is_mirror: bool) -> BackoffBox:
 def _describe_policy(simulation: Simulation) -> str:
     backoff, settings = simulation.queue.backoff, simulation.settings
     growth = f"Backoff doubles from {age(backoff.initial_us)} to {age(backoff.max_us)}"
-    ending = "and ends at a flush." if settings.backoff_flush_us else "but its flush is off."
+    ending = (
+        f"and is checked every {settings.backoff_flush_us / 1e6:g}s."
+        if settings.backoff_flush_us
+        else "but its flush is off."
+    )
     return f"{growth}, {ending}" + (" Pop may take a pod early." if settings.pop_from_backoff else "")
 
 

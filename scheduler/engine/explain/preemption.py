@@ -23,7 +23,7 @@ def describe_nomination(cycle: Cycle) -> str:
     if record.comparisons:
         runner_up = _find_runner_up(record)
         reason = _compare_victims(record.candidates[record.nominated], record.candidates[runner_up])
-        return f"Chosen over `{runner_up}`: {reason}."
+        return f"That node beat `{runner_up}` with {reason}."
     if len(record.rejected) + 1 < len(record.potential):
         return "The search stopped at this first candidate."
     return "Preemption helps on no other node."
@@ -44,11 +44,11 @@ def _compare_victims(chosen: Victims, other: Victims) -> str:
     is_single = len(chosen.pods) == len(other.pods) == 1
     if chosen.highest_priority != other.highest_priority:
         victim = "victim" if is_single else "first victim"
-        return f"its {victim} has a lower priority ({chosen.highest_priority:,} against {other.highest_priority:,})"
+        return f"a {victim} of lower priority ({chosen.highest_priority:,} against {other.highest_priority:,})"
     # Each victim adds 2³¹ to the sum of priorities, so that rule mostly counts them.
     if len(chosen.pods) < len(other.pods):
         return f"fewer victims ({len(chosen.pods)} against {len(other.pods)})"
     if chosen.sum_of_priorities != other.sum_of_priorities:
         own_sum, other_sum = (sum(pod.priority for pod in victims.pods) for victims in (chosen, other))
-        return f"its victims' priorities add up to less ({own_sum:,} against {other_sum:,})"
-    return "its victim has run for less time" if is_single else "its most important victims have run for less time"
+        return f"a lower sum of victims' priorities ({own_sum:,} against {other_sum:,})"
+    return "a victim that has run for less time" if is_single else "top victims that have run for less time"

@@ -3,6 +3,7 @@ import { announce, h, icon, parted, sentence } from '../dom.js';
 import { morph } from '../morph.js';
 import { plural } from '../format.js';
 import { lostTasks } from '../lost-tasks.js';
+import { isOutdated } from './verdict-age.js';
 
 const [MAX_NEEDS, MAX_VICTIMS] = [7, 3];
 
@@ -13,15 +14,16 @@ class CycleSays extends HTMLElement {
 
   update(state) {
     const { cycle } = state;
-    if (cycle === this.drawn) return;
-    this.drawn = cycle;
+    const isOld = cycle?.outcome === 'unschedulable' && isOutdated(cycle, state.marks, state.cluster.seq);
+    if (cycle === this.drawn && isOld === this.isOld) return;
+    [this.drawn, this.isOld] = [cycle, isOld];
     if (!cycle) {
       this.told = '';
       this.replaceChildren();
       return;
     }
     this.tell(state, cycle.sentence.replaceAll('`', ''));
-    const say = h('p', { class: 'cyc-say' }, sentence(cycle.sentence));
+    const say = h('p', { class: 'cyc-say' }, isOld && h('span', { class: 'chip chip-warn' }, 'Before the cluster changed'), isOld && ' ', sentence(cycle.sentence));
     this.linkPod(say, cycle.pod);
     const lost = lostTasks(cycle);
     const note = lost ? h('p', { class: 'cyc-lost' }, icon('warn'), h('span', {}, lost)) : '';

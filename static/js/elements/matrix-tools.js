@@ -36,7 +36,7 @@ export function matrixTools(ui) {
   const search = h('div', { class: 'filter matrix-find' }, icon('search'), find);
   const root = h('div', { class: 'score-matrix-tools' }, layer, h('span', { class: 'push' }), search, segmented('Heatmap or table', views));
   const show = (cycle, chosen) => {
-    setProps(layer, { hidden: Boolean(cycle.scoring_skipped) });
+    setProps(layer, { hidden: Boolean(cycle.scoring_skipped) || (cycle.outcome === 'open' && cycle.phase === 'Map') });
     setProps(search, { hidden: cycle.feasible < SEARCHED_FROM && !chosen.find });
     for (const button of layers) setProps(button, { 'aria-pressed': String(button.dataset.layer === chosen.layer) });
     for (const button of views) setProps(button, { 'aria-pressed': String(button.dataset.view === chosen.view) });

@@ -6,7 +6,7 @@ import { figures, key, noNodes, zone } from './cluster-figures.js';
 import { nodeTile, patchTile } from './node-tile.js';
 import { nodeMap } from './node-map.js';
 import { naming } from './tile-names.js';
-import { judges, unjudged, verdictsOf } from './verdict-age.js';
+import { isOutdated, judges, unjudged, verdictsOf } from './verdict-age.js';
 import { VerdictNote } from './verdict-note.js';
 import { answered } from '../answers.js';
 import { findLanding, revealLanding } from '../landing.js';
@@ -67,7 +67,7 @@ class NodeGrid extends HTMLElement {
   }
 
   update({ map: plain, ui, cycle, marks, cluster, answers }) {
-    const shown = judges(cycle, ui);
+    const shown = judges(cycle, ui, isOutdated(cycle, marks, cluster.seq));
     const map = this.seen(plain, ui.picked ? answers : null, !shown);
     this.note.tell(ui.picked ? [] : plain.groups, verdictsOf(cycle, marks, cluster.seq), shown);
     const landing = ui.picked ? null : findLanding(cycle);
@@ -146,7 +146,7 @@ class NodeGrid extends HTMLElement {
     const judged = group.tiles.filter((tile) => tile.verdict !== undefined);
     const feasible = judged.filter((tile) => tile.verdict === '').length;
     setText(name, group.name || 'no zone');
-    setText(note, judged.length ? `${plural(group.count, 'node')}, ${feasible} feasible` : plural(group.count, 'node'));
+    setText(note, judged.length ? `${feasible} of ${judged.length} fit` : plural(group.count, 'node'));
     setText(shares, `cpu ${percent(group.cpu)} mem ${percent(group.memory)}`);
     const grid = node.lastChild;
     setProps(grid, { class: view === 'map' ? 'node-map' : 'node-zone-grid' });

@@ -50,7 +50,7 @@ export function patchCard(node, card, context) {
     parts.why.replaceChildren(...reasons(node, card, lane, state, context));
     parts.why.hidden = !parts.why.firstChild;
   }
-  if (lane === 'backoff') setMeter(node.bar, backoffOf(card, nowUs).share);
+  if (lane === 'backoff') setMeter(node.bar, 1 - backoffOf(card, nowUs).share);
   if (lane === 'unschedulable' && node.flush) setText(node.flush, `retry ${age(card.flush_us - nowUs)}`);
 }
 
@@ -66,7 +66,7 @@ function reasons(node, card, lane, state, { cycle }) {
   if (lane === 'unschedulable' && card.waits_for) return describeWait(node, card);
   if (lane === 'unschedulable') return refusal(node, card);
   const move = card.why && (card.attempts || state === 'arrived') ? [icon('up', 'icon-s'), h('span', { class: 'clip' }, card.why)] : [];
-  return card.nominated_node ? [...move, h('span', { class: 'clip' }, `nominated: ${card.nominated_node}`)] : move;
+  return card.nominated_node ? [h('span', { class: 'clip' }, `nominated: ${card.nominated_node}`)] : move;
 }
 
 function describeWait(node, { waits_for: pods, nominated_node: nominated }) {

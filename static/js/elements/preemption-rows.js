@@ -94,7 +94,7 @@ const started = (startedUs, nowUs) => (startedUs === null ? 'no start time' : `r
 
 // The sum is written with the shift of each victim apart: that is what makes it so large.
 function measure(at, value, victims, nowUs) {
-  if (at === START) return value === null ? 'now' : `${age(nowUs - value)} ago`;
+  if (at === START) return value === null ? 'counts as now' : `${age(nowUs - value)} ago`;
   if (at === SUM) return `${count(value - victims * SHIFT)} + ${victims}×2³¹`;
   return count(value);
 }

@@ -22,6 +22,7 @@ class PreemptionTable extends HTMLElement {
       h('p', { class: 'preemption-says' }, isOnBoard ? `No node passed the filters. Preemption found ${plural(tried.candidate_count, 'candidate')}:` : this.says(tried)),
       rows.length ? wrapped('Candidates', candidateHead(tried), rows, ' candidates') : '',
       tried.rejected.length ? this.rejected(tried) : '',
+      isOnBoard && tried.potential < cycle.node_count ? h('p', { class: 'preemption-says dim' }, `On ${plural(cycle.node_count - tried.potential, 'other node')}, no eviction can help.`) : '',
     );
   }
 

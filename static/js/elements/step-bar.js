@@ -43,7 +43,7 @@ class StepBar extends HTMLElement {
       offer.toggleAttribute('hidden', isHidden);
     }
     if (isRunning) this.drawRun(state);
-    else if (step) this.draw(['Last', step.last || 'This is the start.'], [step.is_done ? 'End' : 'Next', step.next]);
+    else if (step && !isStale) this.draw(['Last', step.last || 'This is the start.'], [step.is_done ? 'End' : 'Next', step.next]);
   }
 
   /** @param {any} state */

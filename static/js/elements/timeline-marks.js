@@ -9,7 +9,7 @@ export function shape(sign) {
     case 'error':
       return s('path', { class: 'no-m', d: 'm-3-3 6 6m0-6-6 6' });
     case 'preemption':
-      return s('path', { class: 'pre-m', d: 'm-3.5 2 3.5-4 3.5 4' });
+      return s('path', { class: 'bolt-m', d: 'M2-8-4.5 1h4l-1.5 7 6.5-9h-4z' });
     case 'node':
       return s('path', { class: 'node-m', d: 'M-3-3h6v6h-6z' });
     case 'move':

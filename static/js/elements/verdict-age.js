@@ -4,15 +4,21 @@
 // `seq`: the event that is shown; marks may go beyond it.
 export function verdictsOf(cycle, marks, seq = Infinity) {
   if (!cycle) return '';
-  const last = cycle.finished_seq ?? cycle.popped_seq;
-  const changed = marks.some((mark) => mark.seq > last && mark.seq <= seq && mark.track === 'events');
-  return `results of cycle ${cycle.number}${changed ? ', before a change' : ''}`;
+  return `results of cycle ${cycle.number}${isOutdated(cycle, marks, seq) ? ', before a change' : ''}`;
 }
 
-// Whether they are on the tiles: until the pod is placed, or as somebody has chosen for this cycle (`ui.verdicts`).
-export function judges(cycle, { verdicts }) {
+// The eviction of its own victims does not outdate a cycle.
+export function isOutdated(cycle, marks = [], seq = Infinity) {
+  const last = cycle?.finished_seq ?? cycle?.popped_seq;
+  const eviction = marks.find((mark) => mark.seq === last && mark.sign === 'preemption');
+  const isOwn = (mark) => eviction && mark.at_us === eviction.at_us && mark.sign === 'object';
+  return marks.some((mark) => mark.seq > last && mark.seq <= seq && mark.track === 'events' && !isOwn(mark));
+}
+
+// Whether they are on the tiles: until the pod is placed or the cluster changes, or as somebody has chosen for this cycle (`ui.verdicts`).
+export function judges(cycle, { verdicts }, outdated = false) {
   if (!cycle) return false;
-  return verdicts?.cycle === cycle.number ? verdicts.shown : cycle.outcome !== 'bound';
+  return verdicts?.cycle === cycle.number ? verdicts.shown : cycle.outcome !== 'bound' && !outdated;
 }
 
 // The map without them: every node looks as it is; where the pod went stays marked.

@@ -1,18 +1,17 @@
 // @ts-check
-// The line below a cycle's scores: what edited weights would do, with Apply and Discard.
+// The line below a cycle's scores: what edited weights would do, with Apply, a rerun and Discard.
 import { postCommand } from '../commands.js';
 import { announce, h, sentence } from '../dom.js';
 import { morph } from '../morph.js';
 import { describeInvalid, describePreview, describeProfileChange, suggestWeight } from '../weight-sentences.js';
-import { getCycleKey, getPreview, getProfileWeights, getScoredCycle, readDraft } from '../weights.js';
+import { getCycleKey, getPreview, getProfileWeights, getScoredCycle, listScored, readDraft } from '../weights.js';
 import { setDraft } from './weight-fields.js';
 
 /** @typedef {import('./weight-fields.js').Store} Store */
 /** @typedef {import('../weights.js').State} State */
 /** @typedef {NonNullable<ReturnType<typeof readDraft>>} Draft */
 
-/** @param {State} state */
-const needsBranch = (state) => Boolean(state.past || document.documentElement.dataset.mirror);
+const isMirror = () => Boolean(document.documentElement.dataset.mirror);
 
 /** Why this user cannot apply the draft, or ''. @param {State} state @param {Draft} draft */
 function describeObstacle(state, { cycle, changes }) {
@@ -27,7 +26,6 @@ class WeightPreview extends HTMLElement {
   store = /** @type {Store} */ ({});
   base = '';
   /** The event at which this page last saved weights. */ savedSeq = 0;
-  /** @type {{draft: State['draft'], error: string} | null} */ failure = null;
   isSaving = false;
 
   /** @param {Store} store @param {{base: string}} page */
@@ -55,9 +53,11 @@ class WeightPreview extends HTMLElement {
     if (!cycle || this.hidden) return;
     const draft = readDraft(state);
     if (draft) return this.showDraft(state, draft);
-    const change = describeProfileChange(cycle, getProfileWeights(state, cycle));
-    if (state.cluster.seq === this.savedSeq) this.show('saved', 'Saved. ', change || 'The next cycles run with these weights.');
-    else if (change) this.show('saved', '', change);
+    const saved = getProfileWeights(state, cycle);
+    const change = describeProfileChange(cycle, saved);
+    const rerun = change && saved && state.cluster.can_write && !isMirror() ? [this.createRerun(cycle, saved)] : [];
+    if (state.cluster.seq === this.savedSeq) this.show('saved', 'Saved. ', change || 'The next cycles run with these weights.', ...rerun);
+    else if (change) this.show('saved', '', change, ...rerun);
     else this.show('hint', '', suggestWeight(cycle));
   }
 
@@ -74,9 +74,19 @@ class WeightPreview extends HTMLElement {
     const obstacle = describeObstacle(state, draft);
     if (obstacle) return this.show('preview', 'Preview: ', `${describePreview(preview)} ${obstacle}`, discard);
     const title = `Save to the profile ${draft.cycle.profile}, for the next cycles`;
-    const apply = h('button', { class: 'button button-primary', type: 'button', title, onclick: () => this.apply() }, needsBranch(state) ? 'Apply in a branch' : 'Apply');
-    if (this.failure && this.failure.draft === state.draft) return this.show('preview', 'Apply failed. ', this.failure.error, apply, discard);
-    this.show('preview', 'Preview: ', describePreview(preview), apply, discard);
+    const apply = h('button', { class: 'button button-primary', type: 'button', title, onclick: () => this.apply(draft) }, isMirror() ? 'Apply in a branch' : 'Apply');
+    const buttons = [discard];
+    if (!isMirror()) buttons.unshift(this.createRerun(draft.cycle, draft.weights));
+    if (isMirror() || !state.past) buttons.unshift(apply);
+    this.show('preview', 'Preview: ', describePreview(preview), ...buttons);
+  }
+
+  /** @param {Draft['cycle']} cycle @param {Draft['weights']} all */
+  createRerun(cycle, all) {
+    const weights = Object.fromEntries(listScored(cycle).map(({ name }) => [name, all[name]]));
+    const rerun = () => this.branch(cycle.popped_seq - 1, { command: 'weights', profile: cycle.profile, weights }, { command: 'next' });
+    const title = 'Copy the cluster as it was before this cycle, and schedule the pod there with these weights';
+    return h('button', { class: 'button', type: 'button', title, onclick: rerun }, 'Rerun in a branch');
   }
 
   /** @param {string} kind @param {string} label @param {string} text @param {Node[]} buttons */
@@ -92,22 +102,32 @@ class WeightPreview extends HTMLElement {
     setDraft(this.store, null);
   }
 
-  async apply() {
-    const { state } = this.store;
-    const draft = readDraft(state);
-    if (!draft || this.isSaving) return;
+  /** @param {Draft} draft */
+  async apply({ cycle, changes }) {
+    const command = { command: 'weights', profile: cycle.profile, weights: changes };
+    if (isMirror()) return this.branch(this.store.state.cluster.seq, command);
+    const answer = await this.post(this.base, command);
+    if (!answer) return;
+    this.savedSeq = answer.seq;
+    this.endPreview();
+  }
+
+  /** Create a branch at an event, give it the commands and open it. @param {number} seq @param {...object} commands */
+  async branch(seq, ...commands) {
+    const created = await this.post(this.base, { command: 'branch', seq });
+    if (!created) return;
+    for (const command of commands) if (!(await this.post(created.address, command))) return;
+    location.assign(created.address);
+  }
+
+  /** Return the answer, or null after showing an error. @param {string} base @param {object} command */
+  async post(base, command) {
+    if (this.isSaving) return null;
     this.isSaving = true;
-    const target = needsBranch(state) ? await postCommand(this.base, { command: 'branch', seq: state.cluster.seq }) : { ok: true, address: this.base };
-    const answer = target.ok ? await postCommand(target.address, { command: 'weights', profile: draft.cycle.profile, weights: draft.changes }) : target;
-    if (answer.ok && needsBranch(state)) return location.assign(target.address);
+    const answer = await postCommand(base, command);
     this.isSaving = false;
-    if (answer.ok) {
-      this.savedSeq = answer.seq;
-      this.endPreview();
-    } else {
-      this.failure = { draft: state.draft, error: answer.error };
-      this.update(this.store.state);
-    }
+    this.store.dispatch({ type: 'command', command: { error: answer.ok ? '' : answer.error } });
+    return answer.ok ? answer : null;
   }
 }
 

@@ -25,7 +25,7 @@ function playJourney(diagram, frames) {
     shown = index;
     const [frame, next] = frames.slice(index);
     diagram.show(frame.diagram, frame.now_us, pod);
-    document.getElementById('journey-caption')?.replaceChildren(...sentence(frame.sentence));
+    document.getElementById('journey-caption')?.replaceChildren(frames.length > 1 ? `Move ${index + 1} of ${frames.length}: ` : '', ...sentence(frame.sentence));
     if (!nextButton) return;
     backButton.ariaDisabled = String(index === 0);
     nextButton.textContent = next ? 'Next move' : 'Replay';

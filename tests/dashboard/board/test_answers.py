@@ -61,8 +61,8 @@ def test_a_node_that_is_short_of_several_resources_says_how_many_reasons_there_a
     ("plugin", "reasons", "word"),
     [
         ("NodeResourcesFit", ("Insufficient nvidia.com/gpu",), "gpu"),
-        ("NodeResourcesFit", ("Insufficient cpu", "Insufficient memory", "Too many pods"), "cpu, 2 more"),
-        ("NodeResourcesFit", ("Too many pods", "Insufficient cpu"), "pod limit, 1 more"),
+        ("NodeResourcesFit", ("Insufficient cpu", "Insufficient memory", "Too many pods"), "cpu, 2 others"),
+        ("NodeResourcesFit", ("Too many pods", "Insufficient cpu"), "pod limit, 1 other"),
         ("TaintToleration", ("node(s) had untolerated taint {a: b}",), "taint"),
         ("Quiet", ("loud",), "Quiet"),
     ],

@@ -63,23 +63,32 @@ def test_candidates_come_with_victims_and_the_rule_that_decided():
 @pytest.mark.parametrize(
     ("victims", "reason"),
     [
-        ([low("x", "a"), low("kept-1", "b")], "over `b`: fewer PodDisruptionBudget violations (0 against 1)"),
+        (
+            [low("x", "a"), low("kept-1", "b")],
+            "That node beat `b` with fewer PodDisruptionBudget violations (0 against 1)",
+        ),
         (
             [low("x", "a", priority=9), low("y", "b"), low("z", "c", priority=5)],
-            "over `c`: its victim has a lower priority (0 against 5)",
+            "That node beat `c` with a victim of lower priority (0 against 5)",
         ),
-        ([low("x", "a"), low("y", "b", "2"), low("z", "b", "2", priority=-5)], "over `b`: fewer victims (1 against 2)"),
+        (
+            [low("x", "a"), low("y", "b", "2"), low("z", "b", "2", priority=-5)],
+            "That node beat `b` with fewer victims (1 against 2)",
+        ),
         (
             [low("w", "a", "2"), low("x", "a", "2"), low("y", "b", "2"), low("z", "b", "2", priority=-5)],
-            "over `a`: its victims' priorities add up to less (-5 against 0)",
+            "That node beat `a` with a lower sum of victims' priorities (-5 against 0)",
         ),
-        ([low("x", "a"), {**low("y", "b"), "status": {}}], "over `a`: its victim has run for less time"),
-        ([low("x", "a"), low("y", "b")], "by name: it ties with `b` on every rule"),
+        (
+            [low("x", "a"), {**low("y", "b"), "status": {}}],
+            "That node beat `a` with a victim that has run for less time",
+        ),
+        ([low("x", "a"), low("y", "b")], "Chosen by name: it ties with `b` on every rule"),
     ],
 )
 def test_the_reason_is_the_rule_that_eliminated_the_closest_candidate(victims, reason):
     nodes = map(a_node, sorted({victim["spec"]["nodeName"] for victim in victims}))
-    assert told(*nodes, *victims, BUDGET)["reason"] == f"Chosen {reason}."
+    assert told(*nodes, *victims, BUDGET)["reason"] == f"{reason}."
 
 
 def test_a_pod_that_has_not_started_has_no_start():
