@@ -12,8 +12,8 @@ class ContainerRows(ListRows):
     columns: ClassVar[tuple[Column, ...]] = (
         Column("name", "name", "main"),
         Column("image", "image", "registry.example.com/web:1.2"),
-        Column("cpu_request", "cpu", "none", amount_of="cpu"),
-        Column("memory_request", "memory", "none", amount_of="memory"),
+        Column("cpu_request", "cpu", "not set", amount_of="cpu"),
+        Column("memory_request", "memory", "not set", amount_of="memory"),
         Column("others", "other requests", "e.g. nvidia.com/gpu=1"),
     )
     noun = "container"

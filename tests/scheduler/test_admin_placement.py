@@ -168,6 +168,6 @@ def test_the_drawer_refuses_a_viewer_and_the_past(client, admin_client):
         assert {answer.status_code for answer in (client.get(address), *answers)} == {403}
     assert admin_client.post(f"{url}&at=1", fields).status_code == 403
     assert "data-opens-drawer" in admin_client.get("/c/demo/uniteddeployments/").text
-    assert "data-opens-drawer" not in admin_client.get("/c/demo/uniteddeployments/?at=1").text
+    assert "data-opens-drawer" not in admin_client.get("/c/demo/nodes/?at=1").text
     assert "metadata.name=node-0" in client.get(url.partition("?")[0]).text
     assert Cluster.objects.get().seq == seq
