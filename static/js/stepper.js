@@ -10,6 +10,7 @@ const BY_PHASE = 'podium-by-phase';
 const RESUME = '#run';
 const FRAME_MS = 250;
 const LONGEST_FRAME_MS = 1000;
+const NEWS_MS = 1500; // a short run may end before anybody hears that it began
 const UNREACHABLE = 'The history could not be loaded. Try again.';
 
 /** Return the query that names the position on screen. @param {any} state */
@@ -73,7 +74,7 @@ export class Stepper {
     this.enqueue(() => {
       const { state } = this.store;
       if (state.past ? state.isReplaying : runs(state)) return this.pause();
-      if (!state.past) return send(this.store, this.live.base, { command: 'run' });
+      if (!state.past) return this.request('run');
       if (!this.inPlace) return location.assign(`${this.live.base}?at=${state.cluster.seq}${RESUME}`);
       this.store.dispatch({ type: 'part', part: { isReplaying: true } });
       return this.replay();
@@ -105,7 +106,19 @@ export class Stepper {
   async pause() {
     this.stopReplay();
     const { state } = this.store;
-    if (!state.past && state.cluster.can_write && runs(state)) await send(this.store, this.live.base, { command: 'pause' });
+    if (!state.past && state.cluster.can_write && runs(state)) await this.request('pause');
+  }
+
+  /** Start or pause the run, and wait for the news of it, by which the next action decides. @param {string} command */
+  async request(command) {
+    const signal = AbortSignal.timeout(NEWS_MS);
+    const wanted = command === 'run' ? 'running' : 'paused';
+    const heard = new Promise((resolve) => {
+      signal.addEventListener('abort', resolve);
+      this.store.addEventListener('change', () => this.store.state.cluster.wanted === wanted && resolve(null), { signal });
+    });
+    const answer = await send(this.store, this.live.base, { command });
+    if (answer?.ok) await heard;
   }
 
   stopReplay() {
@@ -128,7 +141,7 @@ export class Stepper {
     }
     this.stopReplay();
     const mayRun = shown.can_write && !document.documentElement.dataset.mirror;
-    if (mayRun && shown.wanted !== 'running') await send(this.store, this.live.base, { command: 'run' });
+    if (mayRun && shown.wanted !== 'running') await this.request('run');
   }
 
   /** Return whether there was anywhere to go. @param {Record<string, string>} way */

@@ -164,9 +164,10 @@ def test_a_refused_tile_keeps_its_pods_and_says_of_which_cycle_its_verdict_is(vi
     elsewhere(services.objects_apply, cluster.pk, [a_node("node-0", cpu="128")])
     expect(words).to_have_text("Results of cycle 1, before a change")
     shown = page.get_by_role("switch", name="Results of cycle 1")
-    expect(shown).to_be_checked()
-    shown.uncheck()
+    expect(page.locator("cycle-says")).to_contain_text("Before the cluster changed")
     expect(page.locator("node-grid a[data-state=out]")).to_have_count(0)
+    shown.check()
+    expect(tile).to_be_visible()
     assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
 
 

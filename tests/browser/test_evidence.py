@@ -126,7 +126,7 @@ def test_a_click_on_the_board_opens_the_explanation(visit, cluster):
 def test_single_letters_can_be_switched_off(visit, cluster):
     page = opened(visit())
     page.keyboard.press("?")
-    expect(page.get_by_role("dialog", name="shortcuts")).to_contain_text("step one cycle")
+    expect(page.get_by_role("dialog", name="shortcuts")).to_contain_text("run or pause")
     page.get_by_label("Single-key shortcuts").uncheck()
     page.keyboard.press("Escape")
     page.keyboard.press("/")

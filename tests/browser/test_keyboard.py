@@ -79,7 +79,7 @@ def test_a_phone_is_told_of_no_keys(visit, cluster):
     expect(dialog.locator(".keys-list")).to_be_hidden()
     page.keyboard.press("Escape")
     page.keyboard.press("?")  # who has one of its own all the same
-    expect(page.locator(".keys-list")).to_contain_text("step one cycle")
+    expect(page.locator(".keys-list")).to_contain_text("run or pause")
 
 
 def test_a_case_from_its_question_to_the_next_case_by_keys_alone(visit, site):

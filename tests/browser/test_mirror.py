@@ -30,5 +30,5 @@ def test_a_new_pending_pod_and_its_cause_appear_without_a_reload(visit, writer, 
         expect(page.locator("#mirror-status")).to_contain_text("Stale mirror")
         assert page.evaluate("window.notReloaded")
     problems.close()
-    board.locator(".topbar").get_by_role("button", name="Advance to the next timer").click()
+    board.locator(".topbar").get_by_role("button", name="Step", exact=True).click()
     expect(board).to_have_url(re.compile(r"/c/prod-at-\d+/$"))

@@ -63,4 +63,5 @@ def test_all_that_speaks_against_each_node_is_shown(visit, refused):
     shown(page)
     for width in (1440, 390):
         assert too_wide(page, (width,)) == []
+    page.evaluate("scrollTo(0, 0)")  # axe takes a button that is scrolled under the header for a small one
     assert violations(page) == []

@@ -54,10 +54,10 @@ def test_space_runs_and_pauses_after_a_speed_was_chosen(visit, refused, runner, 
     page.keyboard.press("Space")
     pause = page.locator(".topbar").get_by_role("button", name="Pause")
     expect(pause).to_be_visible()
-    assert wanted(refused) == ("running", 10.0)
+    wait_until(lambda: wanted(refused) == ("running", 10.0))
     page.keyboard.press("Space")
     expect(page.locator(".topbar").get_by_role("button", name="Run", exact=True)).to_be_visible()
-    assert wanted(refused)[0] == "paused"
+    wait_until(lambda: wanted(refused)[0] == "paused")
 
 
 def test_a_run_that_waits_says_for_what_and_counts_down(visit, refused):

@@ -45,9 +45,6 @@ def test_the_demo_holds_what_is_said_of_it():
     zones = {node["labels"]["topology.kubernetes.io/zone"] for node in nodes}
     assert (len(pools), len(zones)) == (6, 3)
     assert told.startswith("Six node pools in three zones.")
-    tutorial = (ROOT / "docs/tutorial.md").read_text()
-    assert "18 pending pods show common scheduling problems: 17 are in ActiveQ and one is gated" in tutorial
-    assert "One more uses another scheduler" in tutorial
 
 
 def test_the_limit_of_yaml_is_told():

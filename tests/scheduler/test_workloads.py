@@ -186,7 +186,7 @@ def test_a_drain_knows_of_local_data():
 
 @pytest.mark.django_db(transaction=True)
 def test_an_import_initializes_unapplied_objects_and_reports_the_rest():
-    for name, text in (("admission", "team-budget"), ("workload-only", "Controllers are off"), ("fresh-volume", "")):
+    for name, text in (("admission", "team-budget"), ("workload-only", "Step, or simulate them"), ("fresh-volume", "")):
         out = io.StringIO()
         call_command("import_cluster", name, "-f", path_of(name), stdout=out, stderr=out)
         assert text in out.getvalue()

@@ -96,10 +96,10 @@ def _format_node_term(term: NodeSelectorTerm) -> str:
 def _format_pod_term(term: PodAffinityTerm, relation: str) -> str:
     place, selector = f"{_name_domain(term.topology_key)} {relation}", term.label_selector
     if selector is None:
-        return f"{place} pods of a null selector"
+        return f"{place} the pods of a null selector"
     labels = [f"{key}={value}" for key, value in (selector.match_labels or {}).items()]
     labels += map(_format_requirement, selector.match_expressions or [])
-    return f"{place} {', '.join(labels) or 'other'} pods"
+    return " ".join((place, ", ".join(labels) or "other", "pods"))
 
 
 def _format_requirement(requirement: LabelSelectorRequirement) -> str:

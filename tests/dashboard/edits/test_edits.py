@@ -329,13 +329,13 @@ def test_an_undo_ends_a_run_which_has_reported_its_progress(cluster, monkeypatch
     assert (Edit.objects.get().progress, read_log(cluster).is_changed) == ("7 pods scheduled", False)
 
 
-def test_an_edit_on_the_board_runs_nothing_and_offers_controllers_to_a_workload(cluster, browser):
+def test_an_edit_on_the_board_runs_nothing(cluster, browser):
     def finish(committed):
         fields = {"last": committed.last_seq, "next": "/c/test/"}
         return list_messages(browser.post("/c/test/edits/finish/", fields, follow=True))[0]
 
-    assert "Enable controllers" not in finish(services.nodes_cordon(cluster.pk, ["a"]))
-    assert "Enable controllers" in finish(workloads_scale(cluster.pk, [WEB], 5))
+    assert "saved as edit 1" in finish(services.nodes_cordon(cluster.pk, ["a"]))
+    assert "saved as edit 2" in finish(workloads_scale(cluster.pk, [WEB], 5))
     assert Pod.objects.count() == 1
 
 

@@ -92,7 +92,7 @@ def test_the_page_of_the_past_tells_the_time_of_its_event(browser, cluster):
     first = Event.objects.filter(cluster=cluster, cause="Pop").earliest("seq")
     services.clock_advance(cluster.pk, cluster.start_us + 90_000_000)
     page = browser.get(f"/c/demo/moves/?at={first.seq}").content.decode()
-    assert f"</b> event {first.seq} (00:00:00.000)" in page
+    assert ">00:00:00.000</span></cluster-clock>" in page
     assert "3 moves between queues." in page
 
 

@@ -127,7 +127,7 @@ def test_the_first_pass_is_told_by_the_moment_that_made_the_split(browser):
     assert [(bar["name"], bar["total"]) for bar in after.context["bars"]] == [("pods", 0), ("asked", 4)]
     assert "no pods yet; 4 planned at the start" in after.content.decode()
     between = browser.get(ADDRESS, {"at": second - 1}).context["sentence"]
-    assert between.startswith(f"At event {second - 1}, 00:00:00.1")
+    assert between.startswith("`default/ud` has no pods yet")
 
 
 def test_every_number_of_a_subset_opens_its_arithmetic(browser, cluster):

@@ -115,6 +115,6 @@ def test_pods_beyond_the_first_can_be_read_in_full(browser):
 
 def test_the_board_of_a_cluster_without_pods_tells_who_will_make_them(browser):
     cluster = made(replicas=8)
-    assert browser.get("/c/demo/").context["makers"] == [{"name": "default/ud", "pods": 8, "href": ADDRESS}]
+    assert browser.get("/c/demo/step.json").json()["next"].startswith("UnitedDeployment `default/ud` creates")
     run(cluster.pk, 12)
-    assert browser.get("/c/demo/").context["makers"] == []
+    assert browser.get("/c/demo/step.json").json()["is_done"]
