@@ -48,7 +48,9 @@ def build_tile_marks(made: Attempt) -> Marks:
 
 
 def abbreviate_reasons(plugin: str, reasons: tuple[str, ...]) -> str:
-    """Return a rejection label for a node tile: `taint`, `cpu`, or `cpu, 1 other` if two resources are short."""
+    """Return a rejection label for a node tile: `taint`, `cpu`, or `cpu, memory` if two resources are short."""
+    if plugin == "NodeResourcesFit" and len(reasons) == 2:
+        return ", ".join(label_first_reason(plugin, (reason,)) for reason in reasons)
     more = f", {count(len(reasons) - 1, 'other')}" if plugin == "NodeResourcesFit" and len(reasons) > 1 else ""
     return label_first_reason(plugin, reasons) + more
 

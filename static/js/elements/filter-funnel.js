@@ -42,7 +42,7 @@ class FilterFunnel extends HTMLElement {
         run.map((step) => line(step, whole, cycle.number ? refusedBy(this.base, cycle, step.plugin) : `?${new URLSearchParams({ tab: 'nodes', q: step.plugin })}#h-nodes`)),
         end(cycle.feasible, whole, cycle.number && `${this.base}cycles/${cycle.number}/#scores`),
       ),
-      passed.length ? h('p', { class: 'dim funnel-skipped' }, `Rejected no node: ${passed.join(', ')}.`) : '',
+      passed.length ? h('p', { class: 'dim funnel-skipped' }, `Passed every node that reached them: ${passed.join(', ')}.`) : '',
       skipped.length ? h('p', { class: 'dim funnel-skipped' }, `Skipped for this pod: ${skipped.join(', ')}.`) : '',
     );
   }

@@ -51,7 +51,7 @@ export function patchCard(node, card, context) {
     parts.why.hidden = !parts.why.firstChild;
   }
   if (lane === 'backoff') setMeter(node.bar, 1 - backoffOf(card, nowUs).share);
-  if (lane === 'unschedulable' && node.flush) setText(node.flush, `retry ${age(card.flush_us - nowUs)}`);
+  if (lane === 'unschedulable' && node.flush) setText(node.flush, `retry ≤ ${age(card.flush_us - nowUs)}`);
 }
 
 function reasons(node, card, lane, state, { cycle }) {

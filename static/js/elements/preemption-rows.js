@@ -85,7 +85,8 @@ const leaving = (victim, base, nowUs, seq) =>
   h(
     'li',
     {},
-    h('a', { class: 'mono', href: `${base}pods/${victim.pod}/?at=${seq}` }, victim.pod),
+    h('span', { class: 'mono' }, victim.pod),
+    h('a', { href: `${base}pods/${victim.pod}/?at=${seq}`, 'aria-label': `${victim.pod} as it was before this cycle` }, 'as it was'),
     h('span', { class: 'dim' }, `priority ${victim.priority}, ${started(victim.started_us, nowUs)}`),
     victim.breaks_budget ? h('span', { class: 'chip chip-no' }, icon('warn'), 'violates PDB') : '',
   );

@@ -62,7 +62,7 @@ def test_a_node_that_is_short_of_several_resources_says_how_many_reasons_there_a
     [
         ("NodeResourcesFit", ("Insufficient nvidia.com/gpu",), "gpu"),
         ("NodeResourcesFit", ("Insufficient cpu", "Insufficient memory", "Too many pods"), "cpu, 2 others"),
-        ("NodeResourcesFit", ("Too many pods", "Insufficient cpu"), "pod limit, 1 other"),
+        ("NodeResourcesFit", ("Too many pods", "Insufficient cpu"), "pod limit, cpu"),
         ("TaintToleration", ("node(s) had untolerated taint {a: b}",), "taint"),
         ("Quiet", ("loud",), "Quiet"),
     ],
