@@ -1,6 +1,6 @@
 """What Step does while no pod can be popped: it starts the controllers if needed, and waits for a visible change."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Mapping
 
 import msgspec
 
@@ -36,6 +36,9 @@ _MAX_QUIET_EVENTS = 20_000
 _POD_COUNTS = ("replicas", "active", "currentNumberScheduled")
 _OBJECT_EVENTS = (ObjectAdded, ObjectUpdated, ObjectPatched, ObjectDeleted)
 
+LoadStuck = Callable[[Simulation], Mapping[ObjectKey, object]]
+"""Returns `find_stuck_workloads` of the snapshot that the given state started from."""
+
 
 def is_visible(event: Event) -> bool:
     """Return whether Step stops after this event. Statuses and the controllers' bookkeeping are no reason to."""
@@ -51,9 +54,9 @@ def is_visible(event: Event) -> bool:
     return isinstance(change, ScenarioStepPlayed)
 
 
-def wait_for_change(state: Simulation, failures: Failures) -> list[Event]:
+def wait_for_change(state: Simulation, failures: Failures, load_stuck: LoadStuck) -> list[Event]:
     """Advance from timer to timer until something visible happens or a run would end, and return the events."""
-    events = start_needed_controllers(state)
+    events = start_needed_controllers(state, load_stuck)
     while len(events) < _MAX_QUIET_EVENTS and not state.can_schedule and not is_settled(state, failures):
         instant = state.handle(AdvanceToNextTimer())
         failures.observe(instant)
@@ -63,11 +66,11 @@ def wait_for_change(state: Simulation, failures: Failures) -> list[Event]:
     return events
 
 
-def preview_change(state: Simulation, failures: Failures) -> list[Event]:
+def preview_change(state: Simulation, failures: Failures, load_stuck: LoadStuck) -> list[Event]:
     """Return the events of `wait_for_change`, and leave the state as it is."""
     trial = fork(state, autoscalers=True)
     trial.stops_at_once = False
-    return wait_for_change(trial, failures)
+    return wait_for_change(trial, failures, load_stuck)
 
 
 def may_concern_controllers(events: Iterable[Event]) -> bool:
@@ -82,15 +85,19 @@ def may_concern_controllers(events: Iterable[Event]) -> bool:
     return False
 
 
-def start_needed_controllers(state: Simulation) -> list[Event]:
+def start_needed_controllers(state: Simulation, load_stuck: LoadStuck) -> list[Event]:
     """Switch the controllers on if the scheduler has nothing to do and one of them has. Return the events."""
     if state.settings.controllers or state.can_schedule:
         return []
     needs_autoscaler = _awaits_autoscaler(state)
     if not needs_autoscaler and not any(state.cluster.objects.get(kind) for kind in MANAGED):
         return []
-    summaries = summarize_workloads(state).values()
-    held = [key for summary in summaries if _is_held(state, summary) for key in summary.members]
+    stuck = load_stuck(state)
+    held: list[ObjectKey] = []
+    for key, summary in summarize_workloads(state).items():
+        is_still_stuck = key in stuck and stuck[key] == _read_inputs(state, summary)
+        if is_still_stuck or not _is_controllable(summary):
+            held += summary.members
     if needs_autoscaler:
         return _start_controllers(state, held) + _wake_autoscalers(state)
     trial = fork(state)
@@ -127,22 +134,35 @@ def _start_controllers(state: Simulation, held: Iterable[ObjectKey]) -> list[Eve
     return events + state.take_emitted()
 
 
-def _is_held(state: Simulation, summary: WorkloadSummary) -> bool:
-    """Return whether a simulated controller would duplicate the workload's pods, or hide why it is really stuck."""
-    if summary.reported_failure or summary.is_too_large or not summary.has_template:
+def _is_controllable(summary: WorkloadSummary) -> bool:
+    """Return whether a simulated controller can create the workload's pods, and would recognize those that exist."""
+    if summary.is_too_large or not summary.has_template:
+        return False
+    owners = filter(None, map(controller_of, summary.pods))
+    return all(owner in summary.members and get_kind(owner[0]).owns_pods for owner in owners)
+
+
+def find_stuck_workloads(snapshot: Simulation) -> dict[ObjectKey, object]:
+    """Return the workloads that their real controllers could not complete, each with what an edit might change.
+
+    A simulated controller may lack the cause, such as a webhook, and would then seem to fix them.
+    """
+    summaries = summarize_workloads(snapshot).items()
+    return {key: _read_inputs(snapshot, summary) for key, summary in summaries if _is_stuck(snapshot, summary)}
+
+
+def _read_inputs(state: Simulation, summary: WorkloadSummary) -> object:
+    limits = [list(state.list_namespace(kind, summary.key[1])) for kind in ("ResourceQuota", "LimitRange")]
+    return summary.members, limits, {pod.uid for pod in summary.pods}
+
+
+def _is_stuck(snapshot: Simulation, summary: WorkloadSummary) -> bool:
+    if summary.reported_failure:
         return True
-    for owner in filter(None, map(controller_of, summary.pods)):
-        if owner not in summary.members or not get_kind(owner[0]).owns_pods:
-            return True
-    workload = summary.members.get(summary.key)
-    if workload is None:
-        return False
-    status = status_of(workload)
-    observed = read_status_count(status, "observedGeneration")
-    if observed and observed != workload.metadata.generation:
-        return False
     if summary.desired and not summary.pods:
-        return not is_expandable(state, summary)
-    # The real controller has seen this spec and these pods, and could not make them agree.
+        return not is_expandable(snapshot, summary)
+    if summary.key not in summary.members:
+        return False
+    status = status_of(summary.members[summary.key])
     reported = max(read_status_count(status, name) for name in _POD_COUNTS)
-    return bool(observed) and reported == len(summary.pods) != summary.desired
+    return "observedGeneration" in status and reported == len(summary.pods) != summary.desired

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from functools import partial
 from typing import NamedTuple
 
 from scheduler import store
@@ -19,7 +20,7 @@ from scheduler.selectors.edits import load_edits
 from scheduler.selectors.history import History, Position, Step
 from scheduler.selectors.step_wording import describe_events
 from scheduler.services.cycles import find_next_phase
-from scheduler.services.steps import recall_failures
+from scheduler.services.steps import load_stuck_workloads, recall_failures
 from scheduler.store.cache import LRUCache
 
 _MIRROR = "This cluster follows a live one. Step continues in a branch."
@@ -121,7 +122,8 @@ def _predict_step(cluster: Cluster, state: Simulation, phase: str, by_phase: boo
 
 
 def _predict_wait(cluster: Cluster, state: Simulation) -> _Outlook:
-    if events := preview_change(state, recall_failures(cluster.pk, state.seq)):
+    load_stuck = partial(load_stuck_workloads, cluster.pk)
+    if events := preview_change(state, recall_failures(cluster.pk, state.seq), load_stuck):
         return _Outlook(_describe_wait(state, events))
     return _describe_ending(state)
 

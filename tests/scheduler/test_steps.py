@@ -13,6 +13,7 @@ from scheduler.manifests.demo import autoscaled_manifests
 from scheduler.selectors.history import History, Position
 from scheduler.selectors.steps import summarize_step
 from scheduler.services.imports import DEMOS
+from scheduler.services.workloads import workloads_scale
 from tests.sampling import sample_cases
 from tests.scheduler.builders import a_cluster, a_node, a_pod
 from tests.scheduler.random_life import Life
@@ -124,6 +125,16 @@ def test_a_workload_that_is_stuck_in_the_real_cluster_stays_short():
     *_, ending = step_to_end(cluster).values()
     assert ending.next == "Nothing is left to step. 1 pod on nodes. Short of pods: `default/stuck`."
     assert ending.has_problems
+
+
+def test_an_imported_workload_follows_an_edit_that_keeps_its_generation():
+    imported = deployment("api", 1) | {"status": {"observedGeneration": 4}}
+    imported["metadata"]["generation"] = 4
+    cluster = a_cluster(2, 0, 0, more=[imported])
+    assert summarize(cluster).is_done
+    workloads_scale(cluster.pk, [("Deployment", "default", "api")], 2)
+    *_, ending = step_to_end(cluster).values()
+    assert ending.next == "Nothing is left to step. 2 pods on nodes."
 
 
 def test_step_starts_the_autoscalers_that_the_user_chose():
