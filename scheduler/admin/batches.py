@@ -46,9 +46,9 @@ class Batch:
         """Raise `ValidationError` unless the user may add or change each kind."""
         needs = {("change" if key in self.stored else "add", key[0]) for key in self.keys}
         errors = [
-            f"You do not have permission to {action} {kind} objects."
-            for action, kind in sorted(needs)
-            if not user.has_perm(f"scheduler.{action}_{table_of(kind)._meta.model_name}")
+            f"You do not have permission to {verb} objects of kind {kind}."
+            for verb, kind in sorted(needs)
+            if not user.has_perm(f"scheduler.{verb}_{table_of(kind)._meta.model_name}")
         ]
         if errors:
             raise ValidationError(errors)

@@ -20,7 +20,7 @@ from scheduler.admin.filters import NamedValues
 from scheduler.admin.form_errors import is_below
 from scheduler.admin.forms import ManifestForm, build_count_field
 from scheduler.admin.node_actions import NodeActions, describe_deletion
-from scheduler.admin.paths import found, put
+from scheduler.admin.paths import found, list_mappings, put
 from scheduler.admin.placement import fold_fields
 from scheduler.admin.rows import Rows
 from scheduler.engine.errors import Invalid
@@ -76,7 +76,11 @@ class NodeForm(ManifestForm):
         manifest = super().assembled(cleaned, written)
         if not self.instance.pk and "capacity" not in written:
             self._update_capacity(manifest, cleaned["manifest"] or self.shown or {})
-        return with_cordon(manifest, written["unschedulable"]) if "unschedulable" in written else manifest
+        taints = found(manifest, self.parts["taints"]) or []
+        are_taints_readable = taints == list_mappings(taints)  # validation reports the others
+        if "unschedulable" in written and are_taints_readable:
+            return with_cordon(manifest, written["unschedulable"])
+        return manifest
 
     def _update_capacity(self, manifest: Manifest, unedited: Manifest) -> None:
         """Give a new node the capacity of its allocatable resources, unless its YAML sets them apart."""

@@ -83,4 +83,5 @@ def _import_text(text: str, kube_version: str, keeps_lone_custom_resources: bool
 
 def _format_problem(problem: InputProblem) -> str:
     line = f"Line {problem.line}" if problem.line else ""
-    return ": ".join(filter(None, (line, problem.object, problem.message)))
+    place = ": ".join(filter(None, (line, problem.object))) or "YAML"
+    return f"{place}: {problem.message}"

@@ -93,8 +93,9 @@ def test_several_objects_are_offered_and_then_saved_as_one_edit(admin_client):
         (join_documents(a_node("n"), a_pod("p", priorityClassName="gone")), "no PriorityClass with name gone"),
         (to_yaml(a_pod("p")) + "---\nkind: [", "Line "),
         (to_yaml(SECRET), "Skipped Secret"),
+        ("# nothing", "YAML: is empty"),
     ],
-    ids=["invalid", "not admitted", "malformed", "never stored"],
+    ids=["invalid", "not admitted", "malformed", "never stored", "only a comment"],
 )
 def test_one_bad_document_saves_nothing_and_keeps_the_text(admin_client, text, message):
     cluster = services.cluster_create("c")
@@ -118,13 +119,28 @@ def test_an_emptied_yaml_tab_does_not_save_the_draft(admin_client):
     assert "Enter a manifest" in str(errors(add(admin_client, Pod, manifest="", tab="yaml")))
 
 
+def test_cordoning_a_node_with_malformed_taints_reports_them(admin_client):
+    services.cluster_create("c")
+    text = to_yaml(a_node("n") | {"spec": {"taints": ["gpu=true:NoSchedule"]}})
+    assert "spec.taints[0]" in str(errors(add(admin_client, Node, manifest=text, unschedulable="on")))
+
+
+def test_listed_copies_are_not_announced_as_additional(admin_client):
+    services.cluster_create("c")
+    text = add(admin_client, Pod, count=3, priority_class=5, _check=1).text
+    assert ("one edit with 4 objects" in text, "also adds" in text) == (True, False)
+
+
 def test_each_kind_needs_its_own_permission(client):
     cluster = services.cluster_create("c", [a_pod("old")])
     log_in_with(client, "add_pod")
     response = add(client, Pod, manifest=join_documents(a_pod("old"), a_node("n")))
-    expected = [f"You do not have permission to {action} objects." for action in ("add Node", "change Pod")]
+    expected = [
+        "You do not have permission to add objects of kind Node.",
+        "You do not have permission to change objects of kind Pod.",
+    ]
     assert errors(response)["manifest"] == expected
-    assert "permission to add PriorityClass" in str(errors(add(client, Pod, priority_class=5)))
+    assert "permission to add objects of kind PriorityClass" in str(errors(add(client, Pod, priority_class=5)))
     assert Cluster.objects.get().seq == cluster.seq
 
 

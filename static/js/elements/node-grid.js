@@ -146,7 +146,7 @@ class NodeGrid extends HTMLElement {
     const judged = group.tiles.filter((tile) => tile.verdict !== undefined);
     const feasible = judged.filter((tile) => tile.verdict === '').length;
     setText(name, group.name || 'no zone');
-    setText(note, judged.length ? `${feasible} of ${judged.length} fit` : plural(group.count, 'node'));
+    setText(note, judged.length ? `${feasible} of ${judged.length} ${feasible === 1 ? 'fits' : 'fit'}` : plural(group.count, 'node'));
     setText(shares, `cpu ${percent(group.cpu)} mem ${percent(group.memory)}`);
     const grid = node.lastChild;
     setProps(grid, { class: view === 'map' ? 'node-map' : 'node-zone-grid' });
