@@ -249,6 +249,7 @@ class ManifestForm(ModelForm):
             self._check_identity()
             self._merge_concurrent_edit()
             return
+        self._drop_taken_uid()
         self.show(self.result)
         self._check_identity()
         if self.errors or self.chosen_cluster is None:
@@ -259,6 +260,17 @@ class ManifestForm(ModelForm):
             self._check_replicas(self.chosen_cluster)
         if not self.errors:
             self._plan_save()
+
+    def _drop_taken_uid(self) -> None:
+        """Give a pasted copy of a stored object its own UID, as the API server would."""
+        uid = found(self.result, ("metadata", "uid"))
+        if self.instance.pk or not uid:
+            return
+        with self.read_state() as state:
+            tables = state.cluster.objects.values() if state else ()
+            is_taken = any(stored.uid == uid for table in tables for stored in table.values())
+        if is_taken:
+            put(self.result, ("metadata", "uid"), None)
 
     def _plan_save(self) -> None:
         manifests = [*self.list_prerequisites(), self.result, *self._build_copies()]

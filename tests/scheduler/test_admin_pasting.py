@@ -72,6 +72,14 @@ def test_terminal_output_of_a_newer_server_is_stored_with_the_warnings_of_an_imp
     assert any("spec.newField" in str(message) for message in get_messages(response.wsgi_request))
 
 
+def test_a_copy_that_is_renamed_in_the_yaml_gets_its_own_uid(admin_client):
+    services.cluster_create("c", [a_pod("web")])
+    manifest = Pod.objects.get().manifest
+    manifest["metadata"]["name"] = "copy"
+    add(admin_client, Pod, manifest=to_yaml(manifest))
+    assert len({pod.manifest["metadata"]["uid"] for pod in Pod.objects.all()}) == 2
+
+
 def test_several_objects_are_offered_and_then_saved_as_one_edit(admin_client):
     services.cluster_create("c", [a_node("old")])
     text = join_documents(a_pod("p"), deployment("web", 1), SECRET, a_node("old", cpu="9"))
