@@ -7,6 +7,7 @@ from django.conf import settings as site
 from django.contrib.auth.hashers import reset_hashers
 from django.db import connection
 from django.test import TransactionTestCase
+from hypothesis.internal.conjecture import providers
 
 from tests.database import Snapshot
 from tests.sampling import IS_FULL
@@ -16,9 +17,25 @@ collect_ignore = ["cluster"]  # collected only when named, as `make test-cluster
 DATABASE_FIXTURES = {"db", "transactional_db", "django_db_reset_sequences", "live_server"}
 
 WITHOUT_DATABASE = ("tests/engine/", "tests/analysis/", "tests/fixes/", "tests/what_if/")  # as in the Makefile
-ABOVE_THE_STORE = ("tests/dashboard/", "tests/agreement/", "tests/scheduler/test_admin")
+ABOVE_THE_STORE = (
+    "tests/dashboard/",
+    "tests/agreement/",
+    "tests/reports/",
+    "tests/manifests/test_import_command.py",
+    "tests/scheduler/mirror/test_recording.py",
+    "tests/scheduler/test_admin",
+    "tests/scheduler/test_both_stateful_sets.py",
+    "tests/scheduler/test_controllers_tables.py",
+    "tests/scheduler/test_grace_periods.py",
+    "tests/scheduler/test_run_until.py",
+    "tests/scheduler/test_steps.py",
+    "tests/scheduler/test_time_commands.py",
+    "tests/scheduler/test_what_if_command.py",
+)
 DATABASE_SPECIFIC = (  # locks, threads, sizes and SQL that differ between the databases
-    "tests/dashboard/imports/",
+    "tests/dashboard/imports/test_import_jobs.py",
+    "tests/dashboard/imports/test_import_uploads.py",
+    "tests/dashboard/imports/test_imports.py",
     "tests/dashboard/accounts/test_login_limit.py",
     "tests/dashboard/board/test_consumer.py",
     "tests/dashboard/mirror/test_history_size.py::test_the_oldest_history",
@@ -134,6 +151,15 @@ def patient_edits():
     from dashboard.common import edits
 
     edits.WAIT_SECONDS = 600
+
+
+@pytest.fixture(scope="session", autouse=True)
+def no_constants_from_source():
+    """Hypothesis parses every imported module for constants to draw, which takes seconds. Only a full run does that."""
+    with pytest.MonkeyPatch.context() as patch:
+        if not IS_FULL:
+            patch.setattr(providers, "_get_local_constants", lambda: providers._local_constants)
+        yield
 
 
 @pytest.fixture

@@ -9,6 +9,7 @@ from hypothesis import settings as hypothesis_settings
 
 from scheduler import services, store
 from tests.dashboard.import_page import home, sent  # noqa: F401 - fixtures
+from tests.sampling import IS_FULL
 from tests.scheduler.builders import a_pod
 
 EXAMPLES = 2
@@ -38,6 +39,7 @@ def test_generated_requests_get_the_documented_responses(api, cluster, applicati
     services.objects_apply(cluster.pk, [a_pod("web")])
     services.cycle_step(cluster.pk)
     schema, succeeded = schemathesis.openapi.from_wsgi("/api/v1/openapi.json", application), set()
+    schema.config.analysis.constants.enabled = IS_FULL  # parses the application's source
     for operation in (result.ok() for result in schema.get_all_operations()):
 
         @seed(25)
