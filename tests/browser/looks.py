@@ -9,6 +9,8 @@ from typing import Any
 from axe_playwright_python.sync_playwright import Axe
 from playwright.sync_api import Error, Page
 
+from tests.sampling import IS_FULL
+
 SCREENS = Path(__file__).resolve().parents[2] / "build" / "screens"
 PHONE = {"width": 390, "height": 844}
 DESK = {"width": 1440, "height": 900}
@@ -18,7 +20,49 @@ SETTLED_MS = 8_000
 PAPER = 1047  # px: A4 across
 IN_DARK = ["color-contrast", "link-in-text-block"]  # the rules of axe that another theme can break
 AXE = Axe().axe_script  # half a megabyte: given to a page once
-VIOLATIONS = "async (options) => (await axe.run(options)).violations"
+VIOLATIONS = "async ([context, options]) => (await axe.run(context, options)).violations"
+FRAME = [".topbar > *", ".rail > *"]  # a third of most pages' elements
+
+# Contrast takes half of axe's time. Of the texts with the same classes, font and colours, it measures the first two.
+SAMPLED_VIOLATIONS = """async ([context, options]) => {
+  const backdrops = new Map([[null, '']]);
+  const describeBackdrop = (element) => {
+    if (!backdrops.has(element)) {
+      const { backgroundColor, backgroundImage, opacity } = getComputedStyle(element);
+      backdrops.set(element, describeBackdrop(element.parentElement) + [backgroundColor, backgroundImage, opacity]);
+    }
+    return backdrops.get(element);
+  };
+  const counts = new Map();
+  const rule = axe.utils.getRule('color-contrast');
+  const { matches } = rule;
+  rule.matches = (element, ...rest) => {
+    const { color, fontSize, fontWeight } = getComputedStyle(element);
+    const look = [element.classList, color, fontSize, fontWeight, describeBackdrop(element)].join();
+    const count = counts.get(look) ?? 0;
+    if (count === 2 || !matches(element, ...rest)) return false;
+    const canFail = element.checkVisibility() && element.textContent.trim().length > 1;
+    if (canFail) counts.set(look, count + 1);
+    return true;
+  };
+  try {
+    return (await axe.run(context, options)).violations;
+  } finally {
+    rule.matches = matches;
+  }
+}"""
+
+# axe parses the same few colours again for each element and its ancestors.
+CACHE_COLORS = """() => {
+  const { Color } = axe.commons.color;
+  const { parseString } = Color.prototype;
+  const colors = new Map();
+  Color.prototype.parseString = function (text) {
+    if (!colors.has(text)) colors.set(text, parseString.call(new Color(), text));
+    const { r, g, b, alpha } = colors.get(text);
+    return Object.assign(this, { r, g, b, alpha });
+  };
+}"""
 
 # Whether all elements have drawn themselves, and what moves has come to rest.
 READY = """() => document.readyState === 'complete' && !document.querySelector(':not(:defined)')
@@ -85,14 +129,20 @@ def settle(page: Page) -> list[str]:
     return []
 
 
-def violations(page: Page, rules: list[str] | None = None, but: str = "") -> list[str]:
-    """What axe finds (WCAG 2.2 AA and good practice), or only by some `rules`; `but`: one that is left out."""
+def violations(page: Page, rules: list[str] | None = None, but: str = "", skips_frame: bool = False) -> list[str]:
+    """What axe finds (WCAG 2.2 AA and good practice), or only by some `rules`; `but`: one that is left out.
+
+    `skips_frame` leaves out the top bar and the navigation, except in a full run.
+    """
+    context = {"exclude": FRAME if skips_frame and not IS_FULL else []}
     chosen = {"target-size": {"enabled": True}} | ({but: {"enabled": False}} if but else {})
     options: dict[str, Any] = {"runOnly": rules} if rules else {"rules": chosen}
     if not page.evaluate("'axe' in window"):
         page.evaluate(AXE)
+        page.evaluate(CACHE_COLORS)
+    script = VIOLATIONS if IS_FULL else SAMPLED_VIOLATIONS
     # Not by its own copies of our style sheets: it would ask for what they import beside the page.
-    found = page.evaluate(VIOLATIONS, {"preload": False, "resultTypes": ["violations"], **options})
+    found = page.evaluate(script, [context, {"preload": False, "resultTypes": ["violations"], **options}])
     return [f"{one['id']}: {node['html'][:160]}" for one in found for node in one["nodes"][:3]]
 
 

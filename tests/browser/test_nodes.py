@@ -42,7 +42,7 @@ def test_every_view_is_quiet_accessible_and_fits_a_phone(visit, cluster):
         page = visitor.open(f"/c/demo/{path}")
         page.wait_for_load_state("networkidle")
         page.emulate_media(color_scheme="dark" if len(wide) % 2 else "light")
-        found += [(path, one) for one in violations(page, but="target-size")]
+        found += [(path, one) for one in violations(page, but="target-size", skips_frame=True)]
         begins.add(page.locator(".doc").bounding_box()["x"])
         page.set_viewport_size({"width": 390, "height": 844})
         wide.append(page.evaluate("document.documentElement.scrollWidth"))

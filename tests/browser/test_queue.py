@@ -56,9 +56,9 @@ def crowded(cluster, monkeypatch):
 def test_the_tables_fit_a_phone(visit, crowded):
     page = visit().open("/c/demo/queue/?view=table")
     page.set_viewport_size(PHONE)
-    counts = page.get_by_role("table", name="Moves between the queues").locator("td.n").all()
-    assert len(counts) == 44
-    assert max(one.bounding_box()["x"] + one.bounding_box()["width"] for one in counts) <= 390
+    counts = page.get_by_role("table", name="Moves between the queues").locator("td.n:visible")
+    expect(counts).to_have_count(44)
+    assert max(counts.evaluate_all("(cells) => cells.map((cell) => cell.getBoundingClientRect().right)")) <= 390
     expect(page.get_by_role("table", name="Unschedulable")).to_contain_text("NodeResourcesFit")
     assert page.evaluate(ASIDE) == []
     page.goto(page.url.replace("queue/", "moves/"))
