@@ -85,7 +85,7 @@ def attempt_of(manifests: list[dict[str, Any]]) -> tuple[Cycle, plain.Attempt]:
     return cycle, plain.Attempt(world, incoming, refused, nominated, budgets, first_refusal)
 
 
-@settings(max_examples=80 if IS_FULL else 40, deadline=None)
+@settings(max_examples=80 if IS_FULL else 20, deadline=None)
 @given(crowded())
 def test_preemption_does_what_the_plain_version_does(manifests):
     cycle, attempt = attempt_of(manifests)
@@ -103,7 +103,7 @@ def test_preemption_does_what_the_plain_version_does(manifests):
     assert result.details.nominated == next(iter(plain.acceptable(candidates)), "")
 
 
-@settings(max_examples=40, deadline=None)
+@settings(max_examples=40 if IS_FULL else 20, deadline=None)
 @given(crowded())
 def test_nodes_tried_together_say_what_each_says_alone(manifests):
     cycle, _ = attempt_of(manifests)
