@@ -8,6 +8,7 @@ import { describePosition } from '../stepper.js';
 import { untilWords } from '../until.js';
 import { waitOf, waitWords } from '../waiting.js';
 
+const PICTURE_MS = 80; // the picture goes first: the browser and the server may share their cores
 const UNKNOWN = { last: 'Unknown.', next: 'Unknown: the server did not answer.' };
 
 /** @param {any} state */
@@ -32,7 +33,7 @@ class StepBar extends HTMLElement {
     const isRunning = !past && cluster.wanted === 'running';
     const isStale = !isRunning && step?.position !== identifyPosition(state);
     const isUnderWay = state.isMoving || (!past && state.command.seq > cluster.seq);
-    if (isStale && !state.command.pending) this.load(state);
+    if (isStale && !state.command.pending) this.load();
     setProps(this, { 'aria-busy': String(Boolean(isStale || isUnderWay)), 'data-past': past });
     const isDone = !isRunning && !past && step?.is_done;
     /** @type {Record<string, unknown>} */
@@ -62,10 +63,11 @@ class StepBar extends HTMLElement {
     });
   }
 
-  /** @param {any} state */
-  async load(state) {
+  async load() {
     if (this.isLoading) return;
     this.isLoading = true;
+    await new Promise((resolve) => setTimeout(resolve, PICTURE_MS));
+    const { state } = this.store;
     const response = await fetchWithRetry(`${this.base}step.json?${describePosition(state)}`).catch(() => null);
     const step = response?.ok ? await response.json().catch(() => UNKNOWN) : UNKNOWN;
     this.isLoading = false;
