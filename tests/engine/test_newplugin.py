@@ -23,8 +23,10 @@ from scheduler.engine.profile import Profiles
 from scheduler.fixes.candidates import candidates
 from scheduler.fixes.near_misses import NearMisses
 from scheduler.management.commands.newplugin import snake_case
-from tests.engine.builders import a_cycle, a_node, a_pod, raw_scores, verdicts, with_algorithm
-from tests.engine.contract import assert_contract
+from tests.engine.builders import a_cycle, a_node, a_pod, with_algorithm
+from tests.scheduler.commands import run
+
+GUIDE = settings.BASE_DIR / "docs/develop/plugins.md"
 
 
 def module_at(path, name):
@@ -32,6 +34,15 @@ def module_at(path, name):
     module = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(module)
     return module
+
+
+def run_tests(path):
+    """Call the tests of a file, and return their number."""
+    functions = inspect.getmembers(module_at(path, path.stem), inspect.isfunction)
+    tests = [function for name, function in functions if name.startswith("test_")]
+    for test in tests:
+        test()
+    return len(tests)
 
 
 @pytest.fixture
@@ -56,11 +67,7 @@ def test_the_algorithm_can_be_imported(registered):
 
 
 def test_its_own_tests_pass(registered, written):
-    tests = module_at(written / "tests/engine/plugins/test_fewest_pods.py", "test_fewest_pods")
-    cases = [case for name, case in inspect.getmembers(tests, inspect.isfunction) if name.startswith("test_")]
-    assert len(cases) == 4
-    for case in cases:
-        case()
+    assert run_tests(written / "tests/engine/plugins/test_fewest_pods.py") == 4
 
 
 def test_dropping_a_file_into_the_package_registers_it(written, monkeypatch):
@@ -134,36 +141,37 @@ def test_file_names_are_in_snake_case(name, module):
 
 @pytest.fixture
 def documented(tmp_path, monkeypatch):
-    """The algorithm and the configuration of docs/develop/plugins.md's example, as a reader would copy them."""
-    text = (settings.BASE_DIR / "docs/develop/plugins.md").read_text("utf-8")
-    code, configuration = (re.search(f"```{kind}\n(.*?)```", text, re.DOTALL)[1] for kind in ("python", "yaml"))
-    (tmp_path / "quiet_nodes.py").write_text(code)
+    """The plugin of the guide's example as a reader would copy it, and the example's profile."""
+    (tmp_path / "quiet_nodes.py").write_text(list_python_blocks()[0])
     module = module_at(tmp_path / "quiet_nodes.py", "quiet_nodes")
     monkeypatch.setitem(sys.modules, "quiet_nodes", module)
     known = {**plugins.registry(), "QuietNodes": module.QuietNodes}
     monkeypatch.setattr(plugins, "registry", lambda: known)
-    return module.QuietNodes, Profiles.from_configuration(yaml.safe_load(configuration)).first
+    configuration = yaml.safe_load((settings.BASE_DIR / "docs/examples/quiet-profile.yaml").read_text())
+    return module.QuietNodes, Profiles.from_configuration(configuration).first
 
 
-def test_the_documented_example_works(documented):
-    quiet, profile = documented
-    labels = {"library": "20", "street": "80", "unknown": None}
-    nodes = [a_node(name, labels={"quiet": value} if value else {}) for name, value in labels.items()]
-    nodes += [a_node("small", cpu="2"), a_node("enough", cpu="2500m", labels={"quiet": "30"})]
-    pod = a_pod(cpu="1500m")
-    assert list(check_plugin_class(quiet)) == []
-    loud = {name: said for name, said in verdicts(a_cycle(pod, *nodes, profile=profile), "QuietNodes").items() if said}
-    assert loud == {"small": "node(s) would get too loud"}
-    cycle = a_cycle(pod, *nodes, profile=profile)
-    assert raw_scores(cycle, "QuietNodes") == {"library": 20, "street": 80, "unknown": 40, "enough": 30}
-    assert cycle.profile.weight("QuietNodes") == 2
-    assert_contract(a_cycle(pod, *nodes, profile=profile), "QuietNodes")
+def list_python_blocks():
+    return re.findall(r"```python\n(.*?)```", GUIDE.read_text("utf-8"), re.DOTALL)
+
+
+def test_the_documented_tests_pass(documented, tmp_path):
+    assert list(check_plugin_class(documented[0])) == []
+    (tmp_path / "test_quiet_nodes.py").write_text(list_python_blocks()[1])
+    assert run_tests(tmp_path / "test_quiet_nodes.py") == 3
+
+
+def test_the_documented_command_prints_the_documented_output(documented, capsys, monkeypatch):
+    arguments, output = re.search(r"\$ podium (.*)\n(.*\n)…", GUIDE.read_text("utf-8")).groups()
+    monkeypatch.chdir(settings.BASE_DIR)
+    assert run(capsys, *arguments.split()).out.startswith(output)
+    without_plugin = re.sub(r"--config \S+", "", arguments)
+    assert "would be scheduled to street" in run(capsys, *without_plugin.split()).out
 
 
 def test_the_documented_fix_is_proposed_where_the_algorithm_alone_refuses(documented):
     quiet, profile = documented
-    text = (settings.BASE_DIR / "docs/develop/plugins.md").read_text("utf-8")
-    hook = re.findall(r"```python\n(    def fixes.*?)```", text, re.DOTALL)[0]
+    [hook] = [block for block in list_python_blocks() if block.startswith("    def fixes")]
     namespace = {**vars(sys.modules["quiet_nodes"]), **vars(change), "lowered": lowered}
     exec(
         compile("from __future__ import annotations\n" + textwrap.dedent(hook), "docs/develop/plugins.md", "exec"),
@@ -176,7 +184,7 @@ def test_the_documented_fix_is_proposed_where_the_algorithm_alone_refuses(docume
 
 
 def test_every_hook_is_documented_with_its_arguments():
-    text = (settings.BASE_DIR / "docs/develop/plugins.md").read_text("utf-8")
+    text = GUIDE.read_text("utf-8")
     for hook in CHECKS:
         arguments = list(inspect.signature(getattr(Plugin, hook)).parameters)[1:]
         assert f"| `{hook}({', '.join(arguments)})` |" in text
