@@ -2,6 +2,7 @@
 PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
+COMMANDS := $(BIN)/podium $(BIN)/kubectl-podium
 KUBE_VERSION := 1.34.3
 KUBE := $(VENV)/kubernetes-$(KUBE_VERSION)
 # A process for each core, up to four. They take the tests in order and few at a time, so that all have work to the end.
@@ -15,7 +16,7 @@ help: ## what one can make
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
 
 run: $(VENV)/.runtime ## start the dashboard with a demo cluster
-	@exec $(BIN)/python manage.py up
+	@exec scripts/podium up
 
 setup: $(VENV)/.runtime ## only the set-up
 
@@ -58,7 +59,7 @@ fmt: $(VENV)/.dev ## format the code
 	$(BIN)/ruff check --fix .
 
 plugin: $(VENV)/.dev ## write a new algorithm and its test: make plugin name=MyAlgorithm
-	@$(BIN)/python manage.py newplugin $(name)
+	@scripts/podium newplugin $(name)
 
 clean: ## remove what the set-up made (the data in var/ stays)
 	rm -rf $(VENV)
@@ -67,12 +68,15 @@ $(BIN)/python:
 	$(PYTHON) -c 'import sys; sys.exit("Podium needs Python 3.11 or newer, this is " + sys.version.split()[0]) if sys.version_info < (3, 11) else 0'
 	$(PYTHON) -m venv $(VENV) || { rm -rf $(VENV); echo "error: this Python has no venv module; on Debian: apt-get install python3-venv" >&2; exit 1; }
 
-$(VENV)/.runtime: requirements.txt $(BIN)/python
+$(COMMANDS): | $(BIN)/python
+	ln -sf ../../scripts/podium $@
+
+$(VENV)/.runtime: requirements.txt $(BIN)/python | $(COMMANDS)
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check -r requirements.txt
 	@touch $@
 
 # Most installed modules are never imported; Python compiles the others when they are.
-$(VENV)/.dev: requirements-dev.txt requirements.txt $(BIN)/python
+$(VENV)/.dev: requirements-dev.txt requirements.txt $(BIN)/python | $(COMMANDS)
 	$(BIN)/python -m pip install --quiet --disable-pip-version-check --no-compile -r requirements-dev.txt
 	@touch $@ $(VENV)/.runtime
 

@@ -11,7 +11,7 @@ _PACKAGED_ASSETS = BASE_DIR / "config" / "assets"  # where the wheel keeps templ
 INSTALLED = _PACKAGED_ASSETS.is_dir()
 ASSETS_DIR = _PACKAGED_ASSETS if INSTALLED else BASE_DIR
 DEFAULT_DATA_DIR = user_data_path("podium") if INSTALLED else BASE_DIR / "var"
-PROGRAM = "podium" if INSTALLED else "manage.py"  # for messages that suggest a command
+PROGRAM = "podium"  # for messages that suggest a command
 
 
 def build_command(*arguments: str) -> list[str]:

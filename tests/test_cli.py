@@ -1,6 +1,7 @@
 """The `podium` command and `manage.py`."""
 
 import os
+import shutil
 import subprocess
 import sys
 
@@ -50,6 +51,21 @@ def test_offline_commands_ignore_server_settings_and_create_no_data_directory(tm
     names = ("DEBUG", "PORT", "DATABASE_URL", "REDIS_URL", "LOG_LEVEL", "PODIUM_URL", "PODIUM_OIDC_ISSUER")
     assert expected in manage(tmp_path / "home", *arguments, **dict.fromkeys(names, "app:*"))
     assert list(tmp_path.iterdir()) == []
+
+
+def test_the_podium_of_a_checkout_uses_its_code_and_data_from_any_directory(tmp_path):
+    checkout, elsewhere = tmp_path / "a checkout", tmp_path / "elsewhere"
+    for folder in ("config", "scripts"):
+        shutil.copytree(ROOT / folder, checkout / folder)
+    for folder in (".venv", "dashboard", "scheduler", "static", "templates"):
+        (checkout / folder).symlink_to(ROOT / folder)
+    elsewhere.mkdir()
+    (elsewhere / "config.py").write_text("raise SystemExit('imported from the working directory')")
+    (elsewhere / "podium").symlink_to(checkout / "scripts/podium")
+    code = "from django.conf import settings; print(settings.DATA_DIR)"
+    command = ["./podium", "shell", "--no-imports", "-c", code]
+    output = subprocess.check_output(command, cwd=elsewhere, env={"PATH": os.environ["PATH"]}, text=True)
+    assert output == f"{checkout / 'var'}\n"
 
 
 def test_the_first_import_creates_the_database(tmp_path):

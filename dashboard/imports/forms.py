@@ -71,7 +71,7 @@ class ImportForm(forms.Form):
         max_mib = settings.PODIUM_MAX_UPLOAD_MIB
         if file is not None and (file.size or 0) > max_mib * MIB:
             raise forms.ValidationError(f"This file is too large: at most {max_mib} MiB. Compress it with gzip, or run "
-                                        f"{PROGRAM} import_cluster on the server.")  # fmt: skip
+                                        f"{PROGRAM} import-cluster on the server.")  # fmt: skip
         return file
 
     def clean(self) -> dict[str, Any]:

@@ -1,11 +1,12 @@
 """The startup message that `podium up` prints once the web server responds."""
 
+import shlex
 from collections.abc import Iterator
 
 from django.conf import settings
 
 from config.hosts import is_loopback
-from config.installation import PROGRAM
+from config.installation import BASE_DIR, PROGRAM
 from scheduler.services.login_links import LIFETIME_MINUTES
 
 
@@ -21,6 +22,10 @@ def welcome(address: str, password: str | None, seconds: float, token: str = "")
         yield ""
         yield f"  User name and password:  admin  {password}"
         yield f"  This password is shown only once. To change it: {PROGRAM} changepassword admin"
+    activate_script = BASE_DIR / ".venv/bin/activate"
+    if activate_script.exists():
+        yield ""
+        yield f"  For the podium command, run this in another terminal: source {shlex.quote(str(activate_script))}"
     if not is_loopback(settings.HOST):
         yield ""
         yield from exposed()

@@ -39,6 +39,13 @@ def test_the_wheel_has_every_file(installed):
         assert list_files(installed / folder) == list_files(ROOT / Path(folder).name)
 
 
+@pytest.mark.parametrize("program", ["podium", "kubectl-podium"])
+def test_a_checkout_has_the_same_help(installed, env, program):
+    home = Path(env["HOME"])
+    checkout_help = run(ROOT / ".venv/bin" / program, "--help", cwd=home, env={**env, "PYTHONPATH": ""})
+    assert checkout_help == run(installed / "bin" / program, "--help", cwd=home, env=env)
+
+
 def test_the_dashboard_works_and_writes_nothing_to_site_packages(installed, env, chromium):
     before = list_files(installed)
     check_dashboard(installed / "bin/podium", env, chromium)
@@ -51,14 +58,14 @@ def test_an_assistant_tells_a_right_fix_from_a_wrong_one_and_gets_only_protocol(
 
 def test_a_generated_plugin_package_is_loaded_through_its_entry_point(installed, env, tmp_path):
     podium = installed / "bin/kubectl-podium"
-    run(podium, "newplugin", "QuietNodes", cwd=tmp_path, env=env)
-    install(tmp_path / "podium_quiet_nodes", tmp_path / "plugins")
+    run(podium, "newplugin", "PackagedNodes", cwd=tmp_path, env=env)
+    install(tmp_path / "podium_packaged_nodes", tmp_path / "plugins")
     env["PYTHONPATH"] += f":{tmp_path / 'plugins'}"
     cluster = {"apiVersion": "v1", "kind": "List", "items": [a_node("a"), a_node("b"), a_pod("web")]}
     (tmp_path / "cluster.json").write_text(json.dumps(cluster))
     (tmp_path / "profile.yaml").write_text(
         "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n"
-        "profiles: [{plugins: {multiPoint: {enabled: [{name: QuietNodes}]}}}]"
+        "profiles: [{plugins: {multiPoint: {enabled: [{name: PackagedNodes}]}}}]"
     )
     arguments = ("-f", "cluster.json", "--config", "profile.yaml", "--pod", "default/web", "-o", "json")
-    assert "QuietNodes" in str(json.loads(run(podium, "explain", *arguments, cwd=tmp_path, env=env))["scores"])
+    assert "PackagedNodes" in str(json.loads(run(podium, "explain", *arguments, cwd=tmp_path, env=env))["scores"])

@@ -95,7 +95,7 @@ def test_a_command_on_an_empty_data_directory_says_what_to_do(tmp_path):
         check=False,
     )
     assert ended.returncode == 1
-    assert "run `manage.py migrate` first" in ended.stderr
+    assert "run `podium migrate` first" in ended.stderr
     assert len(ended.stderr.splitlines()) == 1
 
 

@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+import shlex
 import signal
 import socket
 import subprocess
@@ -166,6 +167,7 @@ def test_up_starts_everything_and_stops_it_without_orphans(up):
     assert first.stop(signal.SIGINT) == 0
     wait_until(lambda: gone(pids), 5)
     assert "Stopped." in first.text
+    assert f"source {shlex.quote(str(ROOT / '.venv/bin/activate'))}\n" in first.text
     assert f"Using the SQLite file {first.env['PODIUM_HOME']}/podium.sqlite3.\n" in first.text
     assert "Traceback" not in first.text
     assert up().wait_until_ready().get("/login/") == 200
