@@ -56,12 +56,21 @@ def list_numbers(text):
 
 
 def test_every_figure_of_the_readme_stands_on_the_page_that_it_links_to():
-    figures = README.partition("## Figures")[2].partition("\n## ")[0].split("\n- ")[1:]
+    figures = read_section("README.md", "Figures").split("\n- ")[1:]
     assert figures
     for figure in figures:
         (page,) = re.findall(r"\]\((docs/[^)#]+)", figure)
         assert list_numbers(figure)
         assert list_numbers(figure) - list_numbers((ROOT / page).read_text()) == set(), page
+
+
+@pytest.mark.parametrize("page", ["accuracy.md", "performance.md"])
+def test_a_headline_score_stands_once_in_the_evidence_and_the_readme_agrees(page):
+    text = (ROOT / "docs/evidence" / page).read_text()
+    figures = [figure for figure in read_section("README.md", "Figures").split("\n- ") if page in figure]
+    scores = re.findall(r"\d+ of \d+|[\d.]+ times as fast", "".join(figures))
+    assert scores
+    assert [score for score in scores if len(re.findall(rf"\b{re.escape(score)}\b", text)) != 1] == []
 
 
 def test_the_documented_numbers_of_recordings_are_those_of_the_checkout():
@@ -114,6 +123,27 @@ def test_every_path_under_docs_that_a_source_file_or_page_names_exists():
     ]
     assert any(file.suffix == ".py" for file, _, _ in named)
     assert [f"{file}: {path}#{anchor}" for file, path, anchor in named if is_broken(ROOT / path, anchor)] == []
+
+
+def read_section(page, heading):
+    return (ROOT / page).read_text().partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+
+
+@pytest.mark.parametrize(
+    ("page", "heading"), [("docs/develop/architecture.md", "One Step"), ("CONTRIBUTING.md", "Add a page")]
+)
+def test_a_walk_through_the_code_names_files_that_exist(page, heading):
+    paths = re.findall(r"`(\w+/[\w/.-]+)`", read_section(page, heading))
+    assert len(paths) > 5
+    assert [path for path in paths if not (ROOT / path).exists()] == []
+
+
+def test_the_table_of_scripts_names_every_script():
+    table = "\n".join(re.findall(r"^\|.*", read_section("CONTRIBUTING.md", "Scripts"), re.MULTILINE))
+    scripts = {path.name.removesuffix(".py") for path in (ROOT / "scripts").glob("[a-z]*")}
+    assert scripts - set(re.findall(r"`([\w.]+)`", table)) == set()
+    first_column = "".join(row.split("|")[1] for row in table.splitlines())
+    assert set(re.findall(r"`([\w.]+)`", first_column)) <= scripts
 
 
 def test_every_picture_is_shown():
