@@ -251,7 +251,7 @@ def _list_conditions(result: Result, caveats: list[Caveat]) -> Iterator[str]:
 
 def _describe_before(result: Result, caveats: list[Caveat]) -> str:
     if any(caveat.code == "from-scratch" for caveat in caveats):
-        return "Neither side is the snapshot. Both schedule its pods from scratch."
+        return "Both sides schedule the pods from scratch, so neither is today's placement."
     if result.over_time:
         return ""
     changes = result.baseline
@@ -259,11 +259,11 @@ def _describe_before(result: Result, caveats: list[Caveat]) -> str:
         f"{verb} {count(number, noun)}"
         for verb, number, noun in (
             ("added", len(changes.nodes_added), "node"),
-            ("placed", changes.pods_placed, "pod"),
+            ("scheduled", changes.pods_placed, "waiting pod"),
             ("removed", changes.pods_removed, "pod"),
         )
         if number
     ]
-    how = "first, with the fix" if changes.fixes else "first"
-    settled = f"Before is not the snapshot. The cluster settled {how}, which {join_words(steps)}." if steps else ""
-    return settled or next((text for text in result.assumptions if text.endswith(_RELEASED_SETTLING)), "")
+    if steps:
+        return f"{'With the fix, ' if changes.fixes else ''}Podium first {join_words(steps)}."
+    return next((text for text in result.assumptions if text.endswith(_RELEASED_SETTLING)), "")

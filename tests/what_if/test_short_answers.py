@@ -106,7 +106,7 @@ def test_a_pool_limit_is_the_cause_and_what_settled_first_is_said():
     result = ask([*a_cluster(limited(14)), pod("waiting", cpu="1500m")], "apply", WEB, instance_types=TYPES)
     answer = build_short_answer(result)
     assert answer.heading == "The release leaves default/web down: NodePool general would exceed its limit."
-    assert answer.before.endswith("which added 1 node and placed 1 pod.")
+    assert answer.before == "Podium first added 1 node and scheduled 1 waiting pod."
 
 
 def test_a_comparison_names_the_changes_and_does_not_reassure_despite_a_doubt():
