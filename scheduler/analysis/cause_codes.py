@@ -19,7 +19,6 @@ from scheduler.analysis.reasons import (
 )
 from scheduler.analysis.reported import BEFORE_BINDING
 from scheduler.analysis.signatures import SIGNATURES
-from scheduler.engine.formatting import join_words
 
 
 class Precedence(IntEnum):
@@ -186,7 +185,7 @@ _VOLUMES = (
 _NODES = (
     CauseType("node-not-ready", "A node's condition Ready is False or Unknown.",
               trial=Trial.WORKLOADS, traits=Trait.UNREADY_NODE),
-    *(CauseType(condition, f"A node has the condition {condition}=True.") for condition in NODE_CONDITIONS),
+    *(CauseType(condition, "A node's condition of this name is True.") for condition in NODE_CONDITIONS),
     CauseType("node-starting", "A new node still has a start-up taint."),
     CauseType("start-up-taint", "A node has a start-up taint that an add-on should have removed.",
               search=SearchRole.NEVER),
@@ -270,30 +269,20 @@ def _derive_reason_types() -> Iterator[CauseType]:
     """Yield a row for each reason that is a cause if a pod with a node reports it, unless its code has one above."""
     events = {name: known for name, known in EVENT_REASONS.items() if name not in BEFORE_BINDING}
     listed = {row.code for row in _ASSIGNED}
-    for reasons, opening, subject in (
-        (CONTAINER_REASONS, "A container waits with", "its pod"),
-        (FAILURE_REASONS, "The pod has failed with", "it"),
-        (events, "A scheduled pod's own Event has", "its object"),
-    ):
+    for reasons, source in ((CONTAINER_REASONS, "Container"), (FAILURE_REASONS, "Pod"), (events, "Event")):
         names = defaultdict[KnownReason, list[str]](list)
         for name, known in reasons.items():
             if known.meaning in (Meaning.FAULT, Meaning.RETRY) and known.code not in listed:
                 names[known].append(f"`{name}`")
         for known, group in names.items():
-            clause = f"{'the node' if known.scope == 'node' else subject} {known.summary}"
-            meaning = f"{opening} the reason {join_words(group, 'or')}: {clause}."
-            yield CauseType(known.code, meaning, search=SearchRole.NEVER)
+            yield CauseType(known.code, f"{source}: {', '.join(group)}", search=SearchRole.NEVER)
 
 
 def _derive_signature_types() -> Iterator[CauseType]:
     """Yield a row for each code of the recognised errors, of which several can share one."""
-    clauses = defaultdict[str, list[str]](list)
-    for signature in SIGNATURES:
-        subject = {"": "the pod", "Node": "the node"}.get(signature.kind, f"a {signature.kind}")
-        clauses[signature.code].append(f"{subject} {signature.summary}")
-    for code, group in clauses.items():
-        meaning = join_words(group, "or")
-        yield CauseType(code, f"{meaning[0].upper()}{meaning[1:]}.", search=SearchRole.NEVER)
+    for code, kind in {signature.code: signature.kind for signature in SIGNATURES}.items():
+        subject = "the pod's node" if kind == "Node" else "the pod, or an image, volume or other object that it needs"
+        yield CauseType(code, f"The error concerns {subject}.", search=SearchRole.NEVER)
 
 
 CAUSE_GROUPS = {
