@@ -8,6 +8,8 @@ from pathlib import Path
 
 import redis
 from django.conf import settings
+from redis.backoff import NoBackoff
+from redis.retry import Retry
 
 from scheduler.management.errors import StartError
 
@@ -65,7 +67,8 @@ def clear_stale_socket(socket: Path) -> None:
     if not socket.exists():
         return
     with contextlib.suppress(redis.RedisError, OSError):
-        redis.Redis(unix_socket_path=str(socket), socket_timeout=2).shutdown(nosave=True)
+        # By default, the client would retry a dead socket for about four seconds.
+        redis.Redis(unix_socket_path=str(socket), socket_timeout=2, retry=Retry(NoBackoff(), 0)).shutdown(nosave=True)
     socket.unlink(missing_ok=True)
 
 
