@@ -10,7 +10,12 @@ PYTEST := $(BIN)/python -m pytest --numprocesses=auto --maxprocesses=4 --maxsche
 # Many container images set this; each of the dozens of processes that tests start would compile Podium anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help run setup test test-cluster dist docs check lint types imports fmt plugin clean
+# Most tests that need a database run on only one: on PostgreSQL if `make test-all` has one, or else on SQLite.
+ifneq ($(and $(TEST_POSTGRES_URL),$(filter test-all,$(MAKECMDGOALS))),)
+ON_SQLITE := and not either_database
+endif
+
+.PHONY: help run setup test test-all test-cluster dist docs check lint types imports fmt plugin clean
 
 help: ## what one can make
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -20,8 +25,11 @@ run: $(VENV)/.runtime ## start the dashboard with a demo cluster
 
 setup: $(VENV)/.runtime ## only the set-up
 
-test: $(VENV)/.dev $(VENV)/.browser check ## set-up, all checks, all tests
-	$(PYTEST) $(if $(TEST_POSTGRES_URL),-m "not either_database")
+test: $(VENV)/.dev $(VENV)/.browser check ## set-up, all checks and the quick tests
+	$(PYTEST) -m "not slow $(ON_SQLITE)"
+
+test-all: test ## the same, and the slow tests
+	$(PYTEST) -m "slow $(ON_SQLITE)"
 	@if [ -n "$$TEST_POSTGRES_URL" ]; then \
 	    echo "On PostgreSQL: what needs a database"; \
 	    PODIUM_DATABASE_URL="$$TEST_POSTGRES_URL" $(PYTEST) -m "database and not browser" $(addprefix --ignore=tests/,engine analysis fixes what_if); \
@@ -48,7 +56,7 @@ lint: $(VENV)/.dev
 	$(BIN)/python scripts/check_javascript.py
 
 types: $(VENV)/.dev
-	$(BIN)/mypy
+	$(BIN)/mypy --num-workers=2
 
 imports: $(VENV)/.dev
 	$(BIN)/lint-imports

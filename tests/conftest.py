@@ -1,6 +1,8 @@
 """What all tests share: no state of one test reaches the next, and every test that needs a database is marked so."""
 
 import gc
+import os
+from collections import Counter
 
 import pytest
 from django.conf import settings as site
@@ -8,6 +10,7 @@ from django.contrib.auth.hashers import reset_hashers
 from django.db import connection
 from django.test import TransactionTestCase
 from hypothesis.internal.conjecture import providers
+from xdist import is_xdist_worker
 
 from tests.database import Snapshot
 from tests.sampling import IS_FULL
@@ -49,9 +52,20 @@ def needs_database(item) -> bool:
     return bool(names & DATABASE_FIXTURES) or item.get_closest_marker("django_db") is not None
 
 
+def _mark_slow_cases(items):
+    """Leave only the first case of each sweep, and every tenth after it, among the quick tests."""
+    counts = Counter()
+    for item in items:
+        if item.get_closest_marker("sweep"):
+            if counts[item.function] % 10:
+                item.add_marker(pytest.mark.slow)
+            counts[item.function] += 1
+
+
 def pytest_collection_modifyitems(items):
     """`-m database` runs what must hold on every database. Browser tests come last: Playwright's event loop goes on
     running in this thread, and asynchronous tests after it could not start their own."""
+    _mark_slow_cases(items)
     for item in items:
         if needs_database(item) and item.nodeid.startswith(WITHOUT_DATABASE):
             raise pytest.UsageError(f"{item.nodeid} needs a database, but the run on PostgreSQL skips its folder.")
@@ -64,6 +78,18 @@ def pytest_collection_modifyitems(items):
             ):
                 item.add_marker(pytest.mark.either_database)
     items.sort(key=lambda item: item.get_closest_marker("browser") is not None)
+
+
+def pytest_configure():
+    """Hypothesis parses every imported module for constants to draw, which takes seconds. Only a full run does that."""
+    if not IS_FULL:
+        providers._get_local_constants = lambda: providers._local_constants
+
+
+def pytest_sessionfinish(session):
+    """Spare a worker of xdist its last garbage collection, which takes seconds and can no longer fail the run."""
+    if is_xdist_worker(session):
+        gc.freeze()
 
 
 @pytest.hookimpl(wrapper=True)
@@ -154,11 +180,10 @@ def patient_edits():
 
 
 @pytest.fixture(scope="session", autouse=True)
-def no_constants_from_source():
-    """Hypothesis parses every imported module for constants to draw, which takes seconds. Only a full run does that."""
+def no_system_certificates():
+    """No test trusts a public authority, and OpenSSL would read them all again for each connection."""
     with pytest.MonkeyPatch.context() as patch:
-        if not IS_FULL:
-            patch.setattr(providers, "_get_local_constants", lambda: providers._local_constants)
+        patch.setenv("SSL_CERT_FILE", os.devnull)
         yield
 
 

@@ -38,6 +38,7 @@ def test_a_misspelled_command_gets_a_suggestion(monkeypatch, capsys):
     assert "Did you mean explain? See `kubectl podium --help`." in capsys.readouterr().err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "expected"),
     [
@@ -68,6 +69,7 @@ def test_the_podium_of_a_checkout_uses_its_code_and_data_from_any_directory(tmp_
     assert output == f"{checkout / 'var'}\n"
 
 
+@pytest.mark.slow
 def test_the_first_import_creates_the_database(tmp_path):
     assert 'Cluster "mine" imported' in manage(tmp_path / "home", "import-cluster", "mine", "-f", CLUSTER)
 
@@ -87,6 +89,7 @@ def test_a_mistyped_option_or_value_gets_a_suggestion(capsys, arguments, hint):
     assert hint in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_bash_completes_commands_questions_options_and_values(tmp_path):
     (tmp_path / "script").write_text(manage(tmp_path / "home", "completion", "bash"))
     lines = ("podium wha", "podium what-if out", "podium what-if outage --wi", "podium diagnose -o j")

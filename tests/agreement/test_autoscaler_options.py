@@ -146,6 +146,7 @@ def test_the_api_changes_them_for_users_who_may_write(admin_user, cluster):
     assert client.delete("/clusters/shop/instance-types").json()["instance_types"] == []
 
 
+@pytest.mark.slow
 def test_a_mirror_follows_pools_and_keeps_them_through_a_new_list(api, transactional_db, admin_client):
     api.lists["/api/v1/nodes"] = zone_nodes()
     api.documents["/apis/karpenter.sh"] = {}

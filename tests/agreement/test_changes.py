@@ -127,6 +127,7 @@ class Answers:
                 assert trial.fits == (bool(placed) and not is_short(self.after, new)), ("fix", trial.message)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_generated_change_gets_one_verdict(seed, tmp_path, admin_client):
     Answers(generate_case(seed), tmp_path, admin_client).check_agreement()
@@ -170,6 +171,7 @@ KNOWN = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", KNOWN)
 def test_a_known_change_gets_the_right_verdict(name, tmp_path, admin_client):
     case, verdict, words = KNOWN[name]

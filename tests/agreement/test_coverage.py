@@ -52,6 +52,7 @@ def get_answer(result):
     return result["verdict"], result["unknowns"], result["assumptions"][0]
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 @pytest.mark.sqlite_only
 def test_a_forbidden_list_follows_a_mirror_into_branches_exports_and_dumps(
@@ -100,6 +101,7 @@ def test_a_forbidden_list_follows_a_mirror_into_branches_exports_and_dumps(
     assert json.loads(run(capsys, "export_cluster", "hidden", "-o", "json").out)["podium"]["coverage"]["lists"] == lists
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_pruning_and_restarting_keep_what_a_mirror_lacks(api, capsys):
     serve(api)

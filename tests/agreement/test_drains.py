@@ -65,6 +65,7 @@ def check_drain(capsys, client, user, cluster, verdict):
     return titles
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", CASES)
 def test_a_drain_has_one_verdict_and_a_deletion_is_judged_by_the_same_rules(case, capsys, admin_client, admin_user):
     objects, drain, deletion = CASES[case]

@@ -136,6 +136,7 @@ def test_an_error_in_small_instance_types_is_in_the_response(admin_user, cluster
     assert "unknown field" in ask(admin_user, json.dumps([a_type(price=1)])).json()["error"]
 
 
+@pytest.mark.slow
 def test_the_admin_links_a_catalogue_that_it_cannot_save_to_the_upload(admin_client, admin_user):
     services.cluster_create("shop", [node(zone, f"us-east-1{zone}") for zone in "abcdef"])
 

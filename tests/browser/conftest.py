@@ -24,9 +24,9 @@ from playwright.sync_api import Browser, BrowserContext, Error, Locator, Page, e
 from scheduler.management.commands.web import UVICORN
 from tests.browser.looks import keep
 from tests.browser.pages import PATIENCE_MS, SharedPage, create_page
-from tests.services import redis_socket, redis_url, start_worker
+from tests.services import redis_socket, redis_url, shared_worker, start_worker, worker_and_url
 
-__all__ = ["redis_socket", "redis_url", "start_worker"]
+__all__ = ["redis_socket", "redis_url", "shared_worker", "start_worker", "worker_and_url"]
 
 # Playwright's synchronous interface runs an event loop of its own in this thread.
 os.environ["DJANGO_ALLOW_ASYNC_UNSAFE"] = "true"
@@ -40,6 +40,8 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
         if Path(__file__).parent in item.path.parents:
             item.add_marker(pytest.mark.browser)
+            if not item.get_closest_marker("quick"):
+                item.add_marker(pytest.mark.slow)
     items.sort(key=_place)
 
 

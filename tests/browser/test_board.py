@@ -47,6 +47,7 @@ def test_step_and_see(visit, cluster, writer):
     expect(page.locator("#step-next")).to_contain_text("Schedule default/web-1")
 
 
+@pytest.mark.quick
 def test_a_step_through_workers_shows_rows_as_their_tasks_end_and_says_who_worked(
     visit, cluster, writer, start_worker, tmp_path, monkeypatch, settings
 ):
@@ -83,8 +84,7 @@ def test_phase_by_phase_nothing_is_told_too_early(visit, cluster, writer):
     expect(page.locator("cycle-says")).to_contain_text("was scheduled to node-")
 
 
-def test_map_cells_appear_range_by_range_as_the_workers_returned_them(visit, cluster, writer, start_worker):
-    start_worker()
+def test_map_cells_appear_range_by_range_as_the_workers_returned_them(visit, cluster, writer, shared_worker):
     page = board(visit().log_in())
     for words in (re.compile(r"Scheduling \S+\."), "6 of 6 nodes feasible"):
         step_phase(page)

@@ -3,6 +3,7 @@
 import re
 from pathlib import Path
 
+import pytest
 from django.contrib.auth.models import Group, User
 from playwright.sync_api import Locator, Page, expect
 
@@ -38,6 +39,7 @@ def choose_on_board(page: Page, action: str) -> None:
     page.locator("#board-edit").get_by_text(action).click()
 
 
+@pytest.mark.quick
 def test_a_new_cluster_gets_pods_and_a_uniteddeployment_in_eight_clicks_and_step_places_them(visit):
     elsewhere(create_users)
     page = visit().log_in("operator").open("/")

@@ -30,6 +30,7 @@ def runner(site):
     started.end()
 
 
+@pytest.mark.quick
 def test_the_login_link_and_one_key_lead_to_a_heatmap_with_folded_timings(visit, writer):
     elsewhere(DEMOS["demo"])
     visitor = visit()

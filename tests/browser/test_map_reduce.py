@@ -19,9 +19,8 @@ def open_board(visit: Any, **options: Any) -> Page:
 
 
 def test_a_step_shows_a_task_for_each_node_scores_to_ten_and_the_draws(
-    visit: Any, writer: Any, start_worker: Any
+    visit: Any, writer: Any, shared_worker: Any
 ) -> None:
-    start_worker()
     page = open_board(visit)
     page.keyboard.press("s")
     expect(page.locator(".mr-chosen")).to_have_text("node-b1 chosen")

@@ -17,9 +17,8 @@ PLACED = "ml/notebook-ada"
 
 
 @pytest.fixture
-def demo(site, writer, start_worker):
+def demo(site, writer, shared_worker):
     elsewhere(create_demo, print)
-    start_worker()
     runner = Started()
     wait_until(lambda: alive("runner"))
     yield

@@ -17,9 +17,6 @@ from tests.browser.pages import press_and_wait
 from tests.sampling import IS_FULL, sample_cases
 from tests.scheduler.builders import a_cluster
 from tests.scheduler.running import Started
-from tests.services import shared_worker, worker_and_url
-
-__all__ = ["shared_worker", "worker_and_url"]
 
 
 @pytest.fixture

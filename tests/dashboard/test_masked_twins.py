@@ -106,6 +106,7 @@ def export_settled_cluster():
     return text
 
 
+@pytest.mark.slow
 @pytest.mark.sqlite_only
 def test_every_page_and_api_operation_is_the_same_for_both_twins(reader, administrator, monkeypatch):
     monkeypatch.setattr("dashboard.pods.presenters.fixes.BUDGET_SECONDS", 600)

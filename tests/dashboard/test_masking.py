@@ -140,6 +140,7 @@ def list_admin_urls():
             yield from (page(model, view, row.pk) for view in ("change", "history", "delete"))
 
 
+@pytest.mark.slow
 @pytest.mark.sqlite_only
 def test_no_dashboard_route_reveals_a_value(history, cluster, case, browser, editor):
     for client, query in ((editor, {}), (browser, {"at": cluster.seq - 1, "replicas": 3, "version": "v1alpha1"})):
@@ -162,6 +163,7 @@ def test_no_dashboard_route_reveals_a_value(history, cluster, case, browser, edi
     assert CANARY not in encode_update(cluster.pk, 1, cluster.seq)
 
 
+@pytest.mark.slow
 @pytest.mark.sqlite_only
 def test_the_permission_reveals_values_except_in_what_is_made_for_sharing(history, case):
     client = log_in("trusted", Permission.objects.filter(codename=PERMISSION))
@@ -180,6 +182,7 @@ def test_the_permission_reveals_values_except_in_what_is_made_for_sharing(histor
     }
 
 
+@pytest.mark.slow
 @pytest.mark.sqlite_only
 def test_no_admin_page_reveals_a_value(history, pod, editor, admin_client):
     viewer = log_in("viewer", Permission.objects.filter(codename__startswith="view_").exclude(codename=PERMISSION))

@@ -67,6 +67,7 @@ def list_cause_disputes(browser, name, problems, command):
                 yield page, first.subject, strip_markup(cause)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [*DEMOS, *DUMPS])
 def test_no_two_pages_disagree_on_a_cause_or_a_count(browser, capsys, name):
     if name in DUMPS:

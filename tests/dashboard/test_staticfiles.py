@@ -34,6 +34,7 @@ def test_the_allowed_style_is_the_one_of_the_bundle():
     assert "".join(f"{name}: {value}; " for name, value in pairs) == PLOTLY_STYLE
 
 
+@pytest.mark.slow
 def test_collected_files_are_hashed_compressed_and_import_one_another_by_their_hashed_names(tmp_path, settings):
     storages = {**settings.STORAGES, "staticfiles": {"BACKEND": "dashboard.staticfiles.ManifestStaticFiles"}}
     with override_settings(STATIC_ROOT=tmp_path, STORAGES=storages):

@@ -64,6 +64,7 @@ PAGES = [
 ]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("address", PAGES)
 def test_every_page_opens(browser, cluster, address):
     response = browser.get(address)
@@ -329,6 +330,7 @@ def test_login_leads_back_but_never_elsewhere(browser):
     assert browser.post("/login/", {**form, "next": "https://evil.example/"})["Location"] == "/"
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("address", [page for page in PAGES if page.startswith("/c/")])
 @pytest.mark.sqlite_only
 def test_no_page_holds_one_state_while_it_asks_for_another(browser, cluster, address, monkeypatch):

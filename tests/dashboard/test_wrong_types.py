@@ -29,6 +29,7 @@ def fill_fields(manifest, part, schema, value):
                 fill_fields(manifest, inner, schema.inner[name], value)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("nested", [False, True])
 @pytest.mark.parametrize("value", ["3", 3, [3, None], {"a": []}], ids=repr)
 def test_pages_open_whatever_unchecked_fields_hold(admin_client, value, nested):

@@ -232,6 +232,7 @@ def test_the_cause_combines_the_simulation_with_what_the_cluster_reports(diagnos
     assert (finding["status"], title in finding["title"]) == (status, True), finding["title"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", FIXES)
 def test_a_fix_for_the_nearest_pool_gets_every_replica_a_new_node(diagnose, name):
     build, title, fix = FIXES[name]

@@ -261,6 +261,7 @@ def test_each_code_has_a_case():
     assert {*CLUSTERS, *SUBSET_CASES, *(code for _, _, code, _ in CASES.values())} == set(CODES)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("code", CLUSTERS)
 def test_cluster_produces_its_code(capsys, tmp_path, code):
     ran = run(capsys, "diagnose", *written(tmp_path, CLUSTERS[code]), "-o", "json")

@@ -145,6 +145,7 @@ def remove_and_add(cluster, old, new):
     cluster._add_to_node(PodInfo(new.pod))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_life_has_the_same_events_without_the_caches(seed, monkeypatch):
     cached = [events for _, events in iterate_life(seed)]

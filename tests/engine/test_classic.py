@@ -52,6 +52,7 @@ def a_budget(allowed):
     return {"kind": "PodDisruptionBudget", "metadata": {"name": "b"}, "spec": spec, "status": status}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("version", ["1.16.6", "1.17.5"])
 def test_recordings_are_equal_and_explained(version):
     files = sorted((VECTORS / version).iterdir())

@@ -23,16 +23,19 @@ def without_missing_algorithms(outcome):
     return outcome | {"decisions": decisions}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("vector", params("adaptive"))
 def test_a_search_visits_what_the_real_one_visits(vector):
     assert run_adaptive_vector(vector.data) == vector.expected
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("vector", SEQUENCES)
 def test_pods_one_after_the_other_end_as_in_the_real_scheduler(vector):
     assert without_missing_algorithms(run_sequence_vector(vector.data)) == without_missing_algorithms(vector.expected)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("vector", RETRIES)
 def test_pods_are_retried_and_evicted_until_nothing_can_be_popped(vector):
     if vector.expected["evicted"] and "DefaultPreemption" not in HERE:

@@ -210,6 +210,7 @@ def test_the_api_refuses_workloads_of_another_shape(kind, path, value, where):
     assert [fault.path for fault in validate(kind, manifest)] == [where]
 
 
+@pytest.mark.slow
 def test_a_daemon_set_looks_for_its_nodes_once_until_one_of_them_changes(monkeypatch):
     reads = []
     monkeypatch.setattr(

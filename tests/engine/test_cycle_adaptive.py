@@ -79,6 +79,7 @@ def step_of(cycle: Cycle, expected: dict[str, Any]) -> dict[str, Any]:
     return step
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("vector", params("adaptive"))
 def test_a_search_visits_the_nodes_that_the_real_one_visits(vector: Vector):
     replay, order = Replay(vector), []

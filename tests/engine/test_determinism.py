@@ -55,6 +55,7 @@ def test_another_seed_gives_another_log():
     assert digest(a_busy_week(seed=1)) != digest(a_busy_week(seed=2))
 
 
+@pytest.mark.slow
 def test_another_process_with_another_hash_seed_gives_the_same_log():
     program = "from tests.engine.test_determinism import a_busy_week, digest; print(digest(a_busy_week()))"
     environment = {**os.environ, "PYTHONHASHSEED": "4711"}

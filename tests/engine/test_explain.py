@@ -15,6 +15,7 @@ from tests.engine.vectors import Vector
 CELLS_PER_ALGORITHM = 24
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("vector", [one for one in VECTORS if one.expected.get("scores")], ids=lambda one: one.name)
 def test_every_cell_evaluates_to_its_recorded_layers(vector: Vector):
     cycle, _ = vector_cycle(vector.data)

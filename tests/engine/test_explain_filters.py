@@ -29,6 +29,7 @@ def told(one: dict[str, Any]) -> tuple[str, tuple[str, ...]]:
     return one["plugin"], tuple(one["reasons"])
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("vector", VECTORS, ids=lambda one: one.name)
 def test_every_filter_evaluates_to_the_recorded_verdict_by_uniquely_named_steps(vector: Vector):
     cycle, _ = vector_cycle(vector.data)

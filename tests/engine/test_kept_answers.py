@@ -170,6 +170,7 @@ def nothing_kept() -> Iterator[None]:
         yield
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(scripts())
 def test_a_life_is_the_same_without_anything_kept(script):
@@ -178,6 +179,7 @@ def test_a_life_is_the_same_without_anything_kept(script):
     assert codec.encode_log(lived(script)) == plain
 
 
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(crowded())
 def test_preemption_is_the_same_without_anything_kept(script):
@@ -196,6 +198,7 @@ def test_a_life_is_the_same_whether_rows_are_asked_one_by_one_or_together(script
     assert codec.encode_log(lived(script)) == together
 
 
+@pytest.mark.slow
 @settings(max_examples=30, deadline=None)
 @given(scripts())
 def test_every_layer_of_every_attempt_is_the_same(script):

@@ -30,6 +30,7 @@ def sum_of(counted):
     return {name: sum(one.get(name, 0) for one in counted) for name in names}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("vector", params("cycle") + params("preemption") + params("volume"))
 def test_nodes_and_the_pod_count_as_in_the_scheduler_cache(vector):
     if "node_info" not in vector.expected:

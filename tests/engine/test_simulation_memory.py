@@ -11,6 +11,7 @@ from tests.engine.scenario import a_node, a_pod
 
 
 def test_a_dropped_state_leaves_memory_at_once() -> None:
+    gc.freeze()  # a collection would take seconds to walk the objects of other tests
     simulation, _ = Simulation.create("one", 1, 1_700_000_000_000_000)
     for manifest in (a_node("node-1"), a_pod("pod-1"), a_pod("pod-2")):
         simulation.handle(AddObject(manifest["kind"], manifest))

@@ -208,6 +208,7 @@ def test_a_pod_that_is_not_there_cannot_be_taken_away():
         snapshot.patched(removed={0: [PodInfo(typed(a_pod()))]})
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "vector", [one for one in VECTORS if one.expected.get("scores")][::4], ids=lambda one: one.name
 )

@@ -66,6 +66,7 @@ def find_fixes(case, *more, without=()):
     return report_fixes(load_simulation([*manifests, *more], None, start_us=state.now_us))
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", CASES)
 def test_the_fixes_that_work_on_a_real_control_plane_fit(case):
     fixes = find_fixes(case)

@@ -84,6 +84,7 @@ def check_cluster(seed):
     return [tried.fix.kind for tried in working]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("seed", range(12))
 def test_every_fix_holds_when_it_is_played(seed, monkeypatch):
     monkeypatch.setattr(queue_pruning, "_MIN_CROWD", 1 + seed % 2 * 9)

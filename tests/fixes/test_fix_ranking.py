@@ -220,6 +220,7 @@ FIRST = {
 }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("case", FIRST)
 def test_the_first_fix(case):
     assert list_kinds(FIRST[case][0])[0] == FIRST[case][1]

@@ -43,6 +43,7 @@ def imports(module: Path) -> list[tuple[str, str]]:
     return IMPORT.findall(module.read_text())
 
 
+@pytest.mark.slow
 def test_the_units_pass_under_node():
     files = sorted(str(file) for file in Path(__file__).parent.glob("*.test.mjs"))
     run = subprocess.run([NODE, "--test", *files], capture_output=True, text=True, timeout=120)

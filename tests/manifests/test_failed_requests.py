@@ -53,6 +53,7 @@ def test_dry_run_is_not_repeated_after_a_reset(api):
     assert api.asked == [f"POST {PODS}"]
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("fault", [504, 429, 410, 403, 404, 200, RESET, CUT_OFF])
 def test_list_that_fails_on_a_later_page_is_left_out(api, fault):
     add_budgets(api)
@@ -105,6 +106,7 @@ def test_failed_lists_in_an_old_log_replay_to_the_same_settings():
     assert len(settings.get_coverage().list_notices()) == 1
 
 
+@pytest.mark.slow
 @pytest.mark.django_db(transaction=True)
 def test_mirror_keeps_the_objects_of_a_list_that_fails(api):
     def count_budgets():

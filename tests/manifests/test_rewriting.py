@@ -66,6 +66,7 @@ def attempt(objects, index):
     )
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("path", [*VECTORS[::5], *sorted((RECORDED / "dra").iterdir())], ids=lambda path: path.name)
 def test_anonymising_changes_no_verdict_and_no_score(path):
     vector = json.loads(gzip.decompress(path.read_bytes()) if path.suffix == ".gz" else path.read_bytes())

@@ -138,6 +138,7 @@ def variants(kind):
             yield {**sample, "metadata": {"name": f"x-{number}", field: value}}
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.parametrize("kind", SAMPLES)
 def test_whatever_is_taken_can_be_stored_scheduled_and_exported(kind):

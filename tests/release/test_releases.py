@@ -12,6 +12,7 @@ import pytest
 HERE = Path(__file__).parent
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("check", sorted(HERE.glob("*/check.py")), ids=lambda check: check.parent.name)
 def test_the_data_and_interfaces_of_a_release_still_work(check):
     result = subprocess.run([sys.executable, check], cwd=HERE.parents[1], capture_output=True, text=True)

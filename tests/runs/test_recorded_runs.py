@@ -23,11 +23,13 @@ def check_differences(name, playing):
     assert [difference.fact for difference in differences] == KNOWN.get(name, []), differences
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", WITHOUT_DRAIN)
 def test_simulate_has_only_the_known_differences(name, tmp_path):
     check_differences(name, play_simulate(RUNS[name], tmp_path))
 
 
+@pytest.mark.sweep
 @pytest.mark.django_db
 @pytest.mark.sqlite_only
 @pytest.mark.parametrize("name", [*WITH_DRAIN, *sample_cases(WITHOUT_DRAIN, 10)])

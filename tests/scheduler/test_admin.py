@@ -104,6 +104,7 @@ def test_waiting_pods_move_when_an_edit_in_the_admin_helps_them(cluster, admin_c
     assert Pod.objects.get(cluster=cluster, name="huge").queue in ("active", "backoff")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("field", "text", "message"),
     [

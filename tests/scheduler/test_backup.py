@@ -93,6 +93,7 @@ def test_a_backup_taken_during_a_run_restores_to_an_equal_cluster(file, target):
         assert read_cluster() == finished
 
 
+@pytest.mark.slow
 @sqlite_only
 def test_a_backup_of_the_last_release_is_migrated_into_a_home_with_empty_tables(file, target):
     call_command("backup", file)

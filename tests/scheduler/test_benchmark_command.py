@@ -20,7 +20,8 @@ def figures(capsys, **options):
 
 
 @pytest.mark.parametrize("workload", WORKLOADS)
-def test_every_workload_ends_with_all_pods_bound(capsys, workload):
+def test_every_workload_ends_with_all_pods_bound(capsys, monkeypatch, workload):
+    monkeypatch.setattr("scheduler.management.benchmark.calibration.BATCHES", 1)
     found = figures(
         capsys, nodes=20, pods=40, workload=workload, percentage=0, bound=0 if workload == "preempt" else 10
     )
@@ -50,6 +51,7 @@ def test_sizes_that_make_no_sense_are_refused():
         call_command("benchmark", nodes=0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("workload", "nodes", "yardsticks"),
     [("simple", 100, 9.3), ("simple", 2000, 9.3), ("spread", 2000, 29.6), ("preempt", 100, 12)],

@@ -83,6 +83,7 @@ def test_a_static_file_that_a_full_disk_cut_short_is_collected_again(settings, t
     assert (tmp_path / "static" / "a.css").read_text() == "a { color: red }"
 
 
+@pytest.mark.slow
 def test_a_command_on_an_empty_data_directory_says_what_to_do(tmp_path):
     environment = {name: value for name, value in os.environ.items() if name != "DATABASE_URL"}
     ended = subprocess.run(

@@ -31,6 +31,7 @@ def list_headings(out):
     return re.findall(r"\n\n\d+  (.*)", out)
 
 
+@pytest.mark.slow
 def test_a_real_cluster_takes_one_screen(capsys):
     ran = run(capsys, "diagnose", "--fixes", "-f", REAL / "all.json.gz")
     lines = (ran.err + ran.out).splitlines()

@@ -95,6 +95,7 @@ def test_without_a_worker_nobody_waits(redis_url):
     assert "no worker is available" in report["note"]
 
 
+@pytest.mark.slow
 @services
 def test_workers_return_the_same_numbers_for_every_range_size(shared_worker):
     expected = FakeCycle(23)

@@ -35,6 +35,7 @@ def by_workers(data, range_size):
     return report, [task for task in tasks if task["kind"] != "phase"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("range_size", [1, 7, ALL])
 def test_workers_give_the_numbers_of_one_process(shared_worker, range_size):
     vectors = scored_vectors(range_size)

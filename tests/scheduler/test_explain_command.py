@@ -35,6 +35,7 @@ def a_pod(name, cpu="1", **spec):
     }
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("vector", sample_cases(POSSIBLE, every=5), ids=lambda vector: vector.name)
 def test_json_of_a_pod_is_what_the_real_scheduler_recorded(capsys, tmp_path, vector: Vector):
     files = written(tmp_path, vector.objects, vector.config)

@@ -3,9 +3,12 @@
 import subprocess
 import sys
 
+import pytest
+
 from scripts.temporary import ROOT
 
 
+@pytest.mark.slow
 def test_no_output_is_stale():
     command = [sys.executable, "-m", "scripts.update_guides", "--check"]
     result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)

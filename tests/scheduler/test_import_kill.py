@@ -41,6 +41,7 @@ def a_process(job, home):
     return subprocess.Popen([sys.executable, "manage.py", "import_job", str(job.pk)], cwd=ROOT, env=environment)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("stage", ["Reading", "Adding", "Writing"] if IS_FULL else ["Writing"])
 def test_killed_import_leaves_nothing_and_is_begun_anew(job, tmp_path, stage):
     with a_process(job, tmp_path) as process:

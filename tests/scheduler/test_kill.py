@@ -16,6 +16,7 @@ def a_free_port() -> int:
         return listener.getsockname()[1]
 
 
+@pytest.mark.slow
 @pytest.mark.services
 def test_nothing_acknowledged_is_lost_and_nothing_is_doubled_by_a_kill():
     command = [sys.executable, "scripts/kill_test.py", "--times", "1", "--port", str(a_free_port())]

@@ -38,6 +38,7 @@ def test_lazy_input_equals_a_list(file):
     assert (lazy.find_start_us(), lazy.notes) == (plain.find_start_us(), plain.notes)
 
 
+@pytest.mark.slow
 def test_django_is_set_up_only_when_needed(file):
     code = """
 import sys

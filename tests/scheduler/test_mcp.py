@@ -129,6 +129,7 @@ def test_what_the_run_does_not_show_is_unknown_or_refused(tmp_path):
     assert "would at once set it to 3" in assistant.get_error("try_changes", changes=[cut])
 
 
+@pytest.mark.slow
 def test_a_fix_for_one_pod_leaves_the_rest_of_a_real_cluster_as_it_was(real):
     ungate = change("patch", "Pod", "gated", schedulingGates=None)
     ungate["object"]["metadata"]["namespace"] = "stuck"
@@ -217,6 +218,7 @@ def test_the_tools_are_read_only_and_the_same_for_every_cluster(shop, real):
     assert tools == others
 
 
+@pytest.mark.slow
 def test_pages_are_short_and_add_up_to_the_commands_answer(real, capsys):
     asked = {"all": True, "fixes": False}
     results = [real.call("diagnose", **asked, page=n + 1) for n in range(real.ask("diagnose", **asked)["pages"])]

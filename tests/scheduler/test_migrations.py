@@ -20,6 +20,7 @@ def old_apps(transactional_db):
     upgrade()
 
 
+@pytest.mark.slow
 def test_only_existing_users_are_granted_sensitive_values(old_apps):
     Permission.objects.filter(codename="view_sensitive_values").delete()
     existing = User.objects.create_user("existing")
@@ -28,6 +29,7 @@ def test_only_existing_users_are_granted_sensitive_values(old_apps):
     assert not may_view_sensitive(User.objects.create_user("new"))
 
 
+@pytest.mark.slow
 def test_branches_get_their_parent_from_their_description(old_apps):
     descriptions = {
         "orphan": "Branch of demo at event 2",

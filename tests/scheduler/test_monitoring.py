@@ -33,6 +33,7 @@ def monitor(tmp_path_factory, settings):
         assert administrator.acl_log() == []
 
 
+@pytest.mark.slow
 def test_a_monitor_sees_the_map_and_reduce_tasks(monitor, settings):
     settings.PODIUM_STEP_DEADLINE_MS = PATIENCE_SECONDS * 1_000
     (reply,) = monitor.control.enable_events(reply=True, limit=1, timeout=PATIENCE_SECONDS)

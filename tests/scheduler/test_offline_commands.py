@@ -169,6 +169,7 @@ def test_help_teaches(capsys, command):
     assert all(part in ran.out for part in ("examples:", f" {command} -f cluster.json", "exit codes:"))
 
 
+@pytest.mark.slow
 def test_a_closed_pipe_ends_without_a_traceback(tmp_path):
     nodes = [NODES[0] | {"metadata": {"name": f"n{number:04}"}} for number in range(3000)]
     files = " ".join(written(tmp_path, [*nodes, a_pod("web")]))

@@ -28,6 +28,7 @@ def test_tables_kept_step_by_step_equal_those_made_from_the_log(seed):
     assert kinds >= {"CycleFinished", "ObjectAdded", "ObjectUpdated", "ObjectDeleted", "PodMoved"}
 
 
+@pytest.mark.slow
 def test_random_lives_meet_every_kind_of_event():
     for seed in range(4):
         Life(a_cluster(nodes=3, pods=5, bound=2).pk, seed).live(90)

@@ -56,6 +56,7 @@ def test_a_run_decides_as_single_steps_do(runner):
     assert set(nodes[0].values()) == {"node-0", "node-1", "node-2"}
 
 
+@pytest.mark.slow
 @pytest.mark.services
 def test_the_log_is_the_same_with_a_task_per_node_with_ranges_and_in_process(runner, start_worker):
     start_worker()

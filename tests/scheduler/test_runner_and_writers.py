@@ -98,6 +98,7 @@ class Slow:
         return borrowed
 
 
+@pytest.mark.slow
 @pytest.mark.services
 def test_a_step_goes_before_a_run_flat_out(redis_url, monkeypatch):
     cluster = a_cluster(nodes=4, pods=0)

@@ -66,6 +66,7 @@ def test_two_people_stepping_get_two_pods_each_once(locked, monkeypatch):
     assert differences(cluster.pk) == []
 
 
+@pytest.mark.slow
 def test_a_process_killed_between_pop_and_finish_loses_nothing():
     cluster = a_cluster(nodes=2, pods=2, bound=0)
     status = run_python(

@@ -23,6 +23,7 @@ def simulated(capsys, tmp_path, objects, *arguments, config=None):
     return json.loads(ran.out)
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("vector", RETRIED, ids=lambda vector: vector.name)
 def test_the_whole_loop_is_what_was_recorded(capsys, tmp_path, vector):
     outcome = simulated(capsys, tmp_path, vector.objects, *AS_RECORDED, config=vector.config)
@@ -39,6 +40,7 @@ def without_post_filter(config):
     return config
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("vector", PLAIN, ids=lambda vector: vector.name)
 def test_without_eviction_it_is_what_was_recorded_without_retries(capsys, tmp_path, vector):
     """In none of these vectors does anything happen that would bring a refused pod back."""

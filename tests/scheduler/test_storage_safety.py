@@ -78,10 +78,12 @@ def home(restored, tmp_path):
     return Path(shutil.copytree(restored, tmp_path / "home"))
 
 
+@pytest.mark.slow
 def test_a_restored_database_is_private(restored):
     assert get_modes(restored) == {"podium.sqlite3": 0o600}
 
 
+@pytest.mark.slow
 def test_an_existing_database_and_its_side_files_become_private(home):
     (home / "podium.sqlite3").chmod(0o644)
     with closing(sqlite3.connect(home / "podium.sqlite3")) as earlier_release:
@@ -97,6 +99,7 @@ def test_a_new_database_is_private_from_the_start(tmp_path):
         assert list(get_modes(tmp_path).values()) == [0o600] * 3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "arguments", [["up"], ["createsuperuser", "--no-input", "--username=a", "--email=a@b.example"]]
 )
@@ -152,6 +155,7 @@ def test_an_empty_secret_key_is_replaced_once(tmp_path):
         load_secret_key(tmp_path / "absent" / "secret-key")
 
 
+@pytest.mark.slow
 def test_a_write_to_a_full_disk_is_one_line_and_stores_nothing(home):
     create_database(home / "podium.sqlite3", "PRAGMA journal_mode=WAL;")
     line = get_error_line(run_podium(home, "token", "create", "admin", "--name=late", max_file_bytes=1000))
@@ -161,6 +165,7 @@ def test_a_write_to_a_full_disk_is_one_line_and_stores_nothing(home):
         assert database.execute("SELECT * FROM scheduler_apitoken WHERE name = 'late'").fetchall() == []
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not os.path.exists("/dev/full"), reason="needs /dev/full")
 def test_output_to_a_full_disk_is_one_line(home):
     with open("/dev/full", "w") as full:

@@ -155,6 +155,7 @@ def refused(home: Path, **changes: str) -> str:
     return lines[0]
 
 
+@pytest.mark.slow
 @pytest.mark.services
 def test_up_starts_everything_and_stops_it_without_orphans(up):
     first = up().wait_until_ready()
@@ -197,6 +198,7 @@ class Browser:
         return json.load(self.opener.open(f"{self.root}/c/demo/state.json", timeout=30))["cluster"]
 
 
+@pytest.mark.slow
 @pytest.mark.services
 def test_a_second_up_is_refused_and_the_first_still_steps_through_the_workers_and_runs(prepared, up, home):
     running = up(PODIUM_ADMIN_PASSWORD="correct horse battery").wait_until_ready()
@@ -214,6 +216,7 @@ def test_a_second_up_is_refused_and_the_first_still_steps_through_the_workers_an
     assert browser.cluster()["seq"] > stepped["seq"]
 
 
+@pytest.mark.slow
 @pytest.mark.services
 def test_a_child_that_dies_is_started_again_and_nothing_survives_a_kill(prepared, up):
     running = up(PODIUM_ADMIN_PASSWORD="correct horse battery").wait_until_ready()
@@ -236,6 +239,7 @@ def test_a_child_that_dies_is_started_again_and_nothing_survives_a_kill(prepared
     assert again.stop(signal.SIGTERM) == 0
 
 
+@pytest.mark.slow
 def test_another_host_is_told_what_it_means(home):
     code = "from scheduler.management.welcome import welcome; print(*welcome('', None, 0))"
     command = [sys.executable, "manage.py", "shell", "-c", code]
@@ -243,12 +247,14 @@ def test_another_host_is_told_what_it_means(home):
     assert "reachable from other machines. All access requires a login" in text
 
 
+@pytest.mark.slow
 def test_a_port_in_use_is_one_line(home):
     with closing(socket.create_server(("127.0.0.1", 0))) as other:
         port = other.getsockname()[1]
         assert refused(home, PORT=str(port)).startswith(f"error: Port {port} on 127.0.0.1 is in use.")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("changes", "expected"),
     [
@@ -278,6 +284,7 @@ def test_what_prevents_a_start_is_one_line(home, changes, expected):
     assert refused(home, **changes).startswith(expected)
 
 
+@pytest.mark.slow
 def test_a_data_directory_with_too_long_a_name_is_one_line(tmp_path):
     line = refused(tmp_path / ("x" * 100))
     assert "too long for a Unix socket" in line

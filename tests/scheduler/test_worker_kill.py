@@ -66,6 +66,7 @@ class Step(threading.Thread):
         ]
 
 
+@pytest.mark.slow
 def test_a_worker_killed_for_good_is_replaced_by_this_process(start_worker, hang, settings):
     settings.PODIUM_STEP_DEADLINE_MS = 500
     worker = start_worker()
@@ -79,6 +80,7 @@ def test_a_worker_killed_for_good_is_replaced_by_this_process(start_worker, hang
     )
 
 
+@pytest.mark.slow
 def test_what_a_killed_worker_held_is_sent_again_to_another(start_worker, hang, settings):
     settings.PODIUM_STEP_DEADLINE_MS = 6000
     worker = start_worker()
@@ -93,6 +95,7 @@ def test_what_a_killed_worker_held_is_sent_again_to_another(start_worker, hang, 
     assert load_report(1, 7)["note"] == ""
 
 
+@pytest.mark.slow
 def test_the_task_of_a_killed_worker_process_is_done_by_its_successor(start_worker, hang, settings):
     settings.PODIUM_STEP_DEADLINE_MS = 15_000
     worker = start_worker()
@@ -105,6 +108,7 @@ def test_the_task_of_a_killed_worker_process_is_done_by_its_successor(start_work
     assert step.maps(resent=True) == []
 
 
+@pytest.mark.slow
 def test_results_of_a_worker_that_wakes_too_late_change_nothing(start_worker, hang, settings):
     settings.PODIUM_STEP_DEADLINE_MS = 300
     worker = start_worker()
@@ -121,6 +125,7 @@ def test_results_of_a_worker_that_wakes_too_late_change_nothing(start_worker, ha
     assert again.maps(worker="core") == []
 
 
+@pytest.mark.slow
 def test_a_broker_killed_mid_cycle_is_replaced_by_this_process(tmp_path, hang, settings):
     socket = tmp_path / "own.sock"
     with subprocess.Popen(server_command(socket)) as server, using_redis(f"unix://{socket}", settings):
@@ -137,6 +142,7 @@ def test_a_broker_killed_mid_cycle_is_replaced_by_this_process(tmp_path, hang, s
             worker.end()
 
 
+@pytest.mark.slow
 def test_a_broker_that_stands_still_holds_a_step_for_seconds_only(tmp_path, hang, settings):
     socket = tmp_path / "own.sock"
     with subprocess.Popen(server_command(socket)) as server, using_redis(f"unix://{socket}", settings):

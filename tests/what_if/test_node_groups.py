@@ -39,6 +39,7 @@ def write_case(name, folder):
     return case
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("name", QUESTIONS)
 def test_the_verdict_and_the_nodes_are_those_of_the_real_autoscaler(name, tmp_path):
     case = write_case(name, tmp_path)

@@ -199,6 +199,7 @@ def is_editor(route):
     return bool(re.search(r"import|edit|delete|drain|clone|add$|case-(new|save)|mirror", route.name))
 
 
+@pytest.mark.slow
 def test_another_local_account_reads_only_the_demos_on_every_route(monkeypatch):
     monkeypatch.setattr("dashboard.pods.presenters.fixes.BUDGET_SECONDS", 0)
     monkeypatch.setattr("dashboard.access._is_test_request", lambda request: False)
@@ -222,6 +223,7 @@ def test_another_local_account_reads_only_the_demos_on_every_route(monkeypatch):
     assert "Only the built-in demos are shown" in client.get("/").content.decode()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "role",
     [

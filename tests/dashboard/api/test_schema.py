@@ -26,6 +26,7 @@ def application(db):
         signal.connect(close_old_connections)
 
 
+@pytest.mark.slow
 def test_generated_requests_get_the_documented_responses(api, cluster, application):
     import schemathesis  # slow to import
     from schemathesis.specs.openapi.checks import (

@@ -41,6 +41,7 @@ def test_lanes_are_named_as_on_the_board():
     assert LANES[:4] == ("ActiveQ", "BackoffQ", "Unschedulable", "Gated")
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize("slug", LESSONS)
 @pytest.mark.sqlite_only
 def test_a_page_before_and_after_the_guess(browser, slug):

@@ -41,6 +41,7 @@ def grow(feed, rounds):
     return retention.limit_history(feed.pk)
 
 
+@pytest.mark.slow
 def test_the_oldest_history_goes_when_the_limit_is_passed(feed):
     assert (grow(feed, 3).total < LIMIT, store.pruned_seq(feed.pk)) == (True, 0)
     for _ in range(2):
@@ -87,6 +88,7 @@ def test_a_limit_below_the_size_of_the_objects_is_raised_and_the_page_says_so(ad
     feed.check()
 
 
+@pytest.mark.slow
 @pytest.mark.sqlite_only
 def test_sqlite_reuses_the_freed_space(feed):
     if connection.vendor != "sqlite":
@@ -140,6 +142,7 @@ def test_the_command_sets_the_limit(feed, monkeypatch):
             call_command("watch", "prod", "--max-size", text)
 
 
+@pytest.mark.slow
 def test_the_cycles_page_counts_what_is_kept(admin_client, feed, monkeypatch):
     grow(feed, 22)
     feed.put(failing(a_pod("late", cpu="99")), failing(a_pod("error"), "binding rejected", "SchedulerError"))

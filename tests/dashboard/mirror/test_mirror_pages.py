@@ -90,6 +90,7 @@ def test_the_mirror_page_has_the_rate_the_gaps_and_a_way_to_any_time(admin_clien
     assert "Enter a date and time" in admin_client.get("/c/prod/mirror/?time=soon").text
 
 
+@pytest.mark.slow
 def test_pages_work_after_pruning_and_older_links_say_why_they_do_not(admin_client, feed):
     oldest = prune_history(feed.pk, (feed.at - 20) * 10**6)
     for path in (*PAGES, "pods/default/best/", "pods/default/huge/"):

@@ -54,6 +54,7 @@ def count_steps(client, url):
     return len(ticks) / 10
 
 
+@pytest.mark.slow
 def test_no_page_works_more_when_the_log_doubles(admin_client, monkeypatch):
     monkeypatch.setattr(recent_actions, "MAX_EVENTS", 2_000)
     monkeypatch.setattr(queue_views, "_SEARCHED_EVENTS", 2_000)

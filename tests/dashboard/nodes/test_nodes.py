@@ -237,6 +237,7 @@ def copies_of(browser, cluster, fit):
     return {row["name"]: row["copies"] for one in page.context["sections"] for row in one["rows"]}, page.context["room"]
 
 
+@pytest.mark.slow
 def test_would_fit_says_what_the_scheduler_then_places(browser, lab):
     fits, told = copies_of(browser, lab, "cpu=700m,memory=512Mi")
     total = sum(fits.values())

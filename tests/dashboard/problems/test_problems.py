@@ -25,6 +25,7 @@ from tests.scheduler.test_diagnose_command import NODE, PINNED, REAL, build_work
 pytestmark = [pytest.mark.django_db, pytest.mark.sqlite_only]
 
 
+@pytest.mark.slow
 @pytest.mark.database
 def test_every_pending_pod_of_a_real_cluster_is_listed(browser):
     cluster_import("real", [Source(name, REAL / name) for name in ("all.json.gz", "events.json.gz")])
@@ -83,6 +84,7 @@ def test_counters_and_the_map_lead_to_their_findings(browser, autoscaled):
     assert '<dt>problems</dt><dd class="mono no">3</dd>' in browser.get("/").text
 
 
+@pytest.mark.slow
 def test_the_result_of_every_fix_is_what_its_trial_promised(admin_client, autoscaled):
     tried = [(found, fix) for found in get_audit(autoscaled).findings for fix in get_remedies(autoscaled, found)]
     playable = [(finding, remedy) for finding, remedy in tried if remedy.is_playable]

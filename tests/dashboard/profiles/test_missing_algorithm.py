@@ -52,6 +52,7 @@ def writer():
     return browser
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     "address",
     [

@@ -369,6 +369,7 @@ def test_pods_that_would_wait_are_told_with_the_decisive_reason(browser):
     assert {line.note.partition(" ")[2] for line in lines} == {message}
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("wish", "field", "words"),
     [

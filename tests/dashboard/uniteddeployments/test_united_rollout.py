@@ -60,6 +60,7 @@ def test_a_batch_that_partitions_hold_back_is_told_where_a_later_one_goes_on(bro
     assert kept.title.startswith("held back by partitions")
 
 
+@pytest.mark.slow
 def test_title_and_sentence_agree_at_every_moment_of_the_past(browser, rolled):
     rolled.refresh_from_db()
     titles = set()

@@ -31,6 +31,7 @@ def show_result(client, question, *objects):
     return client.post(f"/c/shop/what-if/{job.pk}/branch/", {"play": "1"}, follow=True)
 
 
+@pytest.mark.slow
 def test_after_an_import_the_queues_agree_with_the_problems_and_a_fix_ends_on_its_result(admin_client, monkeypatch):
     cluster = cluster_import("real", [Source("all.json.gz", REAL / "all.json.gz")]).cluster
     audit = get_audit(cluster)

@@ -57,6 +57,7 @@ def test_a_job_has_a_task_per_domain_and_seed_and_gives_the_commands_answer(clus
     assert Cluster.objects.get(pk=cluster.pk).seq == cluster.seq
 
 
+@pytest.mark.sweep
 @pytest.mark.parametrize(
     ("fields", "nodes", "web"),
     [

@@ -111,6 +111,7 @@ FIRST_OF_ITS_KIND = [*TWO_ZONES, a_pod(labels={"app": "web"}, affinity=ITSELF)]
 SECOND_OF_ITS_KIND = [*TWO_ZONES, a_pod("used", node="n2", labels={"app": "web"}), FIRST_OF_ITS_KIND[-1]]
 
 
+@pytest.mark.slow
 @settings(max_examples=120 if IS_FULL else 60, deadline=None)
 @given(clusters())
 @example(EXACT)
@@ -142,6 +143,7 @@ def test_columns_say_what_the_plain_version_says(manifests):
     assert scores.totals.tolist() == [sum(cells) for cells in zip(*rows, strict=True)]
 
 
+@pytest.mark.slow
 @settings(max_examples=120 if IS_FULL else 60, deadline=None)
 @given(drawing_storage.clusters())
 def test_volumes_are_judged_as_the_plain_version_judges_them(manifests):

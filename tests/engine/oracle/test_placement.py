@@ -4,6 +4,7 @@ import random
 import re
 from collections import Counter
 
+import pytest
 from msgspec import to_builtins
 
 from scheduler.analysis.dry_run import dry_run
@@ -93,6 +94,7 @@ def keeps_promise(state, tried, names):
     return sorted(played.values()) == sorted(shown.values())
 
 
+@pytest.mark.slow
 def test_replays_are_faithful_and_fixes_keep_their_promises():
     kinds, faults = set(), []
     for seed in sample_cases(range(600), 30):

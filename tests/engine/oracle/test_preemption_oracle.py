@@ -85,6 +85,7 @@ def attempt_of(manifests: list[dict[str, Any]]) -> tuple[Cycle, plain.Attempt]:
     return cycle, plain.Attempt(world, incoming, refused, nominated, budgets, first_refusal)
 
 
+@pytest.mark.slow
 @settings(max_examples=80 if IS_FULL else 20, deadline=None)
 @given(crowded())
 def test_preemption_does_what_the_plain_version_does(manifests):
@@ -103,6 +104,7 @@ def test_preemption_does_what_the_plain_version_does(manifests):
     assert result.details.nominated == next(iter(plain.acceptable(candidates)), "")
 
 
+@pytest.mark.slow
 @settings(max_examples=40 if IS_FULL else 20, deadline=None)
 @given(crowded())
 def test_nodes_tried_together_say_what_each_says_alone(manifests):

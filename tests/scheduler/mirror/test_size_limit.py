@@ -4,6 +4,7 @@
 from types import SimpleNamespace
 from unittest.mock import Mock
 
+import pytest
 from django.db import DatabaseError
 
 from scheduler import store
@@ -15,6 +16,7 @@ from tests.scheduler.builders import a_pod
 from tests.scheduler.mirror.running import wait_until, watching
 
 
+@pytest.mark.slow
 def test_the_watcher_measures_the_history_and_keeps_it_within_its_limit(api, transactional_db, monkeypatch):
     monkeypatch.setattr("scheduler.mirror.session._MEASURE_SECONDS", 0)
     mirror = create_mirror("prod", "prod")

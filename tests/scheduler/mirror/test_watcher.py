@@ -45,6 +45,7 @@ def list_gaps():
     return [one.get("relisted") for one in Event.objects.filter(kind="GapObserved").values_list("payload", flat=True)]
 
 
+@pytest.mark.slow
 def test_it_resumes_without_a_list_and_lists_again_only_after_a_410(api, mirror, monkeypatch):
     with watching(api, mirror) as lines:
         wait_until(lambda: "In sync." in lines)
@@ -77,6 +78,7 @@ def test_it_resumes_without_a_list_and_lists_again_only_after_a_410(api, mirror,
     assert {path for path in api.asked if "secret" in path or "configmap" in path} == {STATUS_PATH}
 
 
+@pytest.mark.slow
 @pytest.mark.sqlite_only
 def test_it_follows_the_autoscalers_status_but_not_its_clock_and_keeps_declared_sizes(api, mirror, monkeypatch):
     def list_maximums():
@@ -106,6 +108,7 @@ def test_it_follows_the_autoscalers_status_but_not_its_clock_and_keeps_declared_
         wait_until(lambda: list_maximums() == [9])
 
 
+@pytest.mark.slow
 def test_forbidden_resources_are_named_and_a_second_watcher_takes_over(api, mirror):
     api.statuses["/apis/batch/v1/jobs", 0] = 403
     with watching(api, mirror) as first:
@@ -120,6 +123,7 @@ def test_forbidden_resources_are_named_and_a_second_watcher_takes_over(api, mirr
         wait_until(lambda: "cannot watch pods" in Mirror.objects.get().error)
 
 
+@pytest.mark.slow
 def test_custom_resources_are_mirrored_reduced_and_their_failures_are_only_recorded(api, mirror):
     serve(api, "scheduling.volcano.sh/v1beta1", "PodGroup", "gang")
     serve(api, "scheduling.x-k8s.io/v1alpha1", "PodGroup", "gang")
@@ -168,6 +172,7 @@ def test_a_watch_that_cannot_start_creates_nothing(api, db, capsys, name, words)
     assert (ran.status, words in ran.err, Cluster.objects.count()) == (1, True, 1)
 
 
+@pytest.mark.slow
 def test_the_runner_watches_mirrors_of_the_import_page(api, transactional_db, monkeypatch):
     monkeypatch.setenv("DATABASE_URL", database_url())
     monkeypatch.setenv("PODIUM_KUBECONFIG", str(api.kubeconfig))
