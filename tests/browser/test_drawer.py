@@ -55,10 +55,18 @@ def test_a_new_cluster_gets_pods_and_a_uniteddeployment_in_eight_clicks_and_step
     click_and_load(find_save(page))
     assert elsewhere(lambda: list(Pod.objects.values_list("node_name", flat=True))) == [""] * 5
 
+    click_and_load(page.get_by_role("navigation", name="Main").get_by_role("link", name="UnitedDeployments"))
+    current_pods = page.locator(".ud-list tbody td").nth(3)
+    expect(current_pods).to_have_text("0")
+
     press_and_wait(page, *"s" * 13)  # two reconciles and eleven cycles
 
     nodes = elsewhere(lambda: list(Pod.objects.values_list("node_name", flat=True)))
     assert (len(nodes), set(nodes)) == (11, {"node-1", "node-2", "node-3"})
+    expect(page.get_by_role("heading", level=1)).to_have_text("1 UnitedDeployment: none of 6 pods are ready.")
+    press_and_wait(page, *"s" * 6)
+    expect(page.get_by_role("heading", level=1)).to_have_text("1 UnitedDeployment: all 6 pods are ready.")
+    expect(current_pods).to_have_text("6")
 
 
 def test_an_operator_adds_a_node_a_pod_and_a_uniteddeployment_and_a_viewer_cannot(visit):

@@ -197,6 +197,8 @@ def test_the_list_counts_pods_of_all_of_them_together(browser, cluster):
     assert "1 UnitedDeployment: all 4 pods are ready." in page
     services.objects_apply(cluster.pk, [a_united_deployment(6)])
     assert "4 of 6 pods are ready" in browser.get("/c/demo/uniteddeployments/").content.decode()
+    services.objects_apply(cluster.pk, [a_united_deployment(0)])
+    assert "no pods are wanted" in browser.get("/c/demo/uniteddeployments/").content.decode()
 
 
 def test_the_list_counts_ready_pods_as_the_page_does_before_a_pass_has_written_them(browser):
