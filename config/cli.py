@@ -33,7 +33,7 @@ OFFLINE_GROUPS = {
         "diagnose": "List what is wrong in a cluster, by root cause",
         "explain": "Show why a pod is pending, where it would go, or why it is on its node",
         "simulate": "Schedule all pending pods",
-        "what-if": "Try a release, an outage, a drain or a change of capacity",
+        "what-if": "Try a release, an outage, a drain, other nodes or another profile",
         "dump": "Save a live cluster to a file",
         "mcp": "Let an AI assistant diagnose and try changes (Model Context Protocol)",
         "plan": "Show how a UnitedDeployment would distribute its replicas",

@@ -11,8 +11,13 @@ def render_age(now_us: int, since_us: int) -> SafeString:
     return format_html('<time data-since="{}">{}</time>', since_us, age(now_us - since_us))
 
 
-def format_before_start(start_us: int, since_us: int) -> str:
-    """Format how long `since_us` precedes the cluster's start time. Return "" if that is less than a second."""
+def format_before_start(start_us: int, since_us: int, now_us: int | None = None) -> str:
+    """Format how long `since_us` precedes the cluster's start time.
+
+    Return "" if that is less than a second, or if it is outdated: `now_us` is a second or more after the start.
+    """
+    if now_us is not None and now_us - start_us >= SECOND_US:
+        return ""
     return age(start_us - since_us) if start_us - since_us >= SECOND_US else ""
 
 

@@ -11,7 +11,7 @@ from scheduler.services.addresses import sanitize_redirect, strip_base_path
 NEXT = "next"
 FILTERS = "_changelist_filters"
 EVERY_ROW = "p=1"  # marks links from an unfiltered list, to distinguish them from links from elsewhere
-PAGES = {"board": "the board", "queue": "the queue", "uniteddeployments": "UnitedDeployments"}
+PAGES = {"board": "the board", "queue": "the queue", "uniteddeployments": "UnitedDeployments", "what-if": "What-if"}
 OBJECTS = ("pod", "node", "uniteddeployment", "workload")
 
 
@@ -55,4 +55,8 @@ def place(address: str) -> str:
     cluster, name = match.kwargs.get("cluster"), str(match.url_name)
     if not cluster:
         return ""
-    return str(match.kwargs["name"]) if name in OBJECTS else f"{PAGES.get(name, name)} of {cluster}"
+    if name in OBJECTS:
+        return str(match.kwargs["name"])
+    if "-" in name and name not in PAGES:  # a route's name, such as what-if-job, and not a word
+        return "the previous page"
+    return f"{PAGES.get(name, name)} of {cluster}"

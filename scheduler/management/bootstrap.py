@@ -101,7 +101,7 @@ def create_admin_token() -> str:
 def create_demo(say: Callable[[str], None]) -> None:
     """Create the demo clusters that do not exist."""
     if not Cluster.objects.filter(name=DEMO_NAME).exists():
-        say("First start: creating the demo cluster.")
+        say("First start: creating the demo clusters.")
         demo_create()
     for name, create in DEMOS.items():
         if not Cluster.objects.filter(name=name).exists():

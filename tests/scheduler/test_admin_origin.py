@@ -113,6 +113,8 @@ def test_links_into_the_admin_name_the_page_they_stand_on(path, cluster, admin_c
         ("/c/one/", "the board of one"),
         ("/c/one/pods/?q=1", "pods of one"),
         ("/c/one/pods/default/web-1/", "web-1"),
+        ("/c/one/what-if/", "What-if of one"),
+        ("/c/one/what-if/3/", "the previous page"),
         ("/learn/", ""),
         ("/nowhere", ""),
     ],

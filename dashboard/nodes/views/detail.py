@@ -63,7 +63,7 @@ def _build_header(cluster: Cluster, row: Node) -> dict[str, Any]:
         "status": format_status(row),
         "sentence": _summarize_node(row),
         "age": render_age(cluster.now_us, row.created_us),
-        "before": format_before_start(cluster.start_us, row.created_us),
+        "before": format_before_start(cluster.start_us, row.created_us, cluster.now_us),
         "created": format_timestamp(row.created_us),
     }
 

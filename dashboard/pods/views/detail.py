@@ -80,7 +80,7 @@ def pod_page(request: HttpRequest, cluster: Cluster, namespace: str, name: str) 
         one=one,
         part=_compute_reload_key(one),
         age=render_age(cluster.now_us, row.created_us),
-        before=format_before_start(cluster.start_us, row.created_us),
+        before=format_before_start(cluster.start_us, row.created_us, cluster.now_us),
         created=format_timestamp(row.created_us),
         message=_build_message_context(request, one),
         tabs=_list_tabs(one),

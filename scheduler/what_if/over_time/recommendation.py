@@ -146,6 +146,6 @@ def _describe_choice(chosen: Side, saving: Sequence[Side], metric: str, has_riva
     return join_sentences(
         f"Use {chosen.title}: it {chosen.finding}.",
         f"It {'is the smallest suitable change, with' if has_rivals else 'shows'} no clear rise in {risks}.",
-        f"In nodes, there is no clear difference from {join_words(alike, 'or')}." if alike else "",
+        f"Its node count is not clearly different from that of {join_words(alike, 'or')}." if alike else "",
         "Nodes are saved only if they are removed while empty." if is_only_emptied else "",
     )

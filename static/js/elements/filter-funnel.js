@@ -43,7 +43,7 @@ class FilterFunnel extends HTMLElement {
         end(cycle.feasible, whole, cycle.number && `${this.base}cycles/${cycle.number}/#scores`),
       ),
       passed.length ? h('p', { class: 'dim funnel-skipped' }, `Passed every node that reached them: ${passed.join(', ')}.`) : '',
-      skipped.length ? h('p', { class: 'dim funnel-skipped' }, `Skipped for this pod: ${skipped.join(', ')}.`) : '',
+      skipped.length ? h('p', { class: 'dim funnel-skipped' }, `Filters skipped for this pod: ${skipped.join(', ')}.`) : '',
     );
   }
 }

@@ -15,7 +15,7 @@ export function filterSteps(filters) {
     { class: 'filter-steps' },
     refusing.map((one) => filter(one, true)),
     passed.length ? many(refusing.length ? 'passes' : 'passed', passed) : '',
-    skipped.length ? h('p', { class: 'dim' }, `Skipped for this pod: ${skipped.join(', ')}.`) : '',
+    skipped.length ? h('p', { class: 'dim' }, `Filters skipped for this pod: ${skipped.join(', ')}.`) : '',
   );
 }
 

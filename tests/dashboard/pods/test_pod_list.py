@@ -71,7 +71,11 @@ def test_waiting_pods_say_why_in_place_of_empty_columns(browser):
 def test_what_is_older_than_the_clusters_clock_says_so(browser):
     old = a_node("n-0")
     old["metadata"]["creationTimestamp"] = "2026-01-01T00:00:00Z"
-    services.cluster_create("list", [old, a_pod("young")], start_us=1767225600_000000 + 175_000_000)
+    cluster = services.cluster_create("list", [old, a_pod("young")], start_us=1767225600_000000 + 175_000_000)
     told = " ".join(re.sub(r"<[^>]+>", "", browser.get("/c/list/nodes/n-0/").content.decode()).split())
     assert "Age: 2m55s (at snapshot)" in told
     assert "(at snapshot)" not in browser.get("/c/list/pods/default/young/").content.decode()
+    services.clock_advance(cluster.pk, cluster.start_us + 3_000_000)
+    later = " ".join(re.sub(r"<[^>]+>", "", browser.get("/c/list/nodes/n-0/").content.decode()).split())
+    assert "Age: 2m58s" in later
+    assert "(at snapshot)" not in later
