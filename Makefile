@@ -56,7 +56,7 @@ lint: $(VENV)/.dev
 	$(BIN)/python scripts/check_javascript.py
 
 types: $(VENV)/.dev
-	$(BIN)/mypy --num-workers=2
+	$(BIN)/mypy
 
 imports: $(VENV)/.dev
 	$(BIN)/lint-imports
