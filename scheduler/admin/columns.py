@@ -2,10 +2,10 @@
 
 from typing import Any
 
-from scheduler.admin.paths import list_mappings
 from scheduler.admin.rows import WAS, Column, Row, Rows, RowsField, build_row_error
 from scheduler.engine.values import quantity
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.manifests.paths import list_mappings
 
 EFFECTS = ("NoSchedule", "PreferNoSchedule", "NoExecute")
 

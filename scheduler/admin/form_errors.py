@@ -6,12 +6,12 @@ from typing import Any
 
 from django.core.exceptions import ValidationError
 
-from scheduler.admin.paths import Path, dotted
 from scheduler.admin.rows import Row, Rows, RowsWidget
 from scheduler.engine.errors import Invalid
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.manifests.check import format_validation_error
 from scheduler.manifests.locate import find_field_lines
+from scheduler.manifests.paths import Path, dotted
 
 _QUOTED = re.compile(r'"((?:[^"\\]|\\.)*)"')
 MAX_PATHS = 8

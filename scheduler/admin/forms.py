@@ -24,20 +24,20 @@ from django.http import QueryDict
 from scheduler import store
 from scheduler.admin import form_errors
 from scheduler.admin.batches import Batch, plan_batch
-from scheduler.admin.drafts import list_names
 from scheduler.admin.fields import is_editable, to_yaml
 from scheduler.admin.history import MAX_LINES, diff
 from scheduler.admin.packing import packed, unpacked
 from scheduler.admin.pasting import ManifestField, Paste, read_changed_object, read_new_objects
-from scheduler.admin.paths import Path, dotted, found, put
 from scheduler.admin.rows import Rows, RowsField
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import api_kind, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.state import SimulationState
+from scheduler.manifests.drafts import list_names
 from scheduler.manifests.fields import refused_fields
 from scheduler.manifests.limits import check_copies
+from scheduler.manifests.paths import Path, dotted, found, put
 from scheduler.manifests.sensitive import mask_values, restore_values
 from scheduler.models import Cluster
 from scheduler.services import merge

@@ -9,7 +9,6 @@ from django.core.exceptions import ValidationError
 
 from scheduler.admin.columns import ListRows, NodeLabelRows
 from scheduler.admin.forms import ManifestForm
-from scheduler.admin.paths import found
 from scheduler.admin.placement import PlacementForm
 from scheduler.admin.rows import Row
 from scheduler.admin.rule_rows import NodeAffinityRows, PodAffinityRows, TopologyRows
@@ -25,6 +24,7 @@ from scheduler.engine.state.node_drafts import describe_unusable
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.taints import first_untolerated
+from scheduler.manifests.paths import found
 
 _MALFORMED = (ValidationError, Invalid, msgspec.ValidationError)
 

@@ -14,13 +14,11 @@ from django.utils.safestring import mark_safe
 
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, NodeLabelRows, QuantityRows, TaintRows
-from scheduler.admin.drafts import choose_name
 from scheduler.admin.drawer import is_in_drawer
 from scheduler.admin.filters import NamedValues
 from scheduler.admin.form_errors import is_below
 from scheduler.admin.forms import ManifestForm, build_count_field
 from scheduler.admin.node_actions import NodeActions, describe_deletion
-from scheduler.admin.paths import found, list_mappings, put
 from scheduler.admin.placement import fold_fields
 from scheduler.admin.rows import Rows
 from scheduler.engine.errors import Invalid
@@ -35,11 +33,12 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.quantity import format_bytes
 from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
 from scheduler.manifests.check import validate_manifest
+from scheduler.manifests.drafts import choose_name, derive_hostname
+from scheduler.manifests.paths import found, list_mappings, put
 from scheduler.models import Cluster, Node
 from scheduler.services.node_changes import describe_over_capacity
 
 _LABELS = ("metadata", "labels")
-_HOSTNAME = re.compile(r"[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?")
 
 
 class NodeForm(ManifestForm):
@@ -92,18 +91,14 @@ class NodeForm(ManifestForm):
 
     def rename_object(self, manifest: Manifest, name: str) -> None:
         """Also set the hostname label, as the kubelet would, unless it was chosen apart from the name."""
-        if found(manifest, (*_LABELS, HOSTNAME)) == _derive_hostname(found(manifest, self.parts["name"])):
-            put(manifest, (*_LABELS, HOSTNAME), _derive_hostname(name))
+        if found(manifest, (*_LABELS, HOSTNAME)) == derive_hostname(found(manifest, self.parts["name"])):
+            put(manifest, (*_LABELS, HOSTNAME), derive_hostname(name))
         super().rename_object(manifest, name)
 
     def list_admission_errors(self, cluster: Cluster) -> Sequence[Invalid]:
         """Return the validation errors, omitting those for a capacity that was only copied from allocatable."""
         errors = super().list_admission_errors(cluster)
         return [one for one in errors if not (self.capacity_follows and is_below(one.path, "status.capacity"))]
-
-
-def _derive_hostname(name: Any) -> str | None:
-    return name if isinstance(name, str) and _HOSTNAME.fullmatch(name) else None
 
 
 class _OtherLabelRows(NodeLabelRows):
@@ -155,7 +150,7 @@ class _NewNodeForm(NodeForm):
         copies = super()._build_copies()
         for node in copies:
             if found(node, (*_LABELS, HOSTNAME)):  # nodes that shared it would be one topology domain
-                put(node, (*_LABELS, HOSTNAME), _derive_hostname(node["metadata"]["name"]))
+                put(node, (*_LABELS, HOSTNAME), derive_hostname(node["metadata"]["name"]))
         return copies
 
     def clean_zone(self) -> str:

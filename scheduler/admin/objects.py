@@ -7,7 +7,6 @@ from django.http import HttpRequest, HttpResponse
 
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, PairRows
-from scheduler.admin.drafts import choose_name, list_names
 from scheduler.admin.filters import NamedValues
 from scheduler.admin.forms import ManifestForm
 from scheduler.admin.navigation import GROUP, KIND_GROUPS, read_filter
@@ -17,6 +16,7 @@ from scheduler.admin.workloads import ADDABLE_KINDS, build_workload_form, has_po
 from scheduler.engine.objects import ObjectKey, get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.state import SimulationState
+from scheduler.manifests.drafts import choose_name, list_names
 from scheduler.models import KubeObject
 
 EXAMPLE = "apiVersion: v1\nkind: Service\nmetadata:\n  name: web\n  namespace: shop\nspec:\n  selector: {app: web}"

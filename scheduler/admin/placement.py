@@ -6,11 +6,11 @@ from django import forms
 
 from scheduler.admin.columns import SelectorRows, TolerationRows
 from scheduler.admin.forms import ManifestForm
-from scheduler.admin.paths import Path, found, list_mappings, put
 from scheduler.admin.priorities import choose_priority_class
 from scheduler.admin.rule_rows import NodeAffinityRows, PodAffinityRows, PodAntiAffinityRows, SpreadRows, TopologyRows
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.manifests.paths import Path, found, list_mappings, put
 
 _AFFINITIES = ("node_affinity", "pod_affinity", "pod_anti_affinity")
 _SPEC_PATHS = {

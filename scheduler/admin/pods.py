@@ -12,7 +12,6 @@ from django.utils.safestring import SafeString
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, PodLabelRows
 from scheduler.admin.containers import ContainerRows
-from scheduler.admin.drafts import choose_name, draft_pod_spec
 from scheduler.admin.filters import NamedValues
 from scheduler.admin.forms import build_count_field
 from scheduler.admin.placement import PLACEMENT_FOLDS, PlacementForm, fold_fields, locate_placement
@@ -21,6 +20,7 @@ from scheduler.admin.redirects import link
 from scheduler.engine.formatting import count
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.state import SimulationState
+from scheduler.manifests.drafts import choose_name, draft_pod_spec
 from scheduler.models import Event, Pod, QueueEntry
 
 CONTAINERS = ("spec", "containers")

@@ -5,12 +5,12 @@ The API server refuses a pod whose `spec.priority` is not that of its class, als
 
 from django import forms
 
-from scheduler.admin.drafts import choose_name, list_names
 from scheduler.admin.forms import ManifestForm
 from scheduler.engine.admission.admission import SYSTEM_PRIORITIES
 from scheduler.engine.objects import PriorityClass
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.state import SimulationState
+from scheduler.manifests.drafts import choose_name, list_names
 from scheduler.models import KubeObject
 
 _KIND, _API_VERSION = "PriorityClass", "scheduling.k8s.io/v1"

@@ -10,7 +10,6 @@ from django.utils.safestring import SafeString
 
 from scheduler import store
 from scheduler.admin.base import ServiceAdmin, actor_of, by_cluster
-from scheduler.admin.drafts import choose_name
 from scheduler.admin.fields import YamlField
 from scheduler.admin.forms import ModelForm
 from scheduler.admin.navigation import find_current_cluster
@@ -20,6 +19,7 @@ from scheduler.engine.config.decode import API_VERSION, KIND
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.profile import Profiles
 from scheduler.engine.versions import NEWEST_BEHAVIOR
+from scheduler.manifests.drafts import choose_name
 from scheduler.models import Cluster, Profile
 from scheduler.services import profile_change
 

@@ -4,11 +4,11 @@ from collections.abc import Callable
 from typing import Any, ClassVar
 
 from scheduler.admin.columns import ListRows, number, set_or_drop, shown
-from scheduler.admin.paths import Path, found, list_mappings
 from scheduler.admin.rows import Column, Row, Rows, build_row_error
 from scheduler.admin.selector_text import format_node_term, format_pod_selector, parse_node_term, parse_pod_selector
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest
+from scheduler.manifests.paths import Path, found, list_mappings
 
 _REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 _PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"

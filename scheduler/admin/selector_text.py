@@ -2,10 +2,10 @@
 
 from typing import Any
 
-from scheduler.admin.paths import found, list_mappings
 from scheduler.engine import labels
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.base import Manifest
+from scheduler.manifests.paths import found, list_mappings
 
 _NO_PODS, _ALL_PODS = "<none>", "<all>"
 _OPERATORS = {"in": "In", "notin": "NotIn", "exists": "Exists", "!": "DoesNotExist", "gt": "Gt", "lt": "Lt"}

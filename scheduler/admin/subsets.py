@@ -1,16 +1,11 @@
 """Form field that edits a UnitedDeployment's subsets as rows: name, replica counts and node labels."""
 
-import re
 from typing import Any
 
 from scheduler.admin.columns import ListRows, set_or_drop, shown
-from scheduler.admin.drafts import choose_name
-from scheduler.admin.paths import list_mappings
 from scheduler.admin.rows import Column, Row, build_row_error
-from scheduler.engine.state.objects import list_nodes
-from scheduler.engine.state.state import SimulationState
 from scheduler.engine.values.integers import parse_whole_number
-from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
+from scheduler.manifests.paths import list_mappings
 
 Subset = dict[str, Any]
 NUMBERS = ("replicas", "minReplicas", "maxReplicas")
@@ -52,20 +47,6 @@ class SubsetRows(ListRows):
             del term["matchExpressions"]
         made.pop("nodeSelectorTerm", None)
         return {**made, "nodeSelectorTerm": term} if term else made
-
-
-def draft_subsets(state: SimulationState | None) -> list[Subset]:
-    """Return a subset for each zone of the cluster, or one for all nodes if it has no zones."""
-    nodes = list_nodes(state) if state else []
-    keys = {node.labels[key]: key for key in (OLD_ZONE, ZONE) for node in nodes if node.labels.get(key)}
-    subsets: dict[str, Subset] = {}
-    for zone, key in sorted(keys.items()):
-        name = re.sub("[^a-z0-9]+", "-", zone.lower())[:30].strip("-")
-        if name in subsets:
-            name = choose_name(name, subsets)
-        term = {"matchExpressions": [{"key": key, "operator": "In", "values": [zone]}]}
-        subsets[name] = {"name": name, "nodeSelectorTerm": term}
-    return list(subsets.values()) or [{"name": "all"}]
 
 
 def _expressions(subset: Subset) -> list[dict[str, Any]]:

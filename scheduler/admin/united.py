@@ -11,19 +11,24 @@ from django.contrib import admin
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, PairRows
 from scheduler.admin.containers import ContainerRows
-from scheduler.admin.drafts import draft_pod_spec, draft_workload_metadata
 from scheduler.admin.filters import NamedValues
-from scheduler.admin.paths import Path, found, list_mappings, put
 from scheduler.admin.placement import PLACEMENT_FOLDS, PlacementForm, fold_fields, locate_placement
 from scheduler.admin.rows import WAS, Rows
 from scheduler.admin.scale_action import ScaleAction
-from scheduler.admin.subsets import SubsetRows, draft_subsets
+from scheduler.admin.subsets import SubsetRows
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.uniteddeployment import CRITICAL_SECONDS, UNSCHEDULABLE_SECONDS, WorkloadKind
 from scheduler.engine.state.state import SimulationState
+from scheduler.manifests.drafts import (
+    TEMPLATE,
+    complete,
+    containers_of,
+    draft_united_deployment,
+    draft_workload_metadata,
+)
+from scheduler.manifests.paths import found, list_mappings, put
 from scheduler.models import UnitedDeployment
 
-TEMPLATE = ("spec", "template")
 _ADAPTIVE = ("spec", "topology", "scheduleStrategy", "adaptive")
 _PARTITIONS = ("spec", "updateStrategy", "manualUpdate", "partitions")
 _MAX_SECONDS = 2**31 - 1
@@ -93,12 +98,7 @@ class UnitedDeploymentForm(PlacementForm):
         fields = ("cluster",)
 
     def build_draft(self, state: SimulationState | None) -> Manifest:
-        subsets, metadata = draft_subsets(state), draft_workload_metadata(state, self.kind, "united")
-        spec = {"replicas": 2 * len(subsets), "topology": {"subsets": subsets}}
-        draft = {"apiVersion": self.api_version, "kind": self.kind, "metadata": metadata, "spec": spec}
-        complete(draft, WorkloadKind.CLONE_SET)
-        put(draft, containers_of(WorkloadKind.CLONE_SET)[:-1], draft_pod_spec())
-        return draft
+        return draft_united_deployment(state, draft_workload_metadata(state, self.kind, "united"))
 
     def locate_parts(self, manifest: Manifest) -> None:
         self.template = template_of(manifest) or KINDS.get(self.data.get("workload", ""), WorkloadKind.CLONE_SET)
@@ -145,21 +145,6 @@ def template_of(manifest: Manifest) -> WorkloadKind | None:
     template = found(manifest, TEMPLATE)
     present = template if isinstance(template, Mapping) else {}
     return next((kind for kind in WorkloadKind if present.get(kind.field)), None)
-
-
-def containers_of(kind: WorkloadKind) -> Path:
-    return (*TEMPLATE, kind.field, "spec", "template", "spec", "containers")
-
-
-def complete(manifest: Manifest, kind: WorkloadKind) -> None:
-    """Add a default selector and matching `app` labels, derived from the object's name, to a new manifest."""
-    labels = {"app": found(manifest, ("metadata", "name"))}
-    spec = manifest.setdefault("spec", {})
-    spec.setdefault("selector", {"matchLabels": labels})
-    workload = spec.setdefault("template", {}).setdefault(kind.field, {})
-    workload.setdefault("metadata", {}).setdefault("labels", dict(labels))
-    pod = workload.setdefault("spec", {}).setdefault("template", {})
-    pod.setdefault("metadata", {}).setdefault("labels", dict(labels))
 
 
 @admin.register(UnitedDeployment)

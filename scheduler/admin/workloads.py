@@ -7,12 +7,12 @@ from django import forms
 from scheduler.admin.base import YAML
 from scheduler.admin.columns import AnnotationRows, PairRows
 from scheduler.admin.containers import ContainerRows, RequestRows
-from scheduler.admin.drafts import draft_pod_spec, draft_workload_metadata
-from scheduler.admin.paths import Path, found, put
 from scheduler.admin.placement import PLACEMENT_FOLDS, PlacementForm, fold_fields, locate_placement
 from scheduler.engine.objects import api_kind, get_kind, select_kinds
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.state import SimulationState
+from scheduler.manifests.drafts import draft_pod_spec, draft_workload_metadata
+from scheduler.manifests.paths import Path, found, put
 from scheduler.models import KubeObject
 
 ADDABLE_KINDS = select_kinds(lambda kind: kind.has_template and kind.name != "Job")

@@ -7,9 +7,9 @@ from django.contrib.messages import get_messages
 
 from scheduler import services, store
 from scheduler.admin.fields import YamlField, to_yaml
-from scheduler.admin.paths import found, put
 from scheduler.admin.workloads import ADDABLE_KINDS
 from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
+from scheduler.manifests.paths import found, put
 from scheduler.models import Cluster, KubeObject, Node, Pod, Profile, UnitedDeployment
 from scheduler.models.edit import Edit
 from scheduler.services.projection import differences

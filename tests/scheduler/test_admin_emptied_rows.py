@@ -2,8 +2,8 @@
 
 import pytest
 
-from scheduler.admin.paths import found
 from scheduler.admin.rows import RowsField
+from scheduler.manifests.paths import found
 from scheduler.models import KubeObject, Node, Pod, UnitedDeployment
 from tests.engine.workload_world import a_united_deployment
 from tests.scheduler.admin_page import PLACEMENT, columns, errors, fields_of, page

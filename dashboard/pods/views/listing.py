@@ -15,13 +15,13 @@ from dashboard.common.tables import PodRow, pod_rows
 from dashboard.common.views import paginate_rows, past_view, scheduler_names, show
 from dashboard.load import take_settle
 from scheduler import store
-from scheduler.admin.paths import list_mappings
 from scheduler.analysis.pending_reasons import ReasonFinder
 from scheduler.analysis.reported import read_scheduled_condition
 from scheduler.analysis.workloads import format_owner
 from scheduler.diagnosis.pods import needs_diagnosis
 from scheduler.engine import objects
 from scheduler.engine.queue.entry import GATED
+from scheduler.manifests.paths import list_mappings
 from scheduler.models import Cluster, Pod
 from scheduler.selectors.past import PastRows, count_by_field, is_past, rows_of
 from scheduler.selectors.problems import get_diagnoses
