@@ -1,15 +1,18 @@
 """The Django application that holds clusters and their scheduling."""
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from django.apps import AppConfig
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
 from django.db.backends.signals import connection_created
-from django.db.models.signals import post_migrate
+from django.db.models.signals import post_migrate, pre_save
 
 from config.poolers import adapt_to_pooler
 from config.write_tracking import watch_connection, write_failed
+
+if TYPE_CHECKING:
+    from scheduler.models.writes import Writer
 
 
 class SchedulerConfig(AppConfig):
@@ -19,7 +22,11 @@ class SchedulerConfig(AppConfig):
 
     def ready(self) -> None:
         from scheduler.management import plugin_files  # noqa: F401 - registers its check; needs a loaded registry of apps
+        from scheduler.models.writes import refuse_raw_save, register_writer
 
+        register_writer(_load_writer)
+        pre_save.connect(refuse_raw_save)
+        post_migrate.connect(_fill_new_columns, sender=self)
         post_migrate.connect(_create_roles, sender=self)
         connection_created.connect(adapt_to_pooler)
         connection_created.connect(watch_connection)
@@ -49,3 +56,15 @@ def _create_roles(**kwargs: Any) -> None:
     from scheduler.services.roles import create_roles  # only `migrate` pays for importing the services
 
     create_roles(**kwargs)
+
+
+def _load_writer() -> "Writer":
+    from scheduler.services import model_writes
+
+    return model_writes
+
+
+def _fill_new_columns(**kwargs: Any) -> None:
+    from scheduler.services.projection.new_columns import fill_new_columns
+
+    fill_new_columns(kwargs.get("plan") or ())

@@ -27,12 +27,14 @@ from scheduler.engine.formatting import age, count, join_words
 from scheduler.engine.objects import ObjectKey, key_of
 from scheduler.engine.objects.karpenter import CATALOG_KIND, SUPPLIED_TYPES
 from scheduler.engine.values.integers import parse_whole_number
+from scheduler.models.objects import ObjectModel
 from scheduler.services import objects_delete
 from scheduler.services.access import may_view_sensitive
 from scheduler.services.admit import kind_of
 from scheduler.services.dependents import count_by_kind, find_dependents
 from scheduler.services.history import edit_undo, versions
 from scheduler.services.objects import ObjectModified, save_objects
+from scheduler.services.projection.tables import select_row
 
 YAML: tuple[str, Any] = ("YAML", {"fields": ("manifest", "base", "drawn"), "classes": ("yaml",)})
 
@@ -139,9 +141,9 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin):
         values = super().get_fieldsets(request, obj)
         return values if obj is None else list(_without(values, (*self.identity, "count")))
 
-    def key_of(self, obj: Any) -> ObjectKey:
+    def key_of(self, obj: ObjectModel) -> ObjectKey:
         """Return the object's (kind, namespace, name) key."""
-        return self.model.__name__, getattr(obj, "namespace", ""), obj.name
+        return obj.object_key
 
     def get_form(self, request: HttpRequest, obj: Any = None, change: bool = False, **kwargs: Any) -> Any:
         """Return the form class, configured for this request: validate-only mode, the last save error, and masking."""
@@ -178,8 +180,7 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin):
 
     def row_of(self, cluster_id: int, key: ObjectKey) -> Any:
         """Fetch the database row of the object with this key."""
-        where = {"namespace": key[1], "name": key[2]} if "namespace" in self.identity else {"name": key[2]}
-        return self.model._default_manager.get(cluster_id=cluster_id, **where)
+        return select_row(cluster_id, key).get()
 
     def delete_model(self, request: HttpRequest, obj: Any) -> None:
         self.delete_rows(request, obj.cluster_id, [obj])
@@ -224,7 +225,7 @@ class ObjectAdmin(ServiceAdmin, DrawerAdmin):
 
     def page_of(self, obj: Any) -> str:
         """Return the URL of the dashboard page that shows this object."""
-        return str(obj.cluster.get_absolute_url())
+        return str(obj.get_absolute_url() if obj.pk else obj.cluster.get_absolute_url())
 
     def changeform_view(
         self, request: HttpRequest, object_id: str | None = None, form_url: str = "", extra_context: Any = None

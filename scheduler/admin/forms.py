@@ -10,7 +10,6 @@ restored in `result` last, after the form has been redrawn.
 """
 
 import copy
-from collections import Counter
 from collections.abc import Iterable, Sequence
 from contextlib import AbstractContextManager, nullcontext
 from functools import cached_property
@@ -351,7 +350,7 @@ class ManifestForm(ModelForm):
         for name, value in written.items():
             path = self.parts[name]
             if path != _NAME:
-                put(manifest, path, _overlay_change(self._drawn_values[name], value, found(manifest, path)))
+                put(manifest, path, merge.overlay_change(self._drawn_values[name], value, found(manifest, path)))
         if "name" in written:
             self.rename_object(manifest, written["name"])
         return manifest
@@ -471,29 +470,6 @@ class ManifestForm(ModelForm):
 
     def _post_clean(self) -> None:
         """Skip Django's model update and validation, because the row is written from the resulting event."""
-
-
-def _overlay_change(old: Any, new: Any, target: Any) -> Any:
-    """Apply a field's change from `old` to `new` to the YAML's value, and keep the YAML's changes to other places."""
-    if target == old:
-        return new
-    if isinstance(new, dict):
-        return merge.merge_edits(old or {}, new, target or {})[0]
-    if isinstance(new, list):
-        sides = [_index_items(items) for items in (old, new, target)]
-        return list(merge.merge_edits(*sides)[0].values())
-    return new
-
-
-def _index_items(items: Any) -> dict[str, Any]:
-    """Identify the items of a list by name, or else by content. Repeated ones stay apart."""
-    indexed: dict[str, Any] = {}
-    seen: Counter[str] = Counter()
-    for item in items if isinstance(items, list) else ():
-        identity = repr(found(item, ("name",)) or item)
-        seen[identity] += 1
-        indexed[f"{identity} {seen[identity]}"] = item
-    return indexed
 
 
 def _format_value(field: forms.Field, value: Any) -> Any:

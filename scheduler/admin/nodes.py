@@ -258,9 +258,6 @@ class NodeAdmin(NodeActions):
     def consequences(self, rows: list[Node]) -> list[str]:
         return describe_deletion(rows)
 
-    def page_of(self, obj: Node) -> str:
-        return f"{obj.cluster.get_absolute_url()}nodes/{obj.name}/"
-
 
 def share(text: str, part: int, whole: int) -> str:
     """Append `part` as a percentage of `whole` to `text`, like `kubectl describe node`: `950m (23%)`."""

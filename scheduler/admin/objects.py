@@ -13,7 +13,6 @@ from scheduler.admin.navigation import GROUP, KIND_GROUPS, read_filter
 from scheduler.admin.priorities import NewPriorityClassForm
 from scheduler.admin.scale_action import ScaleAction
 from scheduler.admin.workloads import ADDABLE_KINDS, build_workload_form, has_pod_template, list_workload_fieldsets
-from scheduler.engine.objects import ObjectKey, get_kind
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.state import SimulationState
 from scheduler.manifests.drafts import choose_name, list_names
@@ -123,11 +122,6 @@ class KubeObjectAdmin(ScaleAction):
             context |= {"title": "Add PriorityClass", "whole": False}
         return super().render_change_form(request, context, *args, **kwargs)
 
-    def page_of(self, obj: KubeObject) -> str:
-        if not get_kind(obj.kind).is_workload:
-            return super().page_of(obj)
-        return f"{obj.cluster.get_absolute_url()}workloads/{obj.kind}/{obj.namespace}/{obj.name}/"
-
     def get_fieldsets(self, request: Any, obj: Any = None) -> Any:
         """Return the fieldsets. For most kinds, the add form has only the cluster and the YAML."""
         if kind := _find_workload_kind(request, obj):
@@ -140,9 +134,3 @@ class KubeObjectAdmin(ScaleAction):
 
     def form_context(self, obj: Any, more: dict[str, Any] | None) -> dict[str, Any]:
         return {**super().form_context(obj, more), "whole": obj is None}
-
-    def key_of(self, obj: KubeObject) -> ObjectKey:
-        return obj.kind, obj.namespace, obj.name
-
-    def row_of(self, cluster_id: int, key: ObjectKey) -> KubeObject:
-        return KubeObject.objects.get(cluster_id=cluster_id, kind=key[0], namespace=key[1], name=key[2])

@@ -130,6 +130,3 @@ class PodAdmin(PodActions):
         last = cycles.order_by("-seq").values_list("cycle", flat=True).first()
         cycle = [(f"Cycle {last}", f"{obj.cluster.get_absolute_url()}cycles/{last}/")] if last is not None else []
         return [("Why", self.page_of(obj)), *cycle, ("Board", str(obj.cluster.get_absolute_url()))]
-
-    def page_of(self, obj: Pod) -> str:
-        return f"{obj.cluster.get_absolute_url()}pods/{obj.namespace}/{obj.name}/"

@@ -171,6 +171,3 @@ class UnitedDeploymentAdmin(ScaleAction):
             fold_fields("Labels and annotations", "labels", "annotations"),
             YAML,
         )
-
-    def page_of(self, obj: UnitedDeployment) -> str:
-        return f"{obj.cluster.get_absolute_url()}uniteddeployments/{obj.namespace}/{obj.name}/"

@@ -20,6 +20,7 @@ from scheduler.execution.ranges import format_range, split_ranges
 from scheduler.execution.redis import Unavailable
 from scheduler.execution.report import Recorder, TaskTime, save_report
 from scheduler.execution.tasks import map_range, map_whole, reduce_row
+from scheduler.models.transactions import defer_until_commit
 
 Rows = dict[str, Int64Array]
 UNPICKLABLE = (pickle.PicklingError, AttributeError, TypeError)
@@ -58,7 +59,7 @@ def decide(
         recorder.report["executor"] = presence.executor_now()
     with recorder.phase("Select" if len(cycle.feasible) else "PostFilter"):
         decision = cycle.finish(raw, normalized)
-    save_report(cluster_id, cycle.number, recorder.report)
+    defer_until_commit(partial(save_report, cluster_id, cycle.number, recorder.report))
     return Attempt(decision, recorder.report["tasks"])
 
 
@@ -75,7 +76,7 @@ def preview_phase(
     if cycle.needs_scoring:
         with suppress(PluginError):  # reported when the cycle is finished
             _score(cycle, cluster_id, recorder, reporter, None, reduces=until != "Map")
-        save_report(cluster_id, cycle.number, recorder.report)
+        defer_until_commit(partial(save_report, cluster_id, cycle.number, recorder.report))
 
 
 def _prepare(cycle: Cycle, recorder: Recorder) -> None:

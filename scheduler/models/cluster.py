@@ -1,18 +1,48 @@
 """The Cluster model, which holds the head of a cluster's event log and its run settings."""
 
+from collections.abc import Iterable
+from typing import Any, NoReturn
+
 from django.core.validators import RegexValidator
 from django.db import models
 from django.urls import reverse
 
+from scheduler.engine.errors import Refused
 from scheduler.models.fields import OrderedJSONField
+from scheduler.models.tracking import TrackedModel
+from scheduler.models.transactions import record_pending_write
+from scheduler.models.writes import get_writer
 
 DNS_LABEL = RegexValidator(
     r"^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?\Z",
     "Use lower-case letters, digits and '-', at most 63, beginning and ending with a letter or digit.",
 )
+_HEAD_COLUMNS = ("seq", "now_us", "start_us", "cycle", "tally")
 
 
-class Cluster(models.Model):
+def _refuse_head_columns(names: Iterable[str]) -> None:
+    for name in names:
+        if name in _HEAD_COLUMNS:
+            raise Refused(
+                f"Cluster.{name} follows the log. Call take_step(), clock_advance() or undo() of scheduler.services."
+            )
+
+
+class _ClusterQuerySet(models.QuerySet["Cluster"]):
+    def update(self, **values: Any) -> int:
+        _refuse_head_columns(values)
+        return super().update(**values)
+
+    def bulk_update(self, objs: Iterable["Cluster"], fields: Iterable[str], batch_size: int | None = None) -> int:
+        names = list(fields)
+        _refuse_head_columns(names)
+        return super().bulk_update(objs, names, batch_size)
+
+    def bulk_create(self, objs: Iterable["Cluster"], *args: Any, **kwargs: Any) -> NoReturn:
+        raise Refused("bulk_create() cannot start a cluster's log. Call Cluster.objects.create().")
+
+
+class Cluster(TrackedModel):
     """A stored cluster: the head of its event log, its virtual clock and its run settings.
 
     `seq` is the number of the last event written. The writer that advances it from n to m owns events n+1 to m.
@@ -58,6 +88,8 @@ class Cluster(models.Model):
     lease_holder = models.CharField(max_length=64, blank=True, editable=False)
     lease_expires = models.DateTimeField(null=True, editable=False)
 
+    objects = _ClusterQuerySet.as_manager()
+
     class Meta:
         ordering = ["name"]
         permissions = [
@@ -68,5 +100,33 @@ class Cluster(models.Model):
     def __str__(self) -> str:
         return self.name
 
+    def save(
+        self,
+        force_insert: Any = False,
+        force_update: bool = False,
+        using: str | None = None,
+        update_fields: Iterable[str] | None = None,
+    ) -> None:
+        """Start a new cluster's log, or write the fields that were changed on this instance, but never the head."""
+        is_new = not self.pk or self._state.adding or force_insert
+        if is_new and update_fields is None and not force_update:
+            if self._read_values:
+                raise Refused("save() cannot copy a cluster. Call scheduler.services.cluster_branch().")
+            _refuse_head_columns(name for name in _HEAD_COLUMNS if getattr(self, name))
+            get_writer().create_cluster(self)
+            return
+        changed = self._list_changed_columns()
+        names = changed if update_fields is None else list(update_fields)
+        _refuse_head_columns(name for name in names if name in changed)
+        names = [name for name in names if name not in _HEAD_COLUMNS]
+        super().save(using=using, update_fields=names)
+        record_pending_write()
+        self._mark_saved(self._list_columns(names))
+
     def get_absolute_url(self) -> str:
         return reverse("board", args=(self.name,))
+
+    def insert_row(self) -> None:
+        """Insert the row alone, for a service that writes the log in the same transaction."""
+        super().save(force_insert=True)
+        self._remember_values(self._list_columns())

@@ -1,12 +1,26 @@
 """Models for a cluster's current Kubernetes objects: one row each, with the manifest and columns to filter by."""
 
-from django.db import models
+from collections.abc import Iterable
+from typing import Any, ClassVar, Self
 
+import msgspec
+from django.db import DEFAULT_DB_ALIAS, models
+from django.db.models.signals import post_save, pre_save
+from django.urls import reverse
+
+from scheduler.engine.objects import ObjectKey, get_kind
 from scheduler.models.cluster import Cluster
 from scheduler.models.fields import OrderedJSONField
+from scheduler.models.tracking import TrackedModel
+from scheduler.models.writes import DerivedModel, ObjectQuerySet, get_writer
 
 
-class _Object(models.Model):
+class ObjectModel(DerivedModel, TrackedModel):
+    """A Kubernetes object. Saving or deleting it is an edit of its cluster."""
+
+    editable_columns: ClassVar[tuple[str, ...]] = ()  # those with one place in the manifest
+    write_advice = "Call create(), save() or update(), or scheduler.services.objects_apply() for many manifests."
+
     cluster = models.ForeignKey(Cluster, on_delete=models.CASCADE)
     name = models.CharField(max_length=253)
     uid = models.CharField(max_length=330, blank=True)
@@ -15,12 +29,94 @@ class _Object(models.Model):
     created_us = models.BigIntegerField(default=0, editable=False, help_text="Virtual time, µs since the Unix epoch.")
     changed_seq = models.BigIntegerField(default=0, editable=False, help_text="Event that last changed this row.")
 
+    objects = ObjectQuerySet.as_manager()  # type: ignore[misc]
+
     class Meta:
         abstract = True
 
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self._given_names = tuple(kwargs)  # `milli_cpu=0` asks for none, and not for the default
 
-class Node(_Object):
+    def save(
+        self,
+        force_insert: Any = False,
+        force_update: bool = False,
+        using: str | None = None,
+        update_fields: Iterable[str] | None = None,
+    ) -> None:
+        """Write what was changed on this instance, then reload it. Raises `Invalid` and `Refused`."""
+        names = None if update_fields is None else frozenset(update_fields)
+        if names == frozenset():
+            return
+        is_new = bool(self.pk is None or self._state.adding or force_insert)
+        if is_new and (force_update or names):
+            raise ValueError("Cannot update an object that was not read from the database.")
+        arguments = {"instance": self, "raw": False, "using": DEFAULT_DB_ALIAS, "update_fields": names}
+        pre_save.send(type(self), **arguments)
+        if is_new:
+            self._create_object()
+        else:
+            self._update_object(names)
+        post_save.send(type(self), created=is_new, **arguments)
+
+    def delete(self, using: Any = None, keep_parents: bool = False) -> tuple[int, dict[str, int]]:
+        """Delete the object at once, with what the admin's Delete also removes."""
+        if self.pk is None:
+            raise ValueError(f"{type(self).__name__} {self} cannot be deleted, because it is not saved.")
+        counts = self._select_stored().delete()
+        self.pk = None
+        return counts
+
+    @property
+    def object_key(self) -> ObjectKey:
+        """The object's (kind, namespace, name)."""
+        raise NotImplementedError
+
+    def _select_stored(self) -> models.QuerySet[Any]:
+        """Select this object's row. After a rollback, SQLite gives its ID to another object."""
+        known = self._recall_values()
+        identity = {name: known[name] for name in ("cluster_id", "kind", "namespace", "name") if name in known}
+        return type(self)._default_manager.filter(pk=self.pk, **identity)
+
+    def _create_object(self) -> None:
+        if cluster := getattr(self, "cluster", None):  # it may have been saved after it was assigned
+            self.cluster = cluster
+        if self._read_values:  # a copy of a stored object
+            columns = {"manifest", *self._list_changed_columns()} - {"id"}
+        else:
+            fields = self._meta.concrete_fields
+            columns = {field.attname for field in fields if field.value_from_object(self) != field.get_default()}
+            columns.update(name for name in self._given_names if name in self.editable_columns)
+        stored = get_writer().create_row(self, {name: getattr(self, name) for name in self._list_columns(columns)})
+        self._state.adding, self._state.db = False, DEFAULT_DB_ALIAS
+        self._overwritten = ()
+        self._copy_columns(stored, stored._list_columns())
+
+    def _update_object(self, names: frozenset[str] | None) -> None:
+        """Write the changed columns. With `names`, write those, and leave other changes on the instance."""
+        changed = self._list_changed_columns()
+        written = changed
+        if names is not None:
+            for name in names:
+                self._meta.get_field(name)  # raises for a misspelled name
+            written = [name for name in self._list_columns(names) if name in (*changed, *self.editable_columns)]
+        base = msgspec.json.decode(self._recall_values().get("manifest", b"null"))
+        stored = get_writer().update_row(self, {name: getattr(self, name) for name in written}, base)
+        self._mark_saved(written)
+        self._copy_columns(stored, [name for name in stored._list_columns() if name in written or name not in changed])
+
+    def _copy_columns(self, stored: Self, columns: list[str]) -> None:
+        for name in columns:
+            if name not in vars(self) or getattr(self, name) != getattr(stored, name):  # keeps an equal manifest
+                setattr(self, name, getattr(stored, name))
+        self._remember_values(columns)
+
+
+class Node(ObjectModel):
     """A node, with its allocatable resources and the total requests of its pods, as the scheduler counts them."""
+
+    editable_columns = ("zone", "version", "unschedulable", "milli_cpu", "memory", "max_pods")
 
     zone = models.CharField(max_length=128, blank=True)
     roles = models.CharField(max_length=200, blank=True, help_text="Node roles, comma separated.")
@@ -43,9 +139,23 @@ class Node(_Object):
     def __str__(self) -> str:
         return self.name
 
+    def get_absolute_url(self) -> str:
+        return reverse("node", args=(self.cluster.name, self.name))
 
-class Pod(_Object):
+    @property
+    def object_key(self) -> ObjectKey:
+        return "Node", "", self.name
+
+    @property
+    def pods(self) -> "models.QuerySet[Pod]":
+        """The pods that are bound to this node."""
+        return Pod.objects.filter(cluster_id=self.cluster_id, node_name=self.name)
+
+
+class Pod(ObjectModel):
     """A pod. `queue` is its scheduling queue ("" if none), and `message` is the scheduler's latest message about it."""
+
+    editable_columns = ("priority", "scheduler_name", "milli_cpu", "memory")
 
     namespace = models.CharField(max_length=63)
     node_name = models.CharField(max_length=253, blank=True)
@@ -73,12 +183,26 @@ class Pod(_Object):
     def __str__(self) -> str:
         return f"{self.namespace}/{self.name}"
 
+    def get_absolute_url(self) -> str:
+        return reverse("pod", args=(self.cluster.name, self.namespace, self.name))
+
+    @property
+    def object_key(self) -> ObjectKey:
+        return "Pod", self.namespace, self.name
+
+    @property
+    def node(self) -> Node | None:
+        """The node that `node_name` names, or None."""
+        return Node.objects.filter(cluster_id=self.cluster_id, name=self.node_name).first()
+
     @property
     def key(self) -> str:
         return f"{self.namespace}/{self.name}"
 
 
-class UnitedDeployment(_Object):
+class UnitedDeployment(ObjectModel):
+    editable_columns = ("replicas",)
+
     namespace = models.CharField(max_length=63)
     replicas = models.IntegerField(default=1)
 
@@ -89,8 +213,15 @@ class UnitedDeployment(_Object):
     def __str__(self) -> str:
         return f"{self.namespace}/{self.name}"
 
+    def get_absolute_url(self) -> str:
+        return reverse("uniteddeployment", args=(self.cluster.name, self.namespace, self.name))
 
-class KubeObject(_Object):
+    @property
+    def object_key(self) -> ObjectKey:
+        return "UnitedDeployment", self.namespace, self.name
+
+
+class KubeObject(ObjectModel):
     """An object of any kind without its own model, such as a Service, a PriorityClass or a kind Podium only stores."""
 
     kind = models.CharField(max_length=63)
@@ -106,3 +237,14 @@ class KubeObject(_Object):
 
     def __str__(self) -> str:
         return f"{self.kind} {self.namespace}/{self.name}" if self.namespace else f"{self.kind} {self.name}"
+
+    def get_absolute_url(self) -> str:
+        """Return a workload's page. Other kinds have none, and get the board."""
+        board = self.cluster.get_absolute_url()
+        if not get_kind(self.kind).is_workload:
+            return board
+        return f"{board}workloads/{self.kind}/{self.namespace}/{self.name}/"
+
+    @property
+    def object_key(self) -> ObjectKey:
+        return self.kind, self.namespace, self.name

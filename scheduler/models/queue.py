@@ -4,10 +4,13 @@ from django.db import models
 
 from scheduler.models.cluster import Cluster
 from scheduler.models.fields import OrderedJSONField
+from scheduler.models.writes import DerivedModel
 
 
-class QueueEntry(models.Model):
+class QueueEntry(DerivedModel):
     """A pending pod in a scheduling queue. Fields follow kube-scheduler's QueuedPodInfo; times are virtual µs."""
+
+    write_advice = "Call take_step() or pods_activate() of scheduler.services, or create or delete the Pod."
 
     class Queue(models.TextChoices):
         ACTIVE = "active", "ActiveQ"
@@ -41,8 +44,10 @@ class QueueEntry(models.Model):
         return f"{self.pod} in {self.get_queue_display()}"
 
 
-class Profile(models.Model):
+class Profile(DerivedModel):
     """One profile of the scheduler configuration; `configuration` is its KubeSchedulerProfile (v1) as JSON."""
+
+    write_advice = "Call scheduler.services.profile_change()."
 
     cluster = models.ForeignKey(Cluster, on_delete=models.CASCADE, related_name="profiles")
     position = models.PositiveSmallIntegerField(default=0)

@@ -140,7 +140,7 @@ def _insert(branch: Cluster) -> None:
     try:
         with transaction.atomic():
             branch.description = branch.description[:200]
-            branch.save(force_insert=True)
+            branch.insert_row()
     except IntegrityError:
         raise Refused(f'Cluster "{branch.name}" already exists.') from None
 

@@ -87,6 +87,13 @@ def cluster_create(
     return cluster
 
 
+def save_empty_cluster(cluster: Cluster, settings: Settings, actor: str) -> None:
+    """Store an unsaved cluster with its first event. Raises `Invalid`, and `Refused` if its name is taken."""
+    validate_cluster(cluster)
+    staging = Staging(*_create_simulation(cluster.name, settings=settings), actor)
+    _save(cluster, staging, lambda stage, done, total: None, replace=False, before_commit=None)
+
+
 def _create_simulation(
     name: str,
     seed: int = 1,
@@ -238,7 +245,7 @@ def _insert(cluster: Cluster, replace: bool) -> list[int]:
     Cluster.objects.filter(pk__in=replaced).delete()
     try:
         with transaction.atomic():
-            cluster.save(force_insert=True)
+            cluster.insert_row()
     except IntegrityError:
         raise _build_name_error(cluster.name) from None
     return replaced

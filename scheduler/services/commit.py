@@ -26,11 +26,13 @@ from scheduler.execution import live_clock
 from scheduler.execution.precedence import Precedence
 from scheduler.models import Cluster
 from scheduler.models.mirror import Mirror
+from scheduler.models.transactions import record_pending_write
 from scheduler.services import log, write_failures
 from scheduler.services.counters import preserve_counters
 from scheduler.services.edit_marks import mark_edit
 from scheduler.services.notifications import publish
 from scheduler.services.projection import Changes, Rows, prepare, prepare_undo_rows
+from scheduler.services.projection.rebuild import build_head_columns
 from scheduler.services.projection.tables import load_manifest
 
 ATTEMPTS = 12
@@ -192,7 +194,12 @@ def _write_once(
         raise
     transaction.on_commit(partial(get_saved_writes().add_events, name, events[0].seq, events[-1].seq))
     transaction.on_commit(write_failures.record_success)
-    transaction.on_commit(lambda: _after_commit(identity, simulation, tell))
+    if connection.in_atomic_block:
+        record_pending_write()
+        store.restore(identity, simulation)  # for the transaction's next write
+        transaction.on_commit(partial(_after_transaction, cluster_id, events[-1].seq, tell))
+    else:
+        _after_commit(identity, simulation, tell)
     return Committed(events[0].seq, events[-1].seq, events)
 
 
@@ -218,12 +225,7 @@ def _append(
     if events[0].seq != expected + 1 or events[-1].seq != simulation.seq:
         raise RuntimeError(f"Events {events[0].seq}…{events[-1].seq} do not continue the log at {expected}.")
     rows = _prepare_rows(cluster_id, simulation, events)
-    head: dict[str, object] = {
-        "seq": simulation.seq,
-        "now_us": simulation.now_us,
-        "cycle": simulation.last_cycle,
-        "tally": simulation.tally.dump(),
-    }
+    head = build_head_columns(simulation)
     if not by_run:
         head["wanted_reason"] = ""  # the reason why the last run ended no longer applies
         if not is_step and any(event.kind in CONTENT_EVENTS for event in events):
@@ -231,7 +233,7 @@ def _append(
     with transaction.atomic():
         if any(event.kind == "Reset" for event in events):
             preserve_counters(cluster_id, simulation.tally.dump())
-        if not Cluster.objects.filter(pk=cluster_id, seq=expected).update(**head):
+        if not Cluster._base_manager.filter(pk=cluster_id, seq=expected).update(**head):
             raise _ConflictError
         log.append(cluster_id, events, actor)
         rows.write()
@@ -245,6 +247,17 @@ def _prepare_rows(cluster_id: int, simulation: Simulation, events: Sequence[Happ
         return prepare(cluster_id, simulation, changes, touched.nodes)
     reset = max(place for place, event in enumerate(events) if event.kind == "Reset")
     return prepare_undo_rows(cluster_id, simulation, events[0].seq - 1, changes.reset_to, events[reset + 1 :])
+
+
+def _after_transaction(cluster_id: int, seq: int, tell: bool) -> None:
+    """Do `_after_commit` for a write in the caller's transaction. A later write saves the checkpoint instead."""
+    try:
+        if Cluster.objects.filter(pk=cluster_id, seq=seq).exists():
+            _after_commit(*store.borrow(cluster_id, seq), tell=False)
+    except Exception:
+        logger.exception("Cluster %s: no checkpoint at %s.", cluster_id, seq)
+    if tell:
+        publish(cluster_id, seq)
 
 
 def _after_commit(identity: store.Identity, simulation: Simulation, tell: bool) -> None:

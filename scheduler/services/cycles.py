@@ -16,6 +16,7 @@ from scheduler.engine.events import Event as Happened
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.execution.precedence import Precedence
 from scheduler.execution.progress import Progress
+from scheduler.models.transactions import find_pending_write
 from scheduler.services.commit import ATTEMPTS, PATIENCE_SECONDS, Busy, Committed, get_lock, write
 from scheduler.services.notifications import send
 
@@ -95,7 +96,8 @@ def _preview_next_phase(cluster_id: int, stops: Sequence[str]) -> None:
 
 
 def _send_progress(cluster_id: int, progress: Progress) -> None:
-    send(cluster_id, dict(progress))
+    if find_pending_write() is None:  # pages cannot see a cycle that is not committed
+        send(cluster_id, dict(progress))
 
 
 def find_next_phase(phase: str, cycle: Cycle, stops: Sequence[str]) -> str:

@@ -1,7 +1,10 @@
 """Compares manifests and merges concurrent edits of one object (a three-way merge)."""
 
+from collections import Counter
 from collections.abc import Iterator
 from typing import Any
+
+from scheduler.manifests.paths import found
 
 MISSING = object()  # a field that is not there
 
@@ -33,6 +36,38 @@ def _merge_values(base: Any, mine: Any, theirs: Any, path: str, clashes: list[st
         if value is not MISSING:
             made[name] = value
     return made
+
+
+def overlay_change(old: Any, new: Any, target: Any) -> Any:
+    """Apply the change from `old` to `new` to `target`, and keep its changes to other fields and list items."""
+    if target == old:
+        return new
+    if new == old:
+        return target
+    if new is MISSING and isinstance(old, list):  # remove only the items that were known
+        return overlay_change(old, [], target) or MISSING
+    if isinstance(new, list) and all(isinstance(item, dict) for item in new):
+        return list(overlay_change(*map(_index_items, (old, new, target))).values())
+    if not isinstance(new, dict) or target is MISSING:
+        return new
+    sides = [side if isinstance(side, dict) else {} for side in (old, new, target)]
+    merged = {name: overlay_change(*(side.get(name, MISSING) for side in sides)) for name in sides[2] | new}
+    return {name: value for name, value in merged.items() if value is not MISSING}
+
+
+def _index_items(items: Any) -> dict[str, Any]:
+    """Identify the items of a list by name, or else by content. Repeated ones stay apart."""
+    indexed: dict[str, Any] = {}
+    seen: Counter[str] = Counter()
+    for item in items if isinstance(items, list) else ():
+        identity = repr(found(item, ("name",)) or _get_condition_type(item) or item)
+        seen[identity] += 1
+        indexed[f"{identity} {seen[identity]}"] = item
+    return indexed
+
+
+def _get_condition_type(item: Any) -> Any:
+    return found(item, ("status",)) and found(item, ("type",))
 
 
 def _changes(before: Any, after: Any, path: str) -> Iterator[tuple[str, Any, Any]]:

@@ -7,7 +7,7 @@ from scheduler import store
 from scheduler.engine.simulation.invariants import is_settled
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.export import TABLES
-from scheduler.services.projection import prepare
+from scheduler.services.projection.prepare import prepare
 from scheduler.services.projection.rebuild import read_changes
 
 

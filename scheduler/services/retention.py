@@ -177,7 +177,9 @@ def _renumber_rows(cluster_id: int, summary: Changes, seq: int) -> None:
         updates.setdefault(statement, []).append((changed, seq, cluster_id, *key.values()))
     for statement, parameters in updates.items():
         execute_many(statement, parameters)
-    Profile.objects.filter(cluster_id=cluster_id, changed_seq__lte=seq).update(changed_seq=summary.configuration_seq)
+    Profile._base_manager.filter(cluster_id=cluster_id, changed_seq__lte=seq).update(
+        changed_seq=summary.configuration_seq
+    )
     object_key = Concat(Value("Pod/"), OuterRef("namespace"), Value("/"), OuterRef("name"))
     cycles = Event.objects.filter(cluster_id=cluster_id, object_key=object_key).exclude(cycle=None)
-    Pod.objects.filter(~Exists(cycles), cluster_id=cluster_id, queue="", attempts__gt=0).update(attempts=0)
+    Pod._base_manager.filter(~Exists(cycles), cluster_id=cluster_id, queue="", attempts__gt=0).update(attempts=0)

@@ -92,8 +92,8 @@ def _actions(cluster_id: int, head: int) -> Iterator[Undoable]:
     for stretch in reversed(store.lineage(cluster_id, head)):
         rows = _rows(cluster_id, max(stretch.after, born), stretch.last)
         is_cut = len(rows) == MAX_LOOKBACK
-        runs = Edit.objects.filter(cluster_id=cluster_id, first_seq__gt=stretch.after, outcome__isnull=False)
-        starts = dict(runs.values_list("end_seq", "first_seq"))
+        edits = Edit.objects.filter(cluster_id=cluster_id, first_seq__gt=max(stretch.after, born))
+        starts = dict(edits.values_list("end_seq", "first_seq"))
         while rows:
             if rows[0].seq in starts:  # an edit and its run are one action
                 row = Event.objects.get(cluster_id=cluster_id, seq=starts[rows[0].seq])

@@ -1,12 +1,11 @@
 """Loads a cluster's state at any event number (`seq`) by replaying its log, and caches states in this process."""
 
-import threading
-from collections import OrderedDict
 from collections.abc import Iterator
 from contextlib import contextmanager
 
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.store import replay
+from scheduler.store.cache import LRUCache
 from scheduler.store.log import (
     EventRange,
     EventRow,
@@ -17,6 +16,7 @@ from scheduler.store.log import (
     events_in,
     events_of_cycle,
     find_creation_seq,
+    find_last_seq,
     find_newest_per_object,
     find_seq_at,
     first_seq,
@@ -38,7 +38,7 @@ from scheduler.store.replay import (
     repair_checkpoint,
     save_checkpoint_if_due,
 )
-from scheduler.store.visibility import are_values_hidden, select_visible
+from scheduler.store.visibility import select_visible
 
 __all__ = [
     "CHECKPOINT_EVERY",
@@ -57,6 +57,7 @@ __all__ = [
     "events_of_cycle",
     "find_creation_seq",
     "find_damaged_checkpoints",
+    "find_last_seq",
     "find_newest_per_object",
     "find_seq_at",
     "first_seq",
@@ -80,9 +81,8 @@ SHARED_STATES = 4
 READERS = 4  # states of one cluster that may be lent for reading at a time
 
 _pool = Pool(POOL_OBJECTS, lambda simulation: replay.count_objects(simulation))
-_shared: OrderedDict[tuple[Identity, int, bool], Simulation] = OrderedDict()
+_shared: LRUCache[tuple[Identity, int], Simulation] = LRUCache(SHARED_STATES)
 _places = ReaderSlots(READERS)
-_mutex = threading.Lock()
 
 
 def borrow(cluster_id: int, seq: int | None = None) -> tuple[Identity, Simulation]:
@@ -104,7 +104,7 @@ def borrow(cluster_id: int, seq: int | None = None) -> tuple[Identity, Simulatio
 
 
 def restore(identity: Identity, simulation: Simulation) -> None:
-    """Return a borrowed state to the cache. It must contain no uncommitted changes."""
+    """Return a borrowed state to the cache. All its events must be in the log."""
     _pool.put(identity, simulation)
 
 
@@ -129,17 +129,8 @@ def reading(cluster_id: int, seq: int | None = None) -> Iterator[Simulation]:
 def state_at(cluster_id: int, seq: int | None = None) -> Simulation:
     """Return a shared, cached state at event `seq` (None for the latest). Callers must not modify it."""
     identity, head = identity_of(cluster_id)
-    key = (identity, head if seq is None else seq, are_values_hidden())
-    with _mutex:
-        if key in _shared:
-            _shared.move_to_end(key)
-            return _shared[key]
-    simulation = select_visible(borrow(cluster_id, key[1])[1])
-    with _mutex:
-        _shared[key] = simulation
-        while len(_shared) > SHARED_STATES:
-            _shared.popitem(last=False)
-    return simulation
+    seq = head if seq is None else seq
+    return _shared.get_or_create((identity, seq), lambda: select_visible(borrow(cluster_id, seq)[1]))
 
 
 def checkpoint(cluster_id: int, every: int) -> bool:
@@ -156,6 +147,4 @@ def checkpoint(cluster_id: int, every: int) -> bool:
 def forget(cluster_id: int | None = None) -> None:
     """Drop the cached states of one cluster, or of all clusters if `cluster_id` is None."""
     _pool.forget(cluster_id)
-    with _mutex:
-        for key in [key for key in _shared if cluster_id in (None, key[0][0])]:
-            del _shared[key]
+    _shared.discard(lambda key: cluster_id in (None, key[0][0]))

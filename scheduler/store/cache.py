@@ -5,6 +5,7 @@ from collections.abc import Callable, Hashable
 from threading import Lock
 from typing import Generic, TypeVar
 
+from scheduler.models.transactions import PendingWrite, find_pending_write, is_in_effect
 from scheduler.store.visibility import are_values_hidden
 
 Key = TypeVar("Key", bound=Hashable)
@@ -14,12 +15,13 @@ Value = TypeVar("Value")
 class LRUCache(Generic[Key, Value]):
     """A thread-safe cache of the `most` most recently used values. Values are shared, so do not modify them.
 
-    Requests that may not see sensitive values have entries of their own.
+    Requests that may not see sensitive values have entries of their own. What a transaction caches after a write is
+    its own until it commits, and is never returned after a rollback.
     """
 
     def __init__(self, most: int) -> None:
         self._most = most
-        self._values: OrderedDict[tuple[Key, bool], Value] = OrderedDict()
+        self._values: OrderedDict[tuple[Key, bool], tuple[Value, PendingWrite | None]] = OrderedDict()
         self._mutex = Lock()
 
     def get(self, key: Key) -> Value | None:
@@ -28,12 +30,13 @@ class LRUCache(Generic[Key, Value]):
             if entry not in self._values:
                 return None
             self._values.move_to_end(entry)
-            return self._values[entry]
+            value, write = self._values[entry]
+        return value if is_in_effect(write) else None
 
     def put(self, key: Key, value: Value) -> Value:
         entry = key, are_values_hidden()
         with self._mutex:
-            self._values[entry] = value
+            self._values[entry] = value, find_pending_write()
             self._values.move_to_end(entry)
             while len(self._values) > self._most:
                 self._values.popitem(last=False)
@@ -50,3 +53,8 @@ class LRUCache(Generic[Key, Value]):
     def clear(self) -> None:
         with self._mutex:
             self._values.clear()
+
+    def discard(self, matches: Callable[[Key], bool]) -> None:
+        with self._mutex:
+            for entry in [entry for entry in self._values if matches(entry[0])]:
+                del self._values[entry]

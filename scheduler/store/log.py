@@ -149,6 +149,11 @@ def first_seq(cluster_id: int) -> int:
     return int(_rows(f"SELECT MIN(seq) {_LOG}", cluster_id)[0][0] or 1)
 
 
+def find_last_seq(cluster_id: int) -> int:
+    """Return the number of the last event in the log, or 0. It is the cluster's `seq` unless that is damaged."""
+    return int(_rows(f"SELECT MAX(seq) {_LOG}", cluster_id)[0][0] or 0)
+
+
 def pruned_seq(cluster_id: int) -> int:
     """Return the number of the oldest event whose state can still be loaded, or 0 if the log was never pruned."""
     return int(_rows(f"SELECT MAX(seq) {_LOG} AND kind = %s", cluster_id, "HistoryPruned")[0][0] or 0)

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.models.transactions import PendingWrite, find_pending_write, is_in_effect
 
 Identity = tuple[int, Any]
 """A cluster's id and creation time. The time keeps a restored or recreated database from matching stale states."""
@@ -18,6 +19,7 @@ class _Idle:
     identity: Identity
     simulation: Simulation
     weight: int
+    write: PendingWrite | None
 
 
 class Pool:
@@ -36,6 +38,7 @@ class Pool:
         """Remove and return the cluster's newest idle state at or before event `seq`, or None."""
         with self._mutex:
             fitting = [idle for idle in self._idle if idle.identity == identity and idle.simulation.seq <= seq]
+            fitting = [idle for idle in fitting if is_in_effect(idle.write)]
             if not fitting:
                 return None
             nearest = max(fitting, key=lambda idle: idle.simulation.seq)
@@ -43,7 +46,7 @@ class Pool:
             return nearest.simulation
 
     def put(self, identity: Identity, simulation: Simulation) -> None:
-        idle = _Idle(identity, simulation, self._weigh(simulation))
+        idle = _Idle(identity, simulation, self._weigh(simulation), find_pending_write())
         with self._mutex:
             alike = [other for other in self._idle if _same(other, idle)]
             if len(alike) >= MAX_STATES_PER_SEQ:

@@ -5,7 +5,7 @@ import json
 from importlib import import_module
 
 import pytest
-from django.apps import apps
+from django.db.migrations.loader import MigrationLoader
 
 from scheduler import services, store
 from scheduler.analysis.coverage import list_unchecked_kinds
@@ -135,7 +135,8 @@ def test_a_dump_has_whole_pools_and_asks_for_no_catalogue(api, capsys):
 @pytest.mark.django_db
 def test_a_pool_that_was_stored_in_a_namespace_can_be_replayed_and_deleted():
     cluster = services.cluster_create("shop", [a_pool()])
-    KubeObject.objects.filter(kind="NodePool").update(namespace="default")
+    KubeObject._base_manager.filter(kind="NodePool").update(namespace="default")
+    apps = MigrationLoader(None).project_state().apps
     import_module("scheduler.migrations.0018_karpenter_kinds").drop_namespaces(apps, None)
     assert KubeObject.objects.get(kind="NodePool").namespace == ""
     _, state = store.borrow(cluster.pk)

@@ -4,11 +4,13 @@ from typing import get_args
 
 import pytest
 from django.core.management import CommandError, call_command
+from django.core.management.sql import emit_post_migrate_signal
+from django.db import migrations, models
 
 from scheduler import store
 from scheduler.engine.events import EventPayload
-from scheduler.models import Event, Node, Pod, QueueEntry
-from scheduler.services import cluster_reset, cycle_step, object_delete
+from scheduler.models import Cluster, Event, Node, Pod, QueueEntry
+from scheduler.services import cluster_reset, cycle_step, object_delete, take_step
 from scheduler.services.projection import differences
 from scheduler.services.projection.rebuild import snapshot
 from tests.scheduler.builders import a_cluster
@@ -70,9 +72,9 @@ def test_rebuild_mends_tables_that_were_changed_behind_the_services():
     cluster = a_cluster(nodes=3, pods=4, bound=2)
     cycle_step(cluster.pk)
     before = snapshot(cluster.pk)
-    Node.objects.filter(cluster=cluster, name="node-0").update(pod_count=77)
-    Pod.objects.filter(cluster=cluster, name="web-3").delete()
-    QueueEntry.objects.filter(cluster=cluster).update(attempts=9)
+    Node._base_manager.filter(cluster=cluster, name="node-0").update(pod_count=77)
+    Pod._base_manager.filter(cluster=cluster, name="web-3").delete()
+    QueueEntry._base_manager.filter(cluster=cluster).update(attempts=9)
     assert len(differences(cluster.pk)) == 2 + QueueEntry.objects.filter(cluster=cluster).count()
     call_command("rebuild", cluster.name, verbosity=0)
     assert snapshot(cluster.pk) == before
@@ -81,7 +83,7 @@ def test_rebuild_mends_tables_that_were_changed_behind_the_services():
 def test_check_changes_nothing_and_fails_where_tables_differ(capsys):
     cluster = a_cluster()
     call_command("rebuild", cluster.name, "--check")
-    Pod.objects.filter(cluster=cluster, name="web-1").update(status="Odd")
+    Pod._base_manager.filter(cluster=cluster, name="web-1").update(status="Odd")
     with pytest.raises(CommandError, match="1 row differs from the log"):
         call_command("rebuild", cluster.name, "--check")
     assert "status is 'Odd', expected 'Pending'" in capsys.readouterr().out
@@ -102,3 +104,44 @@ def test_a_reset_brings_the_tables_back():
     cluster_reset(cluster.pk, seq, actor="ada")
     assert snapshot(cluster.pk) == before
     assert cycle_step(cluster.pk).number == 2
+
+
+def _check_and_repair(cluster):
+    for _ in range(2):
+        with pytest.raises(CommandError, match="from the log"):
+            call_command("rebuild", cluster.name, "--check")
+    call_command("rebuild", cluster.name)
+    call_command("rebuild", cluster.name, "--check")
+
+
+@pytest.mark.parametrize("head", [{}, {"seq": 10_000}], ids=["behind", "ahead"])
+def test_rebuild_repairs_a_head_that_was_overwritten(head):
+    stale = a_cluster()
+    take_step(stale.pk)
+    before = Cluster.objects.values().get(), snapshot(stale.pk)
+    vars(stale).update(head)
+    models.Model.save(stale)
+    _check_and_repair(stale)
+    assert (Cluster.objects.values().get(), snapshot(stale.pk)) == before
+    assert cycle_step(stale.pk).number == 2
+
+
+def test_rebuild_starts_the_log_of_a_cluster_without_one():
+    cluster = Cluster(name="bare")
+    cluster.insert_row()
+    Pod._base_manager.bulk_create([Pod(cluster=cluster, namespace="default", name="web", manifest={})])
+    _check_and_repair(cluster)
+    Node.objects.create(cluster=cluster, name="a")
+    Pod.objects.create(cluster=cluster, name="web")
+    take_step(cluster.pk)
+    assert Pod.objects.get().node_name == "a"
+
+
+@pytest.mark.parametrize(("model", "zone"), [("node", "zone-0"), ("job", "")])
+def test_migrate_fills_a_new_column_of_a_derived_table(model, zone):
+    a_cluster(nodes=1)
+    Node._base_manager.update(zone="")
+    migration = migrations.Migration("next", "scheduler")
+    migration.operations = [migrations.AddField(model, "zone", models.TextField())]
+    emit_post_migrate_signal(0, False, "default", plan=[(migration, False)])
+    assert Node.objects.get().zone == zone

@@ -277,7 +277,7 @@ def test_the_board_opens_after_more_undos_than_the_recursion_limit(cluster, plai
         Event(**reset | {"seq": seq + 1, "payload": reset["payload"] | {"to_seq": seq}})
         for seq in range(head, head + 1200)
     )
-    Cluster.objects.update(seq=head + 1200)
+    Cluster._base_manager.update(seq=head + 1200)
     store.forget()
     assert bound(store.state_at(cluster.pk)) == ["default/web-0"]
     assert admin_client.get(cluster.get_absolute_url()).status_code == 200

@@ -34,7 +34,7 @@ def test_rows_that_the_undone_events_did_not_touch_stay_as_they_are(never_whole)
     seq = cycle_step(cluster.pk).committed.last_seq
     first = Pod.objects.exclude(node_name="").get()
     bound = cycle_step(cluster.pk).pod
-    Pod.objects.update(labels="untouched")
+    Pod._base_manager.update(labels="untouched")
     cluster_reset(cluster.pk, seq)
     assert str(Pod.objects.exclude(labels="untouched").get()) == bound
     assert Pod.objects.exclude(node_name="").get() == first

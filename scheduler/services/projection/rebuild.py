@@ -7,6 +7,7 @@ from typing import Any
 from django.db import models, transaction
 
 from scheduler import store
+from scheduler.engine.clock import SECOND_US
 from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.kinds import identify
@@ -14,6 +15,8 @@ from scheduler.engine.simulation.codec import codec
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
 from scheduler.models import Event as EventRow
+from scheduler.models.transactions import record_pending_write
+from scheduler.services import log
 from scheduler.services.projection.changes import Changes
 from scheduler.services.projection.prepare import prepare
 from scheduler.services.projection.tables import PROJECTED, Rows, chunks
@@ -62,21 +65,52 @@ def build_all_rows(cluster_id: int, simulation: Simulation, seq: int, later: Seq
 
 
 def rebuild(cluster_id: int) -> int:
-    """Rebuild the cluster's tables from its log, blocking other writers, and return the latest event number."""
+    """Rebuild the cluster's head and tables from its log, blocking other writers. Return the latest event number."""
     with transaction.atomic():
         cluster = Cluster.objects.select_for_update().get(pk=cluster_id)
-        with store.reading(cluster_id, cluster.seq) as simulation:
-            build_all_rows(cluster_id, simulation, cluster.seq).write()
-            Cluster.objects.filter(pk=cluster_id).update(tally=simulation.tally.dump())
-    return cluster.seq
+        seq = store.find_last_seq(cluster_id) or _start_log(cluster)
+        row = Cluster._base_manager.filter(pk=cluster_id)
+        row.update(seq=seq)
+        with store.reading(cluster_id, seq) as simulation:
+            build_all_rows(cluster_id, simulation, seq).write()
+            row.update(start_us=simulation.start_us, **build_head_columns(simulation))
+    return seq
+
+
+def _start_log(cluster: Cluster) -> int:
+    """Give the first event to a cluster that was saved without one, and return its number."""
+    start_us = int(cluster.created.timestamp()) * SECOND_US
+    simulation, events = Simulation.create(cluster.name, 1, start_us, {}, {"controllers": True, "grace_periods": True})
+    log.append(cluster.pk, events)
+    record_pending_write()
+    store.forget(cluster.pk)
+    store.checkpoint_save(cluster.pk, simulation.seq, codec.encode_checkpoint(simulation))
+    Cluster.objects.filter(pk=cluster.pk).update(snapshot_seq=None)
+    return simulation.seq
+
+
+def build_head_columns(simulation: Simulation) -> dict[str, Any]:
+    """Return the columns of the cluster's own row that follow its log."""
+    return {
+        "seq": simulation.seq,
+        "now_us": simulation.now_us,
+        "cycle": simulation.last_cycle,
+        "tally": simulation.tally.dump(),
+    }
+
+
+def _read_head(cluster_id: int) -> dict[str, dict[str, Any]]:
+    """Leave out the tally, to which releases add counters."""
+    cluster = Cluster.objects.select_for_update().get(pk=cluster_id)
+    return {f"Cluster {cluster}": {name: getattr(cluster, name) for name in ("seq", "now_us", "start_us", "cycle")}}
 
 
 def differences(cluster_id: int) -> list[str]:
     """Return one line for each row that differs from what the event log implies, without changing the tables."""
-    before = snapshot(cluster_id)
     with transaction.atomic():
+        before = _read_head(cluster_id) | snapshot(cluster_id)
         rebuild(cluster_id)
-        after = snapshot(cluster_id)
+        after = _read_head(cluster_id) | snapshot(cluster_id)
         transaction.set_rollback(True)
     return [
         f"{name}: {_describe_difference(before.get(name), after.get(name))}"

@@ -115,7 +115,7 @@ def _restore(ids: RowIds, table: type[models.Model], rows: Sequence[models.Model
 
 
 def _owned(table: type[models.Model], cluster_id: int) -> models.QuerySet[Any]:
-    return table._default_manager.filter(cluster_id=cluster_id)
+    return table._base_manager.filter(cluster_id=cluster_id)
 
 
 def by_table(rows: Iterable[models.Model]) -> Iterator[tuple[type[models.Model], list[models.Model]]]:
@@ -153,6 +153,10 @@ def load_manifests(cluster_id: int, keys: Iterable[ObjectKey]) -> dict[ObjectKey
             rows = _select(cluster_id, kind, namespace).filter(name__in=names).values_list("name", "manifest")
             found.update({(kind, namespace, name): manifest for name, manifest in rows})
     return found
+
+
+def select_row(cluster_id: int, key: ObjectKey) -> models.QuerySet[Any]:
+    return _select(cluster_id, *key[:2]).filter(name=key[2])
 
 
 def _select(cluster_id: int, kind: str, namespace: str) -> models.QuerySet[Any]:

@@ -145,7 +145,7 @@ def test_a_scrape_costs_the_same_few_queries_however_much_there_is(cluster):
 
 
 def test_a_cluster_without_counters_yet_is_no_fault(cluster):
-    Cluster.objects.filter(pk=cluster.pk).update(tally={})
+    Cluster._base_manager.filter(pk=cluster.pk).update(tally={})
     assert value("scheduler_preemption_attempts_total") == 0
 
 

@@ -176,7 +176,7 @@ def test_pod_pages_give_the_reason_before_any_attempt(browser, pod, sentence, re
 @pytest.mark.database
 def test_migration_corrects_pending_pods_stored_as_running():
     services.cluster_create("c", [NODE, PINNED, a_pod("runs", nodeName="n1")])
-    Pod.objects.update(phase="Running", status="Running")
+    Pod._base_manager.update(phase="Running", status="Running")
     import_module("scheduler.migrations.0011_pending_on_node").correct_phases(apps, None)
     assert dict(Pod.objects.values_list("name", "status")) == {"web": "Pending", "runs": "Running"}
 

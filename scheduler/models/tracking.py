@@ -1,0 +1,82 @@
+"""A model that knows which of its fields were changed since it was read."""
+
+from collections.abc import Collection, Iterable
+from functools import cache
+from typing import Any, Self
+
+import msgspec
+from django.db import models
+
+from scheduler.engine.errors import Invalid
+from scheduler.models.fields import OrderedJSONField
+from scheduler.models.transactions import PendingWrite, find_pending_write, is_in_effect
+
+
+class TrackedModel(models.Model):
+    # Both are replaced and never changed in place, because a copy of the instance shares them.
+    _read_values: dict[str, Any] = {}
+    _overwritten: tuple[tuple[PendingWrite | None, dict[str, Any]], ...] = ()
+
+    class Meta:
+        abstract = True
+
+    @classmethod
+    def from_db(cls, db: str | None, field_names: Collection[str], values: Collection[Any], **options: Any) -> Self:
+        row = super().from_db(db, field_names, values, **options)
+        row._remember_values(field_names)
+        return row
+
+    def refresh_from_db(
+        self, using: str | None = None, fields: Iterable[str] | None = None, from_queryset: Any = None
+    ) -> None:
+        names = None if fields is None else list(fields)
+        super().refresh_from_db(using, names, from_queryset)
+        columns = self._list_columns(names)
+        self._remember_values(columns)
+        self._overwritten = tuple(
+            (write, {name: value for name, value in values.items() if name not in columns})
+            for write, values in self._overwritten
+        )
+
+    def _list_columns(self, names: Collection[str] | None = None) -> list[str]:
+        """Return the attribute names of the given fields, or of all, without the deferred ones."""
+        fields = [field for field in self._meta.concrete_fields if field.attname in vars(self)]
+        return [field.attname for field in fields if names is None or field.name in names or field.attname in names]
+
+    def _freeze_values(self, columns: Iterable[str]) -> dict[str, Any]:
+        """Return the columns' values, with JSON as text, so that a change in place shows."""
+        values = {name: getattr(self, name) for name in columns}
+        for name in _list_json_columns(type(self)).intersection(values):
+            try:
+                values[name] = msgspec.json.encode(values[name])
+            except (TypeError, ValueError, RecursionError) as error:
+                raise Invalid(f"must be JSON: {error}", name) from None
+        return values
+
+    def _remember_values(self, columns: Iterable[str]) -> None:
+        self._read_values = self._read_values | self._freeze_values(columns)
+
+    def _recall_values(self) -> dict[str, Any]:
+        """Return the frozen values as they were read or saved. A save that was rolled back does not count."""
+        values = dict(self._read_values)
+        for write, earlier in reversed(self._overwritten):
+            if not is_in_effect(write):
+                values |= earlier
+        return values
+
+    def _list_changed_columns(self) -> list[str]:
+        known = self._recall_values()
+        current = self._freeze_values(self._list_columns())
+        return [name for name, value in current.items() if name not in known or known[name] != value]
+
+    def _mark_saved(self, columns: Collection[str]) -> None:
+        self._read_values = self._recall_values()
+        pending = [entry for entry in self._overwritten if entry[0] and not entry[0].is_committed]
+        earlier = {name: value for name, value in self._read_values.items() if name in columns}
+        self._overwritten = (*(entry for entry in pending if is_in_effect(entry[0])), (find_pending_write(), earlier))
+        self._remember_values(columns)
+
+
+@cache
+def _list_json_columns(model: Any) -> frozenset[str]:
+    return frozenset(field.attname for field in model._meta.concrete_fields if isinstance(field, OrderedJSONField))

@@ -1,0 +1,105 @@
+"""Sends the ORM's writes on derived tables to the services, or refuses them. The projection uses `_base_manager`."""
+
+from collections.abc import Callable, Iterable
+from contextvars import ContextVar
+from typing import Any, ClassVar, NoReturn, Protocol, TypeVar
+
+from django.db import models
+
+from scheduler.engine.errors import Refused
+
+_Row = TypeVar("_Row", bound=models.Model)
+is_loading_fixtures = ContextVar("is_loading_fixtures", default=False)
+
+
+class Writer(Protocol):
+    """What the models need of `services.model_writes`, which they cannot import."""
+
+    def create_cluster(self, cluster: Any) -> None: ...
+    def create_row(self, row: Any, values: dict[str, Any]) -> Any: ...
+    def update_row(self, row: Any, values: dict[str, Any], base: Any) -> Any: ...
+    def update_rows(self, rows: Any, values: dict[str, Any]) -> int: ...
+    def delete_rows(self, rows: Any) -> int: ...
+
+
+_load_writer: Callable[[], Writer]
+
+
+def register_writer(load: Callable[[], Writer]) -> None:
+    global _load_writer
+    _load_writer = load
+
+
+def get_writer() -> Writer:
+    return _load_writer()
+
+
+def _refuse_write(model: Any, call: str) -> NoReturn:
+    raise Refused(f"{call} cannot write {model.__name__} rows, which are derived from the log. {model.write_advice}")
+
+
+class _BaseQuerySet(models.QuerySet[_Row]):
+    def update(self, **values: Any) -> int:
+        if "cluster" in values:  # `cluster.node_set.add(node)` does not use the default manager
+            _refuse_write(self.model, "add() or set()")
+        return super().update(**values)
+
+
+class _DerivedQuerySet(models.QuerySet[_Row]):
+    def update(self, **values: Any) -> int:
+        _refuse_write(self.model, "update()")
+
+    def delete(self) -> tuple[int, dict[str, int]]:
+        _refuse_write(self.model, "delete()")
+
+    delete.queryset_only = True  # type: ignore[attr-defined]
+
+    def bulk_create(self, objs: Iterable[_Row], *args: Any, **kwargs: Any) -> NoReturn:
+        _refuse_write(self.model, "bulk_create()")
+
+    def bulk_update(self, objs: Iterable[_Row], *args: Any, **kwargs: Any) -> NoReturn:
+        _refuse_write(self.model, "bulk_update()")
+
+
+class ObjectQuerySet(_DerivedQuerySet[_Row]):
+    """`update()` and `delete()` make one edit in each cluster, all in one transaction."""
+
+    def update(self, **values: Any) -> int:
+        return get_writer().update_rows(self._select_written_rows(), values)
+
+    def delete(self) -> tuple[int, dict[str, int]]:
+        number = get_writer().delete_rows(self._select_written_rows())
+        return number, {self.model._meta.label: number} if number else {}
+
+    delete.queryset_only = True  # type: ignore[attr-defined]
+
+    def _select_written_rows(self) -> models.QuerySet[_Row]:
+        if self.query.is_sliced or self.query.combinator:
+            raise TypeError("Cannot update or delete a sliced or combined queryset.")
+        self._result_cache = None
+        return self.all()
+
+
+class DerivedModel(models.Model):
+    """A row that the projection writes from a cluster's log. `write_advice` names the calls that change it."""
+
+    write_advice: ClassVar[str]
+
+    objects = _DerivedQuerySet.as_manager()
+    _table = _BaseQuerySet.as_manager()
+
+    class Meta:
+        abstract = True
+        base_manager_name = "_table"
+
+    def save(self, *args: Any, **kwargs: Any) -> None:
+        _refuse_write(type(self), "save()")
+
+    def delete(self, *args: Any, **kwargs: Any) -> tuple[int, dict[str, int]]:
+        _refuse_write(type(self), "delete()")
+
+
+def refuse_raw_save(instance: models.Model, raw: bool, **_: object) -> None:
+    """Receive `pre_save`. Deserialized rows skip `save()`, and only `loaddata` compares them with the log."""
+    if raw and isinstance(instance, DerivedModel) and not is_loading_fixtures.get():
+        _refuse_write(type(instance), "Outside loaddata, a deserializer")

@@ -1,0 +1,139 @@
+"""Turns the values that were set on a model into the object's manifest."""
+
+from collections.abc import Iterable
+from copy import deepcopy
+from typing import Any
+
+from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.framework.node_labels import HOSTNAME
+from scheduler.engine.objects import api_kind
+from scheduler.engine.objects.base import Manifest
+from scheduler.engine.state.node_drafts import draft_node
+from scheduler.engine.state.nodes import with_cordon
+from scheduler.engine.state.state import SimulationState
+from scheduler.engine.values.quantity import format_bytes
+from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
+from scheduler.manifests.drafts import derive_hostname, draft_pod_spec, draft_united_deployment
+from scheduler.manifests.kinds import API_VERSIONS
+from scheduler.manifests.paths import found, list_mappings, put
+from scheduler.models.objects import ObjectModel
+
+_LABELS = ("metadata", "labels")
+_RESOURCES = {"milli_cpu": "cpu", "memory": "memory", "max_pods": "pods"}
+_PATHS = {
+    "version": ("status", "nodeInfo", "kubeletVersion"),
+    "priority": ("spec", "priority"),
+    "scheduler_name": ("spec", "schedulerName"),
+    "node_name": ("spec", "nodeName"),
+    "replicas": ("spec", "replicas"),
+}
+_SOURCES = {
+    "labels": "metadata.labels",
+    "roles": "metadata.labels",
+    "owner": "metadata.ownerReferences",
+    "taints": "spec.taints",
+    "ready": "status.conditions",
+}
+_IDENTITY = ("id", "cluster_id", "kind", "namespace", "name")
+
+
+def check_columns(model: type[ObjectModel], names: Iterable[str], *, is_new: bool = False) -> None:
+    """Raise `Refused`, with the right call, for a column that cannot be written."""
+    writable = {"manifest", *model.editable_columns}
+    if is_new:
+        writable |= {*_IDENTITY, "node_name"} - {"id"}
+    for name in names:
+        if name not in writable:
+            raise Refused(f"{model.__name__}.{name} {_explain_read_only(name)}")
+
+
+def _explain_read_only(name: str) -> str:
+    if name in _SOURCES:
+        return f"is read from the manifest. Change {_SOURCES[name]} in its manifest, and call save()."
+    if name in ("id", "uid", "created_us", "changed_seq"):
+        return "is assigned by Podium. Call create() or save() without setting it."
+    if name in _IDENTITY:
+        return "cannot be changed. Call create() for a new object, and delete() for this one."
+    return "is set by the scheduler. Call scheduler.services.take_step() to schedule a pod, or delete() to remove one."
+
+
+def build_new_manifest(state: SimulationState, kind: str, values: dict[str, Any]) -> Manifest:
+    """Return a new object with the given values. It has the add form's defaults where it has no size or spec."""
+    manifest = deepcopy(values.get("manifest")) or (draft_node(state) if kind == "Node" else {})
+    manifest = {"apiVersion": API_VERSIONS.get(kind, "v1"), "kind": api_kind(kind), "metadata": {}} | manifest
+    _set_identity(manifest, values)
+    uid = found(manifest, ("metadata", "uid"))
+    if uid and any(stored.uid == uid for stored in state.objects(kind)):
+        del manifest["metadata"]["uid"]
+    if kind == "Node":
+        manifest["status"] = manifest.get("status") or draft_node(state)["status"]
+        if not values.get("manifest"):
+            manifest["status"]["capacity"] = dict(manifest["status"]["allocatable"])
+    elif kind == "Pod" and found(manifest, ("spec", "containers")) is None:
+        put(manifest, ("spec", "containers"), draft_pod_spec()["containers"])
+    elif kind == "UnitedDeployment" and not manifest.get("spec"):
+        manifest["spec"] = draft_united_deployment(state, manifest["metadata"])["spec"]
+    return write_columns(manifest, values)
+
+
+def _set_identity(manifest: Manifest, values: dict[str, Any]) -> None:
+    if values.get("namespace"):
+        put(manifest, ("metadata", "namespace"), values["namespace"])
+    if not values.get("name"):
+        return
+    old_hostname = derive_hostname(found(manifest, ("metadata", "name")))
+    if manifest["kind"] == "Node" and found(manifest, (*_LABELS, HOSTNAME)) == old_hostname:
+        put(manifest, (*_LABELS, HOSTNAME), derive_hostname(values["name"]))
+    put(manifest, ("metadata", "name"), values["name"])
+
+
+def write_columns(manifest: Manifest, values: dict[str, Any]) -> Manifest:
+    """Return a copy of the manifest with each column's value in its place."""
+    manifest = deepcopy(manifest)
+    for name, value in values.items():
+        if name in _PATHS:
+            put(manifest, _PATHS[name], value)
+        elif name in _RESOURCES and manifest.get("kind") == "Node":
+            _set_allocatable(manifest, _RESOURCES[name], _format_quantity(name, value))
+        elif name in _RESOURCES:
+            _set_request(manifest, name, _format_quantity(name, value))
+        elif name == "zone":
+            _set_zone(manifest, value)
+        elif name == "unschedulable" and _has_readable_taints(manifest):
+            manifest = with_cordon(manifest, value)
+    return manifest
+
+
+def _has_readable_taints(node: Manifest) -> bool:
+    """Validation reports the others."""
+    return (found(node, ("spec", "taints")) or []) == list_mappings(node, "spec", "taints")
+
+
+def _format_quantity(column: str, amount: int) -> str:
+    if column == "milli_cpu":
+        return f"{amount}m" if amount % 1000 else str(amount // 1000)
+    return format_bytes(amount) if column == "memory" else str(amount)
+
+
+def _set_allocatable(node: Manifest, resource: str, quantity: str) -> None:
+    """Capacity follows, unless the node reserves a part of it."""
+    capacity, allocatable = ("status", "capacity"), ("status", "allocatable")
+    if not found(node, allocatable):  # the API server's default
+        put(node, allocatable, deepcopy(found(node, capacity)))
+    if found(node, (*capacity, resource)) == found(node, (*allocatable, resource)):
+        put(node, (*capacity, resource), quantity)
+    put(node, (*allocatable, resource), quantity)
+
+
+def _set_request(pod: Manifest, column: str, quantity: str) -> None:
+    containers = list_mappings(pod, "spec", "containers")
+    if len(containers) != 1:
+        advice = "Change their requests in the manifest, and call save()."
+        raise Invalid(f"is the sum of {len(containers)} containers. {advice}", column)
+    put(containers[0], ("resources", "requests", _RESOURCES[column]), quantity)
+
+
+def _set_zone(node: Manifest, zone: str) -> None:
+    if found(node, (*_LABELS, OLD_ZONE)):
+        put(node, (*_LABELS, OLD_ZONE), zone)
+    put(node, (*_LABELS, ZONE), zone)
