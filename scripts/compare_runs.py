@@ -27,12 +27,10 @@ def _print_timeline(title: str, run: dict[str, Any], playing: dict[str, Any]) ->
 
 def _compare_run(run: dict[str, Any], folder: Path, *, show: bool) -> dict[str, list[Difference]]:
     """Print and return the differences of each way to play the run."""
-    from tests.runs.players import has_drain, play_simulate, play_stored  # needs Django
+    from tests.runs.players import play_simulate, play_stored  # needs Django
 
     folder.mkdir(parents=True, exist_ok=True)
-    playings = {"stored": play_stored(run, folder)}
-    if not has_drain(run):
-        playings["simulate"] = play_simulate(run, folder)
+    playings = {"stored": play_stored(run, folder), "simulate": play_simulate(run, folder)}
     if show:
         for title, playing in {"Kubernetes": run["playings"][0], **playings}.items():
             _print_timeline(title, run, playing)
@@ -52,7 +50,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("file", type=Path, nargs="?", default=GENERATED)
     parser.add_argument("--show", nargs="+", metavar="RUN", help="compare only these runs, and print their timelines")
-    parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the files; a scenario starts at its last drain")
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the cluster and scenario files")
     arguments = parser.parse_args()
     runs = [run for run in read_runs(arguments.file) if not arguments.show or run["name"] in arguments.show]
     if not runs:
@@ -69,8 +67,8 @@ def main() -> int:
             results.append(_compare_run(run, folder, show=bool(arguments.show)))
     print(f"Set aside: {dict(set_aside)}. Facts of the other runs: {dict(facts)}.")
     for way in ("simulate", "stored"):
-        _print_score(way, [result[way] for result in results if way in result])
-    combined = [result["stored"] + result.get("simulate", []) for result in results]
+        _print_score(way, [result[way] for result in results])
+    combined = [result["stored"] + result["simulate"] for result in results]
     _print_score("both", combined)
     return any(combined)
 

@@ -7,7 +7,8 @@ from typing import Any
 
 import msgspec
 
-ACTIONS = ("add", "update", "delete")
+from scheduler.engine.objects import ObjectKey
+
 DRAIN = "drain"
 """The step action with which a drain retries evictions that a PodDisruptionBudget blocked."""
 
@@ -15,10 +16,11 @@ DRAIN = "drain"
 class ScenarioStep(msgspec.Struct, frozen=True, omit_defaults=True):
     """One planned change to an object, at `at_us` (virtual µs since the epoch).
 
-    `manifest` is complete and has passed admission. It is None for `delete`.
+    `action` is a stored name of `simulation.actions`. `manifest` is what that takes: an admitted manifest, a JSON merge
+    patch, or None. A patch has the object's `kind` and `metadata`, by which masking recognizes it.
     `is_unapplied`: the added object is new to any cluster, so quotas check it and it is initialized.
     `grace_seconds`: that of the drain which the step continues.
-    `keeps_status`: the status in `manifest` is only what the object had when the scenario was loaded.
+    `keeps_status`, in old logs: the status in `manifest` is only what the object had when the scenario was loaded.
     """
 
     at_us: int
@@ -30,6 +32,10 @@ class ScenarioStep(msgspec.Struct, frozen=True, omit_defaults=True):
     is_unapplied: bool = False
     grace_seconds: int = 0
     keeps_status: bool = False
+
+    @property
+    def key(self) -> ObjectKey:
+        return self.kind, self.namespace, self.name
 
     @property
     def object(self) -> str:

@@ -108,6 +108,8 @@ def list_run_notes(run: Run) -> Iterator[str]:
     state = run.simulation
     for step in run.journal.refused[:MAX_PENDING_SHOWN]:
         yield f"warning: the scenario could not {step.action} {step.object_kind} {step.name}: {step.refused}"
+    if unlisted := len(run.journal.refused[MAX_PENDING_SHOWN:]):
+        yield f"warning: the scenario could not play {count(unlisted, 'more step')}"
     if steps := len(state.agenda):
         yield f"Not played: {count(steps, 'step')} of the scenario."
     timers = {

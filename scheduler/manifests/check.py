@@ -6,17 +6,12 @@ from datetime import datetime
 from functools import lru_cache
 from typing import Any
 
-from scheduler.engine.admission.admission import validate
+from scheduler.engine.admission.updates import find_errors
 from scheduler.engine.clock import from_rfc3339
 from scheduler.engine.errors import Invalid
-from scheduler.engine.uniteddeployment import validation as united_deployment
-from scheduler.engine.uniteddeployment.defaulting import copy_with_defaults
-from scheduler.engine.validation import validate_null_free
 from scheduler.manifests.items import type_name
 from scheduler.manifests.locate import steps
 
-# Common in hand-written manifests and other simulators' output. It does not affect scheduling, so it is only a warning.
-HARMLESS = "Limit must be set for non overcommitable resources"
 _UTC = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
 _TYPE_ERROR = re.compile(r"Expected `(?P<wanted>[^`]+)`(?:, got `(?P<got>[^`]+)`)?")
 _TYPE_NAMES = {
@@ -42,15 +37,9 @@ def validate_manifest(
     Set `null_free` if the manifest contains no nulls. With `webhooks=False`, OpenKruise's webhook validation of
     UnitedDeployments is skipped.
     """
-    errors = validate_null_free(kind, manifest) if null_free else validate(kind, manifest)
-    if kind == "UnitedDeployment" and webhooks and not errors:
-        errors = united_deployment.validate(copy_with_defaults(manifest))
-    found = [*_times(kind, manifest), *_check_runtime_class(kind, manifest), *errors]
-    return [
-        _explained(one, manifest) if one.message.startswith("Expected `") else one
-        for one in found
-        if not one.message.endswith(HARMLESS)
-    ]
+    errors = find_errors(kind, manifest, null_free=null_free, webhooks=webhooks)
+    errors = [*_times(kind, manifest), *_check_runtime_class(kind, manifest), *errors]
+    return [_explained(error, manifest) if error.message.startswith("Expected `") else error for error in errors]
 
 
 def format_validation_error(complaint: Invalid) -> str:

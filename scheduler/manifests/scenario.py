@@ -7,8 +7,8 @@ from typing import Any
 from scheduler.engine.clock import duration_us, from_rfc3339
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import count
-from scheduler.engine.objects import copy_without_nulls, merge_patch
-from scheduler.engine.state.nodes import with_cordon
+from scheduler.engine.objects import copy_without_nulls
+from scheduler.engine.simulation.actions import FILE_ACTIONS
 from scheduler.manifests.csv_tables import Table, find_table
 from scheduler.manifests.documents import strip_surroundings
 from scheduler.manifests.fields import refused_fields
@@ -20,8 +20,8 @@ from scheduler.manifests.traces import TRACE_COLUMNS, read_trace
 from scheduler.manifests.yaml_reader import read_yaml
 
 KIND = "Scenario"
-ACTIONS = ("add", "update", "patch", "delete", "cordon", "uncordon")
-WRITING = ("add", "update", "patch")
+ACTIONS = tuple(FILE_ACTIONS)
+WRITING = tuple(name for name, action in FILE_ACTIONS.items() if action.takes != "name")
 MAX_STEPS = 10_000
 _MAX_ERRORS = 20
 FIELDS = {"at", "action", "object", "repeat"}
@@ -42,18 +42,18 @@ class Step:
     at_us: int = 0
 
     def change_manifest(self, before: dict[str, Any]) -> dict[str, Any]:
-        """Return the complete manifest of an existing object after this step, which does not delete it."""
-        if self.action in ("cordon", "uncordon"):
-            return with_cordon(before, self.action == "cordon")
-        after: dict[str, Any] = merge_patch(before, self.manifest) if self.action == "patch" else self.manifest
-        return after
+        """Return the complete manifest of an existing object after this step. Raises Invalid if it leaves none."""
+        action = FILE_ACTIONS.get(self.action)
+        if action is None or action.change is None:
+            raise Invalid(f"{self.action!r} does not change a manifest", "action")
+        return action.change(before, self.manifest)
 
 
 @dataclass(slots=True)
 class ScenarioFile:
     """A parsed scenario file with the errors found so far. `item` maps field paths to line numbers.
 
-    `notes` say how a trace was interpreted.
+    `notes` say how a trace was interpreted. Without `is_strict`, it may have been stored by an old version.
     """
 
     name: str
@@ -61,6 +61,7 @@ class ScenarioFile:
     steps: list[Step] = field(default_factory=list)
     faults: list[InputProblem] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
+    is_strict: bool = True
 
     def add_error(self, path: str, message: str) -> None:
         """Record an error. Raises `ScenarioError` once there are many, because finding a line reads the file again."""
@@ -101,7 +102,7 @@ def read_scenario(name: str, text: str | bytes, limits: Limits = DEFAULT, *, str
         raise ScenarioError([error.fault]) from None
     if len(items) != 1:
         raise ScenarioError([InputProblem(name, 0, f"contains {count(len(items), 'document')}, expected one scenario")])
-    file = ScenarioFile(scenario_name, items[0])
+    file = ScenarioFile(scenario_name, items[0], is_strict=strict)
     file.faults += [InputProblem(name, line, message) for line, message in items[0].faults]
     for path, value in _values(file):
         file.steps += _steps(file, path, value)
@@ -208,8 +209,13 @@ def _object(file: ScenarioFile, path: str, value: dict[str, Any]) -> dict[str, A
     if not isinstance(name, str) or not name:
         file.add_error(f"{path}.object.metadata", "name is required")
         return None
-    if value.get("action") in ("cordon", "uncordon") and manifest["kind"] != "Node":
-        file.add_error(f"{path}.object.kind", f"only a Node can be cordoned, got {manifest['kind']}")
+    namespace = manifest["metadata"].get("namespace")
+    if not isinstance(namespace, str | None):
+        file.add_error(f"{path}.object.metadata.namespace", f"expected a string, got {type_name(namespace)}")
+        return None
+    action = FILE_ACTIONS.get(str(value.get("action")))
+    if action and action.is_for_nodes and manifest["kind"] != "Node":
+        file.add_error(f"{path}.object.kind", f"only a Node can be {action.name}ed, got {manifest['kind']}")
         return None
     return manifest
 

@@ -119,7 +119,10 @@ def _iterate_clauses(events: Sequence[Event]) -> Iterator[_Clause]:
             actor = _NODE_CONTROLLER
         elif isinstance(change, ScenarioStepPlayed):
             actor, played = None, (change.object_kind, change.namespace, change.name)
-            yield _Clause(_SCENARIO, f"fail to {change.action}" if change.refused else change.action, played)
+            if change.refused:
+                yield _Clause(_SCENARIO, f"fail to {change.action}", played, f"({change.refused})")
+            else:
+                yield _Clause(_SCENARIO, change.action, played)
         elif _makes_ready(change):
             yield _Clause(_read_key(change), "become Ready")
         elif isinstance(change, ObjectPatched) and actor and change.object_kind == "UnitedDeployment":
@@ -201,7 +204,7 @@ def _join_clauses(clauses: Sequence[_Clause]) -> str:
     if verb == "be":
         verb = "is" if len(subjects) == 1 else "are"
     elif len(subjects) == 1:
-        verb += "s"
+        verb += "es" if verb.endswith("ch") else "s"
     words = [_name_objects(subjects), verb, rest]
     if targets:  # a generated name says little, and a preview may not know it
         words.append(_count_objects(targets) if clauses[0].verb == "create" else _name_objects(targets))

@@ -2,18 +2,15 @@
 
 from collections.abc import Sequence
 
-import msgspec
-
 from scheduler.engine import objects
 from scheduler.engine.admission.admission import CONTEXT_KINDS, admit, admit_in_place, assign_identity
+from scheduler.engine.admission.updates import find_node_change, find_update_errors, keep_identity
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.controllers.creation import build_admission_context
 from scheduler.engine.errors import Invalid, aggregate
-from scheduler.engine.objects import KubernetesObject, Pod, UnitedDeployment
+from scheduler.engine.objects import KubernetesObject
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.simulation import Simulation
-from scheduler.engine.uniteddeployment.validation import validate_update
-from scheduler.engine.validation.updates import validate_immutable_fields
 from scheduler.manifests.check import validate_manifest
 
 KIND_LENGTH = 63
@@ -60,9 +57,10 @@ class Admission:
         kind, admitted = self._admit(manifest)
         existing = self._existing(kind, admitted)
         if existing is not None:
-            if not recreates:
-                _check_update(kind, admitted, existing)
-            _keep_identity(admitted, existing)
+            errors = find_node_change(existing, admitted) if recreates else find_update_errors(kind, existing, admitted)
+            if errors:
+                raise InvalidObject(errors)
+            admitted |= keep_identity(existing, admitted)
         return kind, assign_identity(kind, admitted, self._stamp), existing is not None
 
     def admit_at(self, manifest: Manifest, at_us: int) -> tuple[str, Manifest]:
@@ -107,27 +105,3 @@ def kind_of(manifest: Manifest) -> str:
     if len(kind) > KIND_LENGTH:
         raise Invalid(f"must be no more than {KIND_LENGTH} characters", "kind")
     return kind
-
-
-def _check_update(kind: str, admitted: Manifest, existing: KubernetesObject) -> None:
-    """Raise InvalidObject if the API server or OpenKruise's webhook would refuse the change."""
-    old = msgspec.to_builtins(existing)
-    errors = validate_immutable_fields(kind, old, admitted)
-    if isinstance(existing, UnitedDeployment):
-        errors += {str(error): error for error in validate_update(old, admitted)}.values()  # it repeats some
-    if errors:
-        raise InvalidObject(errors)
-
-
-def _keep_identity(admitted: Manifest, existing: KubernetesObject) -> None:
-    """Copy the existing object's UID, creation time and bound node into its update. Raises `Invalid` for
-    another node.
-    """
-    metadata = admitted["metadata"]
-    for field, value in (("uid", existing.uid), ("creationTimestamp", existing.metadata.creation_timestamp)):
-        if value:
-            metadata[field] = value
-    if isinstance(existing, Pod) and existing.node_name:
-        node = admitted["spec"].setdefault("nodeName", existing.node_name)
-        if node != existing.node_name:
-            raise Invalid(f"field is immutable: the pod is bound to {existing.node_name}", "spec.nodeName")

@@ -5,14 +5,17 @@ from functools import partial
 
 import msgspec
 
+from scheduler.engine.admission.updates import find_update_errors
 from scheduler.engine.commands import CancelScenario, LoadScenario
 from scheduler.engine.controllers.initialization import needs_initializing
-from scheduler.engine.errors import Invalid
+from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.events import Event
 from scheduler.engine.objects import ObjectKey, key_of, kind_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.scenario import ScenarioStep
+from scheduler.engine.simulation.actions import FILE_ACTIONS, Action
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.objects import check_deletable, decode_manifest
 from scheduler.engine.validation.updates import validate_immutable_fields
 from scheduler.manifests.limits import MAX_EXPANDED_BYTES, MIB
 from scheduler.manifests.scenario import ScenarioFile, Step
@@ -46,7 +49,7 @@ def scenario_cancel(cluster_id: int, actor: str = "") -> Committed:
 def plan_steps(
     file: ScenarioFile, simulation: Simulation, stored: Stored, max_bytes: int | None = None
 ) -> tuple[ScenarioStep, ...]:
-    """Convert a scenario file to engine steps with admitted manifests and absolute times. Raises `ScenarioError`.
+    """Validate a scenario file, and convert it to engine steps with absolute times. Raises `ScenarioError`.
 
     Pods that are added at the same time are spaced 1 µs apart. `max_bytes` limits the JSON of all steps' objects.
     """
@@ -66,9 +69,7 @@ def plan_steps(
 
 
 class _Plan:
-    """Builds a scenario's engine steps in order, tracking each object so that a patch
-    sees the earlier steps' changes.
-    """
+    """Builds a scenario's engine steps in order, and validates each against the result of the earlier ones."""
 
     def __init__(self, file: ScenarioFile, simulation: Simulation, stored: Stored) -> None:
         self.steps: list[ScenarioStep] = []
@@ -80,75 +81,61 @@ class _Plan:
         self._last_us = simulation.now_us
 
     def add(self, at_us: int, step: Step) -> None:
-        kind = _kind_of(step.manifest)
-        arrives = kind == "Pod" and step.action == "add"
+        action = FILE_ACTIONS.get(step.action)
+        if action is None:
+            self._file.add_error(f"{step.path}.action", f"unknown action {step.action!r}")
+            return
+        key = key_of(_kind_of(step.manifest), step.manifest)
+        arrives = key[0] == "Pod" and step.action == "add"
         at_us = max(at_us, self._last_us + (arrives or not self.steps))
-        if step.action == "delete":
-            key = key_of(kind, step.manifest)
-            self._made[key] = None
-            self._plan(at_us, "delete", key, None)
-        elif (whole := self._resolve_manifest(step)) is not None:
-            self.bytes += len(msgspec.json.encode(whole))
-            self._admit(at_us, step, whole)
+        try:
+            self._made[key] = self._predict_manifest(at_us, step, action, key)
+        except InvalidObject as invalid:
+            for error in invalid.faults:
+                self._record_error(step, error)
+        except Invalid as invalid:
+            self._record_error(step, invalid)
+        except Refused as refusal:
+            self._record_error(step, Invalid(str(refusal)))
+        else:
+            given = {"name": None, "patch": step.manifest, "manifest": self._made[key]}[action.takes]
+            is_unapplied = step.action == "add" and needs_initializing(step.manifest)
+            self.steps.append(ScenarioStep(at_us, action.stored_name, *key, given, is_unapplied))
+            self._last_us = at_us
 
     def _get_manifest(self, key: ObjectKey) -> Manifest | None:
         """Return the object's manifest after the steps planned so far, or None if it does not exist then."""
         return self._made[key] if key in self._made else self._stored(key)
 
-    def _resolve_manifest(self, step: Step) -> Manifest | None:
-        """Return the object's complete manifest after the step, or record an error and return None
-        if the object is missing.
-        """
-        if step.action in ("add", "update"):
-            return step.manifest
-        key = key_of(_kind_of(step.manifest), step.manifest)
-        before = self._get_manifest(key)
-        if before is None:
-            self._file.add_error(
-                f"{step.path}.object", f"cannot {step.action} {' '.join(filter(None, key))}: not found"
-            )
+    def _predict_manifest(self, at_us: int, step: Step, action: Action, key: ObjectKey) -> Manifest | None:
+        """Return the admitted manifest after the step, or None after a deletion. Raises Invalid and Refused."""
+        if action.change is None:
+            check_deletable(key)
             return None
-        return step.change_manifest(before)
+        before = None if step.action == "add" else self._get_manifest(key)
+        if before is None and action.takes != "manifest":
+            raise Invalid(f"cannot {step.action} {' '.join(filter(None, key))}: not found")
+        after = action.change(before or {}, step.manifest)
+        self.bytes += len(msgspec.json.encode(after))
+        if action.takes == "patch":  # its nulls are stored too
+            self.bytes += len(msgspec.json.encode(step.manifest))
+        kind, admitted = self._admission.admit_at(after, at_us)
+        if before is not None:
+            self._check_update(kind, before, admitted)
+        if kind == "Pod":  # equal pods share their spec, which is most of a long trace's memory
+            admitted["spec"] = self._specs.setdefault(msgspec.json.encode(admitted["spec"]), admitted["spec"])
+        return admitted
 
-    def _admit(self, at_us: int, step: Step, whole: Manifest) -> None:
-        try:
-            kind, admitted = self._admission.admit_at(whole, at_us)
-        except InvalidObject as invalid:
-            for one in invalid.faults:
-                self._record_error(step, one)
-        except Invalid as invalid:
-            self._record_error(step, invalid)
-        else:
-            key = key_of(kind, admitted)
-            if step.action != "add" and (before := self._get_manifest(key)):
-                for error in validate_immutable_fields(kind, before, admitted):
-                    self._record_error(step, error)
-            if kind == "Pod":  # equal pods share their spec, which is most of a long trace's memory
-                admitted["spec"] = self._specs.setdefault(msgspec.json.encode(admitted["spec"]), admitted["spec"])
-            self._made[key] = admitted
-            if step.action == "add":
-                self._plan(at_us, "add", key, admitted, is_unapplied=needs_initializing(whole))
-            else:
-                keeps_status = step.action != "update" and "status" not in step.manifest
-                self._plan(at_us, "update", key, admitted, keeps_status=keeps_status)
+    def _check_update(self, kind: str, before: Manifest, admitted: Manifest) -> None:
+        if self._file.is_strict:
+            errors = find_update_errors(kind, decode_manifest(kind, before), admitted)
+        else:  # a stored lesson must still open; the other checks follow when the step plays
+            errors = validate_immutable_fields(kind, before, admitted)
+        if errors:
+            raise InvalidObject(errors)
 
     def _record_error(self, step: Step, invalid: Invalid) -> None:
         self._file.add_error(".".join(filter(None, (step.path, "object", invalid.path))), invalid.message)
-
-    def _plan(
-        self,
-        at_us: int,
-        action: str,
-        key: ObjectKey,
-        manifest: Manifest | None,
-        *,
-        is_unapplied: bool = False,
-        keeps_status: bool = False,
-    ) -> None:
-        self._last_us = at_us
-        self.steps.append(
-            ScenarioStep(at_us, action, *key, manifest, is_unapplied=is_unapplied, keeps_status=keeps_status)
-        )
 
 
 def _kind_of(manifest: Manifest) -> str:

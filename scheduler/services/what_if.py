@@ -440,7 +440,7 @@ def _unmask_steps(job: WhatIfJob, question: Question, steps: list[Step]) -> list
 
 
 def _unmask_scenario(job: WhatIfJob, question: Question, scenario: Scenario) -> Scenario:
-    """Give the cluster's values to the objects that a scenario has patched in their masked form."""
+    """Give the cluster's values to the masked copies that jobs of earlier releases hold instead of patches."""
     steps = list(scenario.steps)
     updates = {
         index: Step(0, "update", (step.kind, step.namespace, step.name), step.manifest or {})

@@ -6,8 +6,9 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from scheduler.engine.objects import ObjectKey, api_kind, get_kind
+from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
+from scheduler.engine.simulation.actions import read_manifest
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.manifests.scenario import ScenarioFile, Step
 from scheduler.services.scenarios import plan_steps
@@ -40,4 +41,4 @@ def _space_steps(steps: list[Step]) -> Iterator[Step]:
 def _get_manifest(state: Simulation, key: ObjectKey) -> Manifest | None:
     if state.cluster.get(*key) is None:
         return None
-    return {"apiVersion": get_kind(key[0]).api_version, **state.get_manifest(key), "kind": api_kind(key[0])}
+    return read_manifest(state, key)

@@ -16,7 +16,6 @@ _QUEUES = {"ActiveQ": "Active", "BackoffQ": "Backoff", "Unschedulable": "Unsched
 
 
 def has_drain(run):
-    """A scenario cannot drain a node, so `simulate` cannot play such a run."""
     return any(step["action"] == "drain" for step in run["steps"])
 
 
@@ -45,7 +44,7 @@ def play_stored(run, folder):
     name = f"run-{run['name']}"
     _call("import_cluster", name, "-f", _write_cluster(run, folder), "--kube-version", run["version"], "--controllers")
     cluster = Cluster.objects.get(name=name)
-    steps = []
+    steps = []  # drains come by command here, and from the scenario in `play_simulate`
     for step in run["steps"]:
         if step["action"] == "drain":
             _run_until(cluster, step["at"], steps, folder)

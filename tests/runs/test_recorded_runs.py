@@ -24,7 +24,7 @@ def check_differences(name, playing):
 
 
 @pytest.mark.sweep
-@pytest.mark.parametrize("name", WITHOUT_DRAIN)
+@pytest.mark.parametrize("name", RUNS)
 def test_simulate_has_only_the_known_differences(name, tmp_path):
     check_differences(name, play_simulate(RUNS[name], tmp_path))
 

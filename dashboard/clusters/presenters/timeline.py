@@ -2,12 +2,13 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain, islice
 from typing import Any, Literal
 
 from django.db.models import Q, QuerySet
 
 from dashboard.board.schemas import Mark
-from dashboard.common.formatting import age
+from dashboard.common.formatting import age, format_clock
 from dashboard.uniteddeployments.presenters.status import (
     HistoryMessage,
     StatusSummary,
@@ -22,7 +23,7 @@ from scheduler.engine.objects import select_kinds
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.queue.entry import BACKOFF, ERROR_BACKOFF, NAMES, NOWHERE
 from scheduler.engine.state.work import AUTOSCALER
-from scheduler.models import Event
+from scheduler.models import Cluster, Event
 
 UNITED = "UnitedDeployment/"
 WORKLOADS = select_kinds(lambda kind: kind.is_simulated)
@@ -141,6 +142,21 @@ def _describe_scenario_event(kind: str, payload: dict[str, Any]) -> str:
         return f"Scenario cancelled: {count(payload['steps'], 'step')} skipped"
     refused = f", rejected: {payload['refused']}" if payload.get("refused") else ""
     return f"Scenario step {payload['number']}: {payload['action']} {_format_object_name(payload)}{refused}"[:200]
+
+
+def list_refused_steps(cluster: Cluster, limit: int) -> list[tuple[str, str, str, str]]:
+    """Return the time, action, object and reason of the latest refused scenario steps that were not undone."""
+    played = Event.objects.filter(cluster_id=cluster.pk, kind="ScenarioStepPlayed").order_by("-seq")
+    rows = chain.from_iterable(
+        played.filter(seq__gt=after, seq__lte=last).values_list("at_us", "payload")
+        for after, last in reversed(store.lineage(cluster.pk, cluster.seq))
+    )
+    refusals = (
+        (format_clock(at_us, cluster.start_us), payload["action"], _format_object_name(payload), payload["refused"])
+        for at_us, payload in rows
+        if payload.get("refused")
+    )
+    return list(islice(refusals, limit))
 
 
 def _format_object_name(payload: dict[str, Any]) -> str:

@@ -16,6 +16,7 @@ from django.views.decorators.http import require_http_methods, require_POST
 from config.installation import PROGRAM
 from dashboard.clusters import forms as time_form
 from dashboard.clusters.presenters.settings import build_settings_context, omit_controllers
+from dashboard.clusters.presenters.timeline import list_refused_steps
 from dashboard.common.actions import get_return_url, require_write_access
 from dashboard.common.branches import announce_branch, list_branches
 from dashboard.common.formatting import format_clock
@@ -23,6 +24,7 @@ from dashboard.common.links import find_surviving_url
 from dashboard.common.views import cluster_or_404, read_at_seq, show
 from scheduler import execution, services, store
 from scheduler.engine.errors import Invalid, Refused
+from scheduler.engine.simulation.actions import get_action_name
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.manifests.scenario import ACTIONS, ScenarioError, read_scenario
 from scheduler.models import Cluster
@@ -215,8 +217,15 @@ def _render_page(request: HttpRequest, page: str, cluster: Cluster, errors: Form
 def _build_scenario_context(cluster: Cluster) -> dict[str, Any]:
     with store.reading(cluster.pk, cluster.seq) as simulation:
         steps = simulation.agenda.steps()
-    rows = [(format_clock(step.at_us, cluster.start_us), step) for _, step in steps[:STEPS_SHOWN]]
-    return {"steps": rows, "to_come": len(steps), "actions": ACTIONS}
+    rows = [
+        (format_clock(step.at_us, cluster.start_us), get_action_name(step), step) for _, step in steps[:STEPS_SHOWN]
+    ]
+    return {
+        "steps": rows,
+        "to_come": len(steps),
+        "actions": ACTIONS,
+        "refused": list_refused_steps(cluster, STEPS_SHOWN),
+    }
 
 
 def _get_disabled_reason(request: HttpRequest, cluster: Cluster) -> str:

@@ -68,7 +68,9 @@ def _object_added(state: SimulationState, happening: events.ObjectAdded) -> None
     kind = happening.object_kind
     decoded, state.decoded = state.decoded, None
     new = state.cluster.add(kind, decoded or decode(kind, happening.manifest))
-    state.changes.objects.add(identify(kind, new))
+    key = identify(kind, new)
+    state.changes.objects.add(key)
+    state.record_manifest(key, happening.manifest)
     if isinstance(new, Pod):
         _track_bound_pod(state, new)
         if new.is_terminating:
@@ -83,6 +85,7 @@ def _object_updated(state: SimulationState, happening: events.ObjectUpdated) -> 
     key = key_of(kind, happening.manifest)
     old = state.cluster.get(*key)
     new = state.cluster.update(kind, decode(kind, happening.manifest))
+    state.record_manifest(key, happening.manifest)
     state.changes.objects.add(key)
     if isinstance(new, Pod) and isinstance(old, Pod):
         if _keeps_lifetime(state, old, new):
@@ -104,6 +107,7 @@ def _object_patched(state: SimulationState, happening: events.ObjectPatched) -> 
     if old is None:
         raise ValueError(f"{kind} {namespace}/{name} was patched without being there")
     new = state.cluster.update(kind, patch_object(kind, old, happening.patch))
+    state.record_patch(key, happening.patch)
     state.changes.objects.add(key)
     if isinstance(new, Pod) and isinstance(old, Pod):
         state.changes.nodes.update(filter(None, (old.node_name, new.node_name)))
@@ -209,7 +213,9 @@ def _pod_nominated(state: SimulationState, happening: events.PodNominated) -> No
     old = state.pods[happening.pod]
     status = _replace(old.status or PodStatus(), nominated_node_name=happening.node or None)
     new = state.cluster.update_pod(_replace(old, status=status))
-    state.changes.objects.add(("Pod", old.namespace or "default", old.name))
+    key = "Pod", old.namespace or "default", old.name
+    state.changes.objects.add(key)
+    state.record_patch(key, {"status": {"nominatedNodeName": happening.node or None}})
     state.queue.nominator.remove(old)
     state.queue.nominator.add(new, happening.node)
     if state.queue.replace_pod(old, new) is not None:
@@ -273,7 +279,12 @@ def assign_node(pod: Pod, node: str, started_us: int | None) -> Pod:
 def _bind(state: SimulationState, pod: Pod, node: str, *, starts: bool) -> None:
     state.queue.nominator.remove(pod)
     bound = state.cluster.update_pod(assign_node(pod, node, state.now_us if starts else None))
-    state.changes.objects.add(("Pod", pod.namespace or "default", pod.name))
+    key = "Pod", pod.namespace or "default", pod.name
+    state.changes.objects.add(key)
+    if state.uses_manifests:
+        status = bound.status or PodStatus()
+        started = {"phase": status.phase or None, "startTime": status.start_time}
+        state.record_patch(key, {"spec": {"nodeName": node}, "status": started})
     state.messages.pop(pod.key, None)
     _track_bound_pod(state, bound)
     handlers.on_bound(state, bound)

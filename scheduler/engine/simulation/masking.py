@@ -58,8 +58,7 @@ class Masker:
         agenda = Agenda()
         for number, step in state.agenda.steps():
             if step.manifest and may_need_masking(step.manifest):
-                key = step.kind, step.namespace, step.name
-                step = msgspec.structs.replace(step, manifest=self.mask_manifest(state, key, step.manifest))
+                step = msgspec.structs.replace(step, manifest=self.mask_manifest(state, step.key, step.manifest))
             agenda.add(step, number)
         agenda.planned = state.agenda.planned
         return agenda

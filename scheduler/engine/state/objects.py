@@ -178,10 +178,16 @@ def remove(
             dependents += [(one, f"{owned[0]}/{owned[2]}") for one in reversed(_list_owned(state, *owned))]
 
 
+def check_deletable(key: ObjectKey) -> None:
+    """Raise Refused for a namespace that the API server protects."""
+    kind, _, name = key
+    if kind == "Namespace" and name in _PROTECTED_NAMESPACES:
+        raise Refused(f'namespaces "{name}" is forbidden: this namespace may not be deleted')
+
+
 def _remove_namespace(state: SimulationState, name: str, cause: str, by: str, hold: _Hold | None) -> None:
     """Delete a namespace and its contents, as the namespace controller does, recording it as the cause."""
-    if name in _PROTECTED_NAMESPACES:
-        raise Refused(f'namespaces "{name}" is forbidden: this namespace may not be deleted')
+    check_deletable(("Namespace", "", name))
     if state.cluster.get("Namespace", "", name) is None:
         raise Refused(f"Namespace {name} does not exist.")
     _remove(state, "Namespace", "", name, cause, by)

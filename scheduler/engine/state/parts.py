@@ -85,17 +85,18 @@ class Changes:
     """The changes that must still be written to the database tables.
 
     `objects` holds object keys, `pods` the `namespace/name` of changed queue entries, and `nodes` the names of nodes
-    whose usage changed.
+    whose usage changed. Within `use_manifests`, `manifests` has those written, and `patches` what changed them since.
     """
 
-    __slots__ = ("manifests", "nodes", "objects", "pods", "profiles")
+    __slots__ = ("manifests", "nodes", "objects", "patches", "pods", "profiles")
 
     def __init__(self) -> None:
         self.objects: set[ObjectKey] = set()
         self.pods: set[str] = set()
         self.nodes: set[str] = set()
         self.profiles = False
-        self.manifests: dict[ObjectKey, dict[str, Any]] = {}  # of pods that a scenario wrote, not stored yet
+        self.manifests: dict[ObjectKey, dict[str, Any]] = {}
+        self.patches: dict[ObjectKey, list[dict[str, Any]]] = {}
 
     def __bool__(self) -> bool:
         return bool(self.objects or self.pods or self.nodes or self.profiles)

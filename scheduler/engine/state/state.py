@@ -5,6 +5,8 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from copy import deepcopy
+from functools import reduce
 from typing import Any
 
 import msgspec
@@ -18,7 +20,7 @@ from scheduler.engine.cycle.schedule_one import Cycle
 from scheduler.engine.errors import Refused
 from scheduler.engine.events import Event, EventPayload
 from scheduler.engine.framework.profile import Profile
-from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, ResourceList
+from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, ResourceList, merge_patch
 from scheduler.engine.profile import Profiles
 from scheduler.engine.queue.backoff import Backoff
 from scheduler.engine.queue.control import QueueControl
@@ -149,6 +151,7 @@ class SimulationState(ABC):
     def use_manifests(self, load: ManifestLoader) -> Iterator[None]:
         """Make `get_manifest` use `load` within the block, so that objects that commands rewrite keep all fields.
 
+        `load` gives the manifests as they are at the start; the changes within the block are added to them.
         Events are made this way in order to be stored, so the state is shared meanwhile.
         """
         was_shared = self.is_shared
@@ -157,6 +160,20 @@ class SimulationState(ABC):
             yield
         finally:
             self._load_manifest, self.is_shared = None, was_shared
+            self.changes.manifests, self.changes.patches = {}, {}
+
+    @property
+    def uses_manifests(self) -> bool:
+        return self._load_manifest is not None
+
+    def record_manifest(self, key: ObjectKey, manifest: dict[str, Any]) -> None:
+        if self.uses_manifests:
+            self.changes.manifests[key] = manifest
+            self.changes.patches.pop(key, None)
+
+    def record_patch(self, key: ObjectKey, patch: dict[str, Any]) -> None:
+        if self.uses_manifests:
+            self.changes.patches.setdefault(key, []).append(patch)
 
     def get_manifest(self, key: ObjectKey) -> dict[str, Any]:
         """Return an object's manifest. Outside `use_manifests` it has only the fields that the engine reads."""
@@ -164,9 +181,11 @@ class SimulationState(ABC):
         if found is None:
             raise LookupError(f"{key[0]} {key[2]}")
         if self._load_manifest is not None and (stored := self.changes.manifests.get(key) or self._load_manifest(key)):
-            return stored
+            if key not in self.changes.manifests and key not in self.changes.patches:
+                return stored
+            return deepcopy(reduce(merge_patch, self.changes.patches.get(key, ()), stored))  # events hold its parts
         manifest = {"kind": key[0], **msgspec.to_builtins(found)}
-        if self._load_manifest is not None and key[0] == "Node":  # an autoscaler added it in this very write
+        if self._load_manifest is not None and key[0] == "Node":  # a baseline added it, so it is not stored
             return {"apiVersion": "v1", **manifest}
         return manifest
 

@@ -9,16 +9,18 @@ from pydantic import BaseModel, ConfigDict, Field
 
 from scheduler.analysis.caveats import format_title
 from scheduler.diagnosis.unsimulated import find_unsimulated
-from scheduler.engine.commands import DeleteNodes, DeleteObject
 from scheduler.engine.errors import Invalid, PodiumError, aggregate
 from scheduler.engine.events import Event
 from scheduler.engine.formatting import join_sentences, list_some, strip_markup
 from scheduler.engine.objects import ObjectKey, decode, get_kind, key_of
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.placeholders import fill_placeholders
+from scheduler.engine.scenario import ScenarioStep
+from scheduler.engine.simulation.actions import FILE_ACTIONS, prepare_step
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.autoscalers import find_autoscaler
+from scheduler.engine.state.evictions import plan_drain
 from scheduler.engine.validation.creation import validate_new_object
 from scheduler.engine.validation.immutable import find_forbidden_changes, find_pod_changes
 from scheduler.management.assistant.answers import Answer, Arguments, Row, join_lines
@@ -26,7 +28,7 @@ from scheduler.management.assistant.cluster import LoadedCluster, hide_values
 from scheduler.management.assistant.questions import Workload
 from scheduler.manifests.limits import MIB
 from scheduler.manifests.reading import Progress
-from scheduler.manifests.scenario import ScenarioError, Step, read_scenario
+from scheduler.manifests.scenario import ACTIONS, ScenarioError, Step, read_scenario
 from scheduler.manifests.sensitive import restore_values
 from scheduler.services.admit import kind_of
 from scheduler.services.objects import apply_manifests
@@ -44,7 +46,7 @@ _DEFAULTED_FIELDS = {"imagePullPolicy", "terminationMessagePath", "terminationMe
 class _Change(BaseModel):
     model_config = ConfigDict(extra="forbid", title="Change")
 
-    action: Literal["add", "update", "patch", "delete", "cordon", "uncordon"]
+    action: Literal[ACTIONS]  # type: ignore[valid-type]
     object: dict[str, Any] = Field(
         description="For add and update, a whole manifest. Otherwise kind, metadata.name and metadata.namespace, and "
         "for patch a JSON merge patch: null removes a field, and a list replaces the whole list. So repeat every "
@@ -64,6 +66,7 @@ class _Copy:
         self._written: dict[ObjectKey, Manifest] = {}
         self.events: list[Event] = []
         self.notes: list[str] = []
+        self.drained: list[str] = []
 
     def load_manifest(self, key: ObjectKey) -> Manifest | None:
         return self._written.get(key) or self._cluster.load_manifest(key)
@@ -73,24 +76,37 @@ class _Copy:
         if (state.cluster.get(*key) is None) != (step.action == "add"):
             hint = "already exists: use patch" if step.action == "add" else "not found: get_objects lists what there is"
             raise Invalid(f"{format_title(key)} {hint}")
+        action = FILE_ACTIONS[step.action]
         with state.use_manifests(self.load_manifest):
-            if step.action == "delete":
-                self.events += state.handle(DeleteNodes((key[2],)) if key[0] == "Node" else DeleteObject(*key))
-                return
-            new, old = step.manifest, None if step.action == "add" else state.get_manifest(key)
-            if old:
-                new = restore_values(step.change_manifest(shown := hide_values(old)), old, shown)
-                self.notes += _list_dropped(key, old, new)
-                if fill_placeholders(old, new)[1]:
-                    self.notes.append(
-                        f"{format_title(key)}: the given values are taken to differ from the masked ones."
-                    )
-                if key[0] in _STRICT_KINDS and old.get("spec") != new.get("spec"):
-                    self.notes.append(f"{format_title(key)}: most of its spec is immutable, so it may need recreating.")
-            events = apply_manifests(state, [new])
-        self._written[key] = getattr(events[0].happening, "manifest", new)
-        _check_change(state, key, old, self._written[key])
+            if action.takes == "name":
+                play_step = prepare_step(state, ScenarioStep(state.now_us, action.stored_name, *key))
+                play_step()
+                self.events += state.take_emitted()
+            else:
+                self._write_object(key, step)
+            changed = state.changes.manifests.keys() | state.changes.patches.keys()
+            self._written |= {other: state.get_manifest(other) for other in changed if state.cluster.get(*other)}
+        if step.action == "drain":
+            self.drained.append(key[2])
+
+    def _write_object(self, key: ObjectKey, step: Step) -> None:
+        state = self._state
+        new, old = step.manifest, None if step.action == "add" else state.get_manifest(key)
+        if old:
+            new = restore_values(step.change_manifest(shown := hide_values(old)), old, shown)
+            self.notes += _list_dropped(key, old, new)
+            if fill_placeholders(old, new)[1]:
+                self.notes.append(f"{format_title(key)}: the given values are taken to differ from the masked ones.")
+            if key[0] in _STRICT_KINDS and old.get("spec") != new.get("spec"):
+                self.notes.append(f"{format_title(key)}: most of its spec is immutable, so it may need recreating.")
+        events = apply_manifests(state, [new])
+        _check_change(state, key, old, getattr(events[0].happening, "manifest", new))
         self.events += events
+
+    @property
+    def is_drain(self) -> bool:
+        """Whether every changed node is drained, as an edit's run takes for granted in a drain."""
+        return bool(self.drained) and all(name in self.drained for kind, _, name in self._written if kind == "Node")
 
 
 def _check_change(state: Simulation, key: ObjectKey, old: Manifest | None, new: Manifest) -> None:
@@ -129,6 +145,13 @@ def _list_containers(value: Any) -> Iterator[tuple[str, Manifest]]:
             yield from _list_containers(part)
 
 
+def _describe_blocked_drains(state: Simulation, names: list[str]) -> Iterator[str]:
+    for name in dict.fromkeys(names):
+        evictions = plan_drain(state, name, ignore_budgets=False)
+        if blocked := [eviction.pod.key for eviction in evictions if eviction.fate == "blocked"]:
+            yield f"The drain of {name} does not finish: it cannot evict {list_some(blocked)}."
+
+
 def _name_argument(message: str) -> str:
     """Put the argument's name before an error, which begins with an index if it is about one change."""
     return f"changes{message}" if message.startswith("[") else f"changes: {message}"
@@ -161,8 +184,12 @@ def try_changes(cluster: LoadedCluster, asked: ChangesArguments, progress: Progr
     """
     before, _ = cluster.prepare_simulation()
     copy = _make_changes(cluster, before, asked.changes)
+    if not copy.events:
+        return Answer([Row("no improvement: The changes leave every object as it is.")], "no improvement")
     stuck = find_unsimulated(before, MAX_STEPS, progress)
-    run, result = simulate_edit(before, copy.events, copy.load_manifest, MAX_STEPS, progress, stuck)
+    run, result = simulate_edit(
+        before, copy.events, copy.load_manifest, MAX_STEPS, progress, stuck, is_drain=copy.is_drain
+    )
     outcome = describe_edit(run, result)
     if run.is_exhausted:
         return Answer([Row(f"unknown: {outcome.heading}")], "unknown")
@@ -174,6 +201,7 @@ def try_changes(cluster: LoadedCluster, asked: ChangesArguments, progress: Progr
     lines = [
         f"{verdict}: {join_sentences(doubt, strip_markup(outcome.text))}",
         *dict.fromkeys(copy.notes),
+        *_describe_blocked_drains(run.after, copy.drained),
         f"Not checked: {unchecked}.",
         "",
     ]

@@ -9,6 +9,7 @@ import msgspec
 
 from scheduler.engine.clock import SECOND_US, duration_us
 from scheduler.engine.cycle.schedule_one import Cycle
+from scheduler.engine.events import ScenarioStepPlayed
 from scheduler.engine.explain.report import decision_report, step_report
 from scheduler.engine.explain.unknown import uses_described
 from scheduler.engine.formatting import strip_markup
@@ -133,10 +134,17 @@ exit codes: 0 simulated, 1 invalid input, 2 usage error, 3 --fail-on matched"""
         extra = {"workloads": run.report_workloads(), "forbidden": run.forbidden, "diagnoses": diagnoses}
         extra |= {"finished": run.finished, "deleted": run.deleted}
         outcome = run.outcome() | {key: value for key, value in extra.items() if value}
+        if run.journal.refused:
+            outcome["refused_steps"] = list(map(_report_refusal, run.journal.refused))
         if run.journal.moves is not None:
             outcome["moves"] = [move._asdict() for move in run.journal.moves]
         rest = [f"{_json(key)}: {_json(value)}" for key, value in outcome.items()]
         self.stdout.write(",\n".join(rest) + "}")
+
+
+def _report_refusal(step: ScenarioStepPlayed) -> dict[str, str]:
+    target = {"kind": step.object_kind, "namespace": step.namespace, "name": step.name}
+    return {"action": step.action, **target, "reason": step.refused}
 
 
 def _parse_duration(text: str) -> int:

@@ -7,8 +7,8 @@ import yaml
 from django.core.files.uploadedfile import SimpleUploadedFile
 from django.core.management import CommandError
 
-from scheduler import store
-from scheduler.models import Cluster
+from scheduler import services, store
+from scheduler.models import Cluster, Node
 from scheduler.models.what_if import WhatIfJob
 from scheduler.services.what_if_tasks import run_waiting_tasks
 from tests.dashboard.roles import ApiClient, create_user, log_in
@@ -75,8 +75,9 @@ def test_a_scenarios_values_stay_private_and_its_edits_keep_unread_fields(admin_
     reader = log_in(create_user("vera", "viewer"))
     assert "masked values" in reader.post(START, FORM | {"edit": job.pk, "keep": "scenario"}).context["form"]["error"]
     admin_client.post(f"/c/shop/what-if/{job.pk}/replay/")
-    with store.reading(Cluster.objects.latest("pk").pk) as state:
-        manifest = state.agenda.first()[1].manifest
+    branch = Cluster.objects.latest("pk")
+    services.clock_advance(branch.pk, branch.now_us + 1_500_000)
+    manifest = Node.objects.get(cluster=branch, name="a1").manifest
     assert (manifest["spec"]["unschedulable"], manifest["status"]["nodeInfo"]["osImage"]) == (True, "kept")
 
 
