@@ -19,8 +19,9 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[1]
 FILES = ("pyproject.toml", "requirements.txt", "requirements-dev.txt")
 PLATFORMS = ("x86_64-manylinux_2_28", "aarch64-manylinux_2_28", "x86_64-apple-darwin", "aarch64-apple-darwin")
-PYTHONS = ("3.11", "3.12", "3.13", "3.14")
+PYTHONS = ("3.11", "3.12", "3.13", "3.14", "3.15")
 OLDEST_MACOS = "13.0"
+_OLDEST_MACOS_BY_PYTHON = {"3.15": "15.0"}  # google-re2 has no older wheel
 
 
 def find_problem(uv: str, file: Path, platform: str, python: str) -> str:
@@ -28,7 +29,7 @@ def find_problem(uv: str, file: Path, platform: str, python: str) -> str:
 
     def resolve(*arguments: str | Path, stdin: str = "") -> subprocess.CompletedProcess[str]:
         command = [uv, "pip", "compile", "--quiet", "--python-platform", platform, "--python-version", python]
-        environment = {**os.environ, "MACOSX_DEPLOYMENT_TARGET": OLDEST_MACOS}
+        environment = {**os.environ, "MACOSX_DEPLOYMENT_TARGET": _OLDEST_MACOS_BY_PYTHON.get(python, OLDEST_MACOS)}
         return subprocess.run([*command, *arguments], input=stdin, env=environment, capture_output=True, text=True)
 
     result = resolve(file)

@@ -52,3 +52,8 @@ def test_macs_get_versions_that_have_wheels(lines, machine, name, with_wheel, wi
     for python in ("3.11", "3.14"):
         allowed = select(lines, "darwin", machine, python)[name]
         assert list(allowed.filter([with_wheel, without_wheel])) == [with_wheel]
+
+
+@pytest.mark.parametrize(("python", "series"), [("3.11", "==2.4."), ("3.15", "==2.5.")])
+def test_numpy_is_pinned_to_a_series_with_wheels_for_the_python(python, series):
+    assert str(select(PINS, "linux", "x86_64", python)["numpy"]).startswith(series)
