@@ -12,7 +12,7 @@ from scheduler.engine.events import (
     get_subject_key,
     read_termination,
 )
-from scheduler.engine.objects import key_of
+from scheduler.engine.objects import ObjectKey, key_of, kind_of
 from scheduler.engine.state.moves import move_of
 
 _WATCHED = frozenset({CycleFinished, ObjectAdded, ObjectDeleted, ObjectPatched, ScenarioStepPlayed})
@@ -35,12 +35,14 @@ class Journal:
     `nodes` has every added pod with its node, or "". `deletions` has the pods that are gone. `refused` has the steps of
     the scenario that had no effect. `moves` is filled only once it is set to a list.
     `evictions` has the key, cause and `by` of each preempted or evicted pod, even if its name was taken again.
+    `owners` has the controller of each added pod and Job.
     """
 
     def __init__(self, start_us: int = 0) -> None:
         self._start_us = start_us
         self._stopping: set[tuple[str, str]] = set()
         self.nodes: dict[str, str] = {}
+        self.owners: dict[ObjectKey, ObjectKey] = {}
         self.deletions: dict[str, ObjectDeleted] = {}
         self.evictions: list[tuple[str, str, str]] = []
         self.refused: list[ScenarioStepPlayed] = []
@@ -62,6 +64,9 @@ class Journal:
                 key = "/".join(key_of("Pod", payload.manifest)[1:])
                 self.nodes[key] = payload.manifest["spec"].get("nodeName") or ""
                 self.deletions.pop(key, None)
+                self._record_owner(payload)
+            case ObjectAdded(object_kind="Job"):
+                self._record_owner(payload)
             case ObjectDeleted(object_kind="Pod"):
                 self.deletions[f"{payload.namespace}/{payload.name}"] = payload
                 self._record_eviction(payload, payload.cause, payload.by)
@@ -71,6 +76,16 @@ class Journal:
                 self._stopping.add((payload.namespace, payload.name))
             case ScenarioStepPlayed() if payload.refused:
                 self.refused.append(payload)
+
+    def _record_owner(self, added: ObjectAdded) -> None:
+        for owner in added.manifest["metadata"].get("ownerReferences") or ():
+            if owner.get("controller"):
+                key = key_of(added.object_kind, added.manifest)
+                self.owners[key] = (
+                    kind_of(owner.get("apiVersion", ""), owner.get("kind", "")),
+                    key[1],
+                    owner.get("name", ""),
+                )
 
     def _record_eviction(self, pod: ObjectDeleted | ObjectPatched, cause: str, by: str) -> None:
         if cause in ("preempted", "evicted") and (pod.namespace, pod.name) not in self._stopping:

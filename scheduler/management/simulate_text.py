@@ -139,7 +139,7 @@ def _format_diagnoses(run: Run, *, overriding: bool) -> list[str]:
 def _summary(run: Run) -> str:
     nodes, finished = run.journal.nodes, len(run.finished)
     deleted = sum(bool(nodes.get(key)) for key in run.deleted)
-    placed = len(run.bindings) + finished + deleted
+    placed = len(run.bindings) + deleted
     parts = [f"{count(len(run.keys), 'pod')} submitted", f"{placed:,} scheduled"]
     disputed = sum(one.outcome is Outcome.DISPUTED for one in run.diagnoses.values())
     shares = {"finished": finished, "deleted later": deleted, "reported Pending by the cluster": disputed}
@@ -187,7 +187,7 @@ def _why(run: Run, key: str) -> str:
 
 
 def _nodes(run: Run) -> list[str]:
-    placed = Counter(run.bindings.values())
+    placed = Counter(run.running.values())
     rows = [("node", "new pods", "pods", "cpu", "memory")]
     for info in run.simulation.cluster:
         if info.name in placed:

@@ -1,5 +1,6 @@
 """Schedules the pending pods from manifest files one after another, including preemption and retries."""
 
+from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from functools import partial
@@ -19,7 +20,13 @@ from scheduler.analysis.operators import plan_unapplied
 from scheduler.analysis.reported import is_pending
 from scheduler.analysis.settling import Ending
 from scheduler.analysis.workload_reports import complete_reports
-from scheduler.analysis.workloads import WORKLOAD_KINDS, WorkloadSummary, report_workloads, summarize_workloads
+from scheduler.analysis.workloads import (
+    WORKLOAD_KINDS,
+    WorkloadSummary,
+    find_top_owner,
+    report_workloads,
+    summarize_workloads,
+)
 from scheduler.diagnosis.failures import list_rejected
 from scheduler.diagnosis.pods import Diagnoser, Diagnosis
 from scheduler.engine.clock import LATEST_US, SECOND_US
@@ -96,6 +103,11 @@ class Run:
 
     @property
     def bindings(self) -> dict[str, str]:
+        """The node of each pod that this run has scheduled and that still exists or has finished, by pod key."""
+        return self.finished | self.running
+
+    @property
+    def running(self) -> dict[str, str]:
         """The node of each pod that this run has scheduled and that still exists, by pod key."""
         pods = (self.simulation.pod(key) for key in self.keys)
         return {
@@ -131,7 +143,22 @@ class Run:
 
     def report_workloads(self) -> list[dict[str, Any]]:
         reports = report_workloads(self.simulation, {one.key for one in self.workloads})
+        completions = self._count_completions()
+        for report in reports:
+            completed = completions[report["kind"], report["namespace"], report["name"]]
+            report["desired"] += completed
+            report["unknown" if "unknown" in report else "scheduled"] += completed
         return complete_reports(self.simulation, reports)
+
+    def _count_completions(self) -> Counter[ObjectKey]:
+        """Count the finished pods of Jobs by top owner. For other controllers, the replacement counts."""
+        owners, completions = self.journal.owners, Counter[ObjectKey]()
+        for key in self.finished:
+            namespace, _, name = key.partition("/")
+            owner = owners.get(("Pod", namespace, name))
+            if owner and owner[0] == "Job":
+                completions[find_top_owner(self.simulation, owners.get(owner, owner))] += 1
+        return completions
 
     def outcome(self) -> dict[str, Any]:
         """Return the final results in the format of a conformance sequence

@@ -23,7 +23,8 @@ def play_simulate(run, folder):
     files = ["-f", _write_cluster(run, folder), "--scenario", _write_scenario(run["steps"], folder)]
     options = ["--kube-version", run["version"], "--until", f"{_get_length(run)}s", "--moves", "-o", "json"]
     answer = json.loads(_call("simulate", *files, *options))
-    final = {pod: None for pods in answer["left"].values() for pod in pods} | answer["bindings"]
+    final = {pod: None for pods in answer["left"].values() for pod in pods}
+    final |= {pod: node for pod, node in answer["bindings"].items() if pod not in answer.get("finished", ())}
     attempts, timeline = iter(answer["steps"]), []
     for move in answer["moves"]:
         second, pod, target = move["now_ms"] / 1000, _get_name(move["pod"]), QUEUE_LABELS[move["target"]]

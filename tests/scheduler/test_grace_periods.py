@@ -37,6 +37,7 @@ from scheduler.what_if.question import Question
 from tests.engine.workload_world import a_template, a_united_deployment, a_workload
 from tests.scheduler.builders import START_US, a_claim, a_node, a_pod, a_volume
 from tests.scheduler.commands import run, written
+from tests.what_if.manifests import workload
 
 stored = pytest.mark.django_db
 HIGH = a_pod("high", cpu="3", priority=9)
@@ -455,3 +456,17 @@ def test_a_lesson_and_its_cluster_stop_pods_at_once_unless_the_lesson_says_other
             lesson.head.answer,
             seconds,
         )
+
+
+@pytest.mark.parametrize(
+    ("kind", "until", "bound", "scheduled"), [("Job", "1h", 3, 3), ("Job", "90s", 2, 2), ("Deployment", "90s", 2, 1)]
+)
+def test_finished_pods_stay_in_the_bindings_and_count_for_their_job(simulate, kind, until, bound, scheduled):
+    owner = workload(kind, "train")
+    owner["spec"]["template"]["metadata"]["annotations"] = {"podium.dev/duration": "1m"}
+    if kind == "Job":
+        owner["spec"]["completions"] = 3
+    answer = simulate([a_node("n1"), owner], "-o", "json", "--until", until)
+    assert list(answer["bindings"].values()) == ["n1"] * bound
+    assert answer["finished"].items() <= answer["bindings"].items()
+    assert [(row["desired"], row["scheduled"]) for row in answer["workloads"]] == [(scheduled, scheduled)]
