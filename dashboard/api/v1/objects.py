@@ -14,7 +14,9 @@ from dashboard.api.v1.parameters import NAME_PATTERN, ClusterName, ObjectName, P
 from scheduler import services
 from scheduler.engine.events import ObjectDeleted, ObjectPatched, read_termination
 from scheduler.engine.formatting import format_name
-from scheduler.engine.objects import CLUSTER_SCOPED, KINDS, ObjectKey
+from scheduler.engine.objects import CLUSTER_SCOPED, KINDS, ObjectKey, merge_patch
+from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.uniteddeployment_status import read_updated_revision
 from scheduler.models import Cluster, KubeObject
 from scheduler.services.access import WRITE, mask_for_user
 from scheduler.services.apply import apply_manifests, read_manifests
@@ -88,6 +90,20 @@ def _find_object(cluster: Cluster, kind: str, namespace: str, name: str) -> tupl
     return key, manifest
 
 
+def _present_manifest(request: HttpRequest, manifest: Manifest) -> Manifest:
+    """Mask a manifest. Clients also read a UnitedDeployment's revision where the CRD of v1alpha1 has no field."""
+    if revision := _read_alpha_revision(manifest):
+        manifest = merge_patch(manifest, {"status": {"updatedRevision": revision}})
+    return mask_for_user(request.user, manifest)
+
+
+def _read_alpha_revision(manifest: Manifest) -> str:
+    if manifest.get("kind") != "UnitedDeployment":
+        return ""
+    status = read_field(manifest.get("status"), Manifest, {})
+    return read_updated_revision({"updateStatus": status.get("updateStatus")})
+
+
 def _require_action(request: HttpRequest, action: str, keys: Iterable[ObjectKey]) -> None:
     """Raise `PermissionDenied` unless the user has the admin's add, change or delete permission for each object's
     model.
@@ -112,6 +128,8 @@ def apply_objects(request: HttpRequest, cluster: ClusterName, merge: Merge = Fal
     row = get_cluster(request, cluster, WRITE)
     check_writable(row.pk)
     manifests, warnings = read_manifests(request.body)
+    for manifest in filter(_read_alpha_revision, manifests.values()):
+        manifest["status"].pop("updatedRevision", None)  # the copy that `_present_manifest` adds
     stored = {key: load_manifest(row.pk, key) for key in manifests}
     _require_action(request, "add", (key for key in manifests if stored[key] is None))
     _require_action(request, "change", (key for key in manifests if stored[key] is not None))
@@ -129,7 +147,7 @@ def list_objects(
     rows = _list_manifests(get_cluster(request, cluster), kind)
     if namespace and kind not in CLUSTER_SCOPED:
         rows = rows.filter(namespace=namespace)
-    return paginate(rows, paging, lambda page: (mask_for_user(request.user, manifest) for manifest in page))
+    return paginate(rows, paging, lambda page: (_present_manifest(request, manifest) for manifest in page))
 
 
 @router.get("/clusters/{cluster}/objects/{kind}/{name}", response=describe_responses(200, dict[str, Any]))
@@ -137,7 +155,7 @@ def read_object(
     request: HttpRequest, cluster: ClusterName, kind: Kind, name: ObjectName, namespace: Namespace = "default"
 ) -> Any:
     """Return one object's manifest. Sensitive values are masked unless the user may view them."""
-    return mask_for_user(request.user, _find_object(get_cluster(request, cluster), kind, namespace, name)[1])
+    return _present_manifest(request, _find_object(get_cluster(request, cluster), kind, namespace, name)[1])
 
 
 @router.delete("/clusters/{cluster}/objects/{kind}/{name}", response=describe_responses(200, Changes))
