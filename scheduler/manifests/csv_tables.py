@@ -32,6 +32,11 @@ class Row:
             raise Invalid("is empty", column)
         return self.cells[column]
 
+    def read_optional(self, column: str) -> str:
+        """Return a cell, or "" if it is missing. NumPy and openb write that as `nan`."""
+        text = self.cells.get(column, "")
+        return "" if text.lower() == "nan" else text
+
     def read_number(self, column: str) -> float:
         """Return a cell as a number that is not negative. Raises `Invalid`."""
         text = self.read_decimal(column)

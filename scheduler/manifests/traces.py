@@ -13,6 +13,7 @@ from scheduler.engine.formatting import count, list_some
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.simulation.apply import DURATION_ANNOTATION
 from scheduler.engine.values import quantity
+from scheduler.engine.values.syntax import check_dns_subdomain, check_label_value
 from scheduler.manifests.csv_tables import Row, Table
 from scheduler.manifests.file_errors import FileError, InputProblem
 from scheduler.manifests.items import Item
@@ -29,7 +30,6 @@ TRACE_COLUMNS = frozenset((*_PLAIN_COLUMNS, *_OPENB_COLUMNS, *_NODE_COLUMNS))
 _UNIX_TIMES_US = 10**9 * SECOND_US  # from the year 2001 on
 _SHORTEST_US = 1000
 _LEAST_MEMORY = 1_000_000
-_NAME = re.compile(r"[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?")
 _WORKLOAD = re.compile(r"[a-z0-9]([-a-z0-9]{0,55}[a-z0-9])?")
 
 
@@ -56,7 +56,7 @@ class _Requests(NamedTuple):
     cpu: str
     memory: str
     gpus: float
-    gpu_models: str = ""
+    gpu_models: tuple[str, ...] = ()
 
 
 def read_trace(name: str, table: Table) -> Trace:
@@ -93,16 +93,14 @@ class _TraceBuilder:
         self._rounded_pods = 0
 
     def add_row(self, row: Row) -> None:
-        name = row.read_text("name").lower()
-        if not _NAME.fullmatch(name):
-            raise Invalid(f"expected letters, digits, '-' and '.', got {name[:40]!r}", "name")
+        name = _read_name(row, "name")
         if name in self.pods:
             raise Invalid(f"{name} is also on line {self.pods[name].line}", "name")
         metadata: Manifest = {"name": name, "namespace": "default"}
         arrival_us, lifetime_us = self._read_times(row)
         if lifetime_us is not None:
             metadata["annotations"] = {DURATION_ANNOTATION: _format_duration(max(lifetime_us, _SHORTEST_US))}
-        if workload := row.cells.get("workload", "").lower():
+        if workload := row.read_optional("workload").lower():
             metadata["labels"] = {"app": workload}
             if workload not in self._services:
                 self._services[workload] = _Arrival(row.line, 0, _build_service(workload))
@@ -127,17 +125,29 @@ class _TraceBuilder:
         return trace
 
 
+def _read_name(row: Row, column: str) -> str:
+    name = row.read_text(column).lower()
+    if check_dns_subdomain(name):
+        raise Invalid(f"expected a DNS name of at most 253 characters, such as web-1.a, got {name[:40]!r}", column)
+    return name
+
+
+def _check_label(value: str, column: str) -> None:
+    if check_label_value(value):
+        raise Invalid(f"expected a label value of at most 63 characters, such as a-1, got {value[:40]!r}", column)
+
+
 def _read_plain_times(row: Row) -> tuple[int, int | None]:
     """Return when the pod arrives, and how long it runs once it is bound (None: forever)."""
     arrival_us = _read_time_us(row, "arrival")
-    return arrival_us, _read_time_us(row, "duration") if row.cells.get("duration") else None
+    return arrival_us, _read_time_us(row, "duration") if row.read_optional("duration") else None
 
 
 def _read_openb_times(row: Row) -> tuple[int, int | None]:
     arrival_us = _read_time_us(row, "creation_time")
-    if not row.cells.get("deletion_time"):
+    if not row.read_optional("deletion_time"):
         return arrival_us, None
-    start_column = "scheduled_time" if row.cells.get("scheduled_time") else "creation_time"
+    start_column = "scheduled_time" if row.read_optional("scheduled_time") else "creation_time"
     lifetime_us = _read_time_us(row, "deletion_time") - _read_time_us(row, start_column)
     if lifetime_us < 0:
         raise Invalid(f"is before {start_column}", "deletion_time")
@@ -161,16 +171,24 @@ def _format_duration(length_us: int) -> str:
 
 
 def _read_plain_requests(row: Row) -> _Requests:
-    gpus = row.read_number("gpu") if row.cells.get("gpu") else 0
+    gpus = row.read_number("gpu") if row.read_optional("gpu") else 0
     return _Requests(row.read_decimal("cpu").lower(), row.read_decimal("memory").title(), gpus)
 
 
 def _read_openb_requests(row: Row) -> _Requests:
     gpus: float = row.read_integer("num_gpu")
-    if gpus == 1 and row.cells.get("gpu_milli"):  # only pods with one GPU share it
+    if gpus == 1 and row.read_optional("gpu_milli"):  # only pods with one GPU share it
         gpus = row.read_integer("gpu_milli") / 1000 or 1
     cpu, memory = f"{row.read_integer('cpu_milli')}m", f"{row.read_integer('memory_mib')}Mi"
-    return _Requests(cpu, memory, gpus, row.cells.get("gpu_spec", "").upper())
+    return _Requests(cpu, memory, gpus, _read_gpu_models(row))
+
+
+def _read_gpu_models(row: Row) -> tuple[str, ...]:
+    parts = row.read_optional("gpu_spec").upper().split("|")
+    models = tuple(filter(None, map(str.strip, parts)))
+    for model in models:
+        _check_label(model, "gpu_spec")
+    return models
 
 
 def _build_spec(requests: _Requests) -> Manifest:
@@ -183,7 +201,7 @@ def _build_spec(requests: _Requests) -> Manifest:
         resources["requests"] |= resources["limits"]
     spec: Manifest = {"containers": [{"name": "main", "image": "trace:1", "resources": resources}]}
     if requests.gpu_models:
-        expression = {"key": _GPU_MODEL, "operator": "In", "values": requests.gpu_models.split("|")}
+        expression = {"key": _GPU_MODEL, "operator": "In", "values": list(requests.gpu_models)}
         selector = {"nodeSelectorTerms": [{"matchExpressions": [expression]}]}
         spec["affinity"] = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": selector}}
     return spec
@@ -230,9 +248,11 @@ def _get_line(line: int, path: str) -> int:
 
 
 def _build_node(row: Row) -> Manifest:
-    name = row.read_text("sn").lower()
+    name = _read_name(row, "sn")
+    _check_label(name, "sn")
     labels = {"kubernetes.io/hostname": name}
-    if model := row.cells.get("model"):
+    if model := row.read_optional("model"):
+        _check_label(model, "model")
         labels[_GPU_MODEL] = model.upper()
     capacity = {
         "cpu": f"{row.read_integer('cpu_milli')}m",

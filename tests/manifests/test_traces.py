@@ -6,7 +6,10 @@ import json
 import pytest
 from django.core.management import call_command
 
+from scheduler.manifests.csv_tables import find_table
+from scheduler.manifests.file_errors import FileError
 from scheduler.manifests.scenario import ScenarioError, read_scenario
+from scheduler.manifests.traces import TRACE_COLUMNS, read_node_list
 
 HEADER = "name,arrival,duration,cpu,memory,gpu,workload\n"
 TRACE = HEADER + "web-1,0,3600,500m,1Gi,0,web\ntrain,90,,4,16Gi,0.5,\n"
@@ -63,10 +66,13 @@ def test_other_spellings_give_the_same_steps(text):
         (OPENB + "a,1,1,0,0,,5,4,", ":2: deletion_time: is before creation_time"),
         ("name,cpu_milli,memory_mib,num_gpu\na,1,1,0", ":1: this list has no times"),
         ("name,arrival,cpu,memory\na,1,1,1Gi", ":1: the column 'duration' is missing"),
+        (TRACE + "a..b,1,1,1,1Gi", ":4: name: expected a DNS name"),
+        (TRACE + "a.-b,1,1,1,1Gi", ":4: name: expected a DNS name"),
+        (OPENB + "a,1,1,0,0,T4|N/A,5,6,", ":2: gpu_spec: expected a label value"),
         (HEADER, ":1: there are no rows"),
         (HEADER + "a\n" * 150_001, ": has too many rows"),
     ],
-    ids=range(13),
+    ids=range(16),
 )
 def test_a_bad_row_is_named_by_its_line(text, error):
     with pytest.raises(ScenarioError, match=f"^pods.csv{error}"):
@@ -81,3 +87,17 @@ def test_openb_pods_take_turns_on_a_whole_gpu_of_their_model(tmp_path):
     run = json.loads(output.getvalue())
     assert run["finished"] == {"default/first": "small", "default/second": "small"}
     assert run["steps"][-1]["now_ms"] // 1000 == 100
+
+
+@pytest.mark.parametrize(
+    "text", [OPENB + "a,1,1,1,nan,nan,0,5,nan\nb,1,1,0,0,,0,nan,", HEADER + "a,0,nan,1,1Gi,nan,nan"]
+)
+def test_nan_is_an_empty_cell(text):
+    assert list_steps(text) == list_steps(text.replace("nan", "NaN")) == list_steps(text.replace("nan", ""))
+
+
+@pytest.mark.parametrize(("name", "model", "column"), [("a..b", "", "sn"), ("a" * 64, "", "sn"), ("a", "T 4", "model")])
+def test_a_bad_node_is_named_by_its_column(name, model, column):
+    table = find_table(f"sn,cpu_milli,memory_mib,gpu,model\n{name},1,1,1,{model}", TRACE_COLUMNS)
+    with pytest.raises(FileError, match=f"{column}: expected"):
+        list(read_node_list("nodes.csv", table))
