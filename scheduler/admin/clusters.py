@@ -33,11 +33,14 @@ from scheduler.services.restrictions import check_cluster_name, get_visible_clus
 
 PARTS = (("node", "nodes"), ("pod", "pods"), ("kubeobject", "other objects"))
 _ADD_NODE = "scheduler.add_node"
+_MAX_SEED = 2**53 - 1  # as in the API: exact in JavaScript
 SLOWEST = 0.01  # a cycle takes 10 ms of virtual time
 
 
 class ClusterForm(ModelForm):
-    seed = forms.IntegerField(initial=1, min_value=0, help_text="Random seed for breaking ties between nodes.")
+    seed = forms.IntegerField(
+        initial=1, min_value=0, max_value=_MAX_SEED, help_text="Random seed for breaking ties between nodes."
+    )
     configuration = YamlField(
         required=False,
         label="Scheduler configuration",

@@ -8,10 +8,12 @@ from django.contrib.messages import get_messages
 from scheduler import services, store
 from scheduler.admin.fields import YamlField, to_yaml
 from scheduler.admin.workloads import ADDABLE_KINDS
+from scheduler.engine.values.draw import draw
 from scheduler.engine.volumes.zones import OLD_ZONE, ZONE
 from scheduler.manifests.paths import found, put
 from scheduler.models import Cluster, KubeObject, Node, Pod, Profile, UnitedDeployment
 from scheduler.models.edit import Edit
+from scheduler.services import cluster_create
 from scheduler.services.projection import differences
 from tests.engine.workload_world import a_united_deployment
 from tests.sampling import sample_cases
@@ -231,3 +233,15 @@ def test_mixed_edits_of_fields_and_yaml_lose_nothing(admin_client, seed):
     admin_client.post(url, editor.fields)
     twin = services.cluster_create("twin", [editor.expected], start_us=cluster.start_us)
     assert model.objects.get(cluster=cluster).manifest == model.objects.get(cluster=twin).manifest
+
+
+def test_the_form_limits_the_seed(admin_client):
+    assert "less than or equal to" in admin_client.post(page(Cluster, "add"), {"name": "lab", "seed": 10**20}).text
+
+
+@pytest.mark.parametrize("seed", [10**20, -(10**20), 2**64, 2**64 - 1, -1])
+def test_a_cluster_with_any_seed_is_stored_and_draws_by_it(seed):
+    cluster = cluster_create("lab", seed=seed)
+    store.forget()
+    with store.reading(cluster.pk) as state:
+        assert draw(state.seed, 1, 0, 2**32) == draw(seed, 1, 0, 2**32)

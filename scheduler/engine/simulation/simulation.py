@@ -84,6 +84,8 @@ class Simulation(SimulationState):
         check_configuration(dict(configuration or {}), plain)
         if not -LATEST_US < start_us <= LATEST_US:
             raise Invalid("must be before the year 9999", "start_us")
+        if not -(2**63) <= seed < 2**64:
+            seed %= 2**64  # a checkpoint holds 64 bits, and `draw` reads no others
         simulation.clock.now_us = start_us
         simulation.emit(ClusterCreated(name, seed, start_us, dict(configuration or {}), plain))
         return simulation, simulation.take_emitted()
