@@ -9,7 +9,6 @@ import msgspec
 from scheduler import store
 from scheduler.analysis.caveats import Caveat
 from scheduler.engine.admission.value_reads import may_read_values
-from scheduler.engine.autoscalers.cluster_autoscaler.flags import Flags
 from scheduler.engine.objects.placeholders import NEEDS_PERMISSION
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.models import Cluster
@@ -92,7 +91,5 @@ def outcome_reads_values(state: Simulation, outcome: EditOutcome) -> bool:
     """Return whether an outcome may tell more about the values that are masked in `state` than its run's events do."""
     if not state.is_masked:
         return False
-    if outcome.verdict != "ok" and Flags(state).are_masked:  # it may quote a limit
-        return True
     planned = [step.manifest for _, step in state.agenda.steps() if step.manifest]
     return has_reading_rules(state) or may_read_values(planned)

@@ -6,12 +6,8 @@ It looks only at the masked state and the question, so that withholding an answe
 from collections.abc import Iterable
 
 from scheduler.engine.admission.value_reads import may_read_values
-from scheduler.engine.autoscalers.cluster_autoscaler.flags import Flags
-from scheduler.engine.autoscalers.karpenter.provisioning import list_masked_options
-from scheduler.engine.autoscalers.presence import identify_autoscaler
 from scheduler.engine.objects import get_kind, select_kinds
 from scheduler.engine.objects.base import Manifest
-from scheduler.engine.objects.digests import list_values
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.placeholders import has_placeholders
 from scheduler.engine.objects.sensitive_values import may_need_masking
@@ -27,8 +23,6 @@ _RULE_KINDS = select_kinds(lambda kind: kind.is_for_admission)
 def reads_cluster_values(masked: Simulation, question: Question) -> bool:
     if not masked.is_masked:
         return False
-    if not question.no_autoscaler and (Flags(masked).are_masked or list_masked_options(masked)):
-        return True
     if has_reading_rules(masked, _list_manifests(question)):
         return True
     if question.release is None:
@@ -45,10 +39,7 @@ def reads_cluster_values(masked: Simulation, question: Question) -> bool:
 def reads_release_values(masked: Simulation, question: Question) -> bool:
     """Return whether the answer may depend on the sensitive values that were submitted with the question."""
     manifests = _list_manifests(question)
-    if not may_need_masking(manifests):
-        return False
-    images = (str(holder[key]) for _, holder, key in list_values(manifests) if key == "image")
-    return has_reading_rules(masked, manifests) or any(map(identify_autoscaler, images))
+    return may_need_masking(manifests) and has_reading_rules(masked, manifests)
 
 
 def has_reading_rules(state: Simulation, manifests: Iterable[Manifest] = ()) -> bool:

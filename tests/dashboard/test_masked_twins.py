@@ -119,7 +119,7 @@ def test_every_page_and_api_operation_is_the_same_for_both_twins(reader, adminis
             *redact([twins.add_values(deployment("redacted", 0), secret)]),
             stored(twins.add_values(rollout(1, {}, replicas=0), secret)),
             *group("app", cpu=8),
-            *autoscaler("--nodes=1:1:app" if secret == FIRST else "--nodes=1:5:app"),
+            *autoscaler("--nodes=1:1:app", f"--token={secret}", f"--{secret}"),
             pod("filler", "app-0", cpu=7),
             pod("waiting", cpu=7),
             *twins.PROBE,
@@ -130,7 +130,7 @@ def test_every_page_and_api_operation_is_the_same_for_both_twins(reader, adminis
         services.nodes_cordon(cluster.pk, ["b"])
         target = {"cluster": "demo", "slug": case_create("Case", "Where?", lesson, reader.user, source=cluster).slug}
         target |= {"job": Job.objects.create(kind="import").pk, "analysis": ask(administrator, DRAIN)}
-        trusted = administrator.get("/c/demo/problems/report.html").getvalue().decode()  # this also fills the caches
+        administrator.get("/c/demo/problems/report.html").getvalue()  # this fills the caches
         pages = {"own analysis": json.dumps(read_result(reader, ask(reader, DRAIN)))}
         for route in routes.ROUTES:
             if route.name.startswith("admin:") or route.name in ("metrics", "patterns", *routes.PUBLIC):
@@ -139,7 +139,7 @@ def test_every_page_and_api_operation_is_the_same_for_both_twins(reader, adminis
                 own = {"kind": "Deployment", "name": "web"} if "kind" in route.parameters else {}
                 url = routes.build_url(route, reader.user, target | own)
                 pages[route.name] = VOLATILE.sub("", routes.request(reader, route, "GET", url)[1])
-        return pages, VOLATILE.sub("", trusted)
+        return pages, read_result(administrator, target["analysis"])["summary"]
 
     (first, first_trusted), (second, second_trusted) = observe_twins(build, observe)
     for name, text in first.items():

@@ -1,13 +1,18 @@
 """Answers on a masked state depend on no sensitive value, and are otherwise those of the real state."""
 
 import json
+import re
 
 import pytest
 
 from scheduler.analysis.settling import play_to_end
 from scheduler.engine.admission.value_reads import may_read_values
+from scheduler.engine.autoscalers.cluster_autoscaler.flags import CUTOFF, Flags
+from scheduler.engine.autoscalers.cluster_autoscaler.node_group_sizes import SizeReport, list_size_reports
+from scheduler.engine.autoscalers.karpenter.provisioning import Options, list_masked_options, read_options
 from scheduler.engine.commands import ChangeProfile, UpdateObject
 from scheduler.engine.objects.field_sets import LAST_APPLIED
+from scheduler.engine.objects.placeholders import mask_placeholders
 from scheduler.engine.simulation.masking import Masker
 from scheduler.fixes.execution import enable_controllers
 from scheduler.manifests.release import read_release
@@ -17,6 +22,7 @@ from scheduler.what_if.question import Question
 from scheduler.what_if.value_dependence import reads_cluster_values
 from tests import sensitive
 from tests.autoscaler_inputs import a_pool
+from tests.services import ROOT
 from tests.twins import (
     FIRST,
     PERMISSION,
@@ -155,19 +161,81 @@ def test_a_possible_rollback_is_not_called_a_failure(image):
         ("--scale-down-enabled=false", Question("scale-down", nodes=("spare",), node_groups=("main:0:5",), seeds=1)),
     ],
 )
-def test_the_flags_of_cluster_autoscaler_are_masked(flag, question):
-    def build(secret):
-        nodes = group("main")
-        spare = node("spare", labels=nodes[0]["metadata"]["labels"])
-        return [*nodes, spare, *autoscaler(flag if secret == FIRST else "--v=4")]
+def test_the_simulated_flags_of_cluster_autoscaler_decide_for_everybody(flag, question):
+    nodes = group("main")
+    nodes.append(node("spare", labels=nodes[0]["metadata"]["labels"]))
+    results = []
+    for argument in (flag, "--v=4"):
+        state = load([*nodes, *autoscaler(argument)])
+        results.append(answer(mask(state), question))
+        assert results[-1] == answer(state, question)
+        assert not reads_cluster_values(mask(state), question)
+    assert results[0].summary != results[1].summary
 
-    check_undecided(build, question)
+
+@pytest.mark.parametrize(
+    "fields",
+    [
+        {"args": ["--token=SECRET", "--nodes=1:5:main", "--skip-SECRET=$(A)"]},
+        {"command": ["run", "--token", "SECRET", "--nodes"], "args": ["1:5:main", "SECRET"]},
+        {"command": ["sh", "-c", "KEY=SECRET run --nodes='1:5:main'; echo SECRET"]},
+        {"args": ["--nodes=1:5:main", "--node-group-auto-discovery=SECRET", "--url=a--nodes=1:2:SECRET"]},
+    ],
+)
+def test_its_other_arguments_stay_masked(fields):
+    text = json.dumps(with_container(deployment("scaler", 1, image="cluster-autoscaler"), **fields))
+    manifests = []
+    for secret in (FIRST, SECOND):
+        real = load([json.loads(text.replace("SECRET", secret))])
+        for state in (real, mask(real)):
+            assert list_size_reports(state)[2] == [SizeReport("main", "arguments", 1, 5)]
+            assert Flags(state).list_variables("skip") == []
+        manifests.append(mask(real).get_manifest(("Deployment", "default", "scaler")))
+    assert manifests[0] == manifests[1]
+    assert "main" not in str(mask_placeholders(manifests[0]))
 
 
-@pytest.mark.parametrize(("variable", "is_read"), [("PREFERENCE_POLICY", True), ("LOG_LEVEL", False)])
-def test_only_the_options_that_are_simulated_count_for_karpenter(variable, is_read):
-    own = with_container(deployment("scaler", 1, image="karpenter:1"), env=[{"name": variable, "value": "Ignore"}])
-    assert reads_cluster_values(mask(load([node("a"), a_pool(), *running(own, "a")])), DRAIN) == is_read
+@pytest.mark.parametrize(("maximum", "verdict", "is_withheld"), [(5, "ok", False), (1, "fails", True)])
+def test_a_release_that_changes_a_simulated_flag_needs_no_guess(maximum, verdict, is_withheld):
+    masked = mask(load([*group("main"), *autoscaler("--nodes=1:1:main", f"--token={FIRST}")]))
+    scaler = autoscaler(f"--nodes=1:{maximum}:main", f"--token={SECOND}")[1]
+    question = release([scaler, deployment("web", 3, "3")])
+    assert (answer(masked, question).verdict, reads_cluster_values(masked, question)) == (verdict, is_withheld)
+
+
+def test_masking_keeps_every_flag_that_the_source_reads():
+    sources = (path.read_text() for path in (ROOT / "scheduler").rglob("*.py"))
+    call = re.compile(r'(?:flags|Flags\(\w+\))\.(?:read_\w+|list_values)\(\s*((?:"[a-z-]+"(?:, )?)+)')
+    calls = [arguments for text in sources if "Flags" in text for arguments in call.findall(text)]
+    names = {*re.findall("[a-z-]+", " ".join(calls)), "cores-total", "memory-total", CUTOFF}
+    flags = Flags(mask(load(autoscaler(*(f"--{name}=7" for name in names)))))
+    assert len(names) > 30
+    assert [name for name in names if flags.read_text(name) != "7"] == []
+
+
+def test_only_the_simulated_options_of_karpenter_are_public():
+    variables = {
+        "PREFERENCE_POLICY": "Ignore",
+        "FEATURE_GATES": f"{FIRST}=true,SpotToSpotConsolidation=true",
+        "A": FIRST,
+    }
+    own = with_container(
+        deployment("scaler", 1, image="karpenter:1"),
+        env=[{"name": name, "value": value} for name, value in variables.items()],
+        args=["--min-values-policy", "BestEffort", f"--token={FIRST}"],
+    )
+    masked = mask(load([node("a"), a_pool(), *running(own, "a")]))
+    assert read_options(masked) == Options(True, True, spot_to_spot=True)
+    assert not list_masked_options(masked)
+    assert not reads_cluster_values(masked, DRAIN)
+    assert FIRST not in str(masked.objects("Deployment"))
+
+
+def test_a_container_that_gets_the_image_later_keeps_all_its_flags_masked():
+    masked = mask(load(autoscaler("--nodes=1:5:main", image="app")))
+    manifest = masked.get_manifest(("Deployment", "default", "scaler"))
+    masked.handle(UpdateObject("Deployment", with_container(manifest, image="cluster-autoscaler")))
+    assert Flags(masked).are_masked
 
 
 @pytest.mark.parametrize(

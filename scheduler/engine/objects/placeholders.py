@@ -1,6 +1,7 @@
 """Replaces sensitive values with placeholders, on which a simulation runs as it does on the values.
 
 Controllers compare a workload's templates with one another, so the versions of a value get different numbers.
+A placeholder can carry the public part of its value, such as the simulated flags among an autoscaler's arguments.
 """
 
 import re
@@ -9,6 +10,7 @@ from collections.abc import Callable, Iterable
 from contextlib import suppress
 from copy import deepcopy
 from typing import Any
+from urllib.parse import quote, unquote
 
 import msgspec
 
@@ -20,21 +22,25 @@ from scheduler.engine.objects.uniteddeployment import PATCH_ANNOTATION
 
 VIEW_SENSITIVE = "scheduler.view_sensitive_values"
 NEEDS_PERMISSION = f"Reading masked values needs the permission {VIEW_SENSITIVE}, or the command line."
-_PLACEHOLDER = re.compile(r"<masked [0-9]+>")
+_PLACEHOLDER = re.compile(r"<masked [0-9]+(?: ([\w%./~-]*))?>")
 _UNNUMBERED = "<masked 0>"
 
 FindPlaces = Callable[[Manifest], Iterable[tuple[Any, str | int]]]
 """Yields the list or mapping that holds each value, and its key there."""
+PublicPart = tuple[Manifest, str, str]
+"""The mapping that holds a sensitive value, its key there, and the text of it that is not sensitive."""
 
 
 class Placeholders:
     """The placeholders of one object and of those that it owns. `find_more` finds further values to hide.
 
-    They show only which versions of a field are equal, as the hashes of templates do.
+    They show only what `find_public` yields, and which versions of a field are equal, as the hashes of templates do.
     """
 
-    def __init__(self, find_more: FindPlaces | None = None) -> None:
-        self._find_more = find_more
+    def __init__(
+        self, find_more: FindPlaces | None = None, find_public: Callable[[Any], Iterable[PublicPart]] = lambda data: ()
+    ) -> None:
+        self._find_more, self._find_public = find_more, find_public
         self._numbers = defaultdict[tuple[str, str], dict[bytes, int]](dict)
 
     def hide_values(self, manifest: Manifest) -> Manifest:
@@ -46,6 +52,7 @@ class Placeholders:
         return hidden
 
     def _replace_sensitive(self, data: Any) -> None:
+        public_parts = {(id(holder), key): text for holder, key, text in self._find_public(data)}
         for holder, key, owner, embedded in list(find_values(data)):
             if embedded is not None:
                 self._replace_sensitive(embedded)
@@ -53,7 +60,7 @@ class Placeholders:
             elif key == LAST_APPLIED and owner and owner["kind"] != "Pod":
                 holder[key] = _outline_applied(str(holder[key]))
             else:
-                self._replace_value(holder, key)
+                self._replace_value(holder, key, public_parts.get((id(holder), str(key))))
 
     def _replace_more(self, manifest: Manifest) -> None:
         if self._find_more is None:
@@ -67,11 +74,11 @@ class Placeholders:
             self._replace_more(patch)
             annotations[PATCH_ANNOTATION] = msgspec.json.encode(patch).decode()
 
-    def _replace_value(self, holder: Any, key: str | int) -> None:
+    def _replace_value(self, holder: Any, key: str | int, public_part: str | None = None) -> None:
         name = holder.get("name") if isinstance(holder, dict) else None
         numbers = self._numbers[str(name), str(key)]
         number = numbers.setdefault(msgspec.json.encode(holder[key]), len(numbers) + 1)
-        placeholder = f"<masked {number}>"
+        placeholder = f"<masked {number}>" if public_part is None else f"<masked {number} {quote(public_part)}>"
         holder[key] = [placeholder] if isinstance(holder[key], list) else placeholder
 
 
@@ -98,6 +105,11 @@ def is_placeholder(value: Any) -> bool:
     if isinstance(value, list) and len(value) == 1:
         value = value[0]
     return isinstance(value, str) and _PLACEHOLDER.search(value) is not None
+
+
+def reveal_public_parts(text: str) -> str:
+    """Replace each placeholder that carries a public part with that part, which may be empty."""
+    return _PLACEHOLDER.sub(lambda match: match[0] if match[1] is None else unquote(match[1]), text)
 
 
 def has_placeholders(data: Any) -> bool:

@@ -1,18 +1,24 @@
 """Makes the copy of a simulation on which questions are answered for those who may not see sensitive values."""
 
 from collections import defaultdict
-from typing import NamedTuple
+from collections.abc import Iterator
+from typing import Any, NamedTuple
 
 import msgspec
 
+from scheduler.engine.autoscalers.cluster_autoscaler.flags import find_public_flags
+from scheduler.engine.autoscalers.karpenter.provisioning import find_public_options
+from scheduler.engine.autoscalers.presence import identify_autoscaler
 from scheduler.engine.objects import KubernetesObject, Node, ObjectKey, Pod, api_kind
-from scheduler.engine.objects.base import Manifest, get_controller, get_key
+from scheduler.engine.objects.base import Manifest, get_controller, get_key, read_field
 from scheduler.engine.objects.kinds import kind_of
-from scheduler.engine.objects.placeholders import FindPlaces, Placeholders
+from scheduler.engine.objects.placeholders import FindPlaces, Placeholders, PublicPart
 from scheduler.engine.objects.sensitive_values import may_need_masking
+from scheduler.engine.objects.workloads import find_templates
 from scheduler.engine.scenario import Agenda
 from scheduler.engine.simulation.fork import fork
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
 
 _Members = list[tuple[str, KubernetesObject]]
 
@@ -51,7 +57,7 @@ class Masker:
     def mask_manifest(self, state: Simulation, key: ObjectKey, manifest: Manifest) -> Manifest:
         """Return an object's whole manifest with the placeholders that `mask_state` has given it."""
         family = self._families.get(_find_root(state, key))
-        placeholders = family.placeholders if family else Placeholders(self._find_more)
+        placeholders = family.placeholders if family else Placeholders(self._find_more, _find_public_parts)
         return placeholders.hide_values(manifest)
 
     def _mask_agenda(self, state: Simulation) -> Agenda:
@@ -92,9 +98,27 @@ class Masker:
         known = self._families.get(root)
         if known and known.members == members:
             return known
-        placeholders = Placeholders(self._find_more)
+        placeholders = Placeholders(self._find_more, _find_public_parts)
         hidden = [(kind, _hide_object(kind, member, placeholders)) for kind, member in members]
         return _Family(members, hidden, placeholders)
+
+
+def list_public_flags(manifest: Manifest) -> list[str]:
+    """Return what masking keeps of a workload's sensitive values. It is the same before and after masking."""
+    return [text for _, _, text in _find_public_parts(manifest)]
+
+
+def _find_public_parts(data: Any) -> Iterator[PublicPart]:
+    """Yield the autoscalers' flags that Podium simulates. They are not sensitive, because the board reveals them."""
+    for template in find_templates(data):
+        for container in read_field(template["spec"]["containers"], list[Any], []):
+            if not isinstance(container, dict):
+                continue
+            autoscaler = identify_autoscaler(str(container.get("image")))
+            if autoscaler == CLUSTER_AUTOSCALER[2]:
+                yield from find_public_flags(container)
+            elif autoscaler == KARPENTER[2]:
+                yield from find_public_options(container)
 
 
 def _select_fields(stored: KubernetesObject) -> KubernetesObject:

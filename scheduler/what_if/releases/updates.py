@@ -12,6 +12,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.digests import Digests, has_redacted_values, read_digests
 from scheduler.engine.objects.field_sets import MANAGERS_ANNOTATION, list_fields
 from scheduler.engine.objects.placeholders import fill_placeholders
+from scheduler.engine.simulation.masking import list_public_flags
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.what_if.question import Release
@@ -75,6 +76,8 @@ def plan_update(
     own = read_digests(live)
     old, undecided = restore_replaced(live, own or Digests(), manifest, wanted, assumes_equal=not assumes_change)
     unmasked, masked = fill_placeholders(old, manifest)
+    if masked and list_public_flags(old) != list_public_flags(unmasked):  # the template changes for certain
+        unmasked, masked = old, []
     masked = [path for path in masked if not path.startswith("metadata/")]
     undecided += masked
     if not assumes_change:

@@ -2,12 +2,13 @@
 
 import re
 from collections import defaultdict
+from collections.abc import Iterator
 from functools import cached_property
 
 from scheduler.engine.autoscalers.presence import list_own_containers, list_own_pods
 from scheduler.engine.clock import duration_us
-from scheduler.engine.objects.base import read_field
-from scheduler.engine.objects.placeholders import is_placeholder
+from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.placeholders import PublicPart, is_placeholder, reveal_public_parts
 from scheduler.engine.objects.providers import Provider, identify_host
 from scheduler.engine.state.objects import list_nodes
 from scheduler.engine.state.state import SimulationState
@@ -19,6 +20,23 @@ CUTOFF = "expendable-pods-priority-cutoff"
 _FLAG = re.compile(r"(?<![^\s\"'])--([a-z-]+)(?:(?:=| (?!--|\\))[\"']?([^\s\"';]*))?")
 _NUMBER = re.compile(r"-?(?:[0-9]{1,15}\.?[0-9]{0,9}|\.[0-9]{1,9})")
 _RANGE = re.compile(r"([0-9]{1,15}):([0-9]{1,15})")
+# Masking keeps these, so every flag whose value is read must be listed.
+_SIMULATED = frozenset(
+    f"""
+    nodes max-nodes-total cores-total memory-total expander {CUTOFF}
+    allowed-scheduler-names capacity-quotas-enabled node-autoprovisioning-enabled
+    balance-similar-node-groups balancing-label balancing-ignore-label
+    memory-difference-ratio max-allocatable-difference-ratio max-free-difference-ratio
+    max-total-unready-percentage ok-total-unready-count startup-taint startup-taint-prefix ignore-taint status-taint
+    scale-down-enabled scale-down-unready-enabled scale-down-utilization-threshold scale-down-gpu-utilization-threshold
+    scale-down-unneeded-time scale-down-unready-time scale-down-delay-after-add scale-down-delay-type-local
+    skip-nodes-with-local-storage skip-nodes-with-system-pods skip-nodes-with-custom-controller-pods
+    ignore-daemonsets-utilization ignore-mirror-pods-utilization enable-dynamic-resource-allocation
+    blocking-system-pod-distruption-timeout min-replica-count
+    """.split()
+)
+_READ_WITHOUT_VALUE = ("gpu-total", "node-group-auto-discovery")
+_ANY_FLAG = "--masked="  # tells a Deployment that has flags from a redacted one
 
 
 class Flags:
@@ -27,8 +45,8 @@ class Flags:
     def __init__(self, state: SimulationState) -> None:
         self._state = state
         self._containers = [container for _, container in list_own_containers(state, CLUSTER_AUTOSCALER)]
-        parts = (container.get(key) for container in self._containers for key in ("command", "args"))
-        self.command_line = " ".join(word for part in parts for word in read_field(part, list[str], []))
+        parts = (_read_words(container, key) for container in self._containers for key in ("command", "args"))
+        self.command_line = " ".join(filter(None, parts))
         self.given = defaultdict[str, list[str]](list)
         for name, value in _FLAG.findall(self.command_line):
             self.given[name].append(value)
@@ -40,7 +58,7 @@ class Flags:
 
     @property
     def are_masked(self) -> bool:
-        """Whether they are hidden only from the user who asks."""
+        """Whether even the simulated ones are masked, as when a release gives another container this image."""
         return is_placeholder(self.command_line)
 
     @cached_property
@@ -85,10 +103,27 @@ class Flags:
         return (int(found[1]), int(found[2])) if (found := _RANGE.fullmatch(self.read_text(name))) else None
 
     def list_variables(self, *prefixes: str) -> list[str]:
-        """Return the flags that start with one of these texts, and whose values come from the environment."""
-        return [name for name in self.given if name.startswith(prefixes) and "$" in self.read_text(name)]
+        """Return the simulated flags that start with one of these texts, and whose values come from the environment."""
+        names = (name for name in self.given if name in _SIMULATED and name.startswith(prefixes))
+        return [name for name in names if "$" in self.read_text(name)]
 
 
-def read_command_line(state: SimulationState) -> str:
-    """Return the command and arguments in the autoscaler's Deployment. The engine does not keep those of pods."""
-    return Flags(state).command_line
+def _read_words(container: Manifest, key: str) -> str:
+    return reveal_public_parts(" ".join(read_field(container.get(key), list[str], [])))
+
+
+def find_public_flags(container: Manifest) -> Iterator[PublicPart]:
+    """Yield what Podium reads of the command and the arguments of cluster-autoscaler's container."""
+    command, args = _read_words(container, "command"), _read_words(container, "args")
+    public: dict[str, list[str]] = {"command": [], "args": []}
+    for match in _FLAG.finditer(f"{command} {args}"):
+        name, value = match.groups("")
+        words = public["command" if match.start() < len(command) else "args"]
+        if not words:
+            words.append(_ANY_FLAG)
+        if name in _SIMULATED:
+            words.append(f"--{name}={value}")
+        elif name in _READ_WITHOUT_VALUE:
+            words.append(f"--{name}=")
+    for key, words in public.items():
+        yield container, key, " ".join(words)

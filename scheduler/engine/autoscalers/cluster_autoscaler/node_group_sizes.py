@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from typing import Literal, NamedTuple, TypeAlias
 
-from scheduler.engine.autoscalers.cluster_autoscaler.flags import Flags, read_command_line
+from scheduler.engine.autoscalers.cluster_autoscaler.flags import Flags
 from scheduler.engine.clock import parse_time
 from scheduler.engine.formatting import join_words
 from scheduler.engine.objects.base import read_field
@@ -14,7 +14,7 @@ from scheduler.engine.state.state import SimulationState
 SizeSource: TypeAlias = Literal["setting", "status", "arguments", "event"]
 
 _NUMBER, _NAME = r"(\d{1,9})", r"([^\s{}\"']{1,512})"
-_NODES_ARGUMENT = re.compile(rf"--nodes[= ][\"']?{_NUMBER}:{_NUMBER}:{_NAME}")
+_NODES_ARGUMENT = re.compile(rf"{_NUMBER}:{_NUMBER}:{_NAME}")
 _SCALE_UPS = {
     "TriggeredScaleUp": re.compile(rf"\{{{_NAME} \d+->{_NUMBER} \(max: {_NUMBER}\)"),
     "ScaledUpGroup": re.compile(rf"group {_NAME} size (?:set )?to {_NUMBER} instead of \d+ \(max: {_NUMBER}\)"),
@@ -50,10 +50,7 @@ def list_size_reports(state: SimulationState) -> list[list[SizeReport]]:
     sources = (
         [report for report in declared if report.source == "setting"],
         [report for report in declared if report.source == "status"],
-        [
-            SizeReport(name, "arguments", int(low), int(high))
-            for low, high, name in _NODES_ARGUMENT.findall(read_command_line(state))
-        ],
+        _read_size_flags(Flags(state)),
         [
             SizeReport(name, "event", None, int(high), int(size))
             for _, reason, message in list_events(state, *_SCALE_UPS)
@@ -61,6 +58,11 @@ def list_size_reports(state: SimulationState) -> list[list[SizeReport]]:
         ],
     )
     return [list({report.name: report for report in reports}.values()) for reports in sources]
+
+
+def _read_size_flags(flags: Flags) -> list[SizeReport]:
+    matches = filter(None, map(_NODES_ARGUMENT.match, flags.list_values("nodes")))
+    return [SizeReport(match[3], "arguments", int(match[1]), int(match[2])) for match in matches]
 
 
 def list_failures(state: SimulationState) -> Iterator[tuple[str, int, str]]:
@@ -96,5 +98,5 @@ def are_all_groups_listed(state: SimulationState) -> bool:
     """Return whether the settings or the autoscaler's arguments name every group that it grows."""
     if state.settings.get_autoscaling().node_groups:
         return True
-    command_line = read_command_line(state)
-    return bool(_NODES_ARGUMENT.search(command_line)) and "--node-group-auto-discovery" not in command_line
+    flags = Flags(state)
+    return bool(_read_size_flags(flags)) and "node-group-auto-discovery" not in flags.given

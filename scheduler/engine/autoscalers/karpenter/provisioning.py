@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from typing import Any
 
 from scheduler.engine.autoscalers.karpenter.daemons import find_daemon_pods, is_owned_by
 from scheduler.engine.autoscalers.karpenter.do_not_disrupt import forbids_disruption
@@ -21,7 +22,7 @@ from scheduler.engine.cycle.schedule_one import NO_NODES
 from scheduler.engine.objects import Pod, PodCondition
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.karpenter import InstanceType, NodePool
-from scheduler.engine.objects.placeholders import is_placeholder
+from scheduler.engine.objects.placeholders import PublicPart, is_placeholder, reveal_public_parts
 from scheduler.engine.objects.pods import is_active, is_static
 from scheduler.engine.queue.entry import BACKOFF, UNSCHEDULABLE
 from scheduler.engine.state.disruption import PodIndex
@@ -30,6 +31,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import KARPENTER
 
 _OPTION_VARIABLES = ("PREFERENCE_POLICY", "MIN_VALUES_POLICY", "FEATURE_GATES")
+_SETTINGS = ("preference-policy=ignore", "min-values-policy=besteffort", "spottospotconsolidation=true")
 
 
 def plan_provisioning(
@@ -82,27 +84,44 @@ def narrow_instance_types(
 
 def read_options(state: SimulationState) -> Options:
     """Return the flags in Karpenter's Deployment, from its arguments or its environment, or else the defaults."""
-    words = []
-    for _, container in list_own_containers(state, KARPENTER):
-        words += read_field(container.get("args"), list[str], [])
-        variables = read_field(container.get("env"), list[Manifest], [])
-        words += [f"{variable.get('name')}={variable.get('value')}" for variable in variables]
-    text = "=".join(words).lower().replace("_", "-")
-    spot_to_spot = "spottospotconsolidation=true" in text
-    return Options(
-        "preference-policy=ignore" in text, "min-values-policy=besteffort" in text, spot_to_spot=spot_to_spot
-    )
+    containers = (container for _, container in list_own_containers(state, KARPENTER))
+    text = " ".join(settings for container in containers for _, _, settings in find_public_options(container))
+    ignores_preferences, is_best_effort, spot_to_spot = (setting in text for setting in _SETTINGS)
+    return Options(ignores_preferences, is_best_effort, spot_to_spot=spot_to_spot)
+
+
+def find_public_options(container: Manifest) -> Iterator[PublicPart]:
+    """Yield the simulated settings among the arguments and variables of Karpenter's container."""
+    yield container, "args", _select_settings(read_field(container.get("args"), list[str], []))
+    for variable in _list_option_variables(container):
+        yield variable, "value", _select_settings([variable["name"], str(variable.get("value"))])
+
+
+def _select_settings(words: list[str]) -> str:
+    text = reveal_public_parts("=".join(words)).lower().replace("_", "-")
+    return " ".join(setting for setting in _SETTINGS if setting in text)
+
+
+def _list_option_variables(container: Manifest) -> list[Manifest]:
+    variables = read_field(container.get("env"), list[Any], [])  # `list[Manifest]` would copy them
+    return [
+        variable for variable in variables if isinstance(variable, dict) and variable.get("name") in _OPTION_VARIABLES
+    ]
 
 
 def list_masked_options(state: SimulationState) -> set[str]:
-    """Return the variables of the options that `read_options` cannot see in a masked state."""
+    """Return the options that `read_options` cannot see, as when a release gives another container this image."""
     names = set[str]()
     for _, container in list_own_containers(state, KARPENTER):
-        if is_placeholder(container.get("args")):
+        if _is_wholly_masked(container.get("args")):
             return set(_OPTION_VARIABLES)
-        variables = read_field(container.get("env"), list[Manifest], [])
-        names.update(str(variable.get("name")) for variable in variables if is_placeholder(variable.get("value")))
-    return names.intersection(_OPTION_VARIABLES)
+        variables = _list_option_variables(container)
+        names.update(variable["name"] for variable in variables if _is_wholly_masked(variable.get("value")))
+    return names
+
+
+def _is_wholly_masked(value: object) -> bool:
+    return is_placeholder(reveal_public_parts(str(value)))
 
 
 def measure_pool_usage(state: SimulationState, pool: NodePool) -> list[Limit]:
