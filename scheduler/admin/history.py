@@ -17,7 +17,7 @@ SHOWN = 50
 WORDS = {
     "ObjectAdded": "Added",
     "ObjectUpdated": "Changed",
-    "ObjectPatched": "Changed by a controller or a binding",
+    "ObjectPatched": "Patched",
     "ObjectDeleted": "Deleted",
     "CycleFinished": "Scheduled",
 }

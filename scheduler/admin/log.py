@@ -49,15 +49,26 @@ class OutcomeFilter(admin.SimpleListFilter):
 @admin.register(Event)
 class EventAdmin(ReadOnlyAdmin):
     nothing = "No events found."
-    list_display = ("number", "cluster", "kind", "about", "cycle", "outcome", "actor", "time")
+    list_display = ("number", "cluster", "kind", "about", "cycle", "outcome", "triggered_by", "time")
     list_filter = ("cluster", KindFilter, OutcomeFilter)
     search_fields = ("object_key__startswith", "=seq", "=cycle", "=actor")
     search_help_text = "Search by Kind/namespace/name, event number, cycle number or user."
     ordering = ("-pk",)
     list_select_related = ("cluster",)
     show_full_result_count = False
-    fields = ("cluster", "number", "time", "kind", "version", "about", "cycle", "outcome", "actor", "payload_yaml")
-    readonly_fields = ("number", "about", "payload_yaml", "time")
+    fields = (
+        "cluster",
+        "number",
+        "time",
+        "kind",
+        "version",
+        "about",
+        "cycle",
+        "outcome",
+        "triggered_by",
+        "payload_yaml",
+    )
+    readonly_fields = ("number", "about", "triggered_by", "payload_yaml", "time")
 
     def get_object(self, request: HttpRequest, object_id: str, from_field: str | None = None) -> Any:
         """Return the event with its payload masked for this user. The read-only admin never saves the instance."""
@@ -82,6 +93,10 @@ class EventAdmin(ReadOnlyAdmin):
         if search_term.count("/") == 1 and "//" not in search_term:
             rows |= super().get_search_results(request, queryset, search_term.replace("/", "//"))[0]
         return rows, doubled
+
+    @admin.display(description="Triggered by", ordering="actor")
+    def triggered_by(self, event: Event) -> str:
+        return event.actor
 
     @admin.display(description="Virtual time", ordering="at_us")
     def time(self, event: Event) -> str:

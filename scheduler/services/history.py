@@ -13,6 +13,7 @@ from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.patch import merge_patch
 from scheduler.models import Cluster, Event
 from scheduler.services import merge
+from scheduler.services.actors import ActorFinder
 from scheduler.services.commit import Committed
 from scheduler.services.objects import manifest_of, object_replace
 
@@ -41,10 +42,11 @@ def versions(cluster_id: int, key: ObjectKey) -> list[Version]:
     """Return the changes to an object, newest first, excluding undone ones."""
     found: list[Version] = []
     now: Manifest | None = None
+    actors = ActorFinder(cluster_id)
     for row in _load_events(cluster_id, key):
         before, now = now, _apply_event(row, now)
         cause = str(row.payload.get("cause") or "")
-        found.append(Version(row.seq, row.at_us, row.kind, row.actor, cause, before, now))
+        found.append(Version(row.seq, row.at_us, row.kind, actors.find(row), cause, before, now))
     return found[::-1]
 
 

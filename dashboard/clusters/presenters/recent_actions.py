@@ -1,5 +1,6 @@
-"""Recent changes that users made to clusters, read from the event logs."""
+"""Recent changes to clusters that users made or triggered, read from the event logs."""
 
+from collections import deque
 from collections.abc import Iterator
 from dataclasses import dataclass
 from heapq import merge
@@ -9,6 +10,7 @@ from dashboard.clusters.presenters.timeline import DONE, OBJECT_KINDS, SCENARIO_
 from scheduler import store
 from scheduler.engine.formatting import count
 from scheduler.models import Cluster, Event
+from scheduler.services.actors import ActorFinder
 from scheduler.services.restrictions import Reader, get_visible_clusters
 
 KINDS = (*OBJECT_KINDS, *SCENARIO_KINDS, "ProfileChanged", "Reset")
@@ -20,7 +22,7 @@ CHUNK = 200
 
 @dataclass(frozen=True, slots=True)
 class RecentAction:
-    """A change made by a user. `seq` is its event, or the last of several. `order` sorts actions across clusters."""
+    """A change and who made it. `seq` is its event, or the last of several. `order` sorts actions across clusters."""
 
     cluster: Cluster
     seq: int
@@ -39,22 +41,27 @@ def _list_actions(cluster: Cluster) -> Iterator[RecentAction]:
     first = max(store.find_creation_seq(cluster.pk), cluster.seq - MAX_EVENTS)
     rows = Event.objects.filter(cluster=cluster, seq__gt=first, kind__in=KINDS).exclude(actor="")
     newest = rows.exclude(build_status_filter()).order_by("-seq").defer("payload").iterator(CHUNK)
-    for _, run in groupby(newest, lambda row: (row.actor, row.kind, row.object_key.partition("/")[0])):
-        yield from _summarize_run(cluster, run)
+    actors = ActorFinder(cluster.pk)
+    for _, run in groupby(
+        newest, lambda row: (row.actor, actors.is_in_edit(row), row.kind, row.object_key.partition("/")[0])
+    ):
+        yield from _summarize_run(cluster, run, actors)
 
 
-def _summarize_run(cluster: Cluster, run: Iterator[Event]) -> Iterator[RecentAction]:
+def _summarize_run(cluster: Cluster, run: Iterator[Event], actors: ActorFinder) -> Iterator[RecentAction]:
     rows = list(islice(run, SINGLY + 1))
     newest = rows[0]
     if len(rows) > SINGLY and newest.kind in DONE:
         kind = newest.object_key.partition("/")[0]
-        many = count(len(rows) + sum(1 for _ in run), kind, kind + ("es" if kind.endswith("s") else "s"))
-        yield _build_action(cluster, newest, f"{many} {DONE[newest.kind]}")
+        total, oldest = deque(enumerate(chain(rows, run), 1), maxlen=1).pop()
+        actor = " and ".join(sorted({actors.find(oldest), actors.find(newest)}))
+        many = count(total, kind, kind + ("es" if kind.endswith("s") else "s"))
+        yield _build_action(cluster, newest, actor, f"{many} {DONE[newest.kind]}")
         return
     for row in chain(rows, run):
         title = build_mark(row, {} if row.kind in DONE else row.payload)["title"]
-        yield _build_action(cluster, row, title)
+        yield _build_action(cluster, row, actors.find(row), title)
 
 
-def _build_action(cluster: Cluster, row: Event, text: str) -> RecentAction:
-    return RecentAction(cluster, row.seq, row.pk, row.actor, text)
+def _build_action(cluster: Cluster, row: Event, actor: str, text: str) -> RecentAction:
+    return RecentAction(cluster, row.seq, row.pk, actor, text)

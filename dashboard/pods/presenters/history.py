@@ -9,6 +9,7 @@ from scheduler.engine.explain.history import describe_deletion
 from scheduler.engine.formatting import age
 from scheduler.models import Event
 from scheduler.selectors.cycles import build_lineage_filter
+from scheduler.services.actors import ActorFinder
 
 LINES = 200
 SIGNS = {"bound": "tick", "unschedulable": "cross", "error": "warn"}
@@ -36,10 +37,11 @@ def load_history(cluster_id: int, key: str, up_to: int, limit: int = LINES) -> l
         kind="BindingAwaited"
     )
     rows = rows.filter(build_lineage_filter(cluster_id, up_to)).order_by("-seq")[:limit]
-    return [_describe_event(row) for row in rows]
+    actors = ActorFinder(cluster_id)
+    return [_describe_event(row, actors) for row in rows]
 
 
-def _describe_event(row: Event) -> Line:
+def _describe_event(row: Event, actors: ActorFinder) -> Line:
     payload = row.payload
     if row.kind == "PodMoved":
         return _describe_move(row)
@@ -70,7 +72,7 @@ def _describe_event(row: Event) -> Line:
     sign, text = texts.get(row.kind, ("out", "Removed from the queue"))
     if payload.get("cause") == "evicted":
         text = f"Evicted from {payload['by']}"
-    return Line(row.seq, row.at_us, sign, text, f"by {row.actor}" if row.actor else "")
+    return Line(row.seq, row.at_us, sign, text, f"by {actors.find(row)}" if row.actor else "")
 
 
 def _describe_move(row: Event) -> Line:

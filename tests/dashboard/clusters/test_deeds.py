@@ -4,10 +4,15 @@ import pytest
 from django.contrib.auth.models import User
 
 from dashboard.clusters.presenters.recent_actions import list_recent_actions
-from scheduler.models import Node
-from scheduler.services import cluster_reset, cycle_step, objects_apply, objects_delete
+from dashboard.pods.presenters.history import load_history
+from scheduler.admin.node_actions import taint
+from scheduler.models import Node, Pod
+from scheduler.services import cluster_reset, cycle_step, nodes_drain, objects_apply, objects_delete
+from scheduler.services.edit_runs import settle_edit
+from scheduler.services.history import versions
 from scheduler.services.nodes import nodes_cordon
 from tests.scheduler.builders import a_cluster, a_pod
+from tests.what_if.manifests import deployment
 
 pytestmark = [pytest.mark.django_db, pytest.mark.usefixtures("plain_static")]
 
@@ -69,3 +74,22 @@ def test_who_may_not_see_events_is_shown_none(cluster, client):
     nodes_cordon(cluster.pk, ["node-0"], "ada")
     client.force_login(User.objects.create_user("clerk", is_staff=True))
     assert "Node node-0 changed" not in client.get("/admin/").content.decode()
+
+
+def test_what_controllers_did_is_not_credited_to_the_user(cluster):
+    settle_edit(cluster.pk, objects_apply(cluster.pk, [deployment("api", 4, "10m")], "ada").last_seq, "ada")
+    actors = {action.text: action.actor for action in list_recent_actions(50)}
+    assert (actors["Deployment default/api added"], actors["4 Pods added"]) == ("ada", "a controller")
+    pod = Pod.objects.filter(name__startswith="api").first()
+    history = versions(cluster.pk, ("Pod", "default", pod.name))
+    assert [version.actor for version in history] == ["the simulation", "the scheduler", "a controller"]
+    assert load_history(cluster.pk, pod.key, history[0].seq)[-1].detail == "by a controller"
+
+
+def test_a_user_drains_and_deletes_but_a_controller_evicts_for_a_taint():
+    cluster = a_cluster(nodes=3, more=[a_pod(f"p{number}", nodeName=f"node-{number}") for number in range(3)])
+    nodes_drain(cluster.pk, ["node-0"], "ada")
+    objects_delete(cluster.pk, [("Pod", "default", "p1")], "ada", grace_period_seconds=30)
+    taint(cluster.pk, ["node-2"], "ada", [{"key": "a", "effect": "NoExecute"}])
+    actors = [versions(cluster.pk, ("Pod", "default", f"p{number}"))[0].actor for number in range(3)]
+    assert actors == ["ada", "ada", "a controller"]
