@@ -1,6 +1,6 @@
 """The confirmation page of a bulk action, which previews its effects and asks for its parameters."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -50,7 +50,7 @@ class ActionPage:
         self.button = button or title
         self.form: Any = None
 
-    def answer(self, form: type[forms.Form] = ConfirmationForm) -> dict[str, Any] | None:
+    def answer(self, form: Callable[[Any], forms.Form] = ConfirmationForm) -> dict[str, Any] | None:
         """Return the form's cleaned data if the user confirmed and the form is valid, otherwise None."""
         is_confirmed = CONFIRMED in self.request.POST
         self.form = form(self.request.POST if is_confirmed else None)

@@ -1,4 +1,4 @@
-"""Bulk admin actions on nodes: cordon, uncordon, drain, taint and clone. Evictions are previewed first."""
+"""Bulk admin actions on nodes: cordon, uncordon, drain, taint, untaint, label and clone."""
 
 from collections import Counter
 from collections.abc import Callable
@@ -7,17 +7,19 @@ from typing import Any
 
 from django.contrib import admin
 from django.db import models
+from django.forms import Form
 from django.http import HttpRequest, HttpResponse
 
 from scheduler import store
-from scheduler.admin.action_forms import CopiesForm, DrainForm, TaintForm
+from scheduler.admin.action_forms import CopiesForm, DrainForm, LabelForm, TaintForm, UntaintForm
 from scheduler.admin.action_page import SENTENCE, ActionPage, Preview
 from scheduler.admin.base import ObjectAdmin, actor_of
 from scheduler.admin.undoing import record_commit
 from scheduler.engine.commands import DeleteNodes, DrainNodes
 from scheduler.engine.errors import Invalid, Refused
 from scheduler.engine.formatting import count
-from scheduler.engine.objects.base import get_controller
+from scheduler.engine.objects import merge_patch
+from scheduler.engine.objects.base import Manifest, get_controller
 from scheduler.engine.objects.pods import is_static
 from scheduler.engine.state.evictions import Fate, PodEviction
 from scheduler.models import Cluster, Node
@@ -51,7 +53,7 @@ Rows = models.QuerySet[Node]
 
 
 class NodeActions(ObjectAdmin):
-    actions = ("cordon", "uncordon", "drain", "add_taint", "clone")
+    actions = ("cordon", "uncordon", "drain", "add_taint", "remove_taints", "change_labels", "clone")
 
     @admin.action(description="Cordon", permissions=["change"])
     def cordon(self, request: HttpRequest, rows: Rows) -> None:
@@ -85,6 +87,22 @@ class NodeActions(ObjectAdmin):
                 page.refuse(error)
         return page.shown(chosen(page.rows))
 
+    @admin.action(description="Remove taints…", permissions=["change"])
+    def remove_taints(self, request: HttpRequest, rows: Rows) -> HttpResponse | None:
+        manifests = rows.values_list("manifest", flat=True)
+        taints = {_format_taint(entry) for manifest in manifests for entry in _list_taints(manifest)}
+        if not taints:
+            self.show_message(request, "The selected nodes have no taints.")
+            return None
+        page = ActionPage(self, request, rows, f"Remove taints from {count(len(rows), 'node')}", "Remove")
+        return self._edit_nodes(page, rows, partial(UntaintForm, taints=taints), "Untainted", _remove_taints)
+
+    @admin.action(description="Change labels…", permissions=["change"])
+    def change_labels(self, request: HttpRequest, rows: Rows) -> HttpResponse | None:
+        keys = {key for manifest in rows.values_list("manifest", flat=True) for key in _get_labels(manifest)}
+        page = ActionPage(self, request, rows, f"Change the labels of {count(len(rows), 'node')}", "Change")
+        return self._edit_nodes(page, rows, partial(LabelForm, keys=keys), "Relabelled", _change_labels)
+
     @admin.action(description="Clone…", permissions=["add"])
     def clone(self, request: HttpRequest, rows: Rows) -> HttpResponse | None:
         page = ActionPage(self, request, rows, f"Clone {count(len(rows), 'node')}", "Clone")
@@ -95,6 +113,22 @@ class NodeActions(ObjectAdmin):
             made = node_clone(node.cluster_id, node.name, answer["copies"], actor_of(request))
             record_commit(request, node.cluster_id, made)
         self.show_message(request, f"Added {count(len(page.rows) * answer['copies'], 'node')}.")
+        return None
+
+    def _edit_nodes(
+        self, page: ActionPage, rows: Rows, form: Callable[[Any], Form], done: str, change: Callable[..., Manifest]
+    ) -> HttpResponse | None:
+        """Ask for the arguments of `change`, and then edit the nodes whose manifests it changes."""
+        answer = page.answer(form)
+        if answer is None:
+            return page.shown(chosen(page.rows))
+        edit = partial(change, **answer)
+        changed = [pk for pk, manifest in rows.values_list("pk", "manifest") if edit(manifest) != manifest]
+        try:
+            self._each(page.request, rows.filter(pk__in=changed), done, partial(_change_nodes, edit))
+        except (Refused, Invalid) as error:
+            page.refuse(error)
+            return page.shown(chosen(page.rows))
         return None
 
     def _each(self, request: HttpRequest, rows: Rows, done: str, act: Callable[..., Committed]) -> None:
@@ -116,7 +150,36 @@ def taint(cluster_id: int, names: list[str], actor: str, taints: list[dict[str, 
         remaining = [one for one in spec.get("taints") or () if (one.get("key"), one.get("effect")) not in new]
         return {**manifest, "spec": {**spec, "taints": [*remaining, *taints]}}
 
+    return _change_nodes(edit, cluster_id, names, actor)
+
+
+def _change_nodes(edit: Callable[[Manifest], Manifest], cluster_id: int, names: list[str], actor: str) -> Committed:
     return objects_change(cluster_id, [("Node", "", name) for name in names], edit, actor)
+
+
+def _list_taints(manifest: Manifest) -> list[Manifest]:
+    return (manifest.get("spec") or {}).get("taints") or []
+
+
+def _format_taint(entry: Manifest) -> str:
+    value = f"={entry['value']}" if entry.get("value") else ""
+    return f"{entry.get('key')}{value}:{entry.get('effect')}"
+
+
+def _remove_taints(manifest: Manifest, taints: list[str]) -> Manifest:
+    remaining = [entry for entry in _list_taints(manifest) if _format_taint(entry) not in taints]
+    if remaining == _list_taints(manifest):
+        return manifest
+    return merge_patch(manifest, {"spec": {"taints": remaining or None}})
+
+
+def _get_labels(manifest: Manifest) -> dict[str, str]:
+    return manifest["metadata"].get("labels") or {}
+
+
+def _change_labels(manifest: Manifest, labels: dict[str, str], removed: list[str]) -> Manifest:
+    changed = merge_patch(manifest, {"metadata": {"labels": dict.fromkeys(removed) | labels}})
+    return manifest if _get_labels(changed) == _get_labels(manifest) else changed
 
 
 def chosen(rows: list[Node], *says: str) -> Preview:

@@ -39,7 +39,12 @@ def addresses(cluster: Any) -> list[str]:
 
 def asked(page: Page, cluster: Any) -> Iterator[str]:
     """The pages between an action and its doing, opened one after the other."""
-    for model, action in (("node", "drain"), ("node", "add_taint"), ("pod", "delete_selected")):
+    for model, action in (
+        ("node", "drain"),
+        ("node", "add_taint"),
+        ("node", "change_labels"),
+        ("pod", "delete_selected"),
+    ):
         page.goto(f"{page.url.partition('/admin/')[0]}/admin/scheduler/{model}/?cluster__id__exact={cluster.pk}")
         for box in page.locator("input.action-select").all():
             box.check()

@@ -87,6 +87,35 @@ def test_a_taint_that_makes_no_sense_is_told_and_changes_nothing(cells, message,
     assert head(cluster) == before
 
 
+def test_the_selected_taints_are_removed_from_the_nodes_that_have_them(cluster, admin_client):
+    taints = [{"key": "team", "value": "a", "effect": effect} for effect in ("NoSchedule", "PreferNoSchedule")]
+    node_actions.taint(cluster.pk, ["node-0"], "", taints)
+    nodes = the(Node, cluster, "node-0", "node-1")
+    assert "Select at least one" in asked(run_action(admin_client, Node, "remove_taints", nodes, _confirmed="1"))
+    run_action(admin_client, Node, "remove_taints", nodes, _confirmed="1", taints=["team=a:NoSchedule"])
+    assert {node.taints for node in Node.objects.all()} == {"team=a:PreferNoSchedule", ""}
+    assert "Untainted 1 node." in admin_client.get(page(Node)).text
+
+
+def test_labels_are_set_and_removed_on_many_nodes(cluster, admin_client):
+    def change_labels(key, *removed):
+        fields = {"labels-key": [key], "labels-value": [key], "removed": removed}
+        return run_action(admin_client, Node, "change_labels", Node.objects.all(), _confirmed="1", **fields)
+
+    expected = [node.manifest["metadata"]["labels"] | {"new": "new"} for node in Node.objects.all()]
+    change_labels("old")
+    change_labels("new", "old")
+    assert "at least one label" in asked(change_labels(""))
+    assert "both set and removed" in asked(change_labels("new", "new"))
+    assert "Invalid value" in asked(change_labels("a b", "new"))
+    assert [node.manifest["metadata"]["labels"] for node in Node.objects.all()] == expected
+
+
+def test_a_list_names_what_it_counts(cluster, admin_client):
+    assert ">2 nodes (<a" in admin_client.get(page(Node), {"q": "node"}, follow=True).text
+    assert "Show all pods" in admin_client.get(page(Pod), {"q": "absent"}, follow=True).text
+
+
 def test_nodes_are_cloned(cluster, admin_client):
     assert "Copies" in asked(run_action(admin_client, Node, "clone", the(Node, cluster, "node-1")))
     run_action(admin_client, Node, "clone", the(Node, cluster, "node-1"), _confirmed="1", copies="3")
@@ -170,6 +199,8 @@ NEEDED = [
     (Node, "cordon", "change_node"),
     (Node, "drain", "change_node"),
     (Node, "add_taint", "change_node"),
+    (Node, "remove_taints", "change_node"),
+    (Node, "change_labels", "change_node"),
     (Node, "clone", "add_node"),
     (Node, "delete_selected", "delete_node"),
     (Pod, "activate", "change_pod"),
