@@ -11,8 +11,10 @@ from scheduler.engine.explain.history import describe_deletion
 from scheduler.engine.explain.report import node_sums
 from scheduler.engine.explain.unknown import is_unsupported
 from scheduler.engine.formatting import age, count, format_together, list_some, strip_controls
+from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.runtime.diagnosis import merge_rejections
+from scheduler.engine.state.job_failures import JOB_BACKOFF, describe_assumed_exit
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.termination import is_cut_off, list_awaited_pods
 from scheduler.management.simulating import Run
@@ -104,12 +106,15 @@ def _format_evictions(run: Run) -> list[str]:
 
 
 def list_run_notes(run: Run) -> Iterator[str]:
-    """Yield the steps that had no effect, and what would still happen to pods after the end of the run."""
+    """Yield the steps that had no effect, assumptions, and what would still happen to pods after the run."""
     state = run.simulation
     for step in run.journal.refused[:MAX_PENDING_SHOWN]:
         yield f"warning: the scenario could not {step.action} {step.object_kind} {step.name}: {step.refused}"
     if unlisted := len(run.journal.refused[MAX_PENDING_SHOWN:]):
         yield f"warning: the scenario could not play {count(unlisted, 'more step')}"
+    for job in state.objects("Job"):
+        if JOB_BACKOFF in job.annotations and (assumption := describe_assumed_exit(state, get_key("Job", job))):
+            yield f"Assumed: {assumption}"
     if steps := len(state.agenda):
         yield f"Not played: {count(steps, 'step')} of the scenario."
     timers = {

@@ -43,6 +43,7 @@ from scheduler.engine.settings import set_version
 from scheduler.engine.simulation.batch import SETTINGS, iterate_attempts, list_queued_pods
 from scheduler.engine.simulation.driver import Wait
 from scheduler.engine.simulation.simulation import Simulation
+from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.engine.state.owners import MANAGED
 from scheduler.engine.state.parts import OpenCycle
 from scheduler.management.offline import Input, Unreadable
@@ -365,7 +366,9 @@ def _collect_workloads(run: Run) -> None:
     summaries = summarize_workloads(run.simulation)
     for key, workload in summaries.items() if run.runs_controllers else ():
         has_new_pods = any(pod.key in journal.nodes and pod.key not in run.arriving for pod in workload.pods)
-        if key not in known and (has_new_pods or key in run.scripted_objects):
+        stored = run.simulation.cluster.get(*key)
+        has_job_failures = stored is not None and JOB_BACKOFF in stored.annotations
+        if key not in known and (has_new_pods or has_job_failures or key in run.scripted_objects):
             run.workloads.append(workload)
     remaining = (summaries[workload.key] for workload in run.workloads if workload.key in summaries)
     run.replicas = [pod.key for workload in remaining for pod in workload.pods if pod.key in journal.nodes]

@@ -35,7 +35,7 @@ from scheduler.engine.objects.nodes import is_down
 from scheduler.engine.objects.pods import is_active, is_node_bound
 from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.disruption import is_ready
-from scheduler.engine.state.job_failures import check_job
+from scheduler.engine.state.job_failures import check_job, describe_assumed_exit
 from scheduler.engine.state.objects import has_matching_profile
 from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.values.requests import pod_requests
@@ -275,6 +275,9 @@ class Assessment:
         never_terminate = any(pod.node_name in self.lost for pod in moved)
         failure, doubt = check_job(state, key, len(moved) - excused, never_terminate=never_terminate)
         caveat = Caveat.unknown("job-disruption", doubt) if doubt else None
+        has_killed_pods = len(moved) > excused and not never_terminate
+        if has_killed_pods and (assumption := describe_assumed_exit(state, key)):
+            self.add(Caveat.assumption("exit-code", assumption, subject=key))
         if failure:
             result.after = 0
         failure = failure or self.failures.get(key, "")

@@ -1,10 +1,11 @@
 """How a Job takes the loss of running pods: it backs off, and may fail. Source: v1.34.1 pkg/controller/job."""
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from scheduler.engine.clock import SECOND_US, parse_time, to_rfc3339
-from scheduler.engine.objects import ObjectKey, Pod, Workload
-from scheduler.engine.objects.base import read_field
+from scheduler.engine.objects import Node, ObjectKey, Pod, Workload
+from scheduler.engine.objects.base import Manifest, read_field
+from scheduler.engine.objects.nodes import get_readiness
 from scheduler.engine.state.objects import has_active_controller, patch
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
@@ -13,6 +14,15 @@ from scheduler.engine.values.integers import parse_whole_number
 JOB_BACKOFF = "podium.dev/backoff"
 """A Job's annotation with the number of its failures since the last success, and the time of the last one."""
 _FIRST_BACKOFF_US, _LONGEST_BACKOFF_US = 10 * SECOND_US, 600 * SECOND_US
+_EXIT_CODE = 137  # SIGKILL, because a simulated pod uses up its grace period
+_STOPPED_CONDITIONS = {"PodScheduled": "True", "Initialized": "True", "Ready": "False", "ContainersReady": "False"}
+
+
+class _Ruling(NamedTuple):
+    """What a podFailurePolicy does about a lost pod, and whether another exit code might change that."""
+
+    action: str
+    reads_exit_code: bool
 
 
 def check_job(
@@ -25,36 +35,69 @@ def check_job(
     job = state.cluster.get(*key)
     if key[0] != "Job" or not isinstance(job, Workload) or not lost_pods:
         return "", ""
-    spec = job.spec
     if never_terminate and awaits_stopped_pods(job):
         return "The Job replaces a pod only once it has failed, which a pod on an unreachable node never does.", ""
-    action = _find_policy_action(job, is_eviction)
-    if action == "Ignore":
+    return _judge_loss(job, _match_policy(job, is_eviction), lost_pods)
+
+
+def describe_assumed_exit(state: SimulationState, key: ObjectKey) -> str:
+    """Return what is assumed about the exit code of a Job's evicted pod, or "" if no rule reads it."""
+    job = state.cluster.get(*key)
+    if key[0] != "Job" or not isinstance(job, Workload) or not _match_policy(job, is_eviction=True).reads_exit_code:
+        return ""
+    return f"For the podFailurePolicy of Job {key[1]}/{key[2]}, a killed container exits with code {_EXIT_CODE}."
+
+
+def _judge_loss(job: Workload, ruling: _Ruling, lost_pods: int) -> tuple[str, str]:
+    if ruling.action == "Ignore":
         return "", ""
-    if action == "FailJob":
-        return "Its podFailurePolicy fails the Job when a pod is disrupted.", ""
-    if action == "unknown":
-        return "", "Its podFailurePolicy may fail the Job when a pod is killed."
-    if spec.backoff_limit_per_index is not None:
-        return "", "An evicted pod counts against backoffLimitPerIndex, which is not simulated."
-    limit, failed = read_field(spec.backoff_limit, int, 6), read_field((job.status or {}).get("failed"), int, 0)
-    if failed + lost_pods > limit:
+    if ruling.action == "FailJob":
+        assumption = f", assuming exit code {_EXIT_CODE}" if ruling.reads_exit_code else ""
+        return f"Its podFailurePolicy fails the Job when a pod is disrupted{assumption}.", ""
+    is_per_index = job.spec.backoff_limit_per_index is not None
+    limit = read_field(job.spec.backoff_limit, int, 2**31 - 1 if is_per_index else 6)
+    if read_field((job.status or {}).get("failed"), int, 0) + lost_pods > limit:
         return f"Evicted pods count as failures, so the Job exceeds its backoffLimit of {limit} and fails.", ""
+    if is_per_index:
+        return "", "An evicted pod counts against backoffLimitPerIndex, which is not simulated."
     return "", ""
 
 
-def _find_policy_action(job: Workload, is_eviction: bool) -> str:
-    """Return what the podFailurePolicy does about a deleted pod: "Ignore", "FailJob", "Count" or "unknown"."""
-    for rule in read_field(read_field(job.spec.pod_failure_policy, dict, {}).get("rules"), list[dict[str, Any]], []):
-        conditions = read_field(rule.get("onPodConditions"), list[dict[str, Any]], [])
-        is_disruption = any(condition.get("type") == "DisruptionTarget" for condition in conditions)
-        if is_disruption and not is_eviction:
-            continue
-        if is_disruption and rule.get("action") in ("Ignore", "FailJob"):
-            return str(rule["action"])
-        if rule.get("action") in ("FailJob", "FailIndex"):
-            return "unknown"
-    return "Count"
+def _match_policy(job: Workload, is_eviction: bool, has_kubelet: bool = True) -> _Ruling:
+    """Return the action of the first rule that a deleted pod matches, or "Count". Source: matchPodFailurePolicy.
+
+    Without a kubelet, nothing reports exit codes.
+    """
+    conditions = dict(_STOPPED_CONDITIONS) if has_kubelet else {}
+    if is_eviction:
+        conditions["DisruptionTarget"] = "True"
+    reads_exit_code = False
+    for rule in read_field(read_field(job.spec.pod_failure_policy, dict, {}).get("rules"), list[Manifest], []):
+        if requirement := read_field(rule.get("onExitCodes"), Manifest, {}):
+            if not has_kubelet or _has_completed(job, requirement.get("containerName")):
+                continue
+            reads_exit_code = True
+            is_listed = _EXIT_CODE in read_field(requirement.get("values"), list[int], [])
+            matches = requirement.get("operator") == ("In" if is_listed else "NotIn")
+        else:
+            patterns = read_field(rule.get("onPodConditions"), list[Manifest], [])
+            matches = any(_has_condition(conditions, pattern) for pattern in patterns)
+        if matches:
+            return _Ruling(str(rule.get("action")), reads_exit_code)
+    return _Ruling("Count", reads_exit_code)
+
+
+def _has_condition(conditions: dict[str, str], pattern: Manifest) -> bool:
+    return conditions.get(str(pattern.get("type"))) == (pattern.get("status") or "True")
+
+
+def _has_completed(job: Workload, container_name: object) -> bool:
+    """Return whether the name is that of an init container that is no sidecar. Its code is 0, which no rule matches."""
+    spec = read_field((job.spec.template or {}).get("spec"), Manifest, {})
+    return any(
+        container.get("name") == container_name and container.get("restartPolicy") != "Always"
+        for container in read_field(spec.get("initContainers"), list[Manifest], [])
+    )
 
 
 def awaits_stopped_pods(job: Workload) -> bool:
@@ -77,13 +120,15 @@ def count_job_failure(state: SimulationState, pod: Pod, cause: str, by: str, *, 
     if not is_due or state.settings.behavior.is_classic:
         return
     now, is_eviction = to_rfc3339(state.now_us), cause in ("evicted", "preempted")
-    action = _find_policy_action(job, is_eviction)
+    node = state.cluster.get("Node", "", pod.node_name)
+    has_kubelet = isinstance(node, Node) and get_readiness(node) != "Unknown"
+    ruling = _match_policy(job, is_eviction, has_kubelet)
     status: dict[str, Any] = {}
-    if action != "Ignore":
+    if ruling.action != "Ignore":
         status["failed"] = read_field((job.status or {}).get("failed"), int, 0) + 1
-    message, _ = check_job(state, key, 1, never_terminate=False, is_eviction=is_eviction)
+    message, _ = _judge_loss(job, ruling, 1)
     if message:
-        reason = "PodFailurePolicy" if action == "FailJob" else "BackoffLimitExceeded"
+        reason = "PodFailurePolicy" if ruling.action == "FailJob" else "BackoffLimitExceeded"
         failed = {"type": "Failed", "status": "True", "reason": reason, "message": message, "lastTransitionTime": now}
         status |= {"conditions": [failed], "active": 0, "ready": 0}
     annotations = {JOB_BACKOFF: f"{_read_backoff(job)[0] + 1} {now}"}

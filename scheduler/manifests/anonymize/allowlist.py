@@ -57,7 +57,7 @@ PARTS = DISKS | _words("""
     ordinals scaleStrategy statefulSetTemplate advancedStatefulSetTemplate cloneSetTemplate deploymentTemplate topology
     subsets subsetStatuses nodeSelectorTerm patch scheduleStrategy adaptive manualUpdate updateStatus
     jobTemplate scopeSelector image restartPolicyRules exitCodes state waiting hostPath local podFailurePolicy rules
-    onPodConditions lastState terminated metrics resource target securityContext capabilities seccompProfile
+    onPodConditions onExitCodes lastState terminated metrics resource target securityContext capabilities seccompProfile
     appArmorProfile windowsOptions os nfs cephfs fc flexVolume
     schedulingGroup workloadRef schedulingPolicy podGroups policy basic gang schedulingConstraints
 """)
@@ -96,6 +96,7 @@ REFERENCES = {
         "node": "nodeName nominatedNodeName nodeID",
         "machine": "providerID",
         "pod": "disruptedPods podsToDelete",
+        "container": "containerName",
         "subset": "partitions",
         "uid": "uid",
         "scheduler": "schedulerName",

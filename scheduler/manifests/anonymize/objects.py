@@ -84,7 +84,7 @@ class Anonymiser:
             return made if made or field in kept.PARTS else None
         if field in kept.PLAIN or (field == "value" and not called):  # that of a PriorityClass
             return value
-        if called == "exitCodes" and isinstance(value, int):
+        if called in ("exitCodes", "onExitCodes") and isinstance(value, int):
             return value
         return self._text(called, part, field, value) if isinstance(value, str) else None
 
