@@ -1,8 +1,12 @@
 """Parses and validates scenario files, which list timed changes to a cluster. It does not write to the database."""
 
+import json
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
+
+import msgspec
 
 from scheduler.engine.clock import duration_us, from_rfc3339
 from scheduler.engine.errors import Invalid
@@ -24,6 +28,7 @@ ACTIONS = tuple(FILE_ACTIONS)
 WRITING = tuple(name for name, action in FILE_ACTIONS.items() if action.takes != "name")
 MAX_STEPS = 10_000
 _MAX_ERRORS = 20
+_ESCAPE = re.compile(r"\\\\|(\\ud[89ab][0-9a-f]{2}\\ud[c-f][0-9a-f]{2})", re.IGNORECASE)
 FIELDS = {"at", "action", "object", "repeat"}
 DURATION = "expected a duration such as 90s, 1m30s or 250ms"
 
@@ -97,7 +102,8 @@ def read_scenario(name: str, text: str | bytes, limits: Limits = DEFAULT, *, str
             text = decode_text(name, text)
         if table := find_table(text, TRACE_COLUMNS):
             return _convert_trace(name, scenario_name, table)
-        items = list(read_yaml(name, strip_surroundings(text), limits, expected="expected a list of steps"))
+        text = _join_surrogates(strip_surroundings(text))
+        items = list(read_yaml(name, text, limits, expected="expected a list of steps"))
     except FileError as error:
         raise ScenarioError([error.fault]) from None
     if len(items) != 1:
@@ -113,6 +119,15 @@ def read_scenario(name: str, text: str | bytes, limits: Limits = DEFAULT, *, str
             break
     file.raise_errors()
     return file
+
+
+def _join_surrogates(text: str) -> str:
+    """Decode the pairs of escapes with which JSON writes a character such as an emoji, because YAML refuses them."""
+    try:
+        msgspec.json.decode(text, type=msgspec.Raw)
+    except (ValueError, msgspec.DecodeError, RecursionError):
+        return text
+    return _ESCAPE.sub(lambda match: json.loads(f'"{match[1]}"') if match[1] else match[0], text)
 
 
 def _convert_trace(name: str, scenario_name: str, table: Table) -> ScenarioFile:

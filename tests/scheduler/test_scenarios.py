@@ -1,5 +1,7 @@
 """Scenario files: read, refused by line and field, planned, and played by a run."""
 
+import json
+
 import pytest
 
 from scheduler import store
@@ -79,6 +81,12 @@ def test_repetitions_are_numbered_and_spaced():
         ("rush-2", 10_500_000),
         ("rush-3", 11_000_000),
     ]
+
+
+@pytest.mark.parametrize("note", ["\U0001f680", r"\ud83d\ude80", "\\\U0001f680"])
+def test_json_escapes_keep_their_meaning(note):
+    pod = {"kind": "Pod", "metadata": {"name": "a", "annotations": {"note": note}}}
+    assert read_scenario("s.json", json.dumps([{"at": "1s", "object": pod}])).steps[0].manifest == pod
 
 
 def test_too_many_steps_are_refused():
