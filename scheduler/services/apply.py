@@ -89,7 +89,8 @@ def _merge(stored: Manifest, manifest: Manifest) -> Manifest:
     if LAST_APPLIED in annotations:
         applied = merge_patch(manifest, {"metadata": {"annotations": {LAST_APPLIED: None}}, "status": None})
         annotations[LAST_APPLIED] = msgspec.json.encode(applied).decode()
-    return stored if are_equivalent(merged, stored) else merged
+    keeps_template = merged["spec"].get("template") == stored.get("spec", {}).get("template")
+    return stored if keeps_template and are_equivalent(merged, stored) else merged
 
 
 def _restore_masked(key: ObjectKey, manifest: Manifest, stored: Manifest | None) -> Manifest:

@@ -171,7 +171,9 @@ def _is_side_effect(row: Event) -> bool:
         owners = {owner.get("kind") for owner in metadata.get("ownerReferences") or ()}
         if kind == "ResourceClaim":
             return "Pod" in owners and not metadata.get("creationTimestamp")
-        return "CronJob" in owners or (kind in BINDING and not metadata.get("creationTimestamp"))
+        return "CronJob" in owners or (
+            kind in (*BINDING, "ControllerRevision") and not metadata.get("creationTimestamp")
+        )
     if row.kind == "ObjectPatched" and kind == "Pod":
         status = row.payload["patch"].get("status") or {}
         reasons = {condition.get("reason") for condition in status.get("conditions") or ()}
@@ -179,7 +181,8 @@ def _is_side_effect(row: Event) -> bool:
     if row.kind == "ObjectPatched" and kind == "Job":
         annotations = (row.payload["patch"].get("metadata") or {}).get("annotations") or {}
         return bool(annotations.get(JOB_BACKOFF))
-    return row.kind == "ObjectPatched" and kind in (*BINDING, "Node", "PodDisruptionBudget", "ResourceClaim")
+    dependent_kinds = (*BINDING, "Node", "PodDisruptionBudget", "ResourceClaim", "ControllerRevision")
+    return row.kind == "ObjectPatched" and kind in dependent_kinds
 
 
 def _by_controller(row: Event, before: list[Event]) -> bool:

@@ -6,13 +6,14 @@ These functions run while log events are applied or replayed, so they must not m
 from __future__ import annotations
 
 from scheduler.engine.clock import SECOND_US
-from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, UnitedDeployment
+from scheduler.engine.objects import KubernetesObject, ObjectKey, Pod, UnitedDeployment, Workload
 from scheduler.engine.objects.pods import is_stopping
 from scheduler.engine.objects.uniteddeployment import get_subset_name
 from scheduler.engine.queue.entry import UNSCHEDULABLE
 from scheduler.engine.state.owners import MANAGED, Owners, controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER, Work
+from scheduler.engine.workloads.in_place import read_in_place_policy
 
 SCAN_US = 10 * SECOND_US
 """How long node autoscalers collect waiting pods before they act."""
@@ -90,6 +91,15 @@ def on_bound(state: SimulationState, pod: Pod) -> None:
     if state.owners is not None and (owner := controller_of(pod)) is not None:
         state.owners.changed(pod, owner)
         state.work.readying.mark(pod.key, state.now_us + state.settings.ready_us)
+
+
+def on_updated_in_place(state: SimulationState, pod: Pod) -> None:
+    """Schedule the pod to be ready again, after its workload's grace period and the time that a pod needs to start."""
+    key = controller_of(pod)
+    workload = state.cluster.get(*key) if key else None
+    if state.owners is not None and isinstance(workload, Workload):
+        grace_us = read_in_place_policy(workload.spec.update_strategy).grace_seconds * SECOND_US
+        state.work.readying.mark(pod.key, state.now_us + grace_us + state.settings.ready_us)
 
 
 def on_attempt(state: SimulationState, key: str) -> None:

@@ -13,6 +13,7 @@ from scheduler.engine.objects import ControllerRevision, KubernetesObject, Objec
 from scheduler.engine.objects.base import read_field
 from scheduler.engine.state.objects import patch, remove
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.uniteddeployment.templates import is_same_template
 
 KIND = "ControllerRevision"
 LIMIT = 10
@@ -32,13 +33,14 @@ def sync_updated_revision(
 ) -> str:
     """Return the name of the template's revision, creating the revision or renumbering it as the newest if needed."""
     known = list_revisions(state, owner)
-    if (imported := _find_imported_revision(state, owner, workload, template, known)) is not None:
-        return imported
-    # As upstream, an equal revision is reused whatever its hash.
-    equal = (revision.name for revision in known if not revision.is_imported and revision.template == template)
-    name = next(equal, None) or _name(state, owner, workload, template, {one.name for one in known})
+    same = _find_same_revision(owner, workload, template, known)
+    if same is not None and same.is_imported:
+        return _get_pod_label(state, owner, same)
+    if same is None and (reported := _find_reported_revision(state, owner, workload, known)) is not None:
+        return reported
+    name = same.name if same else _name(state, owner, workload, template, {revision.name for revision in known})
     newest = known[-1].revision if known else 0
-    same = next((one for one in known if one.name == name), None)
+    same = next((revision for revision in known if revision.name == name), None)
     if same is None:
         create_revision(state, owner, workload, name, newest + 1, {"spec": template}, dict(workload.labels))
     elif same.revision != newest:
@@ -46,27 +48,31 @@ def sync_updated_revision(
     return name
 
 
-def _find_imported_revision(
-    state: SimulationState,
+def _find_same_revision(
     owner: ObjectKey,
     workload: KubernetesObject,
     template: dict[str, Any],
     known: list[ControllerRevision],
+) -> ControllerRevision | None:
+    """Return a revision of this template, whatever its hash: the one in the status, an exact copy, or the newest."""
+    running = status_of(workload).get("updateRevision")
+    ranked = sorted(known[::-1], key=lambda revision: (revision.name != running, revision.template != template))
+    return next((revision for revision in ranked if is_same_template(owner[0], revision.template, template)), None)
+
+
+def _find_reported_revision(
+    state: SimulationState, owner: ObjectKey, workload: KubernetesObject, known: list[ControllerRevision]
 ) -> str | None:
-    """Return the revision label that the real controller gave this template, so that its pods are not replaced."""
-    for revision in reversed(known):
-        if revision.is_imported and revision.template == template:
-            return _get_pod_label(owner, revision)
+    """Return the revision label that the real controller gave an unedited template, so that its pods stay."""
     status = status_of(workload)
     was_edited = (workload.metadata.generation or 1) > (read_status_count(status, "observedGeneration") or 1)
     if was_edited or not all(one.is_imported for one in known):
         return None
     pods = owned_pods(state, owner)
     if name := read_field(status.get("updateRevision"), str, ""):
-        short_hash = name.rpartition("-")[2]  # OpenKruise may label pods with only the hash
-        return short_hash if short_hash in pods.revisions else name
+        return _shorten_as_pods_do(state, owner, name)
     if known:
-        label = _get_pod_label(owner, known[-1])
+        label = _get_pod_label(state, owner, known[-1])
         if known[-1].data or label in pods.revisions:  # an anonymised revision has lost its data and its hash
             return label
     if not len(pods) or (
@@ -76,8 +82,18 @@ def _find_imported_revision(
     return max(pods, key=lambda pod: pod.created_us or 0).revision
 
 
-def _get_pod_label(owner: ObjectKey, revision: ControllerRevision) -> str:
-    return revision.name.rpartition("-")[2] if owner[0] == "DaemonSet" and revision.is_imported else revision.name
+def _get_pod_label(state: SimulationState, owner: ObjectKey, revision: ControllerRevision) -> str:
+    if not revision.is_imported:
+        return revision.name
+    if owner[0] == "DaemonSet":
+        return revision.name.rpartition("-")[2]
+    return _shorten_as_pods_do(state, owner, revision.name)
+
+
+def _shorten_as_pods_do(state: SimulationState, owner: ObjectKey, name: str) -> str:
+    """OpenKruise may label pods with only the hash."""
+    short_hash = name.rpartition("-")[2]
+    return short_hash if short_hash in owned_pods(state, owner).revisions else name
 
 
 def _name(
@@ -92,13 +108,21 @@ def _name(
 
 def template_of(state: SimulationState, owner: ObjectKey, revision: str) -> dict[str, Any] | None:
     """Return the pod template stored in the named ControllerRevision, or None if it does not exist."""
-    found = state.cluster.get(KIND, owner[1], revision)
-    return found.template if isinstance(found, ControllerRevision) else None
+    stored = find_revision(state, owner, revision)
+    return stored.template if stored else None
+
+
+def find_revision(state: SimulationState, owner: ObjectKey, label: str) -> ControllerRevision | None:
+    """Return the workload's revision with this name or hash."""
+    revision = state.cluster.get(KIND, owner[1], label) or state.cluster.get(KIND, owner[1], f"{owner[2]}-{label}")
+    return revision if isinstance(revision, ControllerRevision) else None
 
 
 def prune_revisions(state: SimulationState, owner: ObjectKey, used: set[str], limit: int | None) -> None:
     """Delete the workload's oldest revisions that are not in `used`, keeping `limit` of them (10 by default)."""
-    unused = [one for one in list_revisions(state, owner) if _get_pod_label(owner, one) not in used]
+    unused = [
+        one for one in list_revisions(state, owner) if used.isdisjoint((one.name, _get_pod_label(state, owner, one)))
+    ]
     keep = LIMIT if limit is None else limit
     for one in unused[: max(len(unused) - keep, 0)] if keep >= 0 else ():
         remove(state, KIND, one.namespace or "default", one.name, cause="history")

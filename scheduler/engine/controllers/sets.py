@@ -9,8 +9,11 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
+from msgspec.structs import replace
+
 from scheduler.engine.controllers import revisions
 from scheduler.engine.controllers.creation import create_claim, generate_name, make_first_replica, make_pod, spec_of
+from scheduler.engine.controllers.in_place import update_pods_in_place
 from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
 from scheduler.engine.controllers.writing import apply_actions, delete_pods, read_status_count, status_of, write_counts
 from scheduler.engine.objects import ObjectKey, Workload
@@ -20,6 +23,7 @@ from scheduler.engine.state.policies import Policies
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.actions import PodCreation, PodDeletion, ReconcileActions
 from scheduler.engine.workloads.clone_set import DesiredCloneSet, plan_clone_set
+from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
 from scheduler.engine.workloads.job import plan_job
 from scheduler.engine.workloads.replica_set import plan_replica_set
 from scheduler.engine.workloads.stateful_set import DesiredStatefulSet, plan_stateful_set
@@ -98,8 +102,14 @@ def _reconcile_with_revisions(
     pods = owned_pods(state, key)
     used = {current, updated, *pods.revisions}
     wanted = decide(pods, current, updated, state.now_us)
+    error = None
+    if wanted.deletes and key[0] in IN_PLACE_KINDS:
+        deletions, error = update_pods_in_place(state, key, workload, updated, wanted.deletes)
+        wanted = replace(wanted, deletes=deletions)
     waits = apply_actions(state, key, wanted, partial(_create_pod_at_revision, state, Policies(state), key, workload))
     revisions.prune_revisions(state, key, used, workload.spec.revision_history_limit)
+    if error is not None:
+        raise error
     return waits
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 
 import msgspec
-from msgspec.json import encode
 
 from scheduler.engine.clock import to_rfc3339
 from scheduler.engine.commands import UpdateObject
@@ -14,6 +13,8 @@ from scheduler.engine.controllers.creation import ReconcileFailed, generate_name
 from scheduler.engine.controllers.pod_views import owned_pods
 from scheduler.engine.controllers.revisions import KIND as REVISION_KIND
 from scheduler.engine.controllers.revisions import create_revision
+from scheduler.engine.controllers.running_revisions import record_running_revision
+from scheduler.engine.controllers.subset_templates import find_stored_template
 from scheduler.engine.controllers.writing import write_status
 from scheduler.engine.objects import ControllerRevision, ObjectKey, UnitedDeployment, Workload, decode
 from scheduler.engine.objects import uniteddeployment as united
@@ -27,12 +28,12 @@ from scheduler.engine.state.termination import delete_gracefully
 from scheduler.engine.uniteddeployment.actions import Delete, InjectedErrors
 from scheduler.engine.uniteddeployment.adapter import read_subset
 from scheduler.engine.uniteddeployment.adoption import Candidate, Ownership
+from scheduler.engine.uniteddeployment.imported import read_revision
 from scheduler.engine.uniteddeployment.observation import SubsetsUnreadable, observe_subsets
 from scheduler.engine.uniteddeployment.reconcile import ObservedState, ReconcileResult, reconcile
 from scheduler.engine.uniteddeployment.revisions import Revision
 from scheduler.engine.uniteddeployment.state import ExistingSubset
 from scheduler.engine.validation import validate
-from scheduler.engine.validation.equivalence import are_equivalent
 
 FAIL_ANNOTATION_PREFIX = "podium.dev/fail-"
 """The prefix of the annotations that list the subsets whose API calls should fail, for simulating errors.
@@ -130,7 +131,7 @@ def stored_revisions(state: SimulationState, key: ObjectKey, owners: Owners) -> 
     found = [state.cluster.get(*one) for one in owners.of(key, REVISION_KIND)]
     histories = [one for one in found if isinstance(one, ControllerRevision)]
     histories.sort(key=lambda one: (one.metadata.creation_timestamp or "", one.name))
-    return tuple(Revision(one.name, one.revision, _read_revision_text(one), one.labels) for one in histories)
+    return tuple(map(read_revision, histories))
 
 
 def parse_injected_errors(annotations: dict[str, str]) -> InjectedErrors:
@@ -194,14 +195,15 @@ def _delete(state: SimulationState, key: ObjectKey, deletes: Iterable[Delete]) -
 def _update(state: SimulationState, kind: WorkloadKind, manifest: Manifest) -> None:
     """Validate and write a workload update. As in the API server, an update that changes nothing is skipped."""
     metadata = manifest["metadata"]
-    old = state.cluster.get(kind.label, metadata.get("namespace") or "default", metadata["name"])
-    if isinstance(old, Workload) and are_equivalent(old.spec.template, manifest["spec"]["template"], "template"):
-        # The API server would fill in the same defaults again, so no rollout starts.
-        manifest = manifest | {"spec": manifest["spec"] | {"template": old.spec.template}}
+    key = kind.label, metadata.get("namespace") or "default", metadata["name"]
+    old = state.cluster.get(*key)
+    assert isinstance(old, Workload)
+    manifest = manifest | {"spec": manifest["spec"] | {"template": find_stored_template(state, key, old, manifest)}}
     if old != decode(kind.label, manifest):
         if errors := validate(kind.label, manifest):
             raise errors[0]
         update(state, UpdateObject(kind.label, manifest))
+        record_running_revision(state, key, old)
 
 
 def _write_revisions(
@@ -223,8 +225,3 @@ def _write_revisions(
             patch(state, REVISION_KIND, held, {"revision": one.number})
     for name in [one for one in known if one not in kept]:
         remove(state, REVISION_KIND, key[1], name, cause="history")
-
-
-def _read_revision_text(revision: ControllerRevision) -> str:
-    """Return a revision's template as JSON text, whether Podium stored it as text or OpenKruise as a patch."""
-    return str((revision.data or {}).get("text") or encode(revision.template, order="sorted").decode())

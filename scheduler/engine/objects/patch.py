@@ -13,6 +13,8 @@ from scheduler.engine.objects.kinds import decode
 from scheduler.engine.objects.pods import DELETED_BY, DELETION_CAUSE
 from scheduler.engine.objects.workloads import Workload
 
+BY_NAME = "$byName"
+"""Extends merge patches: `{BY_NAME: {name: patch}}` changes the named items of a list, and keeps their other fields."""
 _IDENTITY_FIELDS = ("uid", "creationTimestamp", "resourceVersion", "deletionTimestamp", "generation", "managedFields")
 
 
@@ -49,10 +51,18 @@ def merge_patch(target: dict[str, Any], patch: dict[str, Any]) -> dict[str, Any]
             patched.pop(key, None)
         elif isinstance(value, dict):
             old = patched.get(key)
-            patched[key] = merge_patch(old if isinstance(old, dict) else {}, value)
+            if isinstance(old, list) and isinstance(value.get(BY_NAME), dict):
+                patched[key] = [_patch_item(item, value[BY_NAME]) for item in old]
+            else:
+                patched[key] = merge_patch(old if isinstance(old, dict) else {}, value)
         else:
             patched[key] = value
     return patched
+
+
+def _patch_item(item: Any, patches: dict[str, Any]) -> Any:
+    patch = patches.get(str(item.get("name"))) if isinstance(item, dict) else None
+    return merge_patch(item, patch) if isinstance(patch, dict) else item
 
 
 def reset_pod(manifest: dict[str, Any]) -> dict[str, Any]:

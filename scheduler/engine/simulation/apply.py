@@ -22,6 +22,7 @@ from scheduler.engine.state.parts import OpenCycle
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.tally import Tally, TallyData
 from scheduler.engine.state.termination import track_stop
+from scheduler.engine.workloads.in_place import is_in_place_patch
 
 DURATION_ANNOTATION = "podium.dev/duration"
 _SEEN_BY_AUTOSCALERS = frozenset(
@@ -114,6 +115,8 @@ def _object_patched(state: SimulationState, happening: events.ObjectPatched) -> 
         _pod_replaced(state, old, new)
         if new.is_terminating or new.is_finished or "conditions" in (happening.patch.get("status") or {}):
             state.work.readying.remove(new.key)  # any other patch leaves the pod starting
+            if is_in_place_patch(happening.patch):
+                handlers.on_updated_in_place(state, new)
     handlers.on_patched(state, kind, new, is_status=len(happening.patch) == 1 and "status" in happening.patch)
 
 

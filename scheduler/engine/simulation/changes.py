@@ -2,6 +2,7 @@
 
 from scheduler.engine.commands import AddObject, CreateObject, UpdateObject
 from scheduler.engine.controllers.node_lifecycle import add_condition_taints, check_placed_pod, react_to_node
+from scheduler.engine.controllers.running_revisions import record_running_revision
 from scheduler.engine.controllers.volumes import CLAIM, VOLUME, sync_claims
 from scheduler.engine.objects import Node, Pod, key_of
 from scheduler.engine.objects.base import namespace_of
@@ -11,6 +12,7 @@ from scheduler.engine.state import objects
 from scheduler.engine.state.disruption import sync_simulated_budgets
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.state.termination import keep_deletion
+from scheduler.engine.workloads.in_place import IN_PLACE_KINDS
 
 
 def create_object(state: SimulationState, command: CreateObject) -> None:
@@ -39,6 +41,8 @@ def update_object(state: SimulationState, command: UpdateObject) -> None:
             check_placed_pod(state, new)
     else:
         objects.update(state, command)
+        if kind in (*IN_PLACE_KINDS, "UnitedDeployment") and old is not None:
+            record_running_revision(state, identify(kind, old), old)
         if kind == "PodDisruptionBudget" and old is not None:
             sync_simulated_budgets(state, namespace_of(old))
         binds_claims = state.settings.controllers or state.has_grace_periods

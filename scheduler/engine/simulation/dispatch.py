@@ -24,6 +24,7 @@ from scheduler.engine.controllers.writing import read_status_count, status_of
 from scheduler.engine.errors import PodiumError
 from scheduler.engine.events import Reconciled, ReconcilePlanned
 from scheduler.engine.objects import ObjectKey, Pod
+from scheduler.engine.objects.uniteddeployment import SUBSET_LABEL
 from scheduler.engine.state.disruption import sync_outdated_budgets
 from scheduler.engine.state.job_failures import JOB_BACKOFF
 from scheduler.engine.state.objects import patch
@@ -70,10 +71,28 @@ def run_due(state: SimulationState) -> None:
         mark_ready(state, state.pods[pod])
     namespaces = set()
     while (key := state.work.reconciles.first(now_us)) is not None:
-        reconcile(state, key)
+        _reconcile_after_parts(state, key)
         namespaces.add(key[1])
     if namespaces:
         sync_outdated_budgets(state, namespaces)
+
+
+def _reconcile_after_parts(state: SimulationState, key: ObjectKey) -> None:
+    """Let the workloads below a UnitedDeployment act on each earlier change before their owner can correct it."""
+    if state.owners is not None and _has_subset_parts(state, key):
+        horizon_us = state.now_us + max(state.settings.controller_us, 1)  # when a change made now is due
+        for part in list(state.owners.of(key)):
+            due_us = state.work.reconciles.get_due_us(part)
+            if due_us is not None and due_us < horizon_us and part[0] not in (key[0], "UnitedDeployment"):
+                _reconcile_after_parts(state, part)
+    reconcile(state, key)
+
+
+def _has_subset_parts(state: SimulationState, key: ObjectKey) -> bool:
+    if key[0] != "Deployment":
+        return key[0] == "UnitedDeployment"
+    deployment = state.cluster.get(*key)
+    return deployment is not None and SUBSET_LABEL in deployment.labels
 
 
 def mark_ready(state: SimulationState, pod: Pod) -> None:

@@ -11,6 +11,7 @@ import msgspec
 
 from scheduler.engine import labels
 from scheduler.engine.objects import LabelSelector
+from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.uniteddeployment import REVISION_LABEL, UnitedDeployment, WorkloadKind
 from scheduler.engine.uniteddeployment.crash import ControllerCrash
 
@@ -19,12 +20,16 @@ _OFFSET, _PRIME = 2166136261, 16777619
 
 
 class Revision(msgspec.Struct, frozen=True):
-    """A UnitedDeployment's ControllerRevision. `data` is the workload template as JSON with sorted keys."""
+    """A UnitedDeployment's ControllerRevision. `data` is the workload template as JSON with sorted keys.
+
+    `imported` is the template as OpenKruise recorded it, if it did.
+    """
 
     name: str
     number: int
     data: str
     labels: dict[str, str] = {}
+    imported: Manifest = {}
 
 
 class Revisions(msgspec.Struct, frozen=True):
@@ -93,7 +98,8 @@ def _get_or_create_revision(
     if equal:
         newest = equal[-1] if equal[-1] is listed[-1] else msgspec.structs.replace(equal[-1], number=number)
         return newest, collisions
-    for unlisted in kept.values():  # OpenKruise finds it by its hash, which differs for a masked or imported one
+    # OpenKruise finds it by its hash, which differs for a masked or imported one. Redaction can make several equal.
+    for unlisted in sorted(kept.values(), key=lambda revision: revision.name != ud.status.updated_revision):
         if unlisted.data == data:
             return unlisted, collisions
     while True:

@@ -14,6 +14,7 @@ from scheduler.engine.uniteddeployment.plan import ReconcilePlan
 from scheduler.engine.uniteddeployment.rendering import patch_text, render_subset
 from scheduler.engine.uniteddeployment.slow_start import slow_start
 from scheduler.engine.uniteddeployment.state import ExistingSubset
+from scheduler.engine.uniteddeployment.validation import validate_kruise_update
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.engine.workloads.owned import OwnedPod
 
@@ -81,6 +82,7 @@ def _reason(task: ReconcilePlan, name: str) -> str:
 
 
 def _render_update(task: ReconcilePlan, held: ExistingSubset) -> dict[str, Any]:
+    existing = msgspec.to_builtins(held.manifest)
     manifest = render_subset(
         task.ud,
         task.kind,
@@ -88,8 +90,11 @@ def _render_update(task: ReconcilePlan, held: ExistingSubset) -> dict[str, Any]:
         revision=task.revision,
         replicas=task.next_replicas[held.name],
         partition=task.next_partitions[held.name],
-        existing=msgspec.to_builtins(held.manifest),
+        existing=existing,
     )
+    is_edited = held.revision != task.revision or held.patch != patch_text(task.subsets[held.name])
+    if is_edited and (errors := validate_kruise_update(task.kind.label, existing, manifest)):
+        raise errors[0]
     found = task.found.get(held.name)
     if task.ud.reserves and found is not None and found.unschedulable:
         field = "strategy" if task.kind is WorkloadKind.DEPLOYMENT else "updateStrategy"

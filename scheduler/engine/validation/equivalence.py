@@ -58,13 +58,19 @@ _DEFAULTS: dict[str, Manifest] = {
 
 def are_equivalent(first: Any, second: Any, field: str = "spec") -> bool:
     """Return whether the API server stores two values of the field with this name alike."""
-    return bool(_normalize(first, field) == _normalize(second, field))
+    return bool(normalize_value(first, field) == normalize_value(second, field))
 
 
-def _normalize(value: Any, field: str) -> Any:
-    """Return the value without defaults, or None if it equals an absent one."""
+def normalize_value(value: Any, field: str, *, is_defaulted: bool = True) -> Any:
+    """Return the value without defaults, or None if it equals an absent one.
+
+    Where nothing fills in defaults, only Go's zero values equal an absent field.
+    """
     if isinstance(value, list):
-        return [_normalize(item, field) if isinstance(item, dict) else item or "" for item in value] or None
+        return [
+            normalize_value(item, field, is_defaulted=is_defaulted) if isinstance(item, dict) else item or ""
+            for item in value
+        ] or None
     if not isinstance(value, dict):
         if field in ("sizeLimit", "divisor"):
             return _parse_quantity(value)
@@ -76,7 +82,7 @@ def _normalize(value: Any, field: str) -> Any:
         return {key: text for key, text in value.items() if key not in ignored} or None
     if field == "selector" and any(key.endswith("controller-uid") for key in value.get("matchLabels") or ()):
         return None  # generated for a Job
-    found = _drop_defaults(value, field)
+    found = _drop_defaults(value, field, is_defaulted)
     return None if not found and field in _NEVER_NULL else found
 
 
@@ -88,12 +94,18 @@ def list_defaults(struct: Manifest, field: str) -> Manifest:
     return {"pullPolicy": _get_pull_policy(struct.get("reference"))} if field == "image" else defaults
 
 
-def _drop_defaults(struct: Manifest, field: str) -> Manifest:
+def _drop_defaults(struct: Manifest, field: str, is_defaulted: bool) -> Manifest:
     defaults = list_defaults(struct, field)
+    if not is_defaulted:
+        defaults = {key: default for key, default in defaults.items() if default == 0}
     if "containers" in struct:
         struct = struct | {"serviceAccount": struct.get("serviceAccountName") or struct.get("serviceAccount")}
         struct["serviceAccountName"] = None
-    normal = ((key, _normalize(item, key)) for key, item in struct.items() if key not in _NOT_COMPARED)
+    normal = (
+        (key, normalize_value(item, key, is_defaulted=is_defaulted))
+        for key, item in struct.items()
+        if key not in _NOT_COMPARED
+    )
     return {
         key: item
         for key, item in normal

@@ -30,6 +30,7 @@ class OwnedPod(msgspec.Struct, frozen=True, gc=False):
     deleting: bool = False
     deletion_cost: int = 0
     meant_for: str = ""
+    updating_in_place: bool = False
 
     @property
     def is_active(self) -> bool:

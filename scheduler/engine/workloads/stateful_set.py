@@ -252,14 +252,15 @@ class _Planner:
 
     def _choose_batch(self, order: list[int], updated: str) -> list[str]:
         """Return an Advanced StatefulSet's outdated pods to replace, highest first, until maxUnavailable is reached."""
-        names, down = list[str](), 0
+        names, down = list[str](), set(self.wanted) - self.healthy
         for at in order:
             pod = self.pods.get(at)
-            if pod is not None and pod.revision != updated and pod.is_active:
-                names.append(pod.name)
-            down += pod is None or pod.revision != updated or at not in self.healthy
-            if down >= self.asked.unavailable:
+            if pod is None or pod.revision == updated or not pod.is_active:
+                continue
+            if len(down) >= self.asked.unavailable and at not in down:
                 break
+            names.append(pod.name)
+            down.add(at)
         return names
 
     def status(self, current: str, updated: str) -> dict[str, int | str]:

@@ -23,7 +23,7 @@ from scheduler.engine.objects.hooks import (
 from scheduler.engine.objects.placeholders import NEEDS_PERMISSION, is_placeholder
 from scheduler.engine.state.dependencies import check_dependencies
 from scheduler.engine.state.policies import CONSUMERS, Policies
-from scheduler.engine.uniteddeployment.validation import validate_update
+from scheduler.engine.uniteddeployment.validation import validate_kruise_update
 from scheduler.engine.validation.creation import validate_new_object
 from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.engine.validation.immutable import find_forbidden_changes, find_pod_changes
@@ -122,7 +122,7 @@ def check_update(assessment: Assessment, key: ObjectKey, old: Manifest, new: Man
     """Return whether the caller should store the update. Raise `Invalid` if the API server would refuse it."""
     kind = key[0]
     known = msgspec.to_builtins(decode(kind, new))
-    if kind == "UnitedDeployment" and (update_errors := validate_update(old, new)):
+    if update_errors := validate_kruise_update(kind, old, new):
         raise Invalid(aggregate(update_errors))
     accepted = {str(error) for error in validate_new_object(kind, old)}
     errors = [error for error in validate_new_object(kind, new) if str(error) not in accepted]

@@ -1,6 +1,7 @@
 """Compares a release with an object whose sensitive values were dropped, through keyed digests of those values."""
 
 from copy import deepcopy
+from typing import Any
 from urllib.parse import unquote
 
 from scheduler.engine.objects.base import Manifest
@@ -14,8 +15,8 @@ from scheduler.engine.objects.digests import (
 )
 from scheduler.engine.objects.sensitive_values import MASK
 from scheduler.engine.objects.workloads import find_templates
+from scheduler.engine.uniteddeployment.templates import CHANGED_VALUES_ANNOTATION
 
-_CHANGED_ANNOTATION = "podium.dev/changed-values"
 _TEMPLATES = ("template", "topology", "jobTemplate")
 
 
@@ -70,8 +71,20 @@ def conform_templates(live: Manifest, merged: Manifest, *, is_changed: bool) -> 
     merged["metadata"]["annotations"].pop(DIGESTS_ANNOTATION, None)
     for template in find_templates(merged["spec"]):
         metadata = template.setdefault("metadata", {})
-        metadata["annotations"] = (metadata.get("annotations") or {}) | {_CHANGED_ANNOTATION: "true"}
+        metadata["annotations"] = (metadata.get("annotations") or {}) | {CHANGED_VALUES_ANNOTATION: "true"}
     return merged
+
+
+def carry_changes(live: Any, old: Any, new: Any) -> Any:
+    """Return `new`, with each value that is as in `old` dropped or hidden as it is in `live`."""
+    if old == new:
+        return live
+    if all(isinstance(value, dict) for value in (live, old, new)):
+        carried = {name: carry_changes(live.get(name), old.get(name), value) for name, value in new.items()}
+        return {name: value for name, value in carried.items() if value is not None}
+    if all(isinstance(value, list) for value in (live, old, new)) and len(live) == len(old) == len(new):
+        return list(map(carry_changes, live, old, new))
+    return new
 
 
 def select_templates(manifest: Manifest) -> Manifest:

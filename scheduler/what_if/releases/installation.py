@@ -19,14 +19,12 @@ from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.pods import get_ready_condition
 from scheduler.engine.state.autoscalers import find_autoscaler
 from scheduler.engine.state.owners import MANAGED
-from scheduler.engine.validation.equivalence import are_equivalent
 from scheduler.what_if.assessment import Assessment
 from scheduler.what_if.question import Question
 from scheduler.what_if.releases.autoscaling import apply_autoscalers, autoscale, count_autoscaled, list_scaled
 from scheduler.what_if.releases.checks import check_creation, check_namespace, check_update, refuse
 from scheduler.what_if.releases.custom import apply_custom_resources
 from scheduler.what_if.releases.dips import RECREATED, REPLICAS_CUT
-from scheduler.what_if.releases.dropped_values import select_templates
 from scheduler.what_if.releases.rollouts import get_partition, is_paused, judge_rollouts
 from scheduler.what_if.releases.server_answers import add_injected, get_injected, record_server_answers
 from scheduler.what_if.releases.tool_checks import (
@@ -36,7 +34,7 @@ from scheduler.what_if.releases.tool_checks import (
     list_tool_assumptions,
 )
 from scheduler.what_if.releases.tools import infer_tool
-from scheduler.what_if.releases.updates import Guess, Update, plan_update
+from scheduler.what_if.releases.updates import Guess, Update, changes_templates, plan_update
 
 _FIRST_KINDS = ("Namespace", "PriorityClass", "RuntimeClass", "StorageClass", "ResourceQuota", "LimitRange")
 _POD_MAKERS = (*WORKLOAD_KINDS, "Pod")
@@ -214,7 +212,7 @@ class Installation:
             return False
         if kind in MANAGED:
             self._update_workload(key, update)
-            if is_paused(update.new) and not is_paused(manifest) and _changes_template(update):
+            if is_paused(update.new) and not is_paused(manifest) and changes_templates(update.old, update.new):
                 self._assessment.failures[key] = "It has been paused in the cluster, so its rollout does not start."
             return False
         stored = (
@@ -222,7 +220,7 @@ class Installation:
         )
         status = {"status": update.old["status"]} if "status" in update.old else {}
         self._run.change("update", key, add_injected(self._release, key, stored) | status)
-        return kind == "PodDisruptionBudget" or (kind == "CronJob" and _changes_template(update))
+        return kind == "PodDisruptionBudget" or (kind == "CronJob" and changes_templates(update.old, update.new))
 
     def _create(self, key: ObjectKey, admitted: Manifest) -> None:
         assessment = self._assessment
@@ -255,7 +253,7 @@ class Installation:
             stored, self._cuts[key], self.dip_causes[key] = update.stored, restored, (REPLICAS_CUT, cause)
             if count_autoscaled(state, key, applied, self._release) == 0:
                 self.scaled_to_zero.add(key)
-        if _get_size(update.old) != _get_size(stored) or _changes_template(update):
+        if _get_size(update.old) != _get_size(stored) or changes_templates(update.old, update.new):
             assessment.required[find_controller(state, key)] = "updated"
         if (stored["spec"].get("minReadySeconds") or 0) > (update.old["spec"].get("minReadySeconds") or 0):
             self._keep_available(key, stored["spec"]["minReadySeconds"] * SECOND_US)
@@ -298,7 +296,3 @@ def _get_size(workload: Manifest) -> tuple[object, ...]:
     spec = workload.get("spec") or {}
     first = read_field(spec.get("ordinals"), Manifest, {}).get("start") or 0
     return *(spec.get(name, default) for name, default in _SIZE_FIELDS.items()), first, get_partition(workload)
-
-
-def _changes_template(update: Update) -> bool:
-    return not are_equivalent(select_templates(update.old), select_templates(update.new))

@@ -7,7 +7,7 @@ from typing import Any, cast
 import msgspec
 
 from scheduler.engine.controllers import injection
-from scheduler.engine.objects import copy_without_nulls
+from scheduler.engine.objects import copy_without_nulls, kind_of
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.digests import REDACTED_VALUE
 from scheduler.engine.objects.field_sets import (
@@ -21,6 +21,7 @@ from scheduler.engine.objects.field_sets import (
     read_managers,
     split_value,
 )
+from scheduler.engine.uniteddeployment.templates import is_same_template
 from scheduler.engine.validation.equivalence import are_equivalent
 
 _RESTARTED = {"template": {"metadata": {"annotations": {"kubectl.kubernetes.io/restartedAt": ""}}}}
@@ -62,7 +63,8 @@ def merge_workload(live: Manifest, new: Manifest, ownership: Ownership | None = 
         ownership = applied[0] if applied else claim_all_fields(live)
     old, annotations = live.get("spec") or {}, live["metadata"].get("annotations") or {}
     spec = merge_object({"spec": old}, {"spec": new.get("spec") or {}}, ownership)["spec"]
-    if "template" in spec and "template" in old and are_equivalent(spec["template"], old["template"]):
+    kind = kind_of(new["apiVersion"], new["kind"])
+    if "template" in spec and "template" in old and is_same_template(kind, old["template"], spec["template"]):
         spec["template"] = old["template"]
     metadata = {**live["metadata"], "labels": new["metadata"].get("labels") or {}}
     both = annotations | (new["metadata"].get("annotations") or {})

@@ -3,20 +3,26 @@
 from collections.abc import Collection
 from dataclasses import dataclass
 from enum import StrEnum
+from typing import cast
 
 import msgspec
 
 from scheduler.analysis.caveats import format_title
-from scheduler.engine.objects import ObjectKey, api_kind, get_kind
-from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects import ObjectKey, api_kind, decode, get_kind, kind_of
+from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.digests import Digests, has_redacted_values, read_digests
 from scheduler.engine.objects.field_sets import MANAGERS_ANNOTATION, list_fields
 from scheduler.engine.objects.placeholders import fill_placeholders
+from scheduler.engine.objects.workloads import AnyWorkload
 from scheduler.engine.simulation.masking import list_public_flags
 from scheduler.engine.state.state import SimulationState
+from scheduler.engine.uniteddeployment.defaulting import get_nested
+from scheduler.engine.uniteddeployment.templates import can_update_in_place, is_same_template, normalize_settings
 from scheduler.engine.validation.equivalence import are_equivalent
+from scheduler.engine.workloads.in_place import IN_PLACE_KINDS, read_in_place_policy
 from scheduler.what_if.question import Release
 from scheduler.what_if.releases.dropped_values import (
+    carry_changes,
     conform_templates,
     is_in_template,
     restore_dropped,
@@ -96,15 +102,20 @@ def plan_update(
             kept = merge_workload(old, manifest, Ownership({}, is_server_side=tool.may_be_server_side))
             guesses |= set() if _roll_out_alike(new, kept) else {Guess.FOREIGN_FIELDS}
             new = kept if Guess.FOREIGN_FIELDS in assumed else new
-        is_changed = not are_equivalent(select_templates(old), select_templates(new))
-        if (is_blind or undecided) and not is_changed:
+        is_changed = changes_templates(old, new)
+        is_in_place = is_changed and _is_in_place(key[0], old, new)
+        if (is_blind or undecided) and (is_in_place or not is_changed):
             guesses.add(Guess.CHANGED_VALUES)
-            is_changed = assumes_change
+            is_changed = is_changed or assumes_change
+            is_in_place = is_in_place and not assumes_change
         undecided = [path for path in undecided if not is_in_template(path)]
-        stored = new if digests is None else conform_templates(live, new, is_changed=is_changed)
-        if masked and not is_changed:
-            stored = conform_templates(live, new, is_changed=False)
-        new = stored if is_blind and is_changed else new
+        if is_in_place:  # a restored value would look like a change that needs new pods
+            stored = new | {"spec": carry_changes(live["spec"], old["spec"], new["spec"])}
+        elif digests is not None or (masked and not is_changed):
+            stored = conform_templates(live, new, is_changed=is_changed)
+            new = stored if is_blind and is_changed else new
+        else:
+            stored = new
     elif key[0] == "Service" and ownership and not answer:
         new = add_kept_ports(live, manifest, ownership)
     guesses |= {Guess.CHANGED_VALUES} if undecided else set()
@@ -114,6 +125,41 @@ def plan_update(
     certain = [(manager, path) for manager, path, is_certain in found if is_certain]
     possible = [(manager, path) for manager, path, is_certain in found if not (is_certain or answer)]
     return Update(old, new, stored, method, ownership is not None, certain, possible, frozenset(guesses))
+
+
+def changes_templates(old: Manifest, new: Manifest) -> bool:
+    """Return whether an update changes the fields of a workload that decide what its pods are like."""
+    before, after = select_templates(old), select_templates(new)
+    kind = kind_of(new.get("apiVersion", ""), new["kind"])
+    if not is_same_template(kind, before.pop("template"), after.pop("template")):
+        return True
+    return not are_equivalent(_drop_empty_settings(before), _drop_empty_settings(after))
+
+
+def _drop_empty_settings(fields: Manifest) -> Manifest:
+    """OpenKruise's webhook writes an absent `scheduleStrategy` or `nodeSelectorTerm` as an empty one."""
+    topology = normalize_settings(get_nested(fields, "topology"))
+    subsets = [{name: value for name, value in subset.items() if value != {}} for subset in _list_subsets(fields)]
+    return fields | {"topology": topology | {"subsets": subsets}}
+
+
+def _list_subsets(spec: Manifest) -> list[Manifest]:
+    return read_field(get_nested(spec, "topology").get("subsets"), list[Manifest], [])
+
+
+def _is_in_place(kind: str, old: Manifest, new: Manifest) -> bool:
+    """Return whether OpenKruise makes the update without replacing pods."""
+    if kind not in (*IN_PLACE_KINDS, "UnitedDeployment"):
+        return False
+    path = cast(AnyWorkload, decode(kind, new)).spec_path
+    if not read_in_place_policy(get_nested(new, *path, "updateStrategy")).is_allowed:
+        return False
+    pairs = [(get_nested(old, *path, "template"), get_nested(new, *path, "template"))]
+    old_patches = {subset.get("name"): get_nested(subset, "patch") for subset in _list_subsets(get_nested(old, "spec"))}
+    for subset in _list_subsets(new["spec"]):
+        if subset.get("name") in old_patches:
+            pairs.append((old_patches[subset.get("name")], get_nested(subset, "patch")))
+    return all(can_update_in_place(*pair) for pair in pairs)
 
 
 def _list_conflicts(old: Manifest, manifest: Manifest, ownership: Ownership | None) -> list[tuple[str, str, bool]]:
@@ -140,7 +186,7 @@ def is_from_server(workload: Manifest) -> bool:
 
 
 def _roll_out_alike(replaced: Manifest, kept: Manifest) -> bool:
-    if not are_equivalent(select_templates(replaced), select_templates(kept)):
+    if changes_templates(kept, replaced):
         return False
     for name in ("strategy", "updateStrategy"):
         asked, left = (workload["spec"].get(name) or {} for workload in (replaced, kept))

@@ -8,6 +8,7 @@ from typing import Any
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects.uniteddeployment import UnitedDeployment, WorkloadKind
 from scheduler.engine.uniteddeployment.normalization import normalize_workload_spec
+from scheduler.engine.uniteddeployment.templates import normalize_settings
 from scheduler.engine.uniteddeployment.validation.subsets import SUBSETS
 from scheduler.engine.uniteddeployment.validation.template import validate_stateful_spec
 from scheduler.engine.validation.rules import forbidden, invalid_value
@@ -56,5 +57,5 @@ def _validate_immutable_fields(kind: WorkloadKind, old: dict[str, Any], new: dic
 def _get_immutable_fields(kind: WorkloadKind, spec: dict[str, Any]) -> dict[str, Any]:
     """Return the immutable fields of a workload spec, without empty values and with the default podManagementPolicy."""
     held = {"podManagementPolicy": "OrderedReady"} if kind is WorkloadKind.STATEFUL_SET else {}
-    given = {key: one for key, one in normalize_workload_spec(kind, spec).items() if one not in (None, [], "", {})}
+    given = normalize_settings(normalize_workload_spec(kind, spec))
     return {key: one for key, one in (held | given).items() if key not in _MUTABLE_FIELDS[kind] and key != "replicas"}
