@@ -163,7 +163,9 @@ def show_workload_yaml(request: HttpRequest, cluster: str, namespace: str, name:
 
 def _format_download(request: HttpRequest, manifest: Manifest) -> str:
     """Return the masked manifest as YAML, under the OpenKruise that it is for if that matters."""
-    text = yaml.safe_dump(mask_for_user(request.user, manifest), sort_keys=False, allow_unicode=True)
+    text = yaml.safe_dump(
+        export.drop_internal_annotations(mask_for_user(request.user, manifest)), sort_keys=False, allow_unicode=True
+    )
     release = RELEASES.get(manifest["apiVersion"].removeprefix(f"{GROUP}/"))
     return f"# For {release}.\n{text}" if release and manifest["kind"] != "StatefulSet" else text
 

@@ -17,6 +17,7 @@ from scheduler.engine.objects import KINDS, ObjectKey, Opaque, Pod, Workload, ap
 from scheduler.engine.objects.base import REDUCED_ANNOTATION, Manifest, get_controller, get_key, read_field
 from scheduler.engine.objects.kinds import identify_manifest
 from scheduler.engine.objects.pods import is_active
+from scheduler.engine.objects.uniteddeployment import OPENYURT_NOTE, is_openyurt
 from scheduler.engine.operators.demand import find_related, get_operator, read_demand
 from scheduler.engine.operators.groups import CONTAINER_LISTS, Demand, PodGroup
 from scheduler.engine.operators.placement import drop_unknown_rules
@@ -209,6 +210,8 @@ def judge_gaps(resource: Manifest, gaps: list[str]) -> Caveat:
     if operator and operator.pods is not None:
         return Caveat.unknown("operator-setting", f"This is not simulated: {list_some(gaps)}.")
     text = f"It may create or change pods that Podium cannot size ({list_some(gaps)}). Describe its kind with "
+    if is_openyurt(resource.get("apiVersion", ""), resource["kind"]):
+        text = f"{OPENYURT_NOTE}. {text}"
     return Caveat.unknown("unknown-operator", text, Mention("operators"), ".")
 
 

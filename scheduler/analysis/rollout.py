@@ -20,6 +20,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state.objects import owners_of
 from scheduler.engine.state.owners import Owners
 from scheduler.engine.uniteddeployment.reconcile import ReconcileResult
+from scheduler.engine.workloads.in_place import was_updated_in_place
 
 _MAX_STEPS = 1_500
 BUDGET = Budget(steps=_MAX_STEPS, virtual_us=ROLLOUT_US)
@@ -52,6 +53,7 @@ class _KeptPod:
 
     node: str
     revision: str
+    is_updated_in_place: bool
 
 
 @dataclass
@@ -72,6 +74,10 @@ class RolloutPreview:
     kept: dict[str, _KeptPod] = field(default_factory=dict)
     shortfall: tuple[int, int] | None = None
     cause: str = ""
+
+    @property
+    def updated_in_place(self) -> int:
+        return sum(pod.is_updated_in_place for pod in self.kept.values())
 
     def of(self, subset: str) -> list[NewPod]:
         return [one for one in self.made if one.subset == subset]
@@ -111,16 +117,19 @@ def simulate_rollout(
         for pod in list_unplaced(run.after, summary)[:1]:
             conflict = find_conflict(run.after.new_cycle(pod, all_nodes=True).run_filters())
             preview.cause = conflict.text if conflict else ""
+    # A StatefulSet gives a replacement the same name.
+    kept = {name for name in before.keys() & after.keys() if simulation.pods[name].uid == run.after.pods[name].uid}
     preview.gone = [
         LostPod(name.partition("/")[2], subset, nodes[name])
         for name, subset in before.items()
-        if name not in after and not simulation.pods[name].is_terminating
+        if name not in kept and not simulation.pods[name].is_terminating
     ]
     preview.waiting = Counter(subset for name, subset in after.items() if not run.after.pods[name].node_name)
     for name, subset in after.items():
         pod = run.after.pods[name]
-        if name in before:
-            preview.kept[pod.name] = _KeptPod(pod.node_name, pod.labels.get(REVISION_LABEL, ""))
+        if name in kept:
+            is_updated = was_updated_in_place(simulation.pods[name], pod)
+            preview.kept[pod.name] = _KeptPod(pod.node_name, pod.labels.get(REVISION_LABEL, ""), is_updated)
         else:
             preview.made.append(NewPod(subset, pod.node_name, describe_pending(run, pod)))
     return preview

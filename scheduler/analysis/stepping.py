@@ -34,6 +34,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.engine.state import objects
 from scheduler.engine.state.owners import MANAGED, controller_of
 from scheduler.engine.state.work import CLUSTER_AUTOSCALER, KARPENTER
+from scheduler.engine.workloads.in_place import is_in_place_patch
 
 _MAX_QUIET_EVENTS = 20_000
 _POD_COUNTS = ("replicas", "active", "currentNumberScheduled")
@@ -61,7 +62,7 @@ def is_visible(event: Event) -> bool:
     if isinstance(change, PodMoved):
         return change.source != change.target
     if isinstance(change, ObjectPatched):
-        return "spec" in change.patch or read_termination(change.patch) is not None
+        return "spec" in change.patch or is_in_place_patch(change.patch) or read_termination(change.patch) is not None
     if isinstance(change, _OBJECT_EVENTS):
         return change.object_kind != "ControllerRevision"
     if isinstance(change, EventRecorded):

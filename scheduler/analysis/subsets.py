@@ -7,14 +7,15 @@ from dataclasses import dataclass, replace
 import msgspec
 
 from scheduler.analysis.workloads import WorkloadSummary, summarize_workload
-from scheduler.engine.formatting import count
+from scheduler.engine.formatting import count, list_some
 from scheduler.engine.objects import ObjectKey, PersistentVolumeClaim, Pod, UnitedDeployment, Workload
 from scheduler.engine.objects import uniteddeployment as united
-from scheduler.engine.objects.uniteddeployment import Subset, get_subset_name
+from scheduler.engine.objects.uniteddeployment import Subset, WorkloadKind, get_subset_name
 from scheduler.engine.objects.uniteddeployment_status import FALSE, SCHEDULABLE, find_condition
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.ignored_fields import format_subsets
+from scheduler.engine.uniteddeployment.partitions import get_manual_partitions
 from scheduler.engine.volumes.claims import iter_claim_names
 
 
@@ -161,3 +162,13 @@ def _list_unschedulable(owner: united.UnitedDeployment) -> Iterator[str]:
         condition = find_condition(status.conditions, SCHEDULABLE)
         if condition and condition.status == FALSE:
             yield status.name
+
+
+def describe_partitions(state: SimulationState, key: ObjectKey) -> str:
+    """Return a phrase for the partitions of a UnitedDeployment, or "" if it has none that its workloads heed."""
+    composite = find_composite(state, key)
+    if composite is None or composite.owner.workload_kind is WorkloadKind.DEPLOYMENT:
+        return ""
+    partitions = get_manual_partitions(composite.owner)
+    parts = [f"{partition:,} in subset `{name}`" for name, partition in partitions.items() if partition > 0]
+    return f"a partition of {list_some(parts)}" if parts else ""

@@ -8,7 +8,7 @@ from scheduler.analysis.cause_codes import Trait
 from scheduler.analysis.causes import Link, Progress, Remedy, RootCause, format_key
 from scheduler.analysis.evidence import OPERATION_US, Evidence, find_condition, get_created_us, quote
 from scheduler.analysis.reported import Report
-from scheduler.analysis.subsets import split_by_subset
+from scheduler.analysis.subsets import describe_partitions, split_by_subset
 from scheduler.analysis.workloads import WorkloadSummary, find_top_owner
 from scheduler.diagnosis.components import advise_on_component
 from scheduler.engine.controllers.deployments import REVISION
@@ -59,8 +59,9 @@ def trace_held_volume(evidence: Evidence, pod: Pod, holder: Pod) -> RootCause | 
 
 
 def _get_partition(workload: Workload) -> int:
-    rolling = read_field((workload.spec.update_strategy or {}).get("rollingUpdate"), dict[str, Any], {})
-    return read_field(rolling.get("partition"), int, 0)
+    strategy = workload.spec.update_strategy or {}
+    settings = strategy | read_field(strategy.get("rollingUpdate"), dict[str, Any], {})  # a v1alpha1 CloneSet is flat
+    return read_field(settings.get("partition"), int, 0)
 
 
 def trace_stale_pod(evidence: Evidence, pod: Pod) -> RootCause | None:
@@ -216,6 +217,10 @@ def trace_revision(
         return replace(
             held, text="Its update strategy is OnDelete.", advice="Delete its pods one by one to update them."
         )
+    if _get_partition(workload) and (partitions := describe_partitions(evidence.state, summary.key)):
+        title = f"Rollout of {format_key(summary.key)} is on hold"
+        advice = "Lower its `spec.updateStrategy.manualUpdate.partitions` to update the rest."
+        return replace(held, subject=summary.key, title=title, text=f"It has {partitions}.", advice=advice)
     if partition := _get_partition(workload):
         return replace(held, text=f"Its partition is {partition}.", advice="Lower the partition to update the rest.")
     leaving = (get_key("Pod", pod) for pod in evidence.inactive.get(summary.key, ()) if pod.is_terminating)

@@ -25,6 +25,7 @@ from scheduler.engine.objects import ObjectKey
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.objects.hooks import list_hooks
 from scheduler.engine.objects.kinds import identify_manifest
+from scheduler.engine.objects.uniteddeployment import OPENYURT_NOTE
 from scheduler.engine.plugins import get_enabled_plugins
 from scheduler.engine.profile import Profiles
 from scheduler.engine.settings import Settings, set_version
@@ -257,7 +258,9 @@ def read(
         raise _build_configuration_error(reader, kube_version)
     if not manifests:
         unused = [f"warning: {notice}" for notice in reader.list_notices() if notice.code == "configuration-unused"]
-        raise Unreadable([f"error: {', '.join(reader.report.files)}: no objects relevant to scheduling found", *unused])
+        has_openyurt = any(why == OPENYURT_NOTE for _, why in reader.report.ignored)
+        reason = OPENYURT_NOTE if has_openyurt else "no objects relevant to scheduling found"
+        raise Unreadable([f"error: {', '.join(reader.report.files)}: {reason}", *unused])
     ignored = [f"skipped: {count:,} {kind}: {why}" for (kind, why), count in sorted(reader.report.ignored.items())]
     if isinstance(filenames, Context):
         ignored = [f"Read context {filenames.name}."]  # the user did not choose the objects that were skipped

@@ -3,17 +3,22 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+import msgspec
+
 from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import strip_markup
-from scheduler.engine.objects.base import Manifest
+from scheduler.engine.objects import ControllerRevision, key_of, kind_of
+from scheduler.engine.objects.base import Manifest, namespace_of
 from scheduler.engine.objects.uniteddeployment import UnitedDeployment, decode
 from scheduler.engine.objects.uniteddeployment_status import to_manifest
-from scheduler.engine.uniteddeployment.adapter import claim_from_manifests, read_subset_from_manifests
+from scheduler.engine.uniteddeployment.adapter import claim_from_manifests, is_owned, read_subset_from_manifests
 from scheduler.engine.uniteddeployment.adoption import Candidate
 from scheduler.engine.uniteddeployment.defaulting import copy_with_defaults
 from scheduler.engine.uniteddeployment.ignored_fields import list_ignored_fields
+from scheduler.engine.uniteddeployment.imported import read_revision
 from scheduler.engine.uniteddeployment.observation import observe_subsets
 from scheduler.engine.uniteddeployment.reconcile import ReconcileResult, reconcile
+from scheduler.engine.uniteddeployment.revisions import Revision
 from scheduler.engine.uniteddeployment.validation import validate
 from scheduler.manifests.order import newest_us
 
@@ -74,12 +79,20 @@ def plan(manifests: list[Manifest], replicas: int | None = None) -> Iterator[Pla
     """Yield a planned reconcile for each UnitedDeployment in `manifests`, which may include its workloads and pods."""
     now = newest_us(manifests) or 0
     for given in manifests:
-        if given.get("kind") == KIND:
+        if kind_of(given.get("apiVersion", ""), given.get("kind", "")) == KIND:
             manifest = {**copy_with_defaults(given), "status": given.get("status") or {}}
             if replicas is not None:
                 manifest["spec"]["replicas"] = replicas
             errors = validate(manifest)
             ud = decode(manifest)
             claims = claim_from_manifests(ud, given, manifests)
-            found = observe_subsets(ud, claims, lambda one: read_subset_from_manifests(one, manifests), (), now)
+            revisions = _read_revisions(given, manifests)
+            found = observe_subsets(ud, claims, lambda one: read_subset_from_manifests(one, manifests), revisions, now)
             yield Planned(ud, errors, reconcile(ud, found))
+
+
+def _read_revisions(owner: Manifest, manifests: list[Manifest]) -> tuple[Revision, ...]:
+    namespace = key_of(KIND, owner)[1]
+    revisions = (manifest for manifest in manifests if manifest.get("kind") == "ControllerRevision")
+    owned = (msgspec.convert(manifest, ControllerRevision) for manifest in revisions if is_owned(manifest, owner))
+    return tuple(read_revision(revision) for revision in owned if namespace_of(revision) == namespace)

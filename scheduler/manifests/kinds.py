@@ -4,6 +4,7 @@ from functools import lru_cache
 
 from scheduler.engine.objects import api_kind
 from scheduler.engine.objects.kinds import LISTED_KINDS, STORED_KINDS
+from scheduler.engine.objects.uniteddeployment import OPENYURT_NOTE, is_openyurt
 from scheduler.engine.validation.api_versions import describe_unknown_kind
 
 _IMPORTED = [kind for kind in STORED_KINDS if kind.name != "Event"]  # Events are selected by their reason
@@ -65,6 +66,8 @@ def why_ignored(api_version: str, kind: str) -> str:
     group = api_version.rpartition("/")[0]
     if (group, kind) in STORED or (not api_version and kind in API_VERSIONS):
         return ""
+    if is_openyurt(api_version, kind):
+        return OPENYURT_NOTE
     if reason := _IGNORED.get(kind):
         return reason
     return f"Podium does not know this kind {f'of {api_version}' if api_version else 'of object'}"

@@ -20,6 +20,7 @@ from scheduler.engine.objects import KubernetesObject, ObjectKey, decode, key_of
 from scheduler.engine.objects.base import Manifest, read_field
 from scheduler.engine.objects.field_sets import condense_managed_fields
 from scheduler.engine.objects.karpenter import CATALOG_KIND
+from scheduler.engine.objects.uniteddeployment import OPENYURT_NOTE
 from scheduler.engine.operators.demand import read_demand
 from scheduler.engine.settings import Autoscaling, NodeGroupSize, Settings, set_version
 from scheduler.engine.simulation.autoscaler_inputs import merge_node_groups
@@ -612,6 +613,8 @@ class Reader:
         if error and (item.default_kind or not {"metadata", "spec"}.isdisjoint(item.value)) and kind != "Status":
             message = "These objects have a misspelt kind or the wrong apiVersion, and are not simulated."
             self.warnings.add(message, f"{item.file}:{item.line('')}: {error}", MISSPELT_KIND, is_omission=True)
+        if why == OPENYURT_NOTE:
+            self.warnings.add(f"{why}.", _about(kind, item.value), "unknown-kind")
         if not self._keep_reduced(action, kind, item):
             self.report.ignore(kind, why)
 

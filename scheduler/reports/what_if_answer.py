@@ -222,6 +222,8 @@ def _write_note(row: WorkloadResult, fate: str) -> str:
         row.status == "recovers" and row.after != row.before
     )
     notes = [f"{row.after:,}/{row.desired:,}"] if is_counted and row.kind != "Pod" else []
+    if row.updated_in_place:
+        notes.append(f"{row.updated_in_place:,} in place")
     if row.before and row.fewest_ready is not None and row.status != "removed":
         notes.append(f"fewest ready {format_fewest(row)}" + f", from {row.before:,}" * (row.before != row.after))
     if row.status == "degraded" and row.down_seconds:

@@ -31,6 +31,7 @@ from scheduler.engine.objects.uniteddeployment_status import SCHEDULABLE, Status
 from scheduler.engine.queue.entry import ERROR_BACKOFF, IN_FLIGHT
 from scheduler.engine.simulation.until import QUEUE_LABELS
 from scheduler.engine.state.work import AUTOSCALER
+from scheduler.engine.workloads.in_place import is_in_place_patch
 from scheduler.selectors.edit_wording import pluralize_kind
 
 _MAX_SENTENCES = 4
@@ -153,6 +154,8 @@ def _iterate_object_clauses(change: _ObjectChange, actor: ObjectKey | None) -> I
         yield _Clause(_GARBAGE_COLLECTOR, verb, key)
     elif actor is None or actor == key:
         yield _Clause(key, f"be {_PARTICIPLES[verb]}")
+    elif isinstance(change, ObjectPatched) and is_in_place_patch(change.patch):
+        yield _Clause(actor, verb, key, "in place")
     else:
         yield _Clause(actor, verb, key, _DELETION_DETAILS.get(cause, ""))
 

@@ -47,6 +47,7 @@ from scheduler.what_if.autoscalers import NoNode, judge_no_node, report_autoscal
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.devices import judge_devices
 from scheduler.what_if.headings import TODAYS_NODES, list_failing_counts, rank_failing
+from scheduler.what_if.in_place import list_updated_in_place, were_all_unready
 from scheduler.what_if.pictures import list_changed_nodes, list_later_tiles, list_placements
 from scheduler.what_if.result import (
     FAILING,
@@ -267,6 +268,8 @@ class Assessment:
         result = WorkloadResult.from_summary(
             after, before.ready, after.ready, 0 if key in self.superseded else after.desired
         )
+        updated = list_updated_in_place(before, after)
+        result.updated_in_place = len(updated)
         moved = [pod for pod in disrupted if not (is_node_bound(pod) and pod.key not in self.run.victims)]
         if key in self.deleted and not state.cluster.get(*key):
             result.status, result.cause, result.desired = "removed", "The release deletes it.", 0
@@ -311,6 +314,8 @@ class Assessment:
         if after.reserved:
             self.add(Caveat.assumption("reserved-pods", strip_markup(describe_reservation(after))).attribute(key))
         if result.status in ("recovers", "updated") and self._has_gap(before, placed):
+            result.down_seconds = 0
+        if result.status == "updated" and before.ready and were_all_unready(updated, after):
             result.down_seconds = 0
         return result
 

@@ -13,6 +13,7 @@ from scheduler.engine.objects.base import get_key
 from scheduler.engine.objects.pods import is_node_bound
 from scheduler.what_if.edits import EditRun
 from scheduler.what_if.headings import describe_downtime, name_workloads
+from scheduler.what_if.in_place import describe_in_place
 from scheduler.what_if.result import (
     FAILING,
     Result,
@@ -144,6 +145,8 @@ def _list_side_effects(run: EditRun, result: Result) -> Iterator[str]:
     completed = {key for key, end in run.deleted.items() if end.cause == "completed"}
     if removed := [row for row in rows if row.status == "removed" and format_name(row.key) not in completed]:
         yield f"The edit removes {name_workloads(removed)}."
+    if in_place := describe_in_place(rows):
+        yield in_place
     if downtime := describe_downtime(result):
         yield f"The edit {downtime}."
     if result.preempted:

@@ -64,6 +64,7 @@ class WorkloadResult(Subject):
     `explanation` as sentences that workloads which fail alike share. `awaits_deletion`: a pod that stays on a lost
     node holds up its replacement. `fewest_ready`: the owner's fewest ready pods during a release.
     `more_replicas_ignore_volumes`: each would need new volumes, whose supply and attach limits were not counted.
+    `updated_in_place` counts the pods that OpenKruise updates without replacing them.
     """
 
     before: int
@@ -84,6 +85,7 @@ class WorkloadResult(Subject):
     explanation: str = ""
     fewest_ready: int | None = None
     more_replicas_ignore_volumes: bool = False
+    updated_in_place: int = 0
 
     @classmethod
     def from_summary(cls, summary: WorkloadSummary, before: int, after: int, desired: int) -> Self:
@@ -497,6 +499,7 @@ def _merge_rows(rows: list[WorkloadResult]) -> WorkloadResult:
         before=sum(row.before for row in rows),
         after=after,
         desired=sum(row.desired for row in rows),
+        updated_in_place=sum(row.updated_in_place for row in rows),
         status="degraded" if worst.status == "down" and after else worst.status,
         recovery_seconds=max(seconds) if seconds and worst.status == "recovers" else None,
         down_seconds=max((row.down_seconds for row in rows if row.down_seconds is not None), default=None),

@@ -7,6 +7,7 @@ from scheduler.engine.events import read_termination
 from scheduler.engine.explain.causes import format_cause
 from scheduler.engine.explain.history import describe_deletion
 from scheduler.engine.formatting import age
+from scheduler.engine.workloads.in_place import is_in_place_patch
 from scheduler.models import Event
 from scheduler.selectors.cycles import build_lineage_filter
 from scheduler.services.actors import ActorFinder
@@ -55,6 +56,8 @@ def _describe_event(row: Event, actors: ActorFinder) -> Line:
         return Line(row.seq, row.at_us, "bolt", f"Nominated to {node}" if node else "Nomination cleared")
     if termination := read_termination(payload.get("patch")):
         return Line(row.seq, row.at_us, "out", "Terminating", describe_deletion(*termination))
+    if is_in_place_patch(payload.get("patch") or {}):
+        return Line(row.seq, row.at_us, "pen", "Updated in place")
     if payload.get("has_stopped"):
         return Line(row.seq, row.at_us, "minus", "Stopped")
     if row.kind == "EvictionPlanned":

@@ -148,7 +148,10 @@ def _write_summary(read: PageData, rows: list[dict[str, Any]]) -> str:
         held = f"`{key[1]}/{key[2]}` has {count(pods, 'pod') if pods else 'no pods'}"
         return f"{held}. Your changes are invalid and are not part of the plan below."
     if view.wish.is_changed:
-        return sentence.describe_plan(moment, key, rows, done, len(view.rehearsed.gone), view.rehearsed.shortfall)
+        rollout = view.rehearsed
+        return sentence.describe_plan(
+            moment, key, rows, done, len(rollout.gone), rollout.shortfall, rollout.updated_in_place
+        )
     if moment.number:
         return sentence.describe_reconcile(moment, key, rows, done)
     return sentence.describe_state(moment, key, rows, view.ud.spec.replicas or 0, read.fault, done.error)

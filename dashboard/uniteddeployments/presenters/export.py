@@ -1,14 +1,34 @@
-"""Convert the context of a UnitedDeployment's page to its CSV and JSON downloads."""
+"""Convert the context of a UnitedDeployment's page to its downloads."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any
 
 from dashboard.uniteddeployments.presenters.history import Moment
 from dashboard.uniteddeployments.presenters.phases import Phase
+from scheduler.engine.controllers.united_deployments import FAIL_ANNOTATION_PREFIX
 from scheduler.engine.formatting import strip_markup
+from scheduler.engine.simulation.apply import DURATION_ANNOTATION
 
 COLUMNS = ("name", "asked", "planned", "change", "pods", "ready", "updated", "pending", "wait", "partition", "revision")
 ASKED = ("replicas", "min", "max")
+_INTERNAL_PREFIX = "podium.dev/"
+_USER_ANNOTATIONS = (DURATION_ANNOTATION, FAIL_ANNOTATION_PREFIX)
+
+
+def drop_internal_annotations(manifest: dict[str, Any]) -> dict[str, Any]:
+    """Return a copy without the annotations that Podium has added to the object or its templates."""
+    copied = {
+        name: drop_internal_annotations(value) if isinstance(value, dict) else value for name, value in manifest.items()
+    }
+    if isinstance(annotations := copied.get("annotations"), dict):
+        copied["annotations"] = {name: text for name, text in annotations.items() if not _is_internal(name)}
+        if not copied["annotations"]:
+            del copied["annotations"]
+    return copied
+
+
+def _is_internal(annotation: str) -> bool:
+    return annotation.startswith(_INTERNAL_PREFIX) and not annotation.startswith(_USER_ANNOTATIONS)
 
 
 def list_csv_rows(rows: Sequence[Mapping[str, Any]]) -> list[list[Any]]:

@@ -28,12 +28,14 @@ _STATES = {
     "": "",
     "unready": "not ready",
     "old": "old revision",
+    "in-place": "to be updated in place",
+    "updating": "updating in place",
     "new": "to be created",
     "gone": "to be deleted",
     "reserved": "reserved",
     "terminating": "Terminating",
 }
-_LEGEND = _STATES | {"old": "old", "new": "new", "gone": "to delete"}
+_LEGEND = _STATES | {"old": "old", "new": "new", "gone": "to delete", "in-place": "to update in place"}
 
 
 @dataclass(frozen=True)
@@ -84,6 +86,8 @@ def _list_pods(
     for pod in pods:
         if (kept := rollout.kept.get(pod.name)) is None:
             listed.append((pod.node_name, "terminating" if pod.deleting else "gone"))
+        elif kept.is_updated_in_place:
+            listed.append((kept.node, "in-place"))
         else:
             listed.append((kept.node, "" if kept.revision == target else "old"))
     return [*listed, *((pod.node, "new") for pod in rollout.of(name))]
@@ -94,6 +98,8 @@ def _get_state(pod: OwnedPod, revision: str) -> str:
         return "terminating"
     if pod.reserved == "true":
         return "reserved"
+    if pod.updating_in_place:
+        return "updating"
     if pod.revision != revision:
         return "old"
     return "" if pod.ready else "unready"

@@ -204,6 +204,7 @@ def describe_plan(
     done: ReconcileResult,
     gone: int,
     shortfall: tuple[int, int] | None = None,
+    updated_in_place: int = 0,
 ) -> str:
     """Return the summary sentence of the plan for unsaved edits. `gone` counts the existing
     pods that would be deleted.
@@ -217,9 +218,11 @@ def describe_plan(
         ready, wanted = shortfall
         tail = f"; only {ready:,} of {wanted:,} would be ready" if ready < wanted else "; the rollout would not finish"
     numbers = ", ".join(str(row["planned"]) for row in rows) if len(rows) <= 8 else f"over {count(len(rows), 'subset')}"
+    in_place = f"updates {count(updated_in_place, 'pod')} in place" if updated_in_place else ""
     if any(row["change"] for row in rows):
+        tail = f", and {in_place}{tail}" if in_place else tail
         return f"{held}. A plan for {sum(row['planned'] for row in rows):,} splits them {numbers}{tail}."
-    if gone:
-        return f"{held}. The plan replaces {gone} of them and keeps the split{tail}."
+    if effects := list(filter(None, (f"replaces {gone} of them" if gone else "", in_place))):
+        return f"{held}. The plan {join_words([*effects, 'keeps the split'])}{tail}."
     acts = count(len(done.updates), "workload") if done.updates else "no workload"
     return f"{held}. The plan changes {acts} and moves no pod{tail}."

@@ -3,7 +3,7 @@
 import msgspec
 
 from scheduler.engine.errors import Invalid
-from scheduler.engine.objects import KubernetesObject, Pod, UnitedDeployment
+from scheduler.engine.objects import KubernetesObject, Pod
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.uniteddeployment import validation as united_deployment
 from scheduler.engine.uniteddeployment.defaulting import copy_with_defaults
@@ -26,9 +26,7 @@ def find_update_errors(kind: str, existing: KubernetesObject, admitted: Manifest
     """Return why a valid manifest may not replace the existing object."""
     old = msgspec.to_builtins(existing)
     errors = validate_immutable_fields(kind, old, admitted)
-    if isinstance(existing, UnitedDeployment):
-        repeated = united_deployment.validate_update(old, admitted)
-        errors += {str(error): error for error in repeated}.values()
+    errors += united_deployment.validate_kruise_update(kind, old, admitted)
     return errors + find_node_change(existing, admitted)
 
 

@@ -4,10 +4,12 @@ Source: kruise pkg/util/inplaceupdate.
 """
 
 from collections.abc import Iterable
+from math import inf
 
 from scheduler.engine.clock import to_rfc3339
+from scheduler.engine.controllers.creation import spec_of
 from scheduler.engine.controllers.deployments import HASH
-from scheduler.engine.controllers.pod_views import REVISION_HASH
+from scheduler.engine.controllers.pod_views import REVISION_HASH, owned_pods
 from scheduler.engine.controllers.revisions import template_of
 from scheduler.engine.errors import Invalid
 from scheduler.engine.objects import Node, ObjectKey, Pod, PodStatus, Workload
@@ -21,6 +23,7 @@ from scheduler.engine.state.state import SimulationState
 from scheduler.engine.uniteddeployment.defaulting import get_nested
 from scheduler.engine.uniteddeployment.templates import can_update_in_place, list_containers
 from scheduler.engine.workloads.actions import PodDeletion
+from scheduler.engine.workloads.clone_set import DesiredCloneSet
 from scheduler.engine.workloads.in_place import READINESS_GATE, UPDATED_ANNOTATION, read_in_place_policy
 
 
@@ -33,8 +36,9 @@ def update_pods_in_place(
     """
     policy, new = read_in_place_policy(workload.spec.update_strategy), workload.pod_template
     remaining, error = [], None
-    for deletion in deletions:
-        if deletion.why != "replaced" or not policy.is_allowed:
+    lacking = _count_lacking(state, key, workload, revision)
+    for number, deletion in enumerate(deletions):
+        if deletion.why != "replaced" or not policy.is_allowed or number >= lacking:
             remaining.append(deletion)
             continue
         pod = state.pods[f"{key[1]}/{deletion.name}"]
@@ -48,6 +52,14 @@ def update_pods_in_place(
         else:
             remaining.append(deletion)
     return tuple(remaining), error
+
+
+def _count_lacking(state: SimulationState, key: ObjectKey, workload: Workload, revision: str) -> float:
+    """Return how many more updated pods a CloneSet with a surge needs. Surge pods replace its other old ones."""
+    desired = DesiredCloneSet.of(spec_of(workload))
+    if key[0] != "CloneSet" or not desired.surge:
+        return inf
+    return desired.replicas - desired.partition - owned_pods(state, key).at(revision).active
 
 
 def _build_patch(state: SimulationState, pod: Pod, old: Manifest, new: Manifest, revision: str) -> Manifest:

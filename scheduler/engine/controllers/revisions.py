@@ -56,7 +56,7 @@ def _find_same_revision(
 ) -> ControllerRevision | None:
     """Return a revision of this template, whatever its hash: the one in the status, an exact copy, or the newest."""
     running = status_of(workload).get("updateRevision")
-    ranked = sorted(known[::-1], key=lambda revision: (revision.name != running, revision.template != template))
+    ranked = sorted(known, key=lambda revision: (revision.name == running, revision.template == template))[::-1]
     return next((revision for revision in ranked if is_same_template(owner[0], revision.template, template)), None)
 
 

@@ -15,6 +15,7 @@ ALPHA_API_VERSION = "apps.kruise.io/v1alpha1"
 SUBSET_LABEL = "apps.kruise.io/subset-name"
 REVISION_LABEL = "apps.kruise.io/controller-revision-hash"
 RESERVED_LABEL = "apps.kruise.io/united-deployment-reserved-pod"
+OPENYURT_NOTE = "OpenYurt's UnitedDeployment (apps.openyurt.io) is not simulated, only OpenKruise's (apps.kruise.io)"
 PATCH_ANNOTATION = "apps.kruise.io/subset-patch"
 
 CRITICAL_SECONDS = 30
@@ -165,3 +166,8 @@ def decode(manifest: dict[str, Any]) -> UnitedDeployment:
     if isinstance(status, dict) and "updateStatus" in status:
         manifest = manifest | {"status": status | {"updatedRevision": read_updated_revision(status)}}
     return msgspec.convert(manifest, UnitedDeployment)
+
+
+def is_openyurt(api_version: str, kind: str) -> bool:
+    """Return whether this is OpenYurt's unrelated kind of the same name."""
+    return kind.partition(".")[0] == "UnitedDeployment" and api_version.startswith("apps.openyurt.io/")

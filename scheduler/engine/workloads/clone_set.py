@@ -13,7 +13,6 @@ import msgspec
 from scheduler.engine.workloads.actions import PodCreation, PodDeletion, ReconcileActions
 from scheduler.engine.workloads.amounts import BURST, get_scale_max_unavailable, resolve_int_or_percent
 from scheduler.engine.workloads.deletion_order import in_deletion_order
-from scheduler.engine.workloads.in_place import read_in_place_policy
 from scheduler.engine.workloads.owned import OwnedPod, OwnedPods, as_owned_pods
 
 
@@ -32,7 +31,6 @@ class DesiredCloneSet(msgspec.Struct, frozen=True):
     paused: bool = False
     on_delete: bool = False
     min_ready_seconds: int = 0
-    in_place: bool = False
 
     @classmethod
     def of(cls, spec: dict[str, Any]) -> DesiredCloneSet:
@@ -53,7 +51,6 @@ class DesiredCloneSet(msgspec.Struct, frozen=True):
             paused=bool(given.get("paused")),
             on_delete=strategy.get("type") == "OnDelete",
             min_ready_seconds=spec.get("minReadySeconds") or 0,
-            in_place=read_in_place_policy(strategy).is_allowed,
         )
 
 
@@ -135,15 +132,13 @@ def _plan_replacements(
     new_down = _count_unavailable_updated(given, updated, seconds, now_us)
     if limit <= new_down or (down >= limit and down == new_down):
         return []
-    replaced: list[PodDeletion] = []
-    lacking = desired.replicas - desired.partition - given.at(updated).active
+    replaced = []
     for pod in in_deletion_order(_list_outdated_pods(given, updated), now_us, min(too_many, limit - new_down)):
         if pod.is_available(seconds, now_us):
             if down >= limit:
                 break
             down += 1
-        is_surplus = desired.in_place and desired.surge and len(replaced) >= lacking  # a surge pod has its place
-        replaced.append(PodDeletion(pod.name, "scaled down" if is_surplus else "replaced"))
+        replaced.append(PodDeletion(pod.name, "replaced"))
     return replaced
 
 

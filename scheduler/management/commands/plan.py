@@ -6,6 +6,7 @@ from typing import Any
 import msgspec
 
 from scheduler.engine.errors import Invalid
+from scheduler.engine.objects.uniteddeployment import OPENYURT_NOTE, is_openyurt
 from scheduler.engine.values.integers import parse_whole_number
 from scheduler.management.offline import Input, Unreadable
 from scheduler.management.offline_command import OfflineCommand
@@ -46,6 +47,9 @@ exit codes: 0 planned, 1 invalid input or failed plan, 2 usage error"""
             planned = list(plan(list(given.manifests), options["replicas"]))
         except (Invalid, msgspec.ValidationError) as error:
             raise Unreadable([f"error: {KIND}: {error}"]) from None
+        types = ((manifest["apiVersion"], manifest["kind"]) for manifest in given.manifests)
+        if not planned and any(is_openyurt(*pair) for pair in types):
+            raise Unreadable([f"error: {OPENYURT_NOTE}"])
         if not planned:
             raise Unreadable([f"error: no {KIND} found in {', '.join(options['filename'])}"])
         if options["output"] == "json":

@@ -59,7 +59,7 @@ PARTS = DISKS | _words("""
     jobTemplate scopeSelector image restartPolicyRules exitCodes state waiting hostPath local podFailurePolicy rules
     onPodConditions onExitCodes lastState terminated metrics resource target securityContext capabilities seccompProfile
     appArmorProfile windowsOptions os nfs cephfs fc flexVolume
-    schedulingGroup workloadRef schedulingPolicy podGroups policy basic gang schedulingConstraints
+    schedulingGroup workloadRef schedulingPolicy podGroups policy basic gang schedulingConstraints inPlaceUpdateStrategy
 """)
 """Fields that hold nested objects, or lists of them, which are anonymised recursively."""
 
@@ -77,7 +77,7 @@ PLAIN = _words("""
     updatedNumberScheduled numberReady numberAvailable currentReplicas activeDeadlineSeconds hostUsers schedule
     scopes scopeName action declaredFeatures backoffLimit backoffLimitPerIndex podReplacementPolicy attachRequired
     completionMode deletionGracePeriodSeconds timeAdded restartCount exitCode finishedAt qosClass attached
-    averageUtilization desiredReplicas lastPodEventTime unschedulableLastSeconds
+    averageUtilization desiredReplicas lastPodEventTime unschedulableLastSeconds gracePeriodSeconds
     privileged allowPrivilegeEscalation runAsNonRoot runAsUser procMount hostProcess hostPID hostIPC
 """)
 """Fields that are copied unchanged, because they hold numbers, timestamps or Kubernetes enum values."""

@@ -15,6 +15,7 @@ from scheduler.engine.simulation.simulation import Simulation
 from scheduler.what_if.assessment import Assessment, TaskResult
 from scheduler.what_if.baseline import Baseline
 from scheduler.what_if.headings import count_failing, describe_downtime, name_workloads, summarize_failure
+from scheduler.what_if.in_place import describe_in_place
 from scheduler.what_if.question import Question
 from scheduler.what_if.releases.dips import DIP_CODES, Dips
 from scheduler.what_if.releases.guesses import combine_guesses, plan_guesses
@@ -120,8 +121,12 @@ def _summarize(result: Result) -> str:
     ]
     effects += [f"preempts {count(len(result.preempted), 'pod')}"] if result.preempted else []
     if downtime := describe_downtime(result):
-        return join_sentences(f"The release fits, but {downtime}.", f"It {join_words(effects)}." if effects else "")
-    return f"The release fits, and {join_words(effects) or 'changes no pods'}."
+        return join_sentences(
+            f"The release fits, but {downtime}.",
+            f"It {join_words(effects)}." if effects else "",
+            describe_in_place(rows),
+        )
+    return join_sentences(f"The release fits, and {join_words(effects) or 'changes no pods'}.", describe_in_place(rows))
 
 
 SOLVER = Solver(

@@ -6,19 +6,23 @@ from typing import Any
 from scheduler.analysis.blockers import trace_rollout
 from scheduler.analysis.caveats import Caveat, format_title
 from scheduler.analysis.rescaling import find_rescalings
-from scheduler.analysis.subsets import list_abandoned_claims
+from scheduler.analysis.subsets import describe_partitions, list_abandoned_claims
 from scheduler.analysis.workload_changes import list_waiting
 from scheduler.analysis.workloads import (
     summarize_workload,
 )
+from scheduler.engine.controllers.united_deployments import preview_reconcile
 from scheduler.engine.controllers.writing import read_status_count, status_of
+from scheduler.engine.errors import Invalid
 from scheduler.engine.formatting import list_some, strip_markup
 from scheduler.engine.objects import (
     ObjectKey,
+    UnitedDeployment,
     Workload,
 )
 from scheduler.engine.objects.base import Manifest
 from scheduler.engine.state.owners import MANAGED
+from scheduler.engine.state.state import SimulationState
 from scheduler.engine.workloads.amounts import resolve_int_or_percent
 from scheduler.what_if.assessment import Assessment, choose_pending, describe_shortfall, find_creation_obstacle
 from scheduler.what_if.question import Release
@@ -34,10 +38,16 @@ def judge_rollouts(assessment: Assessment, release: Release, tool: Tool | None =
     before, state = assessment.run.before, assessment.run.after
     for key in [key for key in assessment.required if key[0] in MANAGED and state.cluster.get(*key)]:
         summary = summarize_workload(state, key)
+        if refusal := _explain_refused_update(state, key):
+            assessment.failures[key] = refusal
+        partitions = strip_markup(describe_partitions(state, key))
+        if partitions:
+            text = f"{format_title(key)} has {partitions}, so some pods keep the old template."
+            yield Caveat.assumption("held-rollout", text, subject=key)
         for member, workload in summary.members.items():
             if not isinstance(workload, Workload) or member[0] in ("ReplicaSet", "ReplicationController", "Job"):
                 continue
-            if held := _explain_hold(member, workload):
+            if held := _explain_hold(member, workload, names_partition=not partitions):
                 yield Caveat.assumption("held-rollout", held, subject=member)
             if not list_waiting(summary) and _count_outdated(member, workload) > 0:
                 cause, obstacle = describe_shortfall(state, key, summary), find_creation_obstacle(state, key, summary)
@@ -88,13 +98,28 @@ def _select_strategy(workload: Workload) -> Manifest:
     return {"spec": {"paused": workload.spec.paused, "updateStrategy": workload.spec.update_strategy}}
 
 
-def _explain_hold(key: ObjectKey, workload: Workload) -> str:
+def _explain_refused_update(state: SimulationState, key: ObjectKey) -> str:
+    """Return why a UnitedDeployment cannot pass the change on to a subset's workload, or ""."""
+    united = state.cluster.get(*key)
+    if not isinstance(united, UnitedDeployment) or key not in state.work.failures:
+        return ""
+    try:
+        _, result = preview_reconcile(state, key, united)
+    except Invalid:
+        return ""
+    subset = next((update.subset for update in result.updates if update.failed), "")
+    return f"The workload of subset {subset} cannot be updated: {result.error}." if subset else ""
+
+
+def _explain_hold(key: ObjectKey, workload: Workload, *, names_partition: bool) -> str:
     is_on_delete, partition, _ = get_partition(_select_strategy(workload))
     if is_paused(_select_strategy(workload)):
         return f"{format_title(key)} is paused, so a new pod template is not rolled out."
     if is_on_delete:
         return f"{format_title(key)} has the OnDelete strategy, so its running pods keep the old template."
-    return f"{format_title(key)} has a partition, so some pods keep the old template." if partition else ""
+    if partition and names_partition:
+        return f"{format_title(key)} has a partition, so some pods keep the old template."
+    return ""
 
 
 def _count_outdated(key: ObjectKey, workload: Workload) -> int:

@@ -121,7 +121,7 @@ def test_the_first_pass_is_told_by_the_moment_that_made_the_split(browser):
     assert [(bar["name"], bar["total"]) for bar in then.context["bars"]] == [("pods", 0), ("asked", 4)]
     after = browser.get(ADDRESS, {"at": second})
     assert (
-        "made no changes: its workloads already specified 4 pods. At the start it had no pods"
+        "made no changes: its workloads already specified 4 pods. At the start it had 4 pods"
         in after.context["sentence"]
     )
     assert [(bar["name"], bar["total"]) for bar in after.context["bars"]] == [("pods", 0), ("asked", 4)]

@@ -1,0 +1,37 @@
+"""An update in place on a UnitedDeployment's page and in the stored pods."""
+
+import pytest
+
+from scheduler.models import Pod
+from tests.dashboard.uniteddeployments.test_united import ADDRESS, made
+from tests.engine.test_in_place import change_container
+from tests.scheduler.test_controllers_tables import run
+
+pytestmark = [pytest.mark.django_db(transaction=True), pytest.mark.sqlite_only]
+
+
+def test_the_plan_and_the_flow_show_it_and_pods_keep_their_other_fields(admin_client):
+    strategy = {"rollingUpdate": {"podUpdatePolicy": "InPlaceOnly", "inPlaceUpdateStrategy": {"gracePeriodSeconds": 5}}}
+    spec = {"template": change_container(workingDir="/app"), "updateStrategy": strategy}
+    cluster = made(template={"cloneSetTemplate": {"metadata": {"labels": {"app": "web"}}, "spec": spec}})
+    run(cluster.pk, 5)
+    plan = admin_client.get(ADDRESS, {"image": "app:2"}, SERVER_NAME="localhost")
+    assert plan.context["sentence"].endswith("The plan updates 4 pods in place and keeps the split.")
+    admin_client.post(ADDRESS, {"image": "app:2"}, SERVER_NAME="localhost")
+    run(cluster.pk, 2)
+    assert b"1 pod updating in place" in admin_client.get(ADDRESS, SERVER_NAME="localhost").content
+    run(cluster.pk, 15)
+    containers = [pod.manifest["spec"]["containers"][0] for pod in Pod.objects.all()]
+    assert [(container["image"], container["workingDir"]) for container in containers] == [("app:2", "/app")] * 4
+
+
+def test_a_plan_counts_replacements_of_the_same_name(browser):
+    run(made(kind="statefulSet").pk, 8)
+    assert "The plan replaces 4 of them" in browser.get(ADDRESS, {"image": "app:2"}).context["sentence"]
+
+
+def test_a_download_has_no_internal_annotation(browser):
+    made(annotations={"podium.dev/field-managers": "[]", "team": "shop"})
+    text = browser.get(f"{ADDRESS}manifest.yaml").content.decode()
+    assert "team:" in text
+    assert "podium.dev" not in text

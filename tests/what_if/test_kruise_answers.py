@@ -1,0 +1,76 @@
+"""What answers say about updates in place, partitions, and OpenYurt's kind of the same name."""
+
+import json
+
+import pytest
+
+from scheduler.engine.objects.workloads import find_templates
+from scheduler.manifests.order import newest_us
+from scheduler.manifests.release import read_release
+from scheduler.manifests.sources import Source
+from scheduler.what_if.analysis import Analysis
+from scheduler.what_if.question import Question
+from tests.diagnosis.test_subsets import NODES, OPENYURT
+from tests.runs.kruise import RUNS
+from tests.runs.test_kruise_runs import find_united, read_dump
+from tests.scheduler.commands import run, written
+from tests.what_if.asking import load
+from tests.what_if.test_redacted import redact
+
+
+def release(change, rewrite=list, **rolling):
+    """Change a container that has a command. Another pod waits for the room of any that is deleted."""
+    objects, united = read_dump("cloneset-in-place", 1), find_united(RUNS["cloneset-in-place"]["cluster"])
+    for template in (template for manifest in (*objects, united) for template in find_templates(manifest)):
+        template["spec"]["containers"][0]["command"] = ["serve"]
+    spec = united["spec"]["template"]["cloneSetTemplate"]["spec"]
+    spec["template"]["spec"]["containers"][0] |= change
+    spec["updateStrategy"]["rollingUpdate"] |= rolling
+    question = Question(
+        "apply", read_release([Source("new", content=json.dumps(united).encode())], secret=b"key"), seeds=1
+    )
+    return Analysis(load(rewrite(objects), start_us=newest_us(objects)), question, suggests_fixes=False).answer()
+
+
+@pytest.mark.parametrize("rewrite", [list, redact])
+def test_pods_that_are_updated_in_place_are_counted(rewrite):
+    result = release({"image": "app:2"}, rewrite)
+    assert result.verdict == "ok"
+    assert result.summary.endswith("6 pods are updated in place.")
+    row = result.workloads[0]
+    assert (row.updated_in_place, row.fewest_ready, row.down_seconds) == (6, 4, None)
+
+
+@pytest.mark.parametrize("rewrite", [list, redact])
+@pytest.mark.parametrize("command", [["other"], []])
+def test_another_command_needs_new_pods(rewrite, command):
+    result = release({"image": "app:2", "command": command}, rewrite)
+    assert result.verdict == "fails"
+    assert not any(row.updated_in_place for row in result.workloads)
+
+
+def test_values_that_cannot_be_compared_may_need_new_pods():
+    assert release({"image": "app:2"}, lambda objects: redact(objects, b"other")).verdict == "unknown"
+
+
+def test_updating_all_pods_at_once_is_downtime():
+    assert release({"image": "app:2"}, maxUnavailable="100%").workloads[0].down_seconds == 0
+
+
+def test_a_change_that_the_subsets_refuse_fails():
+    result = release({"command": ["other"]}, podUpdatePolicy="InPlaceOnly")
+    assert result.verdict == "fails"
+    assert "under InPlaceOnly" in result.workloads[0].cause
+
+
+def test_a_held_rollout_names_the_owner_and_its_partitions(capsys, tmp_path):
+    text = " ".join(run(capsys, "diagnose", *written(tmp_path, read_dump("advanced-in-place", 1))).out.split())
+    assert "Rollout of UnitedDeployment shop14/web is on hold" in text
+    assert "It has a partition of 2 in subset a and 1 in subset b." in text
+
+
+@pytest.mark.parametrize("others", [[], NODES])
+@pytest.mark.parametrize("command", ["plan", "simulate"])
+def test_openyurt_is_named(capsys, tmp_path, command, others):
+    ran = run(capsys, command, *written(tmp_path, [*others, OPENYURT]))
+    assert "OpenYurt's UnitedDeployment (apps.openyurt.io) is not simulated" in ran.err
