@@ -41,7 +41,7 @@ from scheduler.engine.state.owners import MANAGED, is_orphan
 from scheduler.engine.values.requests import pod_requests
 from scheduler.engine.values.taints import NO_EXECUTE, first_untolerated
 from scheduler.what_if import unknowns
-from scheduler.what_if.admission.pods import doubt_pending_pod, list_unchecked, review_new_pods
+from scheduler.what_if.admission.pods import doubt_pending_pod, list_unchecked, review_new_pods, review_updated_pods
 from scheduler.what_if.allocation import compare_allocation
 from scheduler.what_if.autoscalers import NoNode, judge_no_node, report_autoscalers
 from scheduler.what_if.baseline import Baseline
@@ -251,6 +251,7 @@ class Assessment:
                 yield Caveat.not_checked("mutating-policies", "what admission policies do to replaced pods")
             elif review.doubt:
                 self._admission_doubts[key] = Caveat.unknown("admission", review.doubt)
+        self._judge_updated_pods()
         if self.webhooks:
             names = list_some(sorted(set(self.webhooks)), 10)
             text = f"These admission webhooks are assumed to answer, and to accept everything: {names}."
@@ -261,6 +262,15 @@ class Assessment:
         if (run.bound or self.not_checked) and not self.server_judged:
             yield from (Caveat.not_checked("unlisted-admission", name) for name in list_unchecked(run.before))
 
+    def _judge_updated_pods(self) -> None:
+        for pod, review in review_updated_pods(self.run):
+            key = self.find_controller(pod)
+            self.webhooks += review.webhooks
+            if review.refusal:
+                self.failures[key] = f"The API server refuses to update its pods: {review.refusal}."
+            elif review.doubt:
+                self._admission_doubts[key] = Caveat.unknown("admission", review.doubt)
+
     def _judge(
         self, key: ObjectKey, before: WorkloadSummary, after: WorkloadSummary, disrupted: list[Pod], placed: list[Pod]
     ) -> WorkloadResult:
@@ -269,7 +279,7 @@ class Assessment:
             after, before.ready, after.ready, 0 if key in self.superseded else after.desired
         )
         updated = list_updated_in_place(before, after)
-        result.updated_in_place = len(updated)
+        result.updated_in_place = 0 if key in self.failures else len(updated)
         moved = [pod for pod in disrupted if not (is_node_bound(pod) and pod.key not in self.run.victims)]
         if key in self.deleted and not state.cluster.get(*key):
             result.status, result.cause, result.desired = "removed", "The release deletes it.", 0

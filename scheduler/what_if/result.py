@@ -64,7 +64,7 @@ class WorkloadResult(Subject):
     `explanation` as sentences that workloads which fail alike share. `awaits_deletion`: a pod that stays on a lost
     node holds up its replacement. `fewest_ready`: the owner's fewest ready pods during a release.
     `more_replicas_ignore_volumes`: each would need new volumes, whose supply and attach limits were not counted.
-    `updated_in_place` counts the pods that OpenKruise updates without replacing them.
+    `updated_in_place` counts the pods that OpenKruise updates without replacing them, or is 0 if the rollout fails.
     """
 
     before: int

@@ -175,14 +175,14 @@ def test_reserved_ordinals_have_no_pod_and_others_stand_in():
     assert seen == [before, after, after, after]
 
 
-def test_an_advanced_update_counts_what_is_down_from_the_top_only():
-    """Two may be down: db-4 is not ready yet, so one more goes; db-0, which is down as well, is not reached."""
+def test_an_advanced_update_counts_every_pod_that_is_down():
+    """Two may be down, and db-4 and db-0 are."""
     world = a_set(World(), DesiredStatefulSet("db", 5, parallel=True))
     asked = DesiredStatefulSet("db", 5, advanced=True, parallel=True, unavailable=2)
     for name in ("db-4", "db-0"):
         world.pods[name] = msgspec.structs.replace(world.pods[name], ready=False)
     world.pods["db-4"] = msgspec.structs.replace(world.pods["db-4"], revision="new")
-    assert [one.name for one in run_set(world, asked).deletes] == ["db-3"]
+    assert not run_set(world, asked).deletes
 
 
 def test_a_paused_advanced_set_is_not_updated():

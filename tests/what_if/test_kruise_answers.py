@@ -15,6 +15,7 @@ from tests.runs.kruise import RUNS
 from tests.runs.test_kruise_runs import find_united, read_dump
 from tests.scheduler.commands import run, written
 from tests.what_if.asking import load
+from tests.what_if.test_admission import policy
 from tests.what_if.test_redacted import redact
 
 
@@ -51,6 +52,12 @@ def test_another_command_needs_new_pods(rewrite, command):
 
 def test_values_that_cannot_be_compared_may_need_new_pods():
     assert release({"image": "app:2"}, lambda objects: redact(objects, b"other")).verdict == "unknown"
+
+
+@pytest.mark.parametrize(("image", "verdict"), [("app:2", "ok"), ("other:2", "fails")])
+def test_an_update_in_place_must_pass_admission(image, verdict):
+    rule = policy("object.spec.containers.all(c, c.image.startsWith('app:'))", "pods", operations=("UPDATE",))
+    assert release({"image": image}, lambda objects: [*objects, *rule]).verdict == verdict
 
 
 def test_updating_all_pods_at_once_is_downtime():

@@ -149,9 +149,8 @@ def _write_summary(read: PageData, rows: list[dict[str, Any]]) -> str:
         return f"{held}. Your changes are invalid and are not part of the plan below."
     if view.wish.is_changed:
         rollout = view.rehearsed
-        return sentence.describe_plan(
-            moment, key, rows, done, len(rollout.gone), rollout.shortfall, rollout.updated_in_place
-        )
+        effects = len(rollout.gone), rollout.shortfall, rollout.updated_in_place
+        return sentence.describe_plan(moment, key, rows, done, *effects, has_dry_run=rollout.waiting is not None)
     if moment.number:
         return sentence.describe_reconcile(moment, key, rows, done)
     return sentence.describe_state(moment, key, rows, view.ud.spec.replicas or 0, read.fault, done.error)

@@ -205,6 +205,8 @@ def describe_plan(
     gone: int,
     shortfall: tuple[int, int] | None = None,
     updated_in_place: int = 0,
+    *,
+    has_dry_run: bool = True,
 ) -> str:
     """Return the summary sentence of the plan for unsaved edits. `gone` counts the existing
     pods that would be deleted.
@@ -225,4 +227,5 @@ def describe_plan(
     if effects := list(filter(None, (f"replaces {gone} of them" if gone else "", in_place))):
         return f"{held}. The plan {join_words([*effects, 'keeps the split'])}{tail}."
     acts = count(len(done.updates), "workload") if done.updates else "no workload"
-    return f"{held}. The plan changes {acts} and moves no pod{tail}."
+    effect = "moves no pod" if has_dry_run or not done.updates else "keeps the split"
+    return f"{held}. The plan changes {acts} and {effect}{tail}."

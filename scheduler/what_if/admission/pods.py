@@ -1,7 +1,8 @@
-"""Reviews the new pods of a finished run for what the simulated controllers do not check."""
+"""Reviews the new and updated pods of a finished run for what the simulated controllers do not check."""
 
 from collections.abc import Iterator
 from contextlib import suppress
+from dataclasses import replace
 
 import msgspec
 
@@ -19,6 +20,7 @@ from scheduler.engine.state.listing import is_listed, is_missing
 from scheduler.engine.state.owners import controller_of
 from scheduler.engine.state.pod_security import check_pod_security
 from scheduler.engine.state.webhooks import WEBHOOK_KINDS, get_namespace_labels
+from scheduler.engine.workloads.in_place import was_updated_in_place
 from scheduler.what_if.admission.reviews import (
     BINDING,
     MUTATING_POLICY_KINDS,
@@ -52,6 +54,21 @@ def review_new_pods(run: Run) -> Iterator[tuple[list[Pod], Review]]:
             yield pods, Review(refusal)
         elif is_reviewed:
             yield pods, review_request(run, build_pod_request(state, owner, pods[-1]), is_retried=True)
+
+
+def review_updated_pods(run: Run) -> Iterator[tuple[Pod, Review]]:
+    """Yield one pod of each controller that has updated pods in place, with the review of that update."""
+    if not has_reviewers(run.after):
+        return
+    samples = {}
+    for key in sorted(run.after.changes.objects):
+        old, new = run.before.cluster.get(*key), run.after.cluster.get(*key)
+        if isinstance(old, Pod) and isinstance(new, Pod) and was_updated_in_place(old, new):
+            samples[controller_of(new)] = new
+    for owner, pod in samples.items():
+        if owner is not None:
+            before, after = (build_pod_request(state, owner, pod) for state in (run.before, run.after))
+            yield pod, review_request(run, replace(after, operation="UPDATE", old=before.manifest), is_retried=True)
 
 
 def doubt_pending_pod(run: Run, pod: Pod) -> str:
