@@ -92,8 +92,8 @@ def _get_pod_label(state: SimulationState, owner: ObjectKey, revision: Controlle
 
 def _shorten_as_pods_do(state: SimulationState, owner: ObjectKey, name: str) -> str:
     """OpenKruise may label pods with only the hash."""
-    short_hash = name.rpartition("-")[2]
-    return short_hash if short_hash in owned_pods(state, owner).revisions else name
+    short_hash, labels = name.rpartition("-")[2], owned_pods(state, owner).revisions
+    return short_hash if short_hash in labels and name not in labels else name
 
 
 def _name(

@@ -124,7 +124,7 @@ def test_the_first_pass_is_told_by_the_moment_that_made_the_split(browser):
         "made no changes: its workloads already specified 4 pods. At the start it had 4 pods"
         in after.context["sentence"]
     )
-    assert [(bar["name"], bar["total"]) for bar in after.context["bars"]] == [("pods", 0), ("asked", 4)]
+    assert [(bar["name"], bar["total"]) for bar in after.context["bars"]] == [("pods", 4)]
     assert "no pods yet; 4 planned at the start" in after.content.decode()
     between = browser.get(ADDRESS, {"at": second - 1}).context["sentence"]
     assert between.startswith("`default/ud` has no pods yet")
