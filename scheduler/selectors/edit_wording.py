@@ -16,7 +16,7 @@ from scheduler.models import Event
 from scheduler.services.merge import changed_paths
 
 _VERBS = {"ObjectAdded": "Add", "ObjectUpdated": "Change", "ObjectDeleted": "Delete"}
-_COMPANIONS = ("ControllerRevision", "CSINode", "ResourceSlice", "ResourceClaim")  # of a new node or pod
+_COMPANIONS = ("ControllerRevision", "CSINode", "ResourceSlice", "ResourceClaim")  # of a workload, node or pod
 _CORDON = "Cordon"
 _MAX_COMPARED = 10
 _FIELDS = {

@@ -27,10 +27,14 @@ def release(change, rewrite=list, **rolling):
     spec = united["spec"]["template"]["cloneSetTemplate"]["spec"]
     spec["template"]["spec"]["containers"][0] |= change
     spec["updateStrategy"]["rollingUpdate"] |= rolling
+    return apply(rewrite(objects), united)
+
+
+def apply(objects, united):
     question = Question(
         "apply", read_release([Source("new", content=json.dumps(united).encode())], secret=b"key"), seeds=1
     )
-    return Analysis(load(rewrite(objects), start_us=newest_us(objects)), question, suggests_fixes=False).answer()
+    return Analysis(load(objects, start_us=newest_us(objects)), question, suggests_fixes=False).answer()
 
 
 @pytest.mark.parametrize("rewrite", [list, redact])
@@ -48,6 +52,14 @@ def test_another_command_needs_new_pods(rewrite, command):
     result = release({"image": "app:2", "command": command}, rewrite)
     assert result.verdict == "fails"
     assert not any(row.updated_in_place for row in result.workloads)
+
+
+def test_sizing_a_subset_of_a_redacted_dump_replaces_no_pod():
+    objects, united = read_dump("cloneset-by-hand", 1), find_united(RUNS["cloneset-by-hand"]["cluster"])
+    for template in (template for manifest in (*objects, united) for template in find_templates(manifest)):
+        template["spec"]["containers"][0]["command"] = ["serve"]
+    united["spec"]["topology"]["subsets"][0]["replicas"] = 2
+    assert apply(redact(objects), united).workloads[0].fewest_ready == 4
 
 
 def test_values_that_cannot_be_compared_may_need_new_pods():

@@ -103,13 +103,13 @@ def plan_update(
             guesses |= set() if _roll_out_alike(new, kept) else {Guess.FOREIGN_FIELDS}
             new = kept if Guess.FOREIGN_FIELDS in assumed else new
         is_changed = changes_templates(old, new)
-        is_in_place = is_changed and _is_in_place(key[0], old, new)
-        if (is_blind or undecided) and (is_in_place or not is_changed):
+        keeps_pods = is_changed and _keeps_pods(key[0], old, new)
+        if (is_blind or undecided) and (keeps_pods or not is_changed):
             guesses.add(Guess.CHANGED_VALUES)
             is_changed = is_changed or assumes_change
-            is_in_place = is_in_place and not assumes_change
+            keeps_pods = keeps_pods and not assumes_change
         undecided = [path for path in undecided if not is_in_template(path)]
-        if is_in_place:  # a restored value would look like a change that needs new pods
+        if keeps_pods:  # a restored value would look like a change that needs new pods
             stored = new | {"spec": carry_changes(live["spec"], old["spec"], new["spec"])}
         elif digests is not None or (masked and not is_changed):
             stored = conform_templates(live, new, is_changed=is_changed)
@@ -147,19 +147,20 @@ def _list_subsets(spec: Manifest) -> list[Manifest]:
     return read_field(get_nested(spec, "topology").get("subsets"), list[Manifest], [])
 
 
-def _is_in_place(kind: str, old: Manifest, new: Manifest) -> bool:
-    """Return whether OpenKruise makes the update without replacing pods."""
+def _keeps_pods(kind: str, old: Manifest, new: Manifest) -> bool:
+    """Return whether an update of OpenKruise's is made in place, or only changes how replicas are split."""
     if kind not in (*IN_PLACE_KINDS, "UnitedDeployment"):
         return False
     path = cast(AnyWorkload, decode(kind, new)).spec_path
-    if not read_in_place_policy(get_nested(new, *path, "updateStrategy")).is_allowed:
-        return False
     pairs = [(get_nested(old, *path, "template"), get_nested(new, *path, "template"))]
     old_patches = {subset.get("name"): get_nested(subset, "patch") for subset in _list_subsets(get_nested(old, "spec"))}
     for subset in _list_subsets(new["spec"]):
         if subset.get("name") in old_patches:
             pairs.append((old_patches[subset.get("name")], get_nested(subset, "patch")))
-    return all(can_update_in_place(*pair) for pair in pairs)
+    if read_in_place_policy(get_nested(new, *path, "updateStrategy")).is_allowed:
+        return all(can_update_in_place(*pair) for pair in pairs)
+    keeps_revision = is_same_template(kind, get_nested(old, "spec", "template"), get_nested(new, "spec", "template"))
+    return keeps_revision and all(before == after for before, after in pairs[1:])
 
 
 def _list_conflicts(old: Manifest, manifest: Manifest, ownership: Ownership | None) -> list[tuple[str, str, bool]]:

@@ -125,8 +125,8 @@ def test_the_first_pass_is_told_by_the_moment_that_made_the_split(browser):
         in after.context["sentence"]
     )
     assert [(bar["name"], bar["total"]) for bar in after.context["bars"]] == [("pods", 4)]
-    assert "no pods yet; 4 planned at the start" in after.content.decode()
-    between = browser.get(ADDRESS, {"at": second - 1}).context["sentence"]
+    assert "no pods yet; 4 planned at the start" in then.content.decode()
+    between = browser.get(ADDRESS, {"at": first + 1}).context["sentence"]
     assert between.startswith("`default/ud` has no pods yet")
 
 
