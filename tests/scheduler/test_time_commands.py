@@ -54,7 +54,7 @@ def test_a_scenario_is_planned_played_and_cancelled(capsys, tmp_path):
 def test_a_wrong_scenario_is_told_by_file_and_line(capsys, tmp_path):
     cluster, file = a_cluster(), tmp_path / "rush.yaml"
     file.write_text("- at: never\n  object: {kind: Pod, metadata: {name: a}}\n")
-    with pytest.raises(SystemExit):
+    with pytest.raises(CommandError):
         call_command("scenario", cluster.name, "-f", str(file))
     assert f"error: {file}:1: [0].at: 'never' is not a valid time" in capsys.readouterr().err
 

@@ -1,6 +1,5 @@
 """`manage.py scenario CLUSTER -f FILE`: load timed changes, which are applied as the cluster's simulation runs."""
 
-import sys
 from argparse import ArgumentParser
 from pathlib import Path
 from typing import Any
@@ -36,7 +35,7 @@ class Command(PodiumCommand):
         except ScenarioError as error:
             for problem in error.faults:
                 self.stderr.write(str(problem))
-            sys.exit(1)
+            raise CommandError("The scenario was not loaded.") from None
         for note in file.notes:
             self.stderr.write(note)
         self.stdout.write(f"Loaded {count(len(file.steps), 'step')} from {file.name} at event {committed.last_seq}.")
