@@ -28,7 +28,7 @@ def test_help_lists_exactly_podiums_commands(monkeypatch, capsys, arguments):
     cli.main()
     listed = [line.split()[0] for line in capsys.readouterr().out.splitlines() if line.startswith("  ")]
     ours = [name.replace("_", "-") for name, app in get_commands().items() if app in ("scheduler", "dashboard")]
-    assert sorted(listed) == sorted(ours)
+    assert sorted([*listed, "loaddata"]) == sorted(ours)  # only manage.py has that
 
 
 def test_a_misspelled_command_gets_a_suggestion(monkeypatch, capsys):

@@ -35,7 +35,7 @@ def get_writer() -> Writer:
 
 
 def _refuse_write(model: Any, call: str) -> NoReturn:
-    raise Refused(f"{call} cannot write {model.__name__} rows, which are derived from the log. {model.write_advice}")
+    raise Refused(f"{call} cannot write a {model.__name__}, which is derived from the log. {model.write_advice}")
 
 
 class _BaseQuerySet(models.QuerySet[_Row]):

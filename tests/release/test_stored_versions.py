@@ -26,7 +26,7 @@ def cluster():
     template = a_cluster(0, 0, 0)
     row = Cluster.objects.get(pk=template.pk)
     row.pk, row.name, row.seq = None, "old", STORED["events"][-1]["seq"]
-    row.save()
+    row.insert_row()
     Event.objects.bulk_create(Event(cluster=row, **event) for event in STORED["events"])
     rebuild(row.pk)
     return row

@@ -9,13 +9,14 @@ from django.core.management.commands import loaddata
 from config.installation import PROGRAM
 from scheduler import store
 from scheduler.engine.errors import PodiumError
+from scheduler.management.output import PodiumCommand
 from scheduler.models import Cluster, Event
 from scheduler.models.transactions import record_pending_write
 from scheduler.models.writes import DerivedModel, is_loading_fixtures
 from scheduler.services.projection import differences
 
 
-class Command(loaddata.Command):
+class Command(PodiumCommand, loaddata.Command):
     def loaddata(self, fixture_labels: Sequence[str]) -> None:
         self._last_loaded_seqs: dict[int, int] = {}  # by the ID of each affected cluster; 0 without events
         token = is_loading_fixtures.set(True)

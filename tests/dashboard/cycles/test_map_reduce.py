@@ -44,9 +44,10 @@ def test_a_large_cycle_shows_some_nodes_of_each_task_with_their_exact_scores(set
     assert "NodeAffinity" in view["skipped"]
 
 
-def test_it_says_when_scoring_ran_in_process_or_was_not_recorded(monkeypatch):
+def test_it_says_when_scoring_ran_in_process_or_was_not_recorded(monkeypatch, django_capture_on_commit_callbacks):
     cluster = create_cluster(8)
-    services.cycle_step(cluster.pk)
+    with django_capture_on_commit_callbacks(execute=True):
+        services.cycle_step(cluster.pk)
     view = get(cluster)["view"]
     assert [span["worker"] for span in view["ranges"]] == ["core"] * 8
     assert view["execution"].startswith("Map ran as 8 tasks in process. Computed in process: ")

@@ -143,7 +143,7 @@ def test_what_does_not_exist_is_not_found(browser, cluster, query):
 def test_counters_are_kept_beside_the_head_and_made_anew_by_a_rebuild(cluster):
     told = cluster.tally
     assert told
-    type(cluster).objects.filter(pk=cluster.pk).update(tally={})
+    type(cluster)._base_manager.filter(pk=cluster.pk).update(tally={})
     rebuild(cluster.pk)
     cluster.refresh_from_db()
     assert cluster.tally == told
